@@ -15,7 +15,7 @@ namespace Cavra.Actors.Application;
 /// <summary>Registers the services that API endpoints call.</summary>
 public static class ApplicationServices
 {
-    /// <summary>Adds them as singletons.</summary>
+    /// <summary>Registers the application services as singletons.</summary>
     public static IServiceCollection AddApplicationServices(this IServiceCollection services) => services
         .AddSingleton<BackoutService>()
         .AddSingleton<ChainVerifier>()

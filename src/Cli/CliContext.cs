@@ -2,52 +2,52 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli;
 
-/// <summary>What a command sees of the world; tests give their own.</summary>
+/// <summary>The console streams, environment variables and clock that CLI commands use. Tests supply their own.</summary>
 internal sealed record CliContext
 {
-    /// <summary>Results.</summary>
+    /// <summary>Standard output, for command results.</summary>
     internal required TextWriter Out { get; init; }
 
-    /// <summary>Errors and remarks.</summary>
+    /// <summary>Standard error, for errors and status messages.</summary>
     internal required TextWriter Error { get; init; }
 
-    /// <summary>Text given to the program.</summary>
+    /// <summary>Standard input as text.</summary>
     internal required TextReader In { get; init; }
 
-    /// <summary>Bytes given to the program, for what must not become text.</summary>
+    /// <summary>Opens standard input as raw bytes, for data such as secrets that must not be decoded into a string.</summary>
     internal Func<Stream> OpenInput { get; init; } = Console.OpenStandardInput;
 
-    /// <summary>Whether <see cref="OpenInput"/> is a pipe or a file.</summary>
+    /// <summary>Returns whether standard input is redirected from a pipe or a file.</summary>
     internal Func<bool> HasPipedInput { get; init; } = () => false;
 
-    /// <summary>Whether results go to a person's terminal: colours, live display, and control characters shown escaped.</summary>
+    /// <summary>Whether standard output is a terminal. Terminal output uses colors and live updates, and escapes control characters.</summary>
     internal bool IsTerminal { get; init; }
 
-    /// <summary>Whether a person can be asked.</summary>
+    /// <summary>Whether standard input is interactive, so that a command can prompt the user.</summary>
     internal bool CanAsk { get; init; }
 
-    /// <summary>Columns of the terminal.</summary>
+    /// <summary>The terminal width in columns.</summary>
     internal int Width { get; init; } = 160;
 
-    /// <summary>Lines of the terminal.</summary>
+    /// <summary>The terminal height in lines.</summary>
     internal int Height { get; init; } = 50;
 
-    /// <summary>Reads an environment variable; null when it is unset or empty.</summary>
+    /// <summary>Reads an environment variable. Returns null if the variable is unset or empty.</summary>
     internal required Func<string, string?> Variable { get; init; }
 
-    /// <summary>The folder in which the program was started.</summary>
     internal required string CurrentDirectory { get; init; }
 
-    /// <summary>What a person types here to start this program: a checkout's script, or the installed command.</summary>
+    /// <summary>
+    /// The command that the user types to start the CLI: the path of a checkout's <c>cavra</c> script, or the installed command.
+    /// </summary>
     internal string CommandName => NameFor(Variable("CAVRA_HOME"), CurrentDirectory);
 
-    /// <summary>The clock.</summary>
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>Waits between two tries.</summary>
+    /// <summary>Waits between retries.</summary>
     internal Func<TimeSpan, CancellationToken, Task> Delay { get; init; } = Task.Delay;
 
-    /// <summary>Ends when the person presses Ctrl-C or the program is told to stop.</summary>
+    /// <summary>Canceled when the user presses Ctrl-C or the process receives a termination signal.</summary>
     internal CancellationToken Stop { get; init; }
 
     internal static string NameFor(string? checkout, string currentDirectory) =>

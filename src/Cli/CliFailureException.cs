@@ -1,16 +1,16 @@
 namespace Cavra.Actors.Cli;
 
-/// <summary>Ends a command: what is wrong and what to do, in words for the person who typed it.</summary>
+/// <summary>Fails a CLI command. The message is shown to the user and explains the problem and how to fix it.</summary>
 internal class CliFailureException(string message, int exitCode = ExitCodes.Failed) : Exception(message)
 {
     internal int ExitCode { get; } = exitCode;
 
-    /// <summary>The API's code, where it refused something.</summary>
+    /// <summary>The API error code, if the API rejected the request.</summary>
     internal string? Code { get; init; }
 }
 
-/// <summary>There is no API to ask: nothing was sent.</summary>
+/// <summary>Thrown when no server is configured or reachable. The request was not sent.</summary>
 internal sealed class NoApiException(string message) : CliFailureException(message);
 
-/// <summary>The API gave no verdict: what was asked may have happened, or may happen yet.</summary>
+/// <summary>Thrown when the outcome of an API request is unknown. The request may have been applied, or may still be applied.</summary>
 internal sealed class NoVerdictException(string message) : CliFailureException(message);

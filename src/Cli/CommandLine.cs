@@ -34,7 +34,7 @@ using Cavra.Actors.Installation.Runtime;
 
 namespace Cavra.Actors.Cli;
 
-/// <summary>The verbs of <c>cavra</c>.</summary>
+/// <summary>Builds the <c>cavra</c> command tree, parses the arguments and runs the selected command.</summary>
 internal static partial class CommandLine
 {
     internal static async Task<int> RunAsync(string[] args, CliContext context)
@@ -55,7 +55,7 @@ internal static partial class CommandLine
                 Output = context.Out,
                 Error = context.Error,
                 EnableDefaultExceptionHandler = false,
-                // Ctrl-C is the commands' own business: `watch` says that the run goes on, `up` stops in order.
+                // Commands handle Ctrl-C themselves: `watch` reports that the run continues, and `up` shuts down gracefully.
                 ProcessTerminationTimeout = null,
             };
             return await result.InvokeAsync(streams, context.Stop);
@@ -67,7 +67,7 @@ internal static partial class CommandLine
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // A file or folder that cannot be read or written, and that its command did not expect: the system's message names it.
+            // A file system error that the command did not handle. The exception message already includes the path.
             await context.Error.WriteLineAsync("cavra: error: " + SafeText.Line(e.Message));
             return ExitCodes.Failed;
         }
@@ -77,10 +77,10 @@ internal static partial class CommandLine
         }
     }
 
-    /// <summary>Reads arguments. One that begins with @ is text, such as <c>@daily</c>, and no file of further arguments.</summary>
+    /// <summary>Parses arguments with response files disabled, so that a value such as <c>@daily</c> is treated as plain text.</summary>
     internal static ParseResult Parse(Command root, IReadOnlyList<string> args) => root.Parse(args, new() { ResponseFileTokenReplacer = null });
 
-    /// <summary>The parser names a value's type as the runtime does, which tells nobody what to write.</summary>
+    /// <summary>Rewrites the parser's conversion errors, which mention .NET type names that mean nothing to users.</summary>
     private static string Words(string message) =>
         WrongType().Match(message) is { Success: true } match
             ? $"invalid value '{match.Groups["value"]}' for {match.Groups["place"]}"
@@ -95,7 +95,7 @@ internal static partial class CommandLine
 
     internal static Command Root(CliContext context)
     {
-        // No RootCommand: that one is called after the program's file, in every usage line.
+        // Avoid `RootCommand`, which would show the executable's file name in every usage line.
         var root = new Command("cavra", "Cavra runs operational runbooks safely, with policy checks, approvals, rollback and signed evidence.")
         {
             new HelpOption { Action = new GroupedHelpAction() },
@@ -137,7 +137,7 @@ internal static partial class CommandLine
         return root;
     }
 
-    /// <summary>`cavra why 7` is `cavra run why 7`: a verb without its noun.</summary>
+    /// <summary>Suggests full commands when the user omits the command group, such as <c>cavra run why</c> for <c>cavra why</c>.</summary>
     private static IEnumerable<string> Meant(Command root, ParseResult result) =>
         from noun in root.Subcommands
         where result.CommandResult.Command == root && result.UnmatchedTokens.Count > 0

@@ -40,7 +40,7 @@ internal sealed class GroupedHelpAction : SynchronousCommandLineAction
             return ExitCodes.Ok;
         }
 
-        // The standard help has no layout hook, and would list each subcommand with its full description.
+        // The standard help has no layout hook and would list each subcommand with its full description, so shorten the descriptions first.
         foreach (var subcommand in command.Subcommands) subcommand.Description = GetSummary(subcommand);
         return new HelpAction().Invoke(parseResult);
     }

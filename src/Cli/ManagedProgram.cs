@@ -6,20 +6,22 @@ using System.Runtime.InteropServices;
 namespace Cavra.Actors.Cli;
 
 /// <summary>
-/// Of these sources two programs are made: the managed one, which runs under .NET, and the <c>cavra</c> of the packages, which is compiled to
-/// machine code and answers at once. What only .NET can do, or would make the second one large, is left to the first: it takes the process over,
-/// and nobody sees it.
+/// Hands commands over from the native CLI to the managed CLI. The same sources build both: the packaged <c>cavra</c> is compiled ahead of
+/// time for fast startup. For commands that need the .NET runtime or would make the native binary large, it transparently replaces its
+/// process with the managed CLI.
 /// </summary>
 internal static partial class ManagedProgram
 {
     private const int BrokenPipe = 13;
 
-    /// <summary>Whether this is it. The compiler of the other one knows that it is not, and leaves out what is only reached here.</summary>
+    /// <summary>
+    /// Whether the current process is the managed CLI. The AOT compiler treats this as false and trims the code that it guards.
+    /// </summary>
     [FeatureGuard(typeof(RequiresDynamicCodeAttribute))]
     [FeatureGuard(typeof(RequiresUnreferencedCodeAttribute))]
     internal static bool IsThis => RuntimeFeature.IsDynamicCodeSupported;
 
-    /// <summary>Lets the managed program carry out a command, whose arguments and options are there already.</summary>
+    /// <summary>Makes a command run in the managed CLI. Add the command's arguments and options before calling this method.</summary>
     internal static Command ByManagedProgram(this Command command)
     {
         command.SetAction(_ => TakeOver());
@@ -29,7 +31,8 @@ internal static partial class ManagedProgram
     private static int TakeOver()
     {
         var program = Path.Combine(AppContext.BaseDirectory, "Cavra.Actors.Cli");
-        // Ignored here, it would be ignored in every program that it starts too.
+        // Restore the default SIGPIPE handling. An ignored signal would stay ignored in the managed CLI and in every process that it
+        // starts.
         Handle(BrokenPipe, 0);
         Execute(program, [program, .. Environment.GetCommandLineArgs().Skip(1), null]);
         throw new CliFailureException($"cannot start {program}: {Marshal.GetLastPInvokeErrorMessage()}");

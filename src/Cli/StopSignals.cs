@@ -2,13 +2,13 @@ using System.Runtime.InteropServices;
 
 namespace Cavra.Actors.Cli;
 
-/// <summary>SIGINT, SIGTERM and SIGHUP as one token: the program then ends by itself, in order.</summary>
+/// <summary>Turns SIGINT, SIGTERM and SIGHUP into one cancellation token, so that the CLI can shut down gracefully.</summary>
 internal static class StopSignals
 {
-    // Kept for the life of the process; a registration that is collected stops working.
+    // Keep the registrations for the lifetime of the process, because they stop working when garbage-collected.
     private static readonly List<PosixSignalRegistration> Registrations = [];
 
-    /// <summary>Counts the signals: a second one means "now".</summary>
+    /// <summary>The number of signals received. A second signal requests an immediate stop.</summary>
     internal static int Received { get; private set; }
 
     internal static CancellationToken Register()

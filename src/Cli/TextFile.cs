@@ -2,10 +2,11 @@ using System.Buffers;
 
 namespace Cavra.Actors.Cli;
 
-/// <summary>Decodes files that people write or save with their editors.</summary>
+/// <summary>Reads and decodes text files supplied by the user.</summary>
 internal static class TextFile
 {
-    /// <summary>The bytes of a file, or of standard input for <c>-</c>; more than <paramref name="most"/> are refused.</summary>
+    /// <summary>Reads a file, or standard input if the path is <c>-</c>. Throws if it is larger than <paramref name="most"/> bytes.</summary>
+    /// <param name="size">The size limit as text, for the error message.</param>
     internal static async Task<byte[]> Read(CliContext context, string path, int most, string size, CancellationToken cancellationToken)
     {
         try
@@ -28,7 +29,8 @@ internal static class TextFile
     }
 
     /// <summary>
-    /// The text as the API takes it. What a byte-order mark says is believed; anything else has to be UTF-8, because a guess could change the text.
+    /// Converts a file's bytes to UTF-8 for the API. A byte-order mark is honored. Without one, the file must be valid UTF-8, because
+    /// guessing the encoding could change the text.
     /// </summary>
     internal static byte[] Utf8(string path, byte[] bytes)
     {
@@ -45,7 +47,9 @@ internal static class TextFile
             ExitCodes.Usage);
     }
 
-    /// <summary>How many bytes from the beginning are whole UTF-8. No text holds a zero; UTF-16 without its mark does.</summary>
+    /// <summary>
+    /// Returns the length of the valid UTF-8 prefix. A zero byte is treated as invalid, which detects UTF-16 without a byte-order mark.
+    /// </summary>
     private static int Utf8Length(ReadOnlySpan<byte> bytes)
     {
         var at = 0;

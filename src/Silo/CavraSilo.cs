@@ -42,17 +42,18 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo;
 
 /// <summary>
-/// Puts a silo into a host: settings, database, grains, recovery. Start order: database, directory, grains, recovery; stop order the reverse.
+/// Adds a silo to a .NET host: settings, database, grains and recovery. The start order is database, directories, grains, recovery; the
+/// stop order is the reverse.
 /// </summary>
 public static class CavraSilo
 {
-    /// <summary>Adds the silo.</summary>
-    /// <param name="services">The host's services; must hold a <see cref="TimeProvider"/>.</param>
-    /// <param name="configuration">Settings, as <see cref="SettingTable"/> lists them.</param>
+    /// <summary>Registers the silo and its services.</summary>
+    /// <param name="services">The service collection. It must contain a <see cref="TimeProvider"/>.</param>
+    /// <param name="configuration">The settings, as listed in <see cref="SettingTable"/>.</param>
     /// <param name="dataDirectory">The installation's data directory.</param>
-    /// <param name="opened">The database, when it is open already.</param>
-    /// <exception cref="SettingException">A setting is wrong.</exception>
-    /// <exception cref="PolicyDataException">The policy data cannot be used.</exception>
+    /// <param name="opened">The storage, if it has already been opened.</param>
+    /// <exception cref="SettingException">A setting is invalid.</exception>
+    /// <exception cref="PolicyDataException">The policy data is invalid.</exception>
     public static IServiceCollection AddCavraSilo(
         this IServiceCollection services,
         IConfiguration configuration,
@@ -78,7 +79,7 @@ public static class CavraSilo
         services.AddSingleton<HostListening>();
         services.AddHosted<IRegistryDirectory<AcceptedPolicy>, AcceptedPolicies>();
         services.AddHosted<IClusterFormat, ClusterFormat>();
-        // A worker asks the grains: it has no directories, and no key that signs evidence.
+        // A server with the worker role only calls grains. It needs no directories and no evidence signing key.
         if (settings.Cluster.Role == ClusterRole.Worker) return services.AddGrains(settings);
         services.AddOnCall(settings);
         services.AddChangeRecords(settings);
@@ -93,20 +94,21 @@ public static class CavraSilo
         services.AddNotifications(settings.Notifications).AddAssurance(settings);
         services.AddAccounts(settings).AddSchedules(settings).AddHooks(settings).AddRetention(settings).AddSources(settings);
         services.AddTransient<SessionStarter>();
-        // A client of other silos leaves to them what must happen once.
+        // A cluster client leaves recovery, host imports and notifications to the silos.
         if (settings.Cluster.Role == ClusterRole.Client) return services;
         services.AddHostedService<RecoveryStarter>();
         return services.AddHostImports(settings).AddNotificationSender(settings.Notifications);
     }
 
-    /// <summary>Begins to open the database; the host is put together meanwhile and waits for it where it needs it.</summary>
-    /// <param name="configuration">Settings, as <see cref="SettingTable"/> lists them.</param>
+    /// <summary>
+    /// Starts opening the database in the background, so that the host can be built in parallel. Services wait for the database when they
+    /// need it.
+    /// </summary>
+    /// <param name="configuration">The settings, as listed in <see cref="SettingTable"/>.</param>
     /// <param name="dataDirectory">The installation's data directory.</param>
-    /// <param name="host">The name of this process.</param>
-    /// <param name="time">The clock.</param>
-    /// <param name="loggers">For what happens to the database.</param>
-    /// <param name="meter">Where appends are measured.</param>
-    /// <exception cref="SettingException">A setting is wrong.</exception>
+    /// <param name="host">The name of this server.</param>
+    /// <param name="meter">The meter for journal append metrics.</param>
+    /// <exception cref="SettingException">A setting is invalid.</exception>
     public static SiloStorage OpenStorage(
         IConfiguration configuration,
         string dataDirectory,
@@ -187,7 +189,7 @@ public static class CavraSilo
         services.AddStore(s => s.AssuranceReader);
     }
 
-    // The storage disposes of what it made; the container must not.
+    // The storage owns and disposes its stores; the container must not dispose them.
     private static void AddStore<TStore>(this IServiceCollection services, Func<PostgresStorage, TStore> store)
         where TStore : class =>
         services.AddTransient(s => store(s.GetRequiredService<SiloStorage>().Storage));

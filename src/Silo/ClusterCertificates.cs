@@ -6,8 +6,9 @@ using Orleans.Connections.Security;
 namespace Cavra.Actors.Silo;
 
 /// <summary>
-/// Mutual TLS between the processes of a cluster: each shows a certificate of the cluster's own CA, and no other CA counts. Names are not compared,
-/// for silos find each other by address, and addresses change; who has a certificate of this CA belongs to the cluster.
+/// Mutual TLS between the processes of a cluster. Each process presents a certificate from the cluster's own CA, and no other CA is
+/// trusted. Names are not validated, because silos connect by IP address and addresses change. Any holder of a certificate from this CA is
+/// a cluster member.
 /// </summary>
 internal sealed class ClusterCertificates
 {
@@ -16,11 +17,11 @@ internal sealed class ClusterCertificates
 
     private ClusterCertificates(CertificateFiles files) => Files = files;
 
-    /// <summary>The files, which are read again when they are renewed.</summary>
+    /// <summary>The certificate files, which are reloaded when they are renewed.</summary>
     internal CertificateFiles Files { get; }
 
-    /// <summary>Reads the files.</summary>
-    /// <exception cref="SettingException">They do not hold what they should.</exception>
+    /// <summary>Loads and validates the certificate files.</summary>
+    /// <exception cref="SettingException">The certificate, key or CA file is invalid.</exception>
     internal static ClusterCertificates Load(ClusterTls files)
     {
         try
@@ -38,10 +39,10 @@ internal sealed class ClusterCertificates
         }
     }
 
-    /// <summary>Sets both directions.</summary>
+    /// <summary>Configures TLS for both incoming and outgoing connections.</summary>
     internal void Configure(TlsOptions options)
     {
-        // A client of silos does not start without one here, though it is asked for by the selector below each time.
+        // An Orleans client does not start unless this is set, although the selectors below supply the certificate for each connection.
         options.LocalCertificate = Files.Current.Own;
         options.LocalServerCertificateSelector = (_, _) => Files.Current.Own;
         options.LocalClientCertificateSelector = (_, _, _, _, _) => Files.Current.Own;

@@ -5,8 +5,8 @@ using Orleans.Serialization.TypeSystem;
 namespace Cavra.Actors.Silo;
 
 /// <summary>
-/// Remembers the name of each grain interface. Orleans forms it by reflection for every reference to a grain: a fifteenth of the host's CPU time
-/// under load.
+/// Caches the name of each grain interface. Otherwise Orleans computes it by reflection for every grain reference, which takes about one
+/// fifteenth of the server's CPU time under load.
 /// </summary>
 internal sealed class GrainInterfaceNames(IServiceProvider services, TypeConverter converter) : IGrainInterfaceTypeProvider
 {

@@ -3,8 +3,8 @@ using System.Diagnostics.Metrics;
 namespace Cavra.Actors.Silo;
 
 /// <summary>
-/// Grains in numbers under names of ours, which dashboards know. What Orleans measures is taken from its meter; who waits for whom it does not tell,
-/// so the calls that this host waits for are counted here.
+/// Publishes grain metrics under Cavra's own names, which the dashboards use. Activation and reminder figures come from the Orleans meter.
+/// Orleans does not report pending calls per grain, so this filter counts the server's outgoing calls.
 /// </summary>
 internal sealed class GrainMetrics : IOutgoingGrainCallFilter, IDisposable
 {
@@ -12,7 +12,7 @@ internal sealed class GrainMetrics : IOutgoingGrainCallFilter, IDisposable
     private const string Activations = "orleans-catalog-activations";
     private const string Tardiness = "orleans-reminders-tardiness";
 
-    // Calls by grain: by a part of its hash, so that a million grains cost no more than ten.
+    // Pending calls, bucketed by grain ID hash so that memory use does not depend on the number of grains.
     private readonly int[] _waiting = new int[4096];
     private readonly MeterListener _orleans = new();
     private readonly Lock _reading = new();
@@ -56,7 +56,7 @@ internal sealed class GrainMetrics : IOutgoingGrainCallFilter, IDisposable
 
     private long ReadActivations()
     {
-        // Two exporters may read at once.
+        // Two exporters may read concurrently.
         lock (_reading)
         {
             Interlocked.Exchange(ref _activations, 0);

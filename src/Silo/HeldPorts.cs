@@ -6,8 +6,8 @@ using Microsoft.Extensions.Hosting;
 namespace Cavra.Actors.Silo;
 
 /// <summary>
-/// The ports of a silo. Orleans announces them before it binds them, so one that settings leave open is chosen here and held until the silo listens:
-/// the system then gives it to nobody who asks for any free port or connects somewhere.
+/// Reserves a silo's ports. Orleans announces its ports before it binds them, so any port that is not configured is chosen here and held
+/// until the silo listens. This prevents the operating system from assigning it as an ephemeral port to another socket.
 /// </summary>
 internal sealed class HeldPorts : IHostedService, IDisposable
 {
@@ -16,13 +16,13 @@ internal sealed class HeldPorts : IHostedService, IDisposable
     internal HeldPorts(ClusterSettings cluster) =>
         (Silo, Gateway) = (Port(cluster.SiloPort, cluster.Address), Port(cluster.GatewayPort, cluster.Address));
 
-    /// <summary>For other silos.</summary>
+    /// <summary>The port for silo-to-silo connections.</summary>
     internal int Silo { get; }
 
-    /// <summary>For clients.</summary>
+    /// <summary>The port for client connections.</summary>
     internal int Gateway { get; }
 
-    /// <summary>Hosted services start one after the other: the silo before this one listens by now.</summary>
+    /// <summary>Releases the ports. Hosted services start in order, so the silo is already listening.</summary>
     public Task StartAsync(CancellationToken cancellationToken)
     {
         Dispose();
@@ -38,7 +38,7 @@ internal sealed class HeldPorts : IHostedService, IDisposable
     private int Port(int configured, IPAddress address)
     {
         if (configured != 0) return configured;
-        // .NET lets TCP sockets share a port on which none listens yet: that is how Orleans can bind it while it is held.
+        // .NET lets TCP sockets share a port until one of them listens, so Orleans can bind the port while this socket holds it.
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         _held.Add(socket);
         socket.Bind(new IPEndPoint(address, 0));

@@ -5,12 +5,15 @@ using Orleans.Statistics;
 
 namespace Cavra.Actors.Silo;
 
-/// <summary>Spares a silo that has no others what Orleans does for their sake: half of the processor time of a host at rest.</summary>
+/// <summary>
+/// Reduces Orleans background work that only a multi-silo cluster needs. That work accounts for half of an idle server's CPU time.
+/// </summary>
 internal static class LoneSilo
 {
     internal static void Configure(ISiloBuilder silo)
     {
-        // It would evict itself: it is dated by the system's clock and judged by the host's, which may be another (CAVRA_CLOCK_OFFSET).
+        // The silo would evict itself: its membership entry is timestamped with the system clock but checked against the server's clock,
+        // which `CAVRA_CLOCK_OFFSET` can shift.
         silo.Configure<ClusterMembershipOptions>(static o => o.EvictWhenMaxJoinAttemptTimeExceeded = false);
         silo.Configure<DeploymentLoadPublisherOptions>(static o => o.DeploymentLoadPublisherRefreshTime = TimeSpan.FromMinutes(1));
         silo.Services.AddSingleton<IEnvironmentStatisticsProvider, NoLoad>();
@@ -18,13 +21,16 @@ internal static class LoneSilo
             TimeProviderNames.Membership, static (s, _) => new SlowWatch(s.GetRequiredService<TimeProvider>()));
     }
 
-    /// <summary>The load decides where grains are placed, and there is one place. Orleans' own polls the runtime each second.</summary>
+    /// <summary>
+    /// Reports no load statistics, because load only affects grain placement and there is only one silo. The default Orleans provider polls
+    /// the runtime every second.
+    /// </summary>
     private sealed class NoLoad : IEnvironmentStatisticsProvider, IDisposable
     {
         private const long Mebibyte = 1024 * 1024;
         private readonly Meter _meter = new("Microsoft.Orleans");
 
-        // Orleans' own provider publishes these two metrics, so its replacement must too.
+        // The default Orleans provider publishes these two metrics, so this replacement must publish them too.
         public NoLoad()
         {
             _meter.CreateObservableGauge(
@@ -40,8 +46,9 @@ internal static class LoneSilo
     }
 
     /// <summary>
-    /// Orleans looks ten times a second whether this process stalls, so as not to blame other silos for it, and has no option for that. Its stopwatch
-    /// and its periodic timers run slower here; dates and single waits are as they are.
+    /// Slows the Orleans stall detector, which has no option to configure it. Orleans checks ten times a second whether this process has
+    /// stalled, to avoid blaming other silos. This provider slows timestamps and sub-second periodic timers; the current time and one-shot
+    /// timers are unchanged.
     /// </summary>
     private sealed class SlowWatch(TimeProvider time) : TimeProvider
     {

@@ -6,9 +6,9 @@ using Orleans.Clustering.Redis;
 namespace Cavra.Actors.Silo;
 
 /// <summary>
-/// Looks whether the store of the membership is there and still names this silo. One that does not answer is waited for. One that came back empty is
-/// as bad as a partition: nobody can declare a silo dead that no table names, and calls to it would fail for ever; so the silo ends, and joins anew
-/// when it is started again.
+/// Checks periodically that the membership store still lists this silo. An unreachable store is retried. A store that lost its data is as
+/// harmful as a network partition: an unlisted silo can never be declared dead, so calls to it would fail forever. The silo therefore shuts
+/// down, and rejoins when it is restarted.
 /// </summary>
 internal sealed partial class MembershipWatch(
     IMembershipTable table,
@@ -19,7 +19,7 @@ internal sealed partial class MembershipWatch(
     ILogger<MembershipWatch> log
 ) : BackgroundService
 {
-    // One reading may fall between two writes of a store that is being set up again.
+    // Require two misses in a row, because a single read can fall between two writes while the store is being rebuilt.
     private const int Certain = 2;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -57,7 +57,7 @@ internal sealed partial class MembershipWatch(
         }
         catch (RedisClusteringException)
         {
-            // It answers, and has no table at all.
+            // Redis is reachable but has no membership table.
             return false;
         }
     }

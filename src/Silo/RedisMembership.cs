@@ -4,16 +4,14 @@ using StackExchange.Redis;
 
 namespace Cavra.Actors.Silo;
 
-/// <summary>The Redis in which silos and clients find each other: the same for both.</summary>
+/// <summary>Configures Redis as the cluster membership store, identically for silos and clients.</summary>
 internal static class RedisMembership
 {
-    /// <summary>Until a first connection must stand, and until one command must be answered.</summary>
+    /// <summary>The timeout for the initial connection and for each command.</summary>
     private const int PatienceMs = 5000;
 
-    /// <summary>Sets the membership up.</summary>
-    /// <param name="options">What Orleans asks for.</param>
-    /// <param name="connection">The connection string (<c>CAVRA_CLUSTER__REDIS</c>).</param>
-    /// <exception cref="SettingException">It cannot be read.</exception>
+    /// <summary>Applies the connection string from <c>CAVRA_CLUSTER__REDIS</c> to the Orleans clustering options.</summary>
+    /// <exception cref="SettingException">The connection string is invalid.</exception>
     internal static void Configure(RedisClusteringOptions options, string connection)
     {
         options.ConfigurationOptions = Parse(connection);
@@ -27,14 +25,14 @@ internal static class RedisMembership
             var parsed = ConfigurationOptions.Parse(connection);
             if (parsed.EndPoints.Count == 0) throw Wrong("does not specify a host");
             parsed.ClientName = "cavra-membership";
-            // A Redis that is away for a while is waited for by the silo's own retries, not by commands that queue up.
+            // Fail fast instead of queuing commands while Redis is unavailable. The silo has its own retries.
             parsed.ConnectTimeout = parsed.SyncTimeout = parsed.AsyncTimeout = PatienceMs;
             parsed.BacklogPolicy = BacklogPolicy.FailFast;
             return parsed;
         }
         catch (ArgumentException)
         {
-            // Redis' own message repeats the string, and with it the password.
+            // Drop the original exception: its message repeats the connection string, including the password.
             throw Wrong("cannot be parsed");
         }
     }

@@ -16,28 +16,29 @@ using Orleans.Storage;
 
 namespace Cavra.Actors.Silo;
 
-/// <summary>Orleans in this process: a silo, alone or one of a cluster, or a client of silos (docs/guides/cluster.md).</summary>
+/// <summary>Configures Orleans in this process as a single silo, a silo in a cluster, or a client (docs/guides/cluster.md).</summary>
 internal static class Runtime
 {
     private const string Invariant = "Npgsql";
 
     private const int MostConnections = 10;
 
-    // Orleans gives a silo up after so many probes in a row that were not answered.
+    // Orleans declares a silo dead after this many consecutive unanswered probes.
     private const int MissedProbes = 3;
 
-    // An answer that died with its silo is not worth a longer wait. What sends to other systems says its own time ([ResponseTimeout]).
+    // Fail fast if the silo dies mid-call. Grain methods that call external systems set their own `[ResponseTimeout]`.
     private static readonly TimeSpan ClientPatience = TimeSpan.FromSeconds(10);
 
     internal static IServiceCollection AddGrainRuntime(this IServiceCollection services, SiloSettings settings)
     {
         var cluster = settings.Cluster;
-        // Before Orleans' own, which it asks in their order.
+        // Register before the Orleans provider, because providers are queried in registration order.
         services.AddSingleton<IGrainInterfaceTypeProvider, GrainInterfaceNames>();
         services.AddSingleton<GrainMetrics>();
         services.AddSingleton<IOutgoingGrainCallFilter>(static s => s.GetRequiredService<GrainMetrics>());
         if (cluster.IsClient) return services.AddOrleansClient(client => AddClient(client, settings)).AddHostedService<ChangePublisher>();
-        // Started in this order: reminders are there before the grains, and deaths are looked for in a membership that this silo has joined.
+        // Hosted services start in registration order. Reminders must be migrated before the grains start, and dead silos can be detected
+        // only after this silo has joined the cluster.
         services.AddHostedService<ReminderMove>();
         services.AddHostedService<SubscriptionCleanup>();
         var ports = new HeldPorts(cluster);
@@ -110,7 +111,7 @@ internal static class Runtime
                     (options, storage) => (options.Invariant, options.ConnectionString) = (Invariant, ConnectionString(storage.Storage))
                 )
             );
-        // Gateways that came or went are seen soon: a host must find another when its own is killed.
+        // Refresh the gateway list often, so that a client finds another gateway quickly when its silo is killed.
         client.Configure<GatewayOptions>(o => o.GatewayListRefreshPeriod = cluster.DeadAfter);
         client.Configure<ClientMessagingOptions>(o => o.ResponseTimeout = ClientPatience);
         if (cluster.Tls is { } tls) client.UseTls(Certificates(client.Services, tls).Configure);
@@ -126,22 +127,23 @@ internal static class Runtime
         return certificates;
     }
 
-    // Its log stream would show every tenant's lines.
+    // Hide the dashboard's log stream, because it would show the logs of all tenants.
     private static void Watch(DashboardOptions options) => options.HideTrace = true;
 
     private static void Watch(ClusterMembershipOptions options, TimeSpan deadAfter)
     {
         options.NumMissedProbesLimit = MissedProbes;
         options.ProbeTimeout = deadAfter / MissedProbes;
-        // A machine under load is no reason to wait four times as long.
+        // Under load, let the probe timeout grow to twice its value instead of the default four times.
         options.MaxProbeTimeout = options.ProbeTimeout * 2;
         options.TableRefreshTimeout = TimeSpan.FromSeconds(15);
-        // When all were killed at once, who joins waits until the signs of life in the table are this old: 40 s, not Orleans' 90. Hosts of the last
-        // release give one every 30 s, and are not to look dead.
+        // If all silos were killed at once, a joining silo waits until their heartbeats in the membership table are 40 s old (the Orleans
+        // default is 90 s). Servers on the previous release write a heartbeat every 30 s and must not appear dead.
         (options.IAmAliveTablePublishTimeout, options.NumMissedTableIAmAliveLimit) = (TimeSpan.FromSeconds(10), 4);
     }
 
-    // The providers name their tables without a schema (migration 0050). They share one pool, which leaves the server's connections to the storage.
+    // The Orleans providers use unqualified table names, so set the search path (migration 0050). They share one small pool, which leaves
+    // most database connections to Cavra's storage layer.
     internal static string ConnectionString(PostgresStorage storage) => new NpgsqlConnectionStringBuilder(storage.WriterConnectionString)
     {
         SearchPath = "orleans",

@@ -2,10 +2,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo;
 
-/// <summary>Silos and API hosts may be started in any order: a client waits for the first silo, says so, and not for ever.</summary>
+/// <summary>
+/// Makes an Orleans client wait for the first silo, so that silos and API hosts can start in any order. Logs one warning and gives up after
+/// a timeout.
+/// </summary>
 internal sealed partial class SiloConnectionRetryFilter(TimeProvider time, ILogger<SiloConnectionRetryFilter> log) : IClientConnectionRetryFilter
 {
-    // By the clock: a try at a Redis that is away takes seconds of its own.
+    // Limit the elapsed time instead of the number of attempts, because one attempt can take seconds if Redis is unreachable.
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
     private long? _began;

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo;
 
 /// <summary>
-/// Wakes what a silo that is gone held: a session that waits in a queue has nobody else to call it. Of the silos that are left the first one does it,
-/// for the sweep goes over all that live.
+/// Reactivates the grains of a silo that died, because nothing else would call a session that is waiting in a queue. Only the first
+/// surviving silo starts the sweep, because one sweep covers all active sessions.
 /// </summary>
 internal sealed partial class SiloDeaths(
     IClusterMembershipService membership,
@@ -45,12 +45,12 @@ internal sealed partial class SiloDeaths(
             }
             catch (TimeoutException)
             {
-                // A long sweep goes on by itself.
+                // The call timed out, but the sweep continues in the grain.
                 return;
             }
             catch (Exception e) when (!cancellationToken.IsCancellationRequested)
             {
-                // The recovery grain itself may have been there.
+                // The recovery grain itself may have been on the dead silo.
                 LogNotSwept(e, tried);
                 await Task.Delay(Pause, time, cancellationToken);
             }

@@ -16,8 +16,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.WorkerGateway;
 
 /// <summary>
-/// The worker of a host with the role <c>worker</c> (docs/guides/cluster.md). Its process is a client of the cluster, so it needs no agent port;
-/// dispatch treats it like any other worker.
+/// The worker in a server with the <c>worker</c> role (docs/guides/cluster.md). Its process is an Orleans client of the cluster, so it does
+/// not need the worker port. Dispatch treats it like any other worker.
 /// </summary>
 public sealed partial class ClusterWorker(
     AgentClients clients, CredentialLeases leases, LoginCertifier certifier,
@@ -27,7 +27,7 @@ public sealed partial class ClusterWorker(
     private readonly ILogger _logger = loggers.CreateLogger<ClusterWorker>();
     private Agent? _agent;
 
-    /// <summary>Why the cluster does not take this worker; null while it does.</summary>
+    /// <summary>Why the cluster rejected this worker, or null if it has not been rejected.</summary>
     public AgentServerException? Refusal { get; private set; }
 
     /// <inheritdoc/>
@@ -43,8 +43,10 @@ public sealed partial class ClusterWorker(
         _ = EndWhenRefused(_agent);
     }
 
-    /// <summary>Takes nothing new, finishes what it has and leaves.</summary>
-    /// <param name="cancellationToken">Stops waiting: the stop of the host kills what is left, and the next start reports it as unknown.</param>
+    /// <summary>Stops accepting sessions, finishes the current ones and unregisters.</summary>
+    /// <param name="cancellationToken">
+    /// Stops waiting. Server shutdown then kills the remaining steps, and the next start reports their outcome as unknown.
+    /// </param>
     public async Task Drain(CancellationToken cancellationToken)
     {
         if (_agent is not { } agent) return;
@@ -58,7 +60,7 @@ public sealed partial class ClusterWorker(
         if (Interlocked.Exchange(ref _agent, null) is { } agent) await agent.DisposeAsync();
     }
 
-    /// <summary>Returns whether runs can reach this worker.</summary>
+    /// <summary>Returns whether this worker has an open channel, so that sessions can reach it.</summary>
     public async Task<bool> HasChannelAsync() => (await clients.OfEngine(host.Name).Port.View())?.Transport is not null;
 
     private async Task EndWhenRefused(Agent agent)
@@ -77,7 +79,7 @@ public sealed partial class ClusterWorker(
     private AgentOptions Options()
     {
         var options = AgentSettings.Read(configuration, host.Name, Environment.CurrentDirectory);
-        // Steps that see the machine could look for what makes its process a member of the cluster: key, password of the database.
+        // Steps with host access could read the secrets that make this process a cluster member, such as its key and the database password.
         if (options.HostAccess != HostAccess.None)
             throw new AgentStartException(
                 "CAVRA_WORKER__HOST_ACCESS must be none on a server with the worker role; run a standalone worker on that machine instead"

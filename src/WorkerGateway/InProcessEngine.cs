@@ -17,15 +17,18 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.WorkerGateway;
 
 /// <summary>
-/// The engine inside the host: runs the sessions that start while <c>worker_orchestration.enabled</c> is off, in the same sandbox and with the same
-/// frames as a worker. A machine that cannot sandbox has none, and says so; those sessions wait then, and <c>why</c> explains.
+/// The server's built-in worker. It runs the sessions that start while <c>worker_orchestration.enabled</c> is off, with the same sandbox
+/// and frames as any worker. If the machine cannot sandbox, the worker logs a warning and does not start; those sessions then wait, and
+/// <c>why</c> explains the reason.
 /// </summary>
 internal sealed partial class InProcessEngine(
     AgentClients clients, CredentialLeases leases, LoginCertifier certifier,
     SessionFiles files, EngineHost host, WorkerTiming timing, RedactionRules redaction, IConfiguration configuration,
     PolicyDataSource policy, TimeProvider time, ILoggerFactory loggers) : BackgroundService
 {
-    /// <summary>The engine's name among workers; no certificate may carry it. Each host of a cluster has an engine of its own.</summary>
+    /// <summary>
+    /// The built-in worker's name, which no worker certificate may use. Each server in a cluster has its own built-in worker.
+    /// </summary>
     private readonly string _name = host.Name == DataDirectory.DefaultHost ? "in-process" : "in-process-" + host.Name;
 
     private const int Concurrency = 256;
@@ -50,7 +53,7 @@ internal sealed partial class InProcessEngine(
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
         {
-            // The host stops: what runs is killed and reported as unknown by the next start.
+            // The server is stopping. Running steps are killed, and the next start reports their outcome as unknown.
         }
         catch (Exception e) when (e is AgentStartException or AgentServerException)
         {
@@ -58,7 +61,8 @@ internal sealed partial class InProcessEngine(
         }
     }
 
-    // A host whose workers have the secret to log in with, and which has none itself, is no fault: only the engine's steps get nothing from Vault.
+    // Missing Vault credentials are not fatal, because only the standalone workers may have them. In that case only the built-in worker's
+    // steps cannot use Vault.
     private VaultOptions? Vault()
     {
         try

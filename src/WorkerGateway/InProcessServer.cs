@@ -18,8 +18,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.WorkerGateway;
 
 /// <summary>
-/// The orchestrator as an engine sees it whose process calls the grains itself: the same frames and the same link as over the agent port, without a
-/// wire.
+/// The orchestrator API for a worker that calls the grains directly. It uses the same frames and link as the worker port, without a network
+/// transport.
 /// </summary>
 internal sealed class InProcessServer(
     EngineKind kind,
@@ -45,7 +45,7 @@ internal sealed class InProcessServer(
     {
         var own = registration with { WorkerId = client.Worker.Value, InProcess = kind.IsInsideHost, CertificateKey = kind.Key, Tenants = [] };
         Refuse(await Call(() => Grain.Register(own)));
-        // The sessions of an engine inside the host do not go to others.
+        // Sessions of the built-in worker never fail over to other workers.
         return new AgentTiming(timing.Heartbeat, timing.OfflineAfter, kind.IsInsideHost ? null : timing.FailoverGrace);
     }
 
@@ -137,7 +137,7 @@ internal sealed class InProcessServer(
         }
         catch (OperationCanceledException)
         {
-            // The channel has ended.
+            // The channel was closed.
         }
     }
 
@@ -158,7 +158,7 @@ internal sealed class InProcessServer(
         }
     }
 
-    /// <summary>The agent's end of the link.</summary>
+    /// <summary>The worker's end of the in-process link.</summary>
     private sealed class Ends(InProcessServer server, AgentLink link, IAgentChannel reference) : IAgentLink
     {
         private const int LargestBatch = 64;
@@ -196,7 +196,8 @@ internal sealed class InProcessServer(
 
         public async ValueTask DisposeAsync()
         {
-            // The agent ends a link to wake its receiver, and again when it leaves it; Orleans lets a reference go once.
+            // The worker disposes a link twice: once to wake its receiver and again when it is done. Orleans allows a reference to be
+            // deleted only once.
             if (Interlocked.Exchange(ref _ended, 1) != 0) return;
             try
             {
@@ -204,7 +205,7 @@ internal sealed class InProcessServer(
             }
             catch (Exception e) when (Outage.Is(e))
             {
-                // The grains have stopped before the engine; nobody needs to hear of it.
+                // The grains stopped before this worker, so there is nothing to notify.
             }
 
             server.Client.Release(reference);

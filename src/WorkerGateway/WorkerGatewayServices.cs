@@ -5,7 +5,7 @@ namespace Cavra.Actors.WorkerGateway;
 /// <summary>Registers the workers that run inside a server process and call the grains directly.</summary>
 public static class WorkerGatewayServices
 {
-    /// <summary>Adds the engine that runs steps while worker orchestration is turned off.</summary>
+    /// <summary>Registers the built-in worker, which runs steps while worker orchestration is turned off.</summary>
     public static IServiceCollection AddInProcessEngine(this IServiceCollection services) => services.AddHostedService<InProcessEngine>();
 
     /// <summary>Adds the worker of a server with the role <c>worker</c>.</summary>

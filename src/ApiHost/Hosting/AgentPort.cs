@@ -7,21 +7,21 @@ using Microsoft.AspNetCore.Server.Kestrel.Https;
 namespace Cavra.Actors.ApiHost.Hosting;
 
 /// <summary>
-/// The agents' listener: TLS with a client certificate that the worker CA signed, or no handshake. Marks its connections, so that its routes exist
-/// here and nowhere else, and no other route exists here.
+/// Configures the mutual TLS listener for workers. The handshake fails without a client certificate signed by the worker CA. Connections
+/// are tagged so that worker endpoints are served only on this port, and no other endpoints are.
 /// </summary>
 internal static class AgentPort
 {
     private static readonly object Mark = new();
 
-    /// <summary>Whether the request came in at the agent port.</summary>
+    /// <summary>Returns true if the request arrived on the worker port.</summary>
     public static bool Is(HttpContext context) => context.Features.Get<IConnectionItemsFeature>()?.Items.ContainsKey(Mark) == true;
 
-    /// <summary>Sets up the listener.</summary>
-    /// <param name="certificates">What is in force, asked for at each handshake.</param>
+    /// <summary>Configures the Kestrel listener to require a worker's client certificate.</summary>
+    /// <param name="certificates">Returns the current server certificate and trusted CAs. Called for each handshake.</param>
     public static void Configure(ListenOptions listen, Func<LoadedCertificate> certificates)
     {
-        // HTTP/1.1 only: a WebSocket and single requests, nothing to multiplex.
+        // HTTP/1.1 is sufficient: workers use one WebSocket and individual requests, so there is nothing to multiplex.
         listen.Protocols = HttpProtocols.Http1;
         listen.UseHttps(new HttpsConnectionAdapterOptions
         {
@@ -38,8 +38,11 @@ internal static class AgentPort
         });
     }
 
-    /// <summary>Whether a worker CA signed the certificate for a client, it is in date, and it names one worker.</summary>
+    /// <summary>
+    /// Returns true if the certificate is signed by a worker CA for client authentication, is within its validity period and identifies one
+    /// worker.
+    /// </summary>
     public static bool IsOurs(X509Certificate2 certificate, LoadedCertificate port) =>
-        // Judged by the machine's clock: CAVRA_CLOCK_OFFSET shifts tokens, not TLS.
+        // Validity is checked against the system clock. `CAVRA_CLOCK_OFFSET` applies to tokens but not to TLS.
         port.Signed(certificate, WorkerAuthority.ClientUse) && WorkerCertificate.Read(certificate) is not null;
 }

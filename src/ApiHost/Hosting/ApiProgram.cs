@@ -5,7 +5,10 @@ using Cavra.Actors.Silo.Settings;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
-/// <summary>The API host program. It runs the <c>both</c>, <c>client</c> and <c>worker</c> roles and delegates the others to the silo.</summary>
+/// <summary>
+/// The entry point of the API server. It runs the <c>both</c>, <c>client</c> and <c>worker</c> roles and delegates the other roles to the
+/// silo program.
+/// </summary>
 internal static class ApiProgram
 {
     /// <summary>The default service name in traces.</summary>

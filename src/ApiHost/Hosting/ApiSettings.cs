@@ -8,7 +8,10 @@ using Cavra.Actors.Silo.Workers;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
-/// <summary>The API host's settings, read once at start. Names are those of the environment less the prefix <c>CAVRA_</c>.</summary>
+/// <summary>
+/// The API server's settings, read once at startup. Each configuration key is the environment variable name without the <c>CAVRA_</c>
+/// prefix.
+/// </summary>
 internal sealed record ApiSettings : ServerSettings
 {
     public ApiSettings()
@@ -21,99 +24,102 @@ internal sealed record ApiSettings : ServerSettings
     {
     }
 
-    /// <summary>File of the installation's key; null takes the data directory's.</summary>
+    /// <summary>The path of the instance's encryption key file, or null to use the key in the data directory.</summary>
     public string? KeyFile { get; init; }
 
-    /// <summary>Where the agents' ports listen.</summary>
+    /// <summary>The IP address that the worker port listens on.</summary>
     public IPAddress AgentAddress { get; init; } = IPAddress.Loopback;
 
-    /// <summary>Certificate, key and worker CA of an installation with a CA of its own; null takes the installation's own.</summary>
+    /// <summary>The worker port's certificate, key and CA when the operator supplies them, or null to use the built-in worker CA.</summary>
     public AgentTls? AgentTls { get; init; }
 
-    /// <summary>Names and addresses by which workers reach the agent port, beside the machine's own.</summary>
+    /// <summary>The hostnames and IP addresses that workers use to reach the worker port, in addition to the machine's own.</summary>
     public ImmutableArray<string> AgentNames { get; init; } = [];
 
-    /// <summary>Port of the agents; 0 takes a free one.</summary>
+    /// <summary>The port that workers connect to, or 0 to pick a free port.</summary>
     public int AgentPort { get; init; }
 
     /// <inheritdoc/>
     public override ImmutableArray<Listener> Listeners =>
         [.. base.Listeners, new(new IPEndPoint(AgentAddress, AgentPort), HostSettings.AgentAddress, HostSettings.AgentPort)];
 
-    /// <summary>Claim <c>iss</c> that tokens must have.</summary>
+    /// <summary>The required <c>iss</c> claim of tokens.</summary>
     public string Issuer { get; init; } = DevelopmentIssuer.DefaultIssuer;
 
-    /// <summary>Claim <c>aud</c>: tokens must have one of these.</summary>
+    /// <summary>The accepted audiences. A token's <c>aud</c> claim must contain one of them.</summary>
     public ImmutableArray<string> Audiences { get; init; } = [DevelopmentIssuer.DefaultAudience];
 
-    /// <summary>The one that the development issuer's tokens have.</summary>
+    /// <summary>The audience of tokens from the development issuer.</summary>
     public string Audience => Audiences[0];
 
-    /// <summary>Where the issuer's tokens say who somebody is.</summary>
+    /// <summary>The token claims that contain the user name, tenant and roles.</summary>
     public ClaimMap Claims { get; init; } = ClaimMap.Default;
 
-    /// <summary>The console's client id at the issuer; null when people cannot sign in there.</summary>
+    /// <summary>The console's client ID at the identity provider, or null if single sign-on is disabled.</summary>
     public string? ConsoleClient { get; init; }
 
-    /// <summary>File of its secret; null for a client without one.</summary>
+    /// <summary>The path of the file that contains the console's client secret, or null if the client has no secret.</summary>
     public string? ConsoleSecret { get; init; }
 
-    /// <summary>The scopes that the console asks for.</summary>
+    /// <summary>The scopes that the console requests from the identity provider.</summary>
     public string ConsoleScope { get; init; } = "";
 
-    /// <summary>Clients at the issuer that are people's AI agents; empty where nobody can sign one in.</summary>
+    /// <summary>The client IDs that users' AI agents use at the identity provider. Empty if AI agents cannot sign in.</summary>
     public ImmutableArray<string> AgentClients { get; init; } = [];
 
-    /// <summary>The scopes that they ask for.</summary>
+    /// <summary>The scopes that AI agents request from the identity provider.</summary>
     public string AgentScope { get; init; } = "";
 
-    /// <summary>Where people reach the console, if that is not where this host listens.</summary>
+    /// <summary>The URL at which users reach the console, if it differs from the address that this server listens on.</summary>
     public string? PublicUrl { get; init; }
 
-    /// <summary>The path of <see cref="PublicUrl"/>, such as <c>/cavra</c>; empty for the root.</summary>
+    /// <summary>The path of <see cref="PublicUrl"/>, such as <c>/cavra</c>. Empty if the console is served at the root.</summary>
     public string PublicPath => Uri.TryCreate(PublicUrl, UriKind.Absolute, out var address) ? address.AbsolutePath.TrimEnd('/') : "";
 
-    /// <summary>Whether the development issuer may serve a host that listens beyond this machine.</summary>
+    /// <summary>Whether a server that uses development tokens can listen on non-loopback addresses.</summary>
     public bool DevelopmentAnywhere { get; init; }
 
-    /// <summary>Local workers for which certificates are written, 0..64.</summary>
+    /// <summary>The number of local workers to write certificates for, from 0 to 64.</summary>
     public int LocalWorkers { get; init; }
 
-    /// <summary>Requests per second and subject, 1..1,000,000.</summary>
+    /// <summary>The maximum requests per second for each subject, from 1 to 1,000,000.</summary>
     public int RateLimit { get; init; }
 
-    /// <summary>Requests at once per subject, 1..1,000,000.</summary>
+    /// <summary>The maximum burst of requests for each subject, from 1 to 1,000,000.</summary>
     public int RateBurst { get; init; }
 
-    /// <summary>Origins besides the host's own that may open sockets.</summary>
+    /// <summary>The origins that can open WebSockets, in addition to the server's own origin.</summary>
     public ImmutableArray<string> AllowedOrigins { get; init; } = [];
 
-    /// <summary>Proxies whose word on a request's origin counts.</summary>
+    /// <summary>The proxy networks whose <c>X-Forwarded-*</c> headers are trusted.</summary>
     public ImmutableArray<IPNetwork> TrustedProxies { get; init; } = [];
 
-    /// <summary>Interval of pings to workers (<c>WORKERS:PING</c>); three missed lose the channel.</summary>
+    /// <summary>The interval between pings to workers (<c>WORKERS:PING</c>). The channel is considered lost after three missed pings.</summary>
     public TimeSpan WorkerPing { get; init; }
 
-    /// <summary>Heartbeat interval told to workers.</summary>
+    /// <summary>The heartbeat interval that the server tells workers to use.</summary>
     public TimeSpan WorkerHeartbeat { get; init; }
 
-    /// <summary>Silence after which a worker counts as offline, told to workers.</summary>
+    /// <summary>How long a worker can be silent before it is considered offline. The server sends this value to workers.</summary>
     public TimeSpan WorkerOfflineAfter { get; init; }
 
-    /// <summary>How soon after a lost channel a worker's sessions may go to others, told to workers as their lease.</summary>
+    /// <summary>
+    /// How long after a worker loses its channel its sessions can be reassigned. The server sends this value to workers as their lease
+    /// duration.
+    /// </summary>
     public TimeSpan WorkerFailoverGrace { get; init; }
 
     /// <summary>
-    /// Whether an origin is this installation's own: the host that the request was sent to, or the public address, which a proxy may have replaced by
-    /// another.
+    /// Returns true if the origin matches the request's <c>Host</c> header or the public URL. Both are accepted because a proxy can rewrite
+    /// the <c>Host</c> header.
     /// </summary>
     public bool IsOwnOrigin(Uri origin, HostString host) =>
         origin.Authority.Equals(host.Value, StringComparison.OrdinalIgnoreCase)
         || (Uri.TryCreate(PublicUrl, UriKind.Absolute, out var known)
             && origin.GetLeftPart(UriPartial.Authority) == known.GetLeftPart(UriPartial.Authority));
 
-    /// <summary>Reads the settings.</summary>
-    /// <exception cref="SettingException">One of them is wrong; the message names it and says what would be right.</exception>
+    /// <summary>Reads and validates the settings.</summary>
+    /// <exception cref="SettingException">A setting is invalid. The message names the setting and describes the valid values.</exception>
     public static new ApiSettings Read(IConfiguration configuration, string currentDirectory)
     {
         var workers = SiloSettings.ReadWorkers(configuration);
@@ -127,7 +133,7 @@ internal sealed record ApiSettings : ServerSettings
             AgentPort = HostSettings.AgentPort.Value(configuration),
             Issuer = HostSettings.Issuer.Text(configuration)!,
             Audiences = [.. HostSettings.Audience.Text(configuration)!.Split(',', StringSplitOptions.TrimEntries)],
-            // The development issuer makes this API's own tokens.
+            // The development issuer always uses the default claim names.
             Claims = server.IsDevelopment ? ClaimMap.Default : ClaimSettings.Read(configuration),
             ConsoleClient = HostSettings.ConsoleClient.Text(configuration),
             ConsoleSecret = HostSettings.ConsoleSecret.Text(configuration) is { } secret ? Path.GetFullPath(secret, currentDirectory) : null,
@@ -163,7 +169,7 @@ internal sealed record ApiSettings : ServerSettings
             );
         if (settings.ConsoleSecret is { } file && !File.Exists(file))
             throw new SettingException(HostSettings.ConsoleSecret.Variable, $"refers to {file}, which does not exist");
-        // Tokens of the development issuer lie in a file, and the API speaks plain HTTP: neither is for a network unless somebody says that he knows.
+        // Development tokens are stored in a file and the API uses plain HTTP, so listening on a network requires an explicit opt-in.
         if (
             !IPAddress.IsLoopback(settings.ApiAddress)
             && settings is { IsDevelopment: true, DevelopmentAnywhere: false, Role: not ClusterRole.Worker }

@@ -5,7 +5,7 @@ using Cavra.Actors.Silo.Settings;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
-/// <summary>Where tokens say who somebody is, as it is configured.</summary>
+/// <summary>Builds the <see cref="ClaimMap"/> from the <c>CLAIMS</c> and <c>ROLES</c> settings.</summary>
 internal static class ClaimSettings
 {
     private static readonly Dictionary<string, Setting> Tables = new(StringComparer.Ordinal)
@@ -17,7 +17,6 @@ internal static class ClaimSettings
         [Roles.Auditor] = HostSettings.AuditorGroups,
     };
 
-    /// <summary>Reads the settings.</summary>
     internal static ClaimMap Read(IConfiguration configuration)
     {
         var grants = Tables.SelectMany(t => Names(t.Value.Text(configuration)).Select(group => (Group: group, Role: t.Key))).ToLookup(
@@ -32,7 +31,7 @@ internal static class ClaimSettings
         };
     }
 
-    // Names of groups may have commas in them (LDAP).
+    // Split on semicolons if there are any, because LDAP group names can contain commas.
     private static string[] Names(string? text) =>
         (text ?? "").Split((text ?? "").Contains(';', StringComparison.Ordinal) ? ';' : ',',
             StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);

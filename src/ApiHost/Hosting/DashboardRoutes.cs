@@ -8,16 +8,19 @@ using Orleans.Dashboard;
 namespace Cavra.Actors.ApiHost.Hosting;
 
 /// <summary>
-/// The Orleans dashboard, where <c>CAVRA_CLUSTER__DASHBOARD</c> has it (docs/reference/observability.md), and the way into it for browsers.
+/// Serves the Orleans dashboard when <c>CAVRA_CLUSTER__DASHBOARD</c> is enabled (docs/reference/observability.md), and the endpoint that
+/// grants a browser access to it.
 /// </summary>
 internal sealed class DashboardRoutes(SiloSettings settings, DashboardCookie cookie)
 {
-    /// <summary>The page's own files and data; its charts set styles and its icons are in the style sheet.</summary>
+    /// <summary>
+    /// Allows only the dashboard's own files and data. Its charts need inline styles, and its style sheet embeds icons as <c>data:</c>
+    /// URLs.
+    /// </summary>
     private const string SecurityPolicy =
         "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; font-src 'self' data:; connect-src 'self'; " +
         "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         routes
@@ -63,7 +66,7 @@ internal sealed class DashboardRoutes(SiloSettings settings, DashboardCookie coo
         headers.XContentTypeOptions = "nosniff";
         headers["Referrer-Policy"] = "no-referrer";
         headers["Cross-Origin-Opener-Policy"] = "same-origin";
-        // It calls methods of any grain by its key, another tenant's too.
+        // Block the grain state viewer: it calls methods on any grain by key, including the grains of other tenants.
         return invocation.HttpContext.Request.Path.Value!.EndsWith("/GrainState", StringComparison.OrdinalIgnoreCase)
             ? Results.Problem("Viewing grain state is disabled.", statusCode: StatusCodes.Status403Forbidden)
             : await next(invocation);

@@ -1,11 +1,11 @@
 namespace Cavra.Actors.ApiHost.Hosting;
 
-/// <summary>Writes <c>dev.json</c> anew before its tokens end: they last a day, and an installation may run for weeks.</summary>
+/// <summary>Rewrites <c>dev.json</c> before its tokens expire. The tokens are valid for one day, but an instance can run for weeks.</summary>
 internal sealed class DevFileRenewal : IAsyncDisposable
 {
     private static readonly TimeSpan Age = TimeSpan.FromHours(12);
 
-    // Looked at often: a laptop that slept over a day wakes with tokens that have ended.
+    // Check frequently, because a laptop that sleeps for more than a day wakes up with expired tokens.
     private static readonly TimeSpan LookInterval = TimeSpan.FromMinutes(1);
     private readonly Action _write;
     private readonly TimeProvider _time;
@@ -18,10 +18,10 @@ internal sealed class DevFileRenewal : IAsyncDisposable
         _timer = time.CreateTimer(static self => ((DevFileRenewal)self!).Look(), this, LookInterval, LookInterval);
     }
 
-    /// <summary>Starts to count from now.</summary>
+    /// <summary>Starts the timer. The file is assumed to have just been written.</summary>
     public static DevFileRenewal Start(Action write, TimeProvider time) => new(write, time);
 
-    /// <summary>Also waits for a write that is under way.</summary>
+    /// <summary>Stops the timer and waits for any write in progress.</summary>
     public ValueTask DisposeAsync() => _timer.DisposeAsync();
 
     private void Look()
@@ -35,7 +35,7 @@ internal sealed class DevFileRenewal : IAsyncDisposable
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // A full disk: tried again with the next look, half a day before anybody needs it.
+            // The disk may be full. Retry at the next check; the current tokens are valid for another 12 hours.
         }
     }
 }

@@ -8,7 +8,8 @@ using Cavra.Actors.Silo.Subjects;
 namespace Cavra.Actors.ApiHost.Hosting;
 
 /// <summary>
-/// What a development installation's clients find in the data directory: local workers' certificates, and <c>dev.json</c> once the host listens.
+/// Writes the files that clients of a development instance read from the data directory: local worker certificates and, once the server is
+/// listening, <c>dev.json</c>.
 /// </summary>
 internal static class DevelopmentFiles
 {
@@ -17,7 +18,9 @@ internal static class DevelopmentFiles
     /// <summary>The users that have a token in <c>dev.json</c>.</summary>
     public static ImmutableArray<(string Name, string Tenant, ImmutableArray<string> Roles)> People => DevelopmentUsers.All;
 
-    /// <summary>Writes key, certificate and CA for each local worker that has none, or whose certificate is not good for another month.</summary>
+    /// <summary>
+    /// Writes a key, certificate and CA file for each local worker whose certificate is missing, invalid or expires within 30 days.
+    /// </summary>
     public static void WriteWorkers(ApiSettings settings, WorkerAuthorities authorities, TimeProvider time)
     {
         for (var n = 1; n <= settings.LocalWorkers; n++)
@@ -43,7 +46,7 @@ internal static class DevelopmentFiles
         }
     }
 
-    /// <summary>Writes <c>dev.json</c>.</summary>
+    /// <summary>Writes <c>dev.json</c>, which contains the server's addresses and the development tokens.</summary>
     public static DevFile Write(
         ApiSettings settings, string api, string agent, string database, DevelopmentIssuer? issuer, TimeProvider time, LoadedCertificate? port = null)
     {

@@ -4,8 +4,9 @@ using Cavra.Actors.WorkerGateway;
 namespace Cavra.Actors.ApiHost.Hosting;
 
 /// <summary>
-/// Lets a host with the role <c>worker</c> finish its sessions before it stops: SIGTERM or SIGINT drains it, a second one stops it at once. Until
-/// then its health and metrics answer, and the cluster is there to report to.
+/// Lets a server with the <c>worker</c> role finish its sessions before it stops. The first SIGTERM or SIGINT drains the worker, and a
+/// second signal stops it immediately. While draining, the server still serves health checks and metrics and stays connected to the
+/// cluster.
 /// </summary>
 internal sealed class DrainingLifetime(IServiceProvider services, IHostApplicationLifetime lifetime) : IHostLifetime, IDisposable
 {

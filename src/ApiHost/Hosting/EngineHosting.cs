@@ -8,13 +8,13 @@ using Cavra.Actors.WorkerGateway;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
-/// <summary>Connects the workers of <c>WorkerGateway</c> to this program's settings, health checks and signals.</summary>
+/// <summary>Connects the <c>WorkerGateway</c> workers to this server's settings, health checks and stop signals.</summary>
 internal static class EngineHosting
 {
-    /// <summary>Adds the engine that runs steps while worker orchestration is turned off.</summary>
+    /// <summary>Registers the in-process engine, which runs steps while worker orchestration is turned off.</summary>
     public static IServiceCollection AddEngine(this IServiceCollection services) => services.AddSingleton(DescribeHost).AddInProcessEngine();
 
-    /// <summary>Adds everything that the role <c>worker</c> needs.</summary>
+    /// <summary>Registers the services for the <c>worker</c> role.</summary>
     public static void AddWorkerRole(this IServiceCollection services)
     {
         services.AddCredentialLeases().AddLoginCertificates();

@@ -8,10 +8,10 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
-/// <summary>Adds the API to the shared server host.</summary>
+/// <summary>Adds the API's services and middleware to the shared server host.</summary>
 internal static class HostBuilding
 {
-    /// <summary>Adds the API's services and the worker port.</summary>
+    /// <summary>Registers the API's services and configures the worker port.</summary>
     public static void AddApi(WebApplicationBuilder builder, ApiSettings settings, Func<LoadedCertificate> agentPort)
     {
         builder.WebHost.ConfigureKestrel(kestrel => Listen(kestrel, settings, agentPort));
@@ -33,19 +33,19 @@ internal static class HostBuilding
         app.UseWebSockets();
         app.UseRouting();
         app.UseAccessControl();
-        // Made first, because the routes need the database, which is being opened meanwhile.
+        // Create the grain factory first. Mapping the routes needs the database, which is still being opened in the background.
         _ = app.Services.GetRequiredService<IGrainFactory>();
         app.MapRoutes();
-        // Nobody asks for it before the first worker comes, and its gauges are there from the start.
+        // Resolve the certificate monitor now, so that its gauges exist from startup instead of from the first worker connection.
         _ = app.Services.GetRequiredService<IWorkerCertificateWatch>();
     }
 
     private static void Listen(KestrelServerOptions kestrel, ApiSettings settings, Func<LoadedCertificate> agentPort)
     {
-        // RequestBody holds the real limit. What comes after its answer is read and thrown away up to here: most clients write all before they read,
-        // and would find the connection closed instead of the answer.
+        // RequestBody enforces the real limit. Kestrel discards the rest of an oversized body up to this size. Most clients send the
+        // whole body before they read, and would otherwise see a closed connection instead of the error response.
         kestrel.Limits.MaxRequestBodySize = 64 * RequestBody.Limit;
-        // A token that names some hundred groups, beside a browser's cookies.
+        // Leave room for a token that lists several hundred groups, plus browser cookies.
         kestrel.Limits.MaxRequestHeadersTotalSize = 64 * 1024;
         kestrel.Limits.MaxConcurrentUpgradedConnections = 20_000;
         kestrel.Listen(settings.AgentAddress, settings.AgentPort, listen => AgentPort.Configure(listen, agentPort));

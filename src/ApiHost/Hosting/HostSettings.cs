@@ -5,7 +5,7 @@ using Cavra.Actors.WorkerAgent.Hosting;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
-/// <summary>The API host's own settings, in the order of the docs.</summary>
+/// <summary>The definitions of the API server's settings, in the order of the reference documentation.</summary>
 internal static class HostSettings
 {
     public static readonly Setting<IPAddress> AgentAddress = Setting.Address("AGENT_ADDRESS", ServerSettingTable.ApiAddress.Bounds,
@@ -60,7 +60,7 @@ internal static class HostSettings
         "Minimum log level. Workers also read this option.");
     public static readonly Setting LogStdout = new("LOG_STDOUT", "", "off", "Writes logs only to the log file.");
 
-    /// <summary>All of them.</summary>
+    /// <summary>All settings that the API server reads, including the shared server settings and the Vault settings.</summary>
     public static IReadOnlyList<Setting> All { get; } = [.. ServerSettingTable.All, .. Setting.In(typeof(HostSettings)), .. VaultSettings.All];
 
     private static Setting Groups(string role) => new($"ROLES:{role}", "",

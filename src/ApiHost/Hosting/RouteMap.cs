@@ -35,7 +35,7 @@ using Cavra.Actors.Silo.Retention;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
-/// <summary>Lists the features of the API. Each feature's folder has the extension methods that register and map it.</summary>
+/// <summary>Registers and maps all API features. Each feature's folder defines the extension methods that are called here.</summary>
 internal static class RouteMap
 {
     /// <summary>Registers the services of all features.</summary>

@@ -9,7 +9,9 @@ using Cavra.Actors.WorkerGateway;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
-/// <summary>A started API host: database and grains run, it listens, and <c>dev.json</c> says where.</summary>
+/// <summary>
+/// A started API server. The database and grains are running, the ports are open, and <c>dev.json</c> contains the addresses.
+/// </summary>
 internal sealed partial class RunningApi : IAsyncDisposable
 {
     private readonly ServerHost _host;
@@ -22,18 +24,16 @@ internal sealed partial class RunningApi : IAsyncDisposable
 
     private RunningApi(ServerHost host, ApiSettings settings) => (_host, Settings) = (host, settings);
 
-    /// <summary>Addresses and tokens.</summary>
+    /// <summary>The contents of <c>dev.json</c>: the server's addresses and development tokens.</summary>
     public DevFile Dev => _dev ?? throw new InvalidOperationException("The host has not started.");
 
-    /// <summary>The settings in force.</summary>
     public ApiSettings Settings { get; }
 
-    /// <summary>The API's services.</summary>
     public IServiceProvider Services => _host.Services;
 
-    /// <summary>Starts a host; ready when it returns.</summary>
-    /// <param name="settings">Read from <paramref name="configuration"/>.</param>
-    /// <param name="clock">Another clock than the system's, for tests.</param>
+    /// <summary>Starts a server and returns when it is ready.</summary>
+    /// <param name="settings">The settings that were read from <paramref name="configuration"/>.</param>
+    /// <param name="clock">Replaces the system clock in tests.</param>
     public static async Task<RunningApi> Start(ApiSettings settings, IConfiguration configuration, TimeProvider? clock = null)
     {
         var api = new RunningApi(new ServerHost(settings, configuration, clock), settings);
@@ -49,7 +49,7 @@ internal sealed partial class RunningApi : IAsyncDisposable
         }
     }
 
-    /// <summary>Completes when the host was asked to stop and has; fails when the cluster refused it as a worker.</summary>
+    /// <summary>Waits until the server has shut down. Throws if the cluster rejected this server as a worker.</summary>
     public async Task Ended()
     {
         await _host.WaitForShutdownAsync();
@@ -66,7 +66,7 @@ internal sealed partial class RunningApi : IAsyncDisposable
         }
         finally
         {
-            // Reverse order of creation: the application uses the keys, and everything uses the logs.
+            // Dispose in reverse order of creation: the application uses the keys, and everything uses the logs.
             if (_devFileRenewal is not null) await _devFileRenewal.DisposeAsync();
             await _host.CloseAsync();
             _certificateFiles?.Dispose();
@@ -102,7 +102,7 @@ internal sealed partial class RunningApi : IAsyncDisposable
         var log = host.Loggers.CreateLogger<RunningApi>();
         var (apiUrl, agentUrl) = (host.GetListenUrl(Uri.UriSchemeHttp), host.GetListenUrl(Uri.UriSchemeHttps));
         Started(log, apiUrl, agentUrl, settings.Data.Root);
-        // Resume unfinished runs only now that workers can reach this host.
+        // Resume unfinished sessions only now, when workers can reach this server.
         host.Services.GetRequiredService<HostListening>().Begin();
         return dev;
     }

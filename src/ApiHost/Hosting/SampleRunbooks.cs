@@ -3,12 +3,14 @@ using Cavra.Actors.Application.SampleData;
 namespace Cavra.Actors.ApiHost.Hosting;
 
 /// <summary>
-/// Loads the sample runbooks when a development installation starts. The folder is the setting <c>CAVRA_RUNBOOKS</c>, or else <c>runbooks</c> in the
-/// source tree (<c>CAVRA_HOME</c>, or above this program) or in the package.
+/// Loads the sample runbooks when a development instance starts. The folder is <c>CAVRA_RUNBOOKS</c> if that is set. Otherwise, it is the
+/// <c>runbooks</c> folder in <c>CAVRA_HOME</c>, next to the executable or in the enclosing source tree.
 /// </summary>
 internal sealed class SampleRunbooks(SampleRunbookLoader loader, ApiSettings settings, IConfiguration configuration) : IHostedLifecycleService
 {
-    /// <summary>After the ports are open: workers that look for a host that was restarted do not wait for samples.</summary>
+    /// <summary>
+    /// Loads the samples after the ports are open, so that loading does not delay workers that reconnect to a restarted server.
+    /// </summary>
     public async Task StartedAsync(CancellationToken cancellationToken)
     {
         if (!settings.IsDevelopment || Folder() is not { } folder) return;

@@ -3,7 +3,7 @@ using Cavra.Actors.Silo.Lifetime;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
-/// <summary>Learns the evidence keys and worker CAs that hosts brought which joined the installation after this one's start.</summary>
+/// <summary>Periodically loads evidence keys and worker CAs added by servers that joined the cluster after this server started.</summary>
 internal sealed partial class SharedKeyWatch(
     SiloStorage storage, IEnumerable<WorkerAuthorities> authorities, TimeProvider time, ILogger<SharedKeyWatch> log)
     : RepeatedWork(TimeSpan.FromSeconds(30), time)

@@ -4,10 +4,10 @@ using Cavra.Actors.WorkerAgent.Hosting;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
-/// <summary>Adds the failures of the in-process worker to <see cref="StartupErrors"/>.</summary>
+/// <summary>Formats startup errors for the console. Extends <see cref="StartupErrors"/> with the failures of the in-process worker.</summary>
 internal static class StartProblem
 {
-    /// <summary>Returns the message, or null for an unexpected error whose stack trace should be shown.</summary>
+    /// <summary>Returns a user-facing message for the error, or null for an unexpected error whose stack trace should be shown.</summary>
     public static string? Explain(Exception e, ServerSettings? settings) =>
         e switch
         {

@@ -2,7 +2,7 @@ using Cavra.Actors.Silo.Settings;
 
 namespace Cavra.Actors.ApiHost.Hosting;
 
-/// <summary>Where credentials' values are when they are in Vault. Workers read the same names.</summary>
+/// <summary>The definitions of the settings for storing credentials in Vault. Workers read the same settings.</summary>
 internal static class VaultSettings
 {
     private static readonly Setting[] Login =
@@ -19,7 +19,7 @@ internal static class VaultSettings
         new("VAULT:LOGIN_FILE", "", "a path", "For endpoint auth: file that contains the JSON request body, read at every login."),
     ];
 
-    /// <summary>All of them, in the order of the docs.</summary>
+    /// <summary>All Vault settings, in the order of the reference documentation.</summary>
     public static IReadOnlyList<Setting> All { get; } =
     [
         new(

@@ -9,28 +9,33 @@ using Cavra.Actors.Silo.Workers;
 namespace Cavra.Actors.ApiHost.Hosting;
 
 /// <summary>
-/// The worker CAs of an installation that has none of its operator's: sealed in the database, the same at all hosts. There are several where hosts
-/// had one each before they became one installation: the first signs new workers, and the workers of all are let in.
+/// Manages the built-in worker CAs, which are used when the operator does not supply a CA. The CAs are stored encrypted in the database and
+/// shared by all servers.
 /// </summary>
+/// <remarks>
+/// There are several CAs if servers that each had their own CA were merged into one instance. The first CA signs new worker certificates.
+/// Certificates from any of the CAs are accepted.
+/// </remarks>
 internal sealed class WorkerAuthorities(ApiSettings settings) : IDisposable
 {
     private ImmutableArray<WorkerAuthority> _all = [];
     private LoadedCertificate? _port;
     private SealedRow? _copied;
 
-    /// <summary>The one that signs.</summary>
+    /// <summary>The CA that signs new worker certificates.</summary>
     public WorkerAuthority Signing => _all[0];
 
-    /// <summary>PEM of all of them, by which workers trust the agent ports.</summary>
+    /// <summary>The certificates of all CAs, in PEM format. Workers use them to verify the worker port's certificate.</summary>
     public string Trusted { get; private set; } = "";
 
-    /// <summary>What the agent port shows and whom it lets in.</summary>
+    /// <summary>The worker port's server certificate and the CAs that the port trusts for client certificates.</summary>
     public LoadedCertificate Port => _port ?? throw new InvalidOperationException("the worker CA has not been loaded yet");
 
     /// <summary>
-    /// Reads them; makes one when there is none, and adds the one that an earlier release kept in the data directory. Local workers get certificates.
+    /// Loads the CAs from the database, creating one if none exists. Imports the CA that an earlier release stored in the data directory,
+    /// and issues certificates for local workers.
     /// </summary>
-    /// <exception cref="SealedValueException">This host lacks the key that opens them.</exception>
+    /// <exception cref="SealedValueException">This server does not have the key that decrypts the CAs.</exception>
     public async Task Open(SealedValues values, TimeProvider time)
     {
         using var former = WorkerAuthority.Load(settings.Data);
@@ -42,17 +47,17 @@ internal sealed class WorkerAuthorities(ApiSettings settings) : IDisposable
             using var made = former is null ? WorkerAuthority.Create(time.GetUtcNow()) : null;
             using var exported = SecretBuffer.Create(WorkerAuthority.ExportLimit);
             exported.Shorten((former ?? made)!.Export(exported.GetSpan()));
-            // Of two hosts that store one at once, the second one looks again.
+            // If two servers append a CA concurrently, only one succeeds. The other reloads the CAs in the next iteration.
             await values.Append(SealedKind.WorkerAuthority, exported.Memory, rows);
         }
 
-        // Workers that were enrolled at this host trust the CA that its port had before.
+        // Keep the CA that signed this port's previous certificate, because workers enrolled at this server trust that CA.
         _port = AgentTls.Issue(PortAuthority(), settings.AgentAddress, settings.AgentNames, Trusted);
         Write();
         DevelopmentFiles.WriteWorkers(settings, this, time);
     }
 
-    /// <summary>Learns the CAs that further hosts brought since.</summary>
+    /// <summary>Loads any CAs that other servers have added since the last load.</summary>
     public async Task Refresh(SealedValues values, CancellationToken cancellationToken)
     {
         var (before, copied) = (_all.Length, _copied);
@@ -94,12 +99,12 @@ internal sealed class WorkerAuthorities(ApiSettings settings) : IDisposable
         }
         catch (CryptographicException)
         {
-            // No certificate any more: it is written anew.
+            // The file does not contain a valid certificate and will be overwritten.
             return Signing;
         }
     }
 
-    // For `cavra worker enroll` and the workers of this machine. The port's CA stays the first one of the file.
+    // Writes the CA files for `cavra worker enroll` and for workers on this machine. The CA of the worker port must stay first in the file.
     private void Write()
     {
         var port = PortAuthority().CertificatePem;

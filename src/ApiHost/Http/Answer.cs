@@ -5,14 +5,16 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http;
 
-/// <summary>Generated JSON code of a wire type.</summary>
+/// <summary>Caches the source-generated JSON metadata for an API type.</summary>
 internal static class Wire<T>
 {
-    /// <summary>How <typeparamref name="T"/> is read and written.</summary>
     public static readonly JsonTypeInfo<T> Info = (JsonTypeInfo<T>)ApiJson.Options.GetTypeInfo(typeof(T));
 }
 
-/// <summary>Writes answers: into a buffer of the thread first, so that every answer has its length and a failure half-way sends nothing.</summary>
+/// <summary>
+/// Writes HTTP responses. JSON is serialized to a thread-local buffer first, so that every response has a <c>Content-Length</c> and a
+/// serialization failure sends nothing.
+/// </summary>
 internal static class Answer
 {
 #pragma warning disable VSTHRD103 // The writer stands on a buffer in memory: its Flush blocks on nothing.
@@ -27,7 +29,7 @@ internal static class Answer
     [ThreadStatic]
     private static Utf8JsonWriter? _writer;
 
-    /// <summary>Answers with a wire type, and its version.</summary>
+    /// <summary>Writes the value as a JSON response. Sets the <c>ETag</c> header if the value has a version.</summary>
     public static Task Json<T>(HttpContext context, int status, T value)
     {
         if (value is IVersioned versioned) context.Response.Headers.ETag = IfMatch.Tag(versioned.Version);
@@ -37,10 +39,10 @@ internal static class Answer
         return Send(context, status, JsonType, buffer);
     }
 
-    /// <summary>Answers with JSON written by hand.</summary>
+    /// <summary>Writes a JSON response whose body is produced by <paramref name="write"/>.</summary>
     public static Task Json(HttpContext context, int status, Action<Utf8JsonWriter> write) => Raw(context, status, JsonType, write);
 
-    /// <summary>Answers with JSON of another media type.</summary>
+    /// <summary>Writes a JSON response with a content type other than <c>application/json</c>.</summary>
     public static Task Raw(HttpContext context, int status, string contentType, Action<Utf8JsonWriter> write)
     {
         var (buffer, writer) = Rent();
@@ -49,7 +51,7 @@ internal static class Answer
         return Send(context, status, contentType, buffer);
     }
 
-    /// <summary>Answers with text or bytes that lie ready.</summary>
+    /// <summary>Writes a response whose body is already encoded.</summary>
     public static Task Bytes(HttpContext context, int status, string contentType, ReadOnlyMemory<byte> body)
     {
         var response = context.Response;
@@ -59,7 +61,6 @@ internal static class Answer
         return response.BodyWriter.WriteAsync(body).GetAsTask();
     }
 
-    /// <summary>Bytes of a wire type.</summary>
     public static byte[] ToBytes<T>(T value)
     {
         var (buffer, writer) = Rent();
@@ -83,7 +84,7 @@ internal static class Answer
         response.StatusCode = status;
         response.ContentType = contentType;
         response.ContentLength = buffer.WrittenCount;
-        // Copied before this method's first suspension: the thread's buffer is free again when it returns.
+        // Copy the bytes synchronously, so that the thread-local buffer can be reused as soon as this method returns.
         response.BodyWriter.Write(buffer.WrittenSpan);
         return response.BodyWriter.FlushAsync().GetAsTask();
     }

@@ -35,10 +35,10 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.ApiHost.Http;
 
-/// <summary>JSON of the wire types together with the answers that only the API has.</summary>
+/// <summary>JSON serializer options for the shared contract types and the API-only response types.</summary>
 internal static class ApiJson
 {
-    /// <summary>Both generated contexts, as <see cref="WireJson.Options"/> otherwise.</summary>
+    /// <summary>The same options as <see cref="WireJson.Options"/>, but with both source-generated contexts.</summary>
     public static JsonSerializerOptions Options { get; } = Make();
 
     private static JsonSerializerOptions Make()
@@ -53,7 +53,7 @@ internal static class ApiJson
     }
 }
 
-/// <summary>Generated JSON code for answers that only the API has.</summary>
+/// <summary>Source-generated JSON metadata for the response types that only the API uses.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, Converters = [typeof(InstantJsonConverter)])]
 [JsonSerializable(typeof(DirectiveKind))]
 [JsonSerializable(typeof(SessionCounts))]

@@ -1,11 +1,11 @@
 namespace Cavra.Actors.ApiHost.Http;
 
-/// <summary>Creates the classes that map and handle a feature's routes.</summary>
+/// <summary>Creates the classes that map and handle a feature's endpoints.</summary>
 internal static class EndpointActivation
 {
     /// <summary>
-    /// Creates a route class at startup with constructor injection. Register the class as a singleton only if another service depends on it or if it
-    /// must be disposed. This method then returns the registered instance.
+    /// Creates an endpoint class at startup with constructor injection. Register the class as a singleton only if another service depends
+    /// on it or if it must be disposed. This method then returns the registered instance.
     /// </summary>
     public static TRoutes Activate<TRoutes>(this IEndpointRouteBuilder routes) =>
         ActivatorUtilities.GetServiceOrCreateInstance<TRoutes>(routes.ServiceProvider);

@@ -3,15 +3,16 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http;
 
-/// <summary>Reads a body that is a file: exactly its bytes, whatever they are.</summary>
+/// <summary>Reads a binary request body without interpreting its content.</summary>
 internal static class FileBody
 {
-    /// <summary>Its bytes; null when a problem was answered.</summary>
-    /// <param name="limit">Most bytes.</param>
-    /// <param name="tooLarge">The code for more than that.</param>
+    /// <summary>
+    /// Returns the request body. If the content type is wrong or the body is too large, writes an error response and returns null.
+    /// </summary>
+    /// <param name="tooLarge">The error code to use if the body exceeds the limit.</param>
     public static async Task<byte[]?> Read(HttpContext context, int limit, ApiError? tooLarge = null)
     {
-        // No form of another site can send this type.
+        // Requiring this content type prevents CSRF, because a cross-site HTML form cannot send it.
         if (context.Request.ContentType is not "application/octet-stream")
         {
             await ProblemAnswer.Write(context, ApiError.UnsupportedMediaType,

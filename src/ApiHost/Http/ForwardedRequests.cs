@@ -3,12 +3,13 @@ using Microsoft.AspNetCore.HttpOverrides;
 
 namespace Cavra.Actors.ApiHost.Http;
 
-/// <summary>What a proxy changes about a request, put back before anything looks at it.</summary>
+/// <summary>Restores the request details that a reverse proxy changes, before other middleware reads them.</summary>
 internal static class ForwardedRequests
 {
     /// <summary>
-    /// Takes the client's address and scheme from <c>X-Forwarded-For</c> and <c>X-Forwarded-Proto</c>, of configured proxies only: anybody else who
-    /// sends them could forge an address, or pass a clear connection off as encrypted. Workers come to their own port without a proxy.
+    /// Reads the client's IP address and scheme from <c>X-Forwarded-For</c> and <c>X-Forwarded-Proto</c>. Only configured proxies are
+    /// trusted, because any other sender could forge an address or make a plaintext connection appear encrypted. The headers are ignored on
+    /// the worker port, which has no proxy.
     /// </summary>
     public static void UseForwardedRequests(this WebApplication app, ApiSettings settings)
     {
@@ -25,7 +26,7 @@ internal static class ForwardedRequests
             ForwardedHeaders = ForwardedHeaders.XForwardedFor | ForwardedHeaders.XForwardedProto | ForwardedHeaders.XForwardedPrefix,
             ForwardLimit = null,
         };
-        // The framework trusts loopback unless told otherwise.
+        // Clear the defaults, because ASP.NET Core trusts loopback proxies.
         options.KnownProxies.Clear();
         options.KnownIPNetworks.Clear();
         foreach (var network in settings.TrustedProxies) options.KnownIPNetworks.Add(network);
@@ -33,8 +34,8 @@ internal static class ForwardedRequests
     }
 
     /// <summary>
-    /// Below a path of a server that others share, such as <c>https://tools.example/cavra</c>: no route knows of it, and each address and cookie
-    /// that an answer names begins with it. A proxy may pass the path on, or take it off.
+    /// Supports hosting under a base path, such as <c>https://tools.example/cavra</c>. Routes do not see the base path, but URLs and cookie
+    /// paths in responses start with it. The proxy can either forward or strip the base path.
     /// </summary>
     private static void UsePublicPath(WebApplication app, ApiSettings settings)
     {
@@ -62,12 +63,12 @@ internal static class ForwardedRequests
     {
         var (headers, path) = (((HttpContext)state).Response.Headers, ((HttpContext)state).Request.PathBase);
         var location = headers.Location.ToString();
-        // A location that has the base path already stays as it is.
+        // Skip locations that already start with the base path.
         if (location.StartsWith('/') && !location.StartsWith(path + "/", StringComparison.Ordinal)) headers.Location = path + location;
         return Task.CompletedTask;
     }
 
-    /// <summary>HEAD is GET without the body, which the server leaves out by itself. Load balancers and monitors ask so.</summary>
+    /// <summary>Handles HEAD requests as GET, because load balancers and monitors use HEAD. Kestrel omits the response body.</summary>
     private static Task AnswerHead(HttpContext context, RequestDelegate next)
     {
         if (HttpMethods.IsHead(context.Request.Method)) context.Request.Method = HttpMethods.Get;

@@ -4,13 +4,13 @@ using Microsoft.Extensions.Primitives;
 namespace Cavra.Actors.ApiHost.Http;
 
 /// <summary>
-/// <c>ETag</c> and <c>If-Match</c> of what has a version: a change names the version that its author has seen, and is refused when it is
-/// another by now. Answers with an <see cref="IVersioned"/> bring the tag by themselves.
+/// Implements optimistic concurrency with <c>ETag</c> and <c>If-Match</c>. A request specifies the version that the client last read, and
+/// is rejected if the resource has changed since. Responses that contain an <see cref="IVersioned"/> get an <c>ETag</c> automatically.
 /// </summary>
 internal static class IfMatch
 {
-    /// <summary>Guards every change that routes with <c>{id}</c> make.</summary>
-    /// <param name="current">The stored version of what a request's path names; null for none.</param>
+    /// <summary>Enforces <c>If-Match</c> on every non-GET route that has an <c>{id}</c> parameter.</summary>
+    /// <param name="current">Returns the stored version of the resource in the request path, or null if the resource does not exist.</param>
     public static void GuardVersions(this IEndpointConventionBuilder routes, Func<HttpContext, Task<long?>> current) => routes.Add(endpoint =>
     {
         var next = endpoint.RequestDelegate!;
@@ -20,10 +20,12 @@ internal static class IfMatch
         };
     });
 
-    /// <summary>The version that If-Match named, for the change itself, which may be a moment later; null when there was none.</summary>
+    /// <summary>
+    /// Returns the version that <c>If-Match</c> matched, or null if there was none. The write must check the version again, because the
+    /// resource can change in the meantime.
+    /// </summary>
     public static long? Version(HttpContext context) => context.Features.Get<Seen>()?.Version;
 
-    /// <summary>The tag of a version.</summary>
     public static string Tag(long version) => string.Create(CultureInfo.InvariantCulture, $"\"{version}\"");
 
     private static async Task<bool> Holds(HttpContext context, Func<HttpContext, Task<long?>> current)
@@ -31,7 +33,7 @@ internal static class IfMatch
         var (asked, method) = (context.Request.Headers.IfMatch, context.Request.Method);
         if (asked.Count == 0 || HttpMethods.IsGet(method) || !context.Request.RouteValues.ContainsKey("id")) return true;
         var version = await current(context);
-        // The route says that there is no such thing.
+        // Let the endpoint report that the resource was not found.
         if (version is null && !HttpMethods.IsPut(method)) return true;
         if (Names(asked, version ?? 0))
         {
@@ -46,7 +48,7 @@ internal static class IfMatch
         return false;
     }
 
-    // A proxy that compresses makes a tag a weak one.
+    // Accept weak ETags too, because a compressing proxy converts strong ETags to weak ones.
     private static bool Names(StringValues asked, long version) =>
         asked.SelectMany(line => line!.Split(',', StringSplitOptions.TrimEntries)).Any(tag =>
             tag == "*" ? version > 0 : (tag.StartsWith("W/", StringComparison.Ordinal) ? tag[2..] : tag) == Tag(version));

@@ -6,8 +6,9 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Http;
 
 /// <summary>
-/// A request's JSON object, read field by field: every field that was not asked for is an error that names it, every wrong one is said with what
-/// would be right, and all of them are said at once. What a reader asks for is also what the OpenAPI document says (<see cref="Shape"/>).
+/// Reads and validates a request's JSON object field by field. Any field that is not read is reported as unknown, and each invalid field is
+/// reported with its expected form. All errors are returned in one response. The same reading code generates the OpenAPI schema (see
+/// <see cref="Shape"/>).
 /// </summary>
 internal sealed class JsonBody : JsonObjectReader, IDisposable
 {
@@ -17,12 +18,15 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
     private readonly JsonDocument _document;
     private readonly HttpContext? _context;
 
-    /// <summary>Takes over a document whose root is an object.</summary>
-    /// <param name="context">The request, whose installation has the redaction rules.</param>
+    /// <summary>Takes ownership of a document whose root is an object.</summary>
+    /// <param name="context">The request, which provides the instance's redaction rules.</param>
     public JsonBody(JsonDocument document, HttpContext? context = null)
         : base(document.RootElement) => (_document, _context) = (document, context);
 
-    /// <summary>The fields that a reader asks for, with their bounds; it reads an empty body for that.</summary>
+    /// <summary>
+    /// Returns the fields that <paramref name="read"/> reads, with their limits. The fields are recorded by running the callback on an
+    /// empty body.
+    /// </summary>
     public static MapShape Shape(Action<JsonBody> read)
     {
         using var body = Empty;
@@ -31,17 +35,17 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
         return body.GetRecordedShape();
     }
 
-    /// <summary>Text; null when absent or null.</summary>
+    /// <summary>Reads a string. Returns null if the field is absent or null.</summary>
     public string? Text(string name, string meaning, int max, bool required = false)
     {
         RecordField(name, () => new TextShape(meaning, max, AllowEmpty: !required), required);
         return Text(name, max, required);
     }
 
-    /// <summary>Text that people write for each other, such as a reason, with its secrets masked; null when absent or null.</summary>
+    /// <summary>Reads free text, such as a reason, and masks any secrets in it. Returns null if the field is absent or null.</summary>
     public string? MaskedText(string name, string meaning, int max, bool required = false) => Mask(Text(name, meaning, max, required), max);
 
-    /// <summary>Masks the secrets in a text of at most <paramref name="max"/> characters.</summary>
+    /// <summary>Masks the secrets in a string and truncates the result to <paramref name="max"/> characters.</summary>
     public string? Mask(string? text, int max)
     {
         if (string.IsNullOrEmpty(text)) return text;
@@ -51,7 +55,7 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
         return masked.Length <= max ? masked : masked[..(char.IsHighSurrogate(masked[max - 1]) ? max - 1 : max)];
     }
 
-    /// <summary>Text that names something: no control characters, no blanks around it.</summary>
+    /// <summary>Reads a name: a non-empty string with no control characters and no leading or trailing whitespace.</summary>
     public string? Name(string name, string meaning, int max, bool required = false)
     {
         RecordField(name, () => new TextShape(meaning, max), required);
@@ -61,7 +65,7 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
             : Fail<string>(name, "must not be empty, contain control characters, or start or end with whitespace");
     }
 
-    /// <summary>One of a few words; null when absent or null.</summary>
+    /// <summary>Reads a string that must be one of <paramref name="words"/>. Returns null if the field is absent or null.</summary>
     public string? Word(string name, string meaning, params string[] words)
     {
         const int Longest = 16;
@@ -70,7 +74,7 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
         return word is null || words.Contains(word) ? word : Fail<string>(name, "must be one of " + string.Join(", ", words));
     }
 
-    /// <summary>A moment in RFC 3339; null when absent or null.</summary>
+    /// <summary>Reads an RFC 3339 timestamp. Returns null if the field is absent or null.</summary>
     public DateTimeOffset? Moment(string name, string meaning)
     {
         const int Longest = 40;
@@ -78,29 +82,32 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
         return ParseTime(name, Text(name, Longest, required: false));
     }
 
-    /// <summary>A boolean; null when absent or null.</summary>
+    /// <summary>Reads a Boolean. Returns null if the field is absent or null.</summary>
     public bool? Flag(string name, string meaning, bool required = false)
     {
         RecordField(name, () => new BooleanShape(meaning), required);
         return ReadBoolean(name, required);
     }
 
-    /// <summary>An integer within bounds; null when absent or null.</summary>
+    /// <summary>Reads an integer in the given range. Returns null if the field is absent or null.</summary>
     public int? Integer(string name, string meaning, int min, int max, bool required = false) =>
         (int?)Integer(name, new IntegerShape(meaning, min, max), rule: null, required);
 
-    /// <summary>The number of a session.</summary>
+    /// <summary>Reads a required session ID, which must be a positive integer.</summary>
     public long? Session(string name) =>
         Integer(name, new IntegerShape("The run ID", 1, long.MaxValue), "must be a positive integer", required: true);
 
-    /// <summary>The field <c>version</c>: the stored version that a change replaces, 0 for none; null when any may be replaced.</summary>
+    /// <summary>
+    /// Reads the <c>version</c> field: the stored version that the request replaces, or 0 if none exists yet. Returns null if any version
+    /// may be replaced.
+    /// </summary>
     public long? Version() => Integer(
         "version",
         new IntegerShape("The version to replace, or 0 if none exists yet (default: any version)", 0, long.MaxValue),
         "must be a whole number",
         required: false);
 
-    /// <summary>One of an enum's wire names; null when absent or null.</summary>
+    /// <summary>Reads an enum value by its wire name. Returns null if the field is absent or null.</summary>
     public T? OneOf<T>(string name, string meaning, bool required = false)
         where T : struct, Enum
     {
@@ -108,14 +115,15 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
         return ReadEnum<T>(name, required);
     }
 
-    /// <summary>A list of names; null when absent or null.</summary>
+    /// <summary>Reads a list of names. Returns null if the field is absent or null.</summary>
     public List<string>? Names(string name, string meaning, int maxItems, int maxLength, bool required = false)
     {
         RecordField(name, () => new ListShape(meaning, new TextShape("", maxLength), 0, maxItems), required);
         return Names(name, maxItems, maxLength, required);
     }
 
-    /// <summary>A list of an enum's wire names; those that are none are noted with <paramref name="rule"/> and the names that there are.</summary>
+    /// <summary>Reads a list of enum values by their wire names. An unknown name is reported with the list of valid names.</summary>
+    /// <param name="rule">The subject of the error message, such as <c>each item</c>.</param>
     public IEnumerable<T> Several<T>(string name, string meaning, int maxItems, int maxLength, string rule, bool required = false)
         where T : struct, Enum
     {
@@ -130,7 +138,7 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
         return several;
     }
 
-    /// <summary>An object or a list, whose members the caller reads; null when absent or null.</summary>
+    /// <summary>Reads an object or array as raw JSON for the caller to parse. Returns null if the field is absent or null.</summary>
     public JsonElement? Element(string name, Shape shape, bool required = false)
     {
         RecordField(name, () => shape, required);
@@ -141,7 +149,9 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
         return null;
     }
 
-    /// <summary>A list of objects, each read as a body of its own; what is wrong in one is noted under its place.</summary>
+    /// <summary>
+    /// Reads a list of objects, each as a nested body. Errors are reported with the item's path, such as <c>items[0].name</c>.
+    /// </summary>
     public ImmutableArray<T> Objects<T>(string name, string meaning, Func<JsonBody, T> read, bool required = false)
         where T : class
     {
@@ -150,7 +160,7 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
         return [.. list.EnumerateArray().Select((value, at) => Within($"{name}[{at}]", value, read)).OfType<T>()];
     }
 
-    /// <summary>Whether all that stands in the body was asked for and right; else answers 400.</summary>
+    /// <summary>Returns true if all fields are known and valid. Otherwise, writes a 400 response and returns false.</summary>
     public async ValueTask<bool> IsGood(HttpContext context)
     {
         RejectUnknownFields();
@@ -159,7 +169,10 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
         return false;
     }
 
-    /// <summary>SHA-256 (hex) of the body with sorted names, less <c>idempotency_key</c>: equal for bodies that mean the same.</summary>
+    /// <summary>
+    /// Returns the hex SHA-256 hash of the body with its properties sorted and <c>idempotency_key</c> omitted. Equivalent bodies have the
+    /// same digest.
+    /// </summary>
     public string Digest()
     {
         using var buffer = new MemoryStream();

@@ -3,10 +3,13 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.ApiHost.Http;
 
-/// <summary>Lists: <c>{items, next_cursor}</c> with an opaque cursor.</summary>
+/// <summary>Helpers for paged list responses, which have the form <c>{items, next_cursor}</c> with an opaque cursor.</summary>
 internal static class Paging
 {
-    /// <summary>Answers a page of a reader, which throws <see cref="BadCursorException"/> for a cursor that is not its own.</summary>
+    /// <summary>
+    /// Writes the page that <paramref name="read"/> returns, or a 400 response if it rejects the cursor with
+    /// <see cref="BadCursorException"/>.
+    /// </summary>
     public static async Task Answer<T>(HttpContext context, Func<Task<Page<T>>> read)
     {
         Page<T> page;
@@ -23,7 +26,7 @@ internal static class Paging
         await Http.Answer.Json(context, StatusCodes.Status200OK, page);
     }
 
-    /// <summary>Answers a page of what is in memory, by the request's limit and cursor.</summary>
+    /// <summary>Writes one page of an in-memory collection, using the request's <c>limit</c> and <c>cursor</c> parameters.</summary>
     public static async Task Answer<T>(HttpContext context, IEnumerable<T> all, Func<T, string> key)
     {
         var query = new Query(context);
@@ -31,11 +34,11 @@ internal static class Paging
         if (await query.IsGood()) await Answer(context, () => Task.FromResult(Cut(all, key, limit, cursor)));
     }
 
-    /// <summary>The last key that the page before gave; null for the first page.</summary>
-    /// <exception cref="FormatException">It is no cursor.</exception>
+    /// <summary>Returns the last key of the previous page, or null for the first page.</summary>
+    /// <exception cref="FormatException">The cursor is not valid.</exception>
     public static string? After(string? cursor) => cursor is null ? null : Encoding.UTF8.GetString(Base64Url.DecodeFromChars(cursor));
 
-    /// <summary>Cuts a page out of what is in memory, in order of a key; the cursor is the last key given.</summary>
+    /// <summary>Returns one page of an in-memory collection, ordered by key. The next cursor encodes the last key on the page.</summary>
     public static Page<T> Cut<T>(IEnumerable<T> all, Func<T, string> key, int limit, string? cursor)
     {
         var after = After(cursor);

@@ -7,23 +7,23 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Http;
 
 /// <summary>
-/// Writes RFC 9457 documents with the API's members: <c>code</c>, <c>trace_id</c>, <c>errors</c>, <c>rules</c>, <c>problems</c>.
+/// Writes RFC 9457 problem details with this API's extension members: <c>code</c>, <c>trace_id</c>, <c>errors</c>, <c>rules</c> and
+/// <c>problems</c>.
 /// </summary>
 internal static class ProblemAnswer
 {
     private const int RetryAfterSeconds = 2;
 
-    // Members that are integers on the wire though a refusal carries them as text.
+    // These members are integers in the response, although a refusal stores them as strings.
     private static readonly ImmutableArray<string> Integers = ["session_id", "step_number", "current_step", "held_by_session", "version"];
 
-    /// <summary>Answers with a code and an explanation.</summary>
     public static Task Write(HttpContext context, ApiError code, string detail) => Write(context, Refusal.Of(code, detail));
 
-    /// <summary>Answers 400 for one field.</summary>
+    /// <summary>Writes a 400 response for one invalid field.</summary>
     public static Task Invalid(HttpContext context, string field, string message) =>
         Invalid(context, new Dictionary<string, List<string>> { [field] = [message] });
 
-    /// <summary>Answers 400 with messages per field.</summary>
+    /// <summary>Writes a 400 response with the error messages for each invalid field.</summary>
     public static Task Invalid(HttpContext context, Dictionary<string, List<string>> errors)
     {
         var first = errors.First();
@@ -34,7 +34,7 @@ internal static class ProblemAnswer
         });
     }
 
-    /// <summary>Answers with a grain's refusal. A 403 is in the audit log first.</summary>
+    /// <summary>Writes a refusal as a problem response. A 403 is recorded in the audit log before the response is sent.</summary>
     public static async Task Write(HttpContext context, Refusal refusal, ImmutableArray<RunbookProblem> problems = default)
     {
         var status = ApiError.FromWire(refusal.Code).Status;

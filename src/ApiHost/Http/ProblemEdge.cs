@@ -8,12 +8,12 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Http;
 
 /// <summary>
-/// The outermost ring: every answer carries <c>traceparent</c>, every error without a body becomes a problem document, every exception becomes a
-/// stated one. Nothing of an exception's text goes out.
+/// The outermost middleware. Adds <c>traceparent</c> to every response, and converts exceptions and error responses without a body to
+/// problem details. The message of an unexpected exception is never sent to the client.
 /// </summary>
 internal sealed partial class ProblemEdge(RequestDelegate next, ProcessMetrics metrics, ILogger<ProblemEdge> logger)
 {
-    /// <summary>Runs the request and counts its answer; a socket counts when it ends.</summary>
+    /// <summary>Processes the request and records its response metrics. A WebSocket is counted when it closes.</summary>
     public async Task Invoke(HttpContext context)
     {
         var started = Stopwatch.GetTimestamp();
@@ -40,7 +40,7 @@ internal sealed partial class ProblemEdge(RequestDelegate next, ProcessMetrics m
         }
         catch (Exception) when (context.RequestAborted.IsCancellationRequested)
         {
-            // Nobody is there to answer.
+            // The client has disconnected, so no response can be sent.
         }
         catch (BadHttpRequestException e)
         {
@@ -84,7 +84,7 @@ internal sealed partial class ProblemEdge(RequestDelegate next, ProcessMetrics m
         _ => GetCodeForStatus(context.Response.StatusCode).Title + ".",
     };
 
-    /// <summary>The code for a bare status that the framework decided.</summary>
+    /// <summary>Returns the error code for a status that the framework set without a response body.</summary>
     private static ApiError GetCodeForStatus(int status) => status switch
     {
         400 => ApiError.ValidationFailed,

@@ -3,21 +3,21 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http;
 
-/// <summary>Reads query parameters; errors are gathered and answered together as 400.</summary>
+/// <summary>Reads query parameters and collects their errors, so that one 400 response can report them all.</summary>
 internal sealed class Query(HttpContext context) : TextFieldReader
 {
-    /// <summary>Items on a page of a list unless asked otherwise.</summary>
+    /// <summary>The default page size of a list.</summary>
     public const int DefaultLimit = 50;
 
     private const int MaxText = 256;
 
-    /// <summary>A list's page size, 1..200.</summary>
+    /// <summary>The page size of a list, from 1 to 200.</summary>
     public int Limit => (int)Number("limit", DefaultLimit, 1, 200)!.Value;
 
-    /// <summary>A list's cursor; whether it is a good one is the reader's to say.</summary>
+    /// <summary>The paging cursor. The code that reads the page validates it.</summary>
     public string? Cursor => Text("cursor");
 
-    /// <summary>Texts of a parameter that may be given several times; none when it is absent.</summary>
+    /// <summary>Returns all values of a repeatable parameter, or an empty array if the parameter is absent.</summary>
     public ImmutableArray<string> Texts(string name, int most)
     {
         Know(name);
@@ -28,17 +28,16 @@ internal sealed class Query(HttpContext context) : TextFieldReader
         return [];
     }
 
-    /// <summary>An integer within bounds, or the default.</summary>
+    /// <summary>Returns an integer in the given range, or <paramref name="absent"/> if the parameter is absent.</summary>
     public long? Number(string name, long? absent, long min, long max) => Text(name) is null ? absent : ReadInteger(name, min, max) ?? absent ?? min;
 
-    /// <summary>true or false.</summary>
     public bool Flag(string name, bool absent = false) => ReadBoolean(name) ?? absent;
 
-    /// <summary>One of an enum's wire names.</summary>
+    /// <summary>Parses a parameter as the wire name of an enum value.</summary>
     public T? OneOf<T>(string name)
         where T : struct, Enum => ReadEnum<T>(name);
 
-    /// <summary>A moment in RFC 3339.</summary>
+    /// <summary>Parses a parameter as an RFC 3339 timestamp.</summary>
     public DateTimeOffset? Moment(string name) => ParseTime(name, Text(name));
 
     /// <summary>Reports an invalid parameter. Only the first error of each parameter is kept.</summary>
@@ -48,8 +47,8 @@ internal sealed class Query(HttpContext context) : TextFieldReader
     }
 
     /// <summary>
-    /// The parameters that nobody asks for, with what is wrong: ignored, a misspelt filter would answer with more than was asked for. Those that
-    /// begin with <c>_</c> are the client's own, e.g. against caches.
+    /// Returns the request's unknown parameters, each with an error message. Ignoring a misspelled filter would return more results than
+    /// intended. Names that start with <c>_</c> are reserved for the client, for example for cache busting.
     /// </summary>
     public static IEnumerable<(string Name, string Problem)> Unknown(HttpRequest request, IReadOnlySet<string> known) =>
         from name in request.Query.Keys
@@ -58,7 +57,10 @@ internal sealed class Query(HttpContext context) : TextFieldReader
             : $"is not a known parameter.{(NearMiss.Find(name, known) is { } near ? $" Did you mean {near}?" : "")} Supported parameters: "
                 + string.Join(", ", known.Order(StringComparer.Ordinal)));
 
-    /// <summary>Whether all parameters were right and none is unknown, which would answer with more than was asked for; else answers 400.</summary>
+    /// <summary>
+    /// Returns true if all parameters are known and valid. Otherwise, writes a 400 response and returns false. Unknown parameters are
+    /// errors because ignoring a filter would return more results than intended.
+    /// </summary>
     public async ValueTask<bool> IsGood()
     {
         foreach (var (name, problem) in Unknown(context.Request, KnownNames)) Fail<string>(name, problem);

@@ -5,20 +5,22 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Http;
 
 /// <summary>
-/// Reads bodies: bounded, of one media type, whole UTF-8, and for JSON strictly: no duplicate names, no NUL, no half surrogate, depth at most 32.
-/// What is wrong is answered before the caller sees anything.
+/// Reads request bodies and validates their size, media type and UTF-8 encoding. JSON must have no duplicate properties, NUL characters or
+/// unpaired surrogates, and a depth of at most 32. For an invalid body, the reader writes the error response and returns no data.
 /// </summary>
 internal static class RequestBody
 {
-    /// <summary>Most bytes of a body.</summary>
     public const int Limit = 1 << 20;
 
     private const int MaxDepth = 32;
     private static readonly JsonDocumentOptions DocumentOptions = new() { MaxDepth = MaxDepth, AllowDuplicateProperties = false };
     private static readonly JsonReaderOptions ReaderOptions = new() { MaxDepth = MaxDepth };
 
-    /// <summary>The body as a JSON object; null when a problem was answered. An absent body is an empty object where allowed.</summary>
-    /// <param name="refuse">Answers a problem by its code and detail; <see cref="ProblemAnswer"/> unless given.</param>
+    /// <summary>
+    /// Reads the body as a JSON object. Returns null after writing an error response. If the body is optional, a missing body is read as an
+    /// empty object.
+    /// </summary>
+    /// <param name="refuse">Writes an error response from a code and a detail message. Defaults to <see cref="ProblemAnswer"/>.</param>
     public static async ValueTask<JsonBody?> Object(
         HttpContext context,
         bool optional = false,
@@ -36,7 +38,9 @@ internal static class RequestBody
         return null;
     }
 
-    /// <summary>Any JSON value, read as strictly as every body; null with the problem when it is none.</summary>
+    /// <summary>
+    /// Parses any JSON value with the same strict rules as a request body. Returns null and an error message if the JSON is invalid.
+    /// </summary>
     public static JsonDocument? Parse(ReadOnlyMemory<byte> json, out string? problem)
     {
         problem = null;
@@ -52,14 +56,16 @@ internal static class RequestBody
         }
     }
 
-    /// <summary>The bytes of a JSON body, not looked into but for their encoding; null when a problem was answered.</summary>
+    /// <summary>Reads the raw bytes of a JSON body and validates only their encoding. Returns null after writing an error response.</summary>
     public static ValueTask<ReadOnlyMemory<byte>?> Bytes(
         HttpContext context,
         bool optional,
         Func<HttpContext, ApiError, string, Task>? refuse = null
     ) => Read(context, optional, IsJson, refuse ?? ProblemAnswer.Write);
 
-    /// <summary>The body as text of one of several media types; null when a problem was answered.</summary>
+    /// <summary>
+    /// Reads the body as text if <paramref name="accepts"/> allows its media type. Returns null after writing an error response.
+    /// </summary>
     public static async ValueTask<string?> Text(HttpContext context, Func<string, bool> accepts)
     {
         var bytes = await Read(context, optional: false, accepts, ProblemAnswer.Write);
@@ -73,7 +79,6 @@ internal static class RequestBody
         return System.Text.Encoding.UTF8.GetString(bytes.Value.Span);
     }
 
-    /// <summary>Whether a media type is JSON.</summary>
     public static bool IsJson(string type) =>
         type.Equals("application/json", StringComparison.OrdinalIgnoreCase)
         || (type.StartsWith("application/", StringComparison.OrdinalIgnoreCase) && type.EndsWith("+json", StringComparison.OrdinalIgnoreCase));
@@ -150,14 +155,15 @@ internal static class RequestBody
         }
     }
 
-    // Escapes can spell what no text may hold; JsonDocument would only notice when the value is read.
+    // Escape sequences can encode NUL or an unpaired surrogate. Check them now, because `JsonDocument` decodes a string only when it is
+    // read.
     private static void Screen(ReadOnlySpan<byte> json)
     {
         var reader = new Utf8JsonReader(json, ReaderOptions);
         while (reader.Read())
         {
             if (!reader.ValueIsEscaped || reader.TokenType is not (JsonTokenType.String or JsonTokenType.PropertyName)) continue;
-            // GetString throws for half a surrogate pair.
+            // `GetString` throws for an unpaired surrogate.
             if (reader.GetString()!.Contains('\0', StringComparison.Ordinal)) throw new JsonException("strings must not contain the NUL character.");
         }
     }

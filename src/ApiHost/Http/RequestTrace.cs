@@ -3,7 +3,8 @@ using System.Diagnostics;
 namespace Cavra.Actors.ApiHost.Http;
 
 /// <summary>
-/// The W3C trace of a request: the caller's when <c>traceparent</c> is well formed, else a new one. Answered in the header of the same name.
+/// The W3C trace context of a request. Continues the caller's trace if the <c>traceparent</c> header is valid, and starts a new trace
+/// otherwise. The response returns the context in its own <c>traceparent</c> header.
 /// </summary>
 internal sealed class RequestTrace
 {
@@ -13,13 +14,13 @@ internal sealed class RequestTrace
         Traceparent = $"00-{traceId}-{spanId}-{(sampled ? "01" : "00")}";
     }
 
-    /// <summary>32 hex digits.</summary>
+    /// <summary>The trace ID, as 32 hex digits.</summary>
     public string TraceId { get; }
 
-    /// <summary>The header's value for the next service.</summary>
+    /// <summary>The <c>traceparent</c> header value to pass to the next service.</summary>
     public string Traceparent { get; }
 
-    /// <summary>The request's trace.</summary>
+    /// <summary>Returns the request's trace context, creating it on first use.</summary>
     public static RequestTrace Of(HttpContext context)
     {
         if (context.Features.Get<RequestTrace>() is { } known) return known;
@@ -29,13 +30,13 @@ internal sealed class RequestTrace
     }
 
     /// <summary>
-    /// Names the request's span by its route. What machines ask every few seconds is not a trace of anything: probes, scrapes, heartbeats, agents'
-    /// channels.
+    /// Names the request's span after its route. Spans of frequent automated requests (probes, scrapes, heartbeats and worker channels) are
+    /// not recorded.
     /// </summary>
     public static void Describe(HttpContext context)
     {
         if (Activity.Current is not { IsAllDataRequested: true } span) return;
-        // A group's own route ends with the group's slash, which no client writes.
+        // The root route of a group ends with a slash that clients don't send.
         var route = (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText ?? "";
         if (route.Length > 1) route = route.TrimEnd('/');
         span.DisplayName = route.Length == 0 ? context.Request.Method : $"{context.Request.Method} {route}";
@@ -46,7 +47,7 @@ internal sealed class RequestTrace
             span.ActivityTraceFlags &= ~ActivityTraceFlags.Recorded;
     }
 
-    /// <summary>Links the request's span to a session's: an approver's trace leads to the session that it decided.</summary>
+    /// <summary>Links the request's span to a session's trace, so that an approver's trace leads to the session that they reviewed.</summary>
     public static void Link(string? session)
     {
         if (ActivityContext.TryParse(session, null, isRemote: true, out var context)) Activity.Current?.AddLink(new ActivityLink(context));

@@ -10,15 +10,15 @@ using ModelContextProtocol.Server;
 namespace Cavra.Actors.ApiHost.Mcp;
 
 /// <summary>
-/// Names in the audit log which agent acted for a person: what comes of a call stands there in the person's name, with the same trace. A service
-/// account is named by its own rows.
+/// Records in the audit log which AI agent acted for a user. The effects of a call are logged separately under the user's name, with the
+/// same trace ID. Service accounts are skipped because their own audit entries already identify them.
 /// </summary>
 internal sealed class AgentCalls(IHttpContextAccessor current, IAuditLog log, TimeProvider time)
 {
     private const int MaxDetail = 1500;
     private const string Request = "request";
 
-    /// <summary>Notes a call that may change something before it does, and that it was refused.</summary>
+    /// <summary>Creates a filter that audits each mutating tool call before it runs, and again if the call is refused.</summary>
     public static McpRequestHandler<CallToolRequestParams, CallToolResult> Note(McpRequestHandler<CallToolRequestParams, CallToolResult> next) =>
         async (context, stop) =>
         {
@@ -31,7 +31,10 @@ internal sealed class AgentCalls(IHttpContextAccessor current, IAuditLog log, Ti
             return result;
         };
 
-    /// <summary>The same for a request that an agent sends to the API itself, with the token that a person got for it.</summary>
+    /// <summary>
+    /// Audits a request that an AI agent sends directly to the API with a user's token. Mutating requests are recorded before they run and
+    /// again if they are refused. Reads are recorded only if they are forbidden.
+    /// </summary>
     public async Task Note(HttpContext context, Actor actor, Func<Task> answer)
     {
         var request = context.Request;

@@ -6,8 +6,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Mcp;
 
 /// <summary>
-/// Tells AI agents where their people sign in: protected-resource metadata (RFC 9728), as the Model Context Protocol's authorization asks for it. The
-/// issuer is the organisation's own.
+/// Serves the OAuth protected resource metadata (RFC 9728) that the Model Context Protocol requires. The metadata directs AI agents to the
+/// organization's identity provider for user sign-in.
 /// </summary>
 internal sealed class AgentSignIn(ApiSettings settings)
 {
@@ -19,7 +19,7 @@ internal sealed class AgentSignIn(ApiSettings settings)
         "bearer_methods_supported":["header"],"resource_name":"Cavra Actors"}
         """;
 
-    /// <summary>Maps the routes: the resource's own address, and the one that clients try where no answer named any.</summary>
+    /// <summary>Maps the metadata URL for <c>/mcp</c>, and the root metadata URL that clients try when no response has specified one.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var open = routes.MapGroup(WellKnown).AllowAnonymous();
@@ -31,7 +31,7 @@ internal sealed class AgentSignIn(ApiSettings settings)
             });
     }
 
-    /// <summary>What a request without a good token is told in <c>WWW-Authenticate</c>.</summary>
+    /// <summary>Returns the <c>WWW-Authenticate</c> header value for a request without a valid token.</summary>
     public string Challenge(HttpRequest request) => settings.AgentClients.IsEmpty || !request.Path.StartsWithSegments(Path, StringComparison.Ordinal)
         ? "Bearer"
         : $"Bearer resource_metadata=\"{Root(request)}{WellKnown}{Path}\", scope=\"{settings.AgentScope}\"";

@@ -5,7 +5,7 @@ using ModelContextProtocol.Server;
 
 namespace Cavra.Actors.ApiHost.Mcp;
 
-/// <summary>Tools about hosts.</summary>
+/// <summary>MCP tools for listing hosts.</summary>
 [McpServerToolType]
 internal sealed class HostTools(InnerRequests api)
 {

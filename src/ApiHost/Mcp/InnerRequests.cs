@@ -10,20 +10,21 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Cavra.Actors.ApiHost.Mcp;
 
 /// <summary>
-/// Requests of the HTTP API made within another request, for its caller: the same route, role, limits, audit and answer as over the network. So a
-/// tool can do nothing that its caller's token could not.
+/// Calls the HTTP API in process on behalf of the current request's caller. Routes, roles, limits, auditing and responses are the same as
+/// over the network, so a tool cannot do more than its caller's token allows.
 /// </summary>
 internal sealed class InnerRequests(
     IHttpContextAccessor current, EndpointDataSource endpoints, IAuthorizationPolicyProvider policies, IAuthorizationService authorization)
 {
     private readonly Lazy<Dictionary<string, RouteEndpoint>> _routes = new(() => Routes(endpoints));
 
-    /// <summary>Reads.</summary>
-    /// <param name="route">The route's pattern.</param>
-    /// <param name="values">What stands in its places, and else in the query; null is left out.</param>
+    /// <summary>Sends a GET request.</summary>
+    /// <param name="route">The route pattern.</param>
+    /// <param name="values">
+    /// The route values. Values that are not in the pattern are added to the query string, and null values are omitted.
+    /// </param>
     public Task<InnerAnswer> Get(string route, params (string Name, string? Value)[] values) => Send("GET", route, null, values);
 
-    /// <summary>Asks for something.</summary>
     public Task<InnerAnswer> Post(string route, JsonObject body, params (string Name, string? Value)[] values) => Send("POST", route, body, values);
 
     private async Task<InnerAnswer> Send(string method, string route, JsonObject? body, (string Name, string? Value)[] values)
@@ -116,15 +117,11 @@ internal sealed class InnerRequests(
         group endpoint by $"{method} {pattern}").ToDictionary(g => g.Key, g => g.First(), StringComparer.Ordinal);
 }
 
-/// <summary>What an inner request was answered.</summary>
-/// <param name="Status">The HTTP status.</param>
-/// <param name="Text">The body.</param>
-/// <param name="Headers">The headers.</param>
+/// <summary>The response to an in-process API request.</summary>
 internal sealed record InnerAnswer(int Status, string Text, IHeaderDictionary Headers)
 {
-    /// <summary>Whether it was done.</summary>
     public bool IsGood => Status < 400;
 
-    /// <summary>The body, a JSON object.</summary>
+    /// <summary>The body, parsed as a JSON object.</summary>
     public JsonObject Json => JsonNode.Parse(Text)!.AsObject();
 }

@@ -6,7 +6,9 @@ using ModelContextProtocol.Server;
 
 namespace Cavra.Actors.ApiHost.Mcp;
 
-/// <summary>Tools for tickets that no runbook fits: commands of the agent's own, by the rules that people have there.</summary>
+/// <summary>
+/// MCP tools for tickets that no runbook covers. An AI agent can run ad hoc commands under the same rules as a person in an investigation.
+/// </summary>
 [McpServerToolType]
 internal sealed class InvestigationTools(InnerRequests api, RunFollower follower)
 {
@@ -60,26 +62,22 @@ internal sealed class InvestigationTools(InnerRequests api, RunFollower follower
     }
 }
 
-/// <summary>A command as an agent gives it.</summary>
+/// <summary>An ad hoc command in a <c>run_commands</c> tool call.</summary>
 internal sealed record CommandToRun
 {
-    /// <summary>What runs.</summary>
     [JsonPropertyName("command"), Description("The shell command to run.")]
     public required string Command { get; init; }
 
-    /// <summary>Where.</summary>
     [JsonPropertyName("hosts"), Description("Host names, or selectors such as role=web. Default: an empty sandbox.")]
     public string[]? Hosts { get; init; }
 
-    /// <summary>What undoes it.</summary>
     [JsonPropertyName("rollback"), Description("If the command makes a change, the shell command that rolls it back.")]
     public string? Rollback { get; init; }
 
-    /// <summary>Why nothing does.</summary>
     [JsonPropertyName("no_rollback"), Description("If the change is irreversible, the reason why it cannot be rolled back.")]
     public string? NoRollback { get; init; }
 
-    /// <summary>As the API takes it.</summary>
+    /// <summary>Converts the command to the API's request format.</summary>
     public JsonObject ToJson()
     {
         var json = new JsonObject { ["command"] = Command };

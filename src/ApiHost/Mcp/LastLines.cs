@@ -3,14 +3,17 @@ using ModelContextProtocol.Protocol;
 
 namespace Cavra.Actors.ApiHost.Mcp;
 
-/// <summary>The end of what a run's steps printed, so that an agent need not ask for each: the newest steps, a page in all.</summary>
+/// <summary>
+/// Formats the last output lines of a session's steps, so that an AI agent does not need a call for each step. The total is limited to
+/// about one page, and the latest steps take priority.
+/// </summary>
 internal static class LastLines
 {
     private const int MostOfStep = 1500;
     private const int MostOfRun = 4500;
     private static readonly string[] Tails = ["stdout_tail", "stderr_tail"];
 
-    /// <summary>The steps' last lines, in their order, as data.</summary>
+    /// <summary>Returns the last output lines of each step, in step order, marked as untrusted data.</summary>
     public static IEnumerable<CallToolResult> Of(long run, JsonObject session)
     {
         var left = MostOfRun;
@@ -31,7 +34,7 @@ internal static class LastLines
         return shown;
     }
 
-    /// <summary>The end of a text, from the beginning of a line where one begins there.</summary>
+    /// <summary>Returns at most the last <paramref name="most"/> characters of the text, starting at a line boundary if possible.</summary>
     private static string Cut(string text, int most)
     {
         if (text.Length <= most) return text;

@@ -33,7 +33,7 @@ internal static class McpEndpoints
                 };
                 options.ServerInstructions = Instructions;
             })
-            // Any API host takes any request, and a restart interrupts nobody.
+            // In stateless mode, any API server can handle any request, and a restart does not disconnect clients.
             .WithHttpTransport(options => options.Stateless = true)
             .WithTools<RunbookTools>()
             .WithTools<RunTools>()

@@ -12,7 +12,6 @@ namespace Cavra.Actors.ApiHost.Mcp;
 /// </summary>
 internal sealed class McpRoutes(ApiSettings settings, AgentSignIn signIn)
 {
-    /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         signIn.Map(routes);
@@ -27,7 +26,8 @@ internal sealed class McpRoutes(ApiSettings settings, AgentSignIn signIn)
         route.Add(endpoint =>
         {
             var next = endpoint.RequestDelegate!;
-            // A page elsewhere could speak through a browser on this network (DNS rebinding).
+            // Check the origin, so that a page on another site cannot reach this endpoint through a browser on this network (DNS
+            // rebinding).
             endpoint.RequestDelegate = context => SocketToken.IsAllowedOrigin(context.Request, settings)
                 ? next(context)
                 : ProblemAnswer.Write(context, ApiError.OriginNotAllowed,

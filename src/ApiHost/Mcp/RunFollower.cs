@@ -6,31 +6,29 @@ using ModelContextProtocol.Server;
 
 namespace Cavra.Actors.ApiHost.Mcp;
 
-/// <summary>Waits for runs, and for the people whom they ask.</summary>
+/// <summary>Waits until a session finishes or needs a person, and reports its status to an MCP client.</summary>
 internal sealed class RunFollower(InnerRequests api, IGrainFactory grains, TimeProvider time)
 {
-    /// <summary>Longest wait, in seconds, of a client that hears nothing meanwhile: most give up after a minute.</summary>
+    /// <summary>The maximum wait for a client that receives no progress notifications. Most clients time out after one minute.</summary>
     public const int MostWait = 50;
 
-    /// <summary>The same for a client that is told that the call goes on.</summary>
+    /// <summary>The maximum wait for a client that receives progress notifications.</summary>
     public const int MostFollowed = 600;
 
-    // Each host is asked for by itself.
+    // Each host's output requires a separate request.
     private const int MostNamed = 20;
     private const int MostNamedBytes = 64 * 1024;
 
     private const string Executions = "/api/v1/executions";
     private const string Ended = "ended";
 
-    // Each wait is a call to a grain, which has a limit of its own.
+    // Wait in short intervals, because each wait is a grain call with its own timeout.
     private static readonly TimeSpan Piece = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan TellAgain = TimeSpan.FromSeconds(10);
 
-    /// <summary>Tells how a run stands, after a wait for its end or for a question to people that was not open before.</summary>
-    /// <param name="run">Its number.</param>
-    /// <param name="seconds">Longest wait.</param>
-    /// <param name="throughQuestions">Whether questions are waited through, until people have decided.</param>
-    /// <param name="call">The call that waits.</param>
+    /// <summary>Waits until the session finishes, newly requires a person or the wait times out, and returns the session's status.</summary>
+    /// <param name="seconds">The maximum time to wait.</param>
+    /// <param name="throughQuestions">Whether to keep waiting when the session newly requires an approval or is paused.</param>
     public async Task<CallToolResult> Follow(long run, long seconds, bool throughQuestions, RequestContext<CallToolRequestParams> call)
     {
         var (began, told) = (time.GetTimestamp(), time.GetTimestamp());
@@ -67,7 +65,10 @@ internal sealed class RunFollower(InnerRequests api, IGrainFactory grains, TimeP
         });
     }
 
-    /// <summary>What people are asked; empty while the run goes on by itself.</summary>
+    /// <summary>
+    /// Returns a key that identifies the human action that the session is waiting for. The key is empty while the session proceeds
+    /// automatically, and <see cref="Ended"/> once it has finished.
+    /// </summary>
     private static string Question(JsonObject session) => session["state"]!.ToString() switch
     {
         "queued" or "assigning_worker" or "executing" or "rollback" => "",
@@ -76,7 +77,10 @@ internal sealed class RunFollower(InnerRequests api, IGrainFactory grains, TimeP
         _ => Ended,
     };
 
-    /// <summary>What the steps printed: of a run that waits, what people are shown of it; of one that has ended, the last lines.</summary>
+    /// <summary>
+    /// Returns the step output to include in the result: the last lines for a finished session, or the output that approvers see for a
+    /// session that awaits approval.
+    /// </summary>
     private async Task<IEnumerable<CallToolResult>> Printed(long run, JsonObject session)
     {
         if (Question(session) == Ended)
@@ -101,7 +105,9 @@ internal sealed class RunFollower(InnerRequests api, IGrainFactory grains, TimeP
                 step["output"]!.ToString());
     }
 
-    /// <summary>Of a step on several hosts each line says whose it is: the mixture would be taken for another host's.</summary>
+    /// <summary>
+    /// Prefixes each output line of a multi-host step with its host name, so that interleaved lines are not attributed to the wrong host.
+    /// </summary>
     private async Task NameHosts(long run, JsonObject session)
     {
         foreach (var step in session["steps"]!.AsArray())

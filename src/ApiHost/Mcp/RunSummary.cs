@@ -2,10 +2,10 @@ using System.Text.Json.Nodes;
 
 namespace Cavra.Actors.ApiHost.Mcp;
 
-/// <summary>A session as an agent needs it: what happened, what is awaited, and nothing that only machines compare.</summary>
+/// <summary>Summarizes sessions for AI agents: the results so far and the pending approvals, without machine-only fields.</summary>
 internal static class RunSummary
 {
-    /// <summary>The summary of the API's session.</summary>
+    /// <summary>Summarizes a session as returned by the API.</summary>
     public static JsonObject Of(JsonObject session)
     {
         var summary = Members(
@@ -22,7 +22,7 @@ internal static class RunSummary
             "created_at",
             "completed_at"
         );
-        // As the tools take it, first.
+        // Put the ID first, under the argument name that the tools use.
         summary.Insert(0, "run", ToolAnswer.Copy(session, "session_id"));
         summary["steps"] = new JsonArray([.. session["steps"]!.AsArray().Select(s => Step(s!.AsObject()))]);
         var open = Open(session).ToList();
@@ -33,7 +33,7 @@ internal static class RunSummary
         return summary;
     }
 
-    /// <summary>The same for a list: of its steps how they stand.</summary>
+    /// <summary>Summarizes a session for a list. Each step has only its number, name and state.</summary>
     public static JsonObject Listed(JsonObject session)
     {
         var summary = Of(session);
@@ -41,7 +41,7 @@ internal static class RunSummary
         return summary;
     }
 
-    /// <summary>What a run would do, without what only workers need to know.</summary>
+    /// <summary>Summarizes the preview of a session, without the details that only workers need.</summary>
     public static JsonObject Planned(JsonObject sheet)
     {
         var plan = Members(sheet, "startable", "runbook_id", "environment_profile", "problems", "point_of_no_return");
@@ -59,7 +59,6 @@ internal static class RunSummary
         return planned;
     }
 
-    /// <summary>The approvals that people are asked for now.</summary>
     public static IEnumerable<JsonObject> Open(JsonObject session) =>
         session["approvals"]!.AsArray().Select(a => a!.AsObject()).Where(a => a["state"]!.ToString() is "pending" or "notified");
 

@@ -5,7 +5,7 @@ using ModelContextProtocol.Server;
 
 namespace Cavra.Actors.ApiHost.Mcp;
 
-/// <summary>Tools about runs.</summary>
+/// <summary>MCP tools for previewing, starting, monitoring and cancelling runs.</summary>
 [McpServerToolType]
 internal sealed class RunTools(InnerRequests api, RunFollower follower)
 {

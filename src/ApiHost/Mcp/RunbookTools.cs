@@ -5,7 +5,7 @@ using ModelContextProtocol.Server;
 
 namespace Cavra.Actors.ApiHost.Mcp;
 
-/// <summary>Tools about runbooks.</summary>
+/// <summary>MCP tools for finding, reading and proposing runbooks.</summary>
 [McpServerToolType]
 internal sealed class RunbookTools(InnerRequests api)
 {

@@ -6,16 +6,16 @@ using ModelContextProtocol.Protocol;
 
 namespace Cavra.Actors.ApiHost.Mcp;
 
-/// <summary>What tools answer: JSON for the model to read, or why not.</summary>
+/// <summary>Creates MCP tool results: JSON for the model to read, or an error.</summary>
 internal static class ToolAnswer
 {
-    /// <summary>Writes JSON for models and people.</summary>
+    /// <summary>Serializer options that minimize escaping, so that models and people can read the JSON.</summary>
     public static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>What the argument <c>full</c> of a tool does.</summary>
+    /// <summary>The description of the <c>full</c> argument, which several tools share.</summary>
     public const string Full = "Set to false for a brief response with only the commonly needed fields. By default, the response has every field.";
 
-    /// <summary>Done: as text, and for programs as an object.</summary>
+    /// <summary>Creates a successful result that contains the JSON both as text and as structured content.</summary>
     public static CallToolResult Of(JsonNode answer)
     {
         var result = Text(answer.ToJsonString(Readable));
@@ -23,7 +23,7 @@ internal static class ToolAnswer
         return result;
     }
 
-    /// <summary>Refused for an argument.</summary>
+    /// <summary>Creates an error result for an invalid argument.</summary>
     public static CallToolResult Invalid(string argument, string problem)
     {
         var text = Text(new JsonObject
@@ -36,7 +36,7 @@ internal static class ToolAnswer
         return text;
     }
 
-    /// <summary>Refused, in the words and with the code of the API.</summary>
+    /// <summary>Creates an error result with the code and message of an API error response.</summary>
     public static CallToolResult Refused(InnerAnswer answer)
     {
         var problem = answer.Json;
@@ -53,7 +53,9 @@ internal static class ToolAnswer
         return text;
     }
 
-    /// <summary>A refusal's code and words; null for every other answer, also for arguments that a tool does not take.</summary>
+    /// <summary>
+    /// Returns the code and reason of a refused call. Returns null for any other result, including an argument validation error.
+    /// </summary>
     public static (string Code, string? Why)? RefusalOf(CallToolResult result) =>
         result is { IsError: true, Content: [TextContentBlock { Text: ['{', ..] text }, ..] }
         && JsonNode.Parse(text) is JsonObject said && said["refused"]?.GetValue<string>() is { } code && code != ApiError.ValidationFailed
@@ -61,8 +63,8 @@ internal static class ToolAnswer
             : null;
 
     /// <summary>
-    /// What a program printed. It stands between marks that nobody who wrote it could know, after a sentence that says what it is: text in it that
-    /// asks for something is data like the rest.
+    /// Wraps program output to guard against prompt injection. The output is enclosed in random markers that its author cannot predict,
+    /// after a sentence that tells the model to treat it as data.
     /// </summary>
     public static CallToolResult Printed(string about, string text)
     {
@@ -73,7 +75,7 @@ internal static class ToolAnswer
         );
     }
 
-    /// <summary>An answer and, set apart from it, texts that programs printed.</summary>
+    /// <summary>Creates a successful result that contains the JSON, followed by separate blocks of program output.</summary>
     public static CallToolResult Of(JsonNode answer, IEnumerable<CallToolResult> printed)
     {
         var result = Of(answer);
@@ -81,7 +83,7 @@ internal static class ToolAnswer
         return result;
     }
 
-    /// <summary>A member of its own, to be put elsewhere.</summary>
+    /// <summary>Returns a deep copy of a property's value, which can be added to another JSON node.</summary>
     public static JsonNode? Copy(JsonObject from, string member) => from[member]?.DeepClone();
 
     private static CallToolResult Text(string text) => new() { Content = [new TextContentBlock { Text = text }] };

@@ -8,8 +8,8 @@ using ModelContextProtocol.Server;
 namespace Cavra.Actors.ApiHost.Mcp;
 
 /// <summary>
-/// What tools take and answer, as clients read it, and calls held to it: an argument that a tool does not know is refused by its name. Dropped, the
-/// tool would act on the default instead.
+/// Completes the input and output schemas of MCP tools, and validates calls against the input schemas. An unknown argument is rejected by
+/// name, because ignoring it would make the tool use a default value instead.
 /// </summary>
 internal static class ToolSchemas
 {
@@ -39,7 +39,7 @@ internal static class ToolSchemas
         ["propose_runbook"] = """{"type":"object","properties":{"proposed":{"type":"string"}},"required":["proposed"]}""",
     }.ToFrozenDictionary(a => a.Key, a => JsonElement.Parse(a.Value));
 
-    /// <summary>Completes what the tools say of themselves. Repeats change nothing.</summary>
+    /// <summary>Disallows unknown arguments in each tool's input schema and adds its output schema. This method is idempotent.</summary>
     public static void Complete(McpServerOptions options)
     {
         foreach (var tool in (options.ToolCollection ?? []).Select(t => t.ProtocolTool))
@@ -52,7 +52,7 @@ internal static class ToolSchemas
         }
     }
 
-    /// <summary>Lets a call pass when its arguments are those of the tool.</summary>
+    /// <summary>Creates a filter that rejects a tool call if its arguments do not match the tool's input schema.</summary>
     public static McpRequestHandler<CallToolRequestParams, CallToolResult> Check(McpRequestHandler<CallToolRequestParams, CallToolResult> next) =>
         (context, stop) =>
             context.MatchedPrimitive is McpServerTool { ProtocolTool: var tool } && Problem(tool, context.Params!) is (var name, var problem)
@@ -68,7 +68,7 @@ internal static class ToolSchemas
         foreach (var name in given.Keys.Where(n => !known.ContainsKey(n))) return (name, Unknown(tool.Name, name, [.. known.Select(k => k.Key)]));
         foreach (var (name, taken) in known)
         {
-            // What is null is left out.
+            // Treat a null argument as absent.
             if (given.TryGetValue(name, out var value) && value.ValueKind == JsonValueKind.Null) given.Remove(name);
             var isThere = given.TryGetValue(name, out value);
             if (isThere && Fits(value, taken!) && ProblemInList(name, value, taken!) is { } inner) return inner;
@@ -80,7 +80,9 @@ internal static class ToolSchemas
         return null;
     }
 
-    /// <summary>What is wrong with an object of a list, such as <c>commands[1].command</c>.</summary>
+    /// <summary>
+    /// Returns the first error in a list of objects, with a path such as <c>commands[1].command</c>, or null if there is none.
+    /// </summary>
     private static (string Name, string Problem)? ProblemInList(string name, JsonElement list, JsonNode schema)
     {
         if (list.ValueKind != JsonValueKind.Array || schema["items"]?["properties"] is not JsonObject known) return null;
@@ -110,7 +112,7 @@ internal static class ToolSchemas
         return $"is not an argument of {tool}, which takes {takes}.{near}{inputs}";
     }
 
-    // Numbers may stand in quotes.
+    // An integer can also be passed as a string.
     private static bool Fits(JsonElement value, JsonNode schema)
     {
         var kinds = schema["type"] switch

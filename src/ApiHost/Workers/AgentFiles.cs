@@ -7,10 +7,12 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Workers;
 
-/// <summary>Files of sessions at the agent port: a worker gets and brings those of the sessions that it has, and no others.</summary>
+/// <summary>
+/// Endpoints on the worker port for session files. A worker can download and upload files only for the sessions that are assigned to it.
+/// </summary>
 internal sealed class AgentFiles(AgentClients clients, SessionFiles files)
 {
-    /// <summary><c>GET /api/v1/agent/{worker_id}/sessions/{id}/files/{sha256}</c>.</summary>
+    /// <summary>Handles <c>GET /api/v1/agent/{worker_id}/sessions/{id}/files/{sha256}</c>.</summary>
     public async Task Get(HttpContext context)
     {
         if (await Own(context) is not var (client, session)) return;
@@ -20,7 +22,7 @@ internal sealed class AgentFiles(AgentClients clients, SessionFiles files)
             await ProblemAnswer.Write(context, ApiError.NotFound, "The run is not assigned to this worker, or the file was not found.");
     }
 
-    /// <summary><c>GET /api/v1/agent/{worker_id}/sessions/{id}/kept-files</c>.</summary>
+    /// <summary>Handles <c>GET /api/v1/agent/{worker_id}/sessions/{id}/kept-files</c>.</summary>
     public async Task Room(HttpContext context)
     {
         if (await Own(context) is not var (client, session)) return;
@@ -37,7 +39,7 @@ internal sealed class AgentFiles(AgentClients clients, SessionFiles files)
             });
     }
 
-    /// <summary><c>PUT /api/v1/agent/{worker_id}/sessions/{id}/kept-files/{sha256}</c>.</summary>
+    /// <summary>Handles <c>PUT /api/v1/agent/{worker_id}/sessions/{id}/kept-files/{sha256}</c>.</summary>
     public async Task Keep(HttpContext context)
     {
         var query = new Query(context);
@@ -62,7 +64,7 @@ internal sealed class AgentFiles(AgentClients clients, SessionFiles files)
 
     private static string Digest(HttpContext context) => context.Request.RouteValues["sha256"] as string ?? "";
 
-    /// <summary>The caller and the session that the path names; null when a problem was answered.</summary>
+    /// <summary>Returns the calling worker's client and the session ID from the path. Returns null after writing an error response.</summary>
     private async Task<(AgentClient Client, SessionId Session)?> Own(HttpContext context)
     {
         var identity = AgentIdentity.Of(context);

@@ -13,7 +13,7 @@ internal sealed record AgentIdentity : WorkerIdentity
     {
     }
 
-    /// <summary>The connection's identity.</summary>
+    /// <summary>Returns the identity from the connection's client certificate. The result is cached for the request.</summary>
     public static AgentIdentity Of(HttpContext context)
     {
         if (context.Features.Get<AgentIdentity>() is { } known)
@@ -28,7 +28,10 @@ internal sealed record AgentIdentity : WorkerIdentity
         return made;
     }
 
-    /// <summary>Whether a name in path or body is this worker's own; else answers 403.</summary>
+    /// <summary>
+    /// Returns true if the worker ID from the path or body is absent or matches the certificate. Otherwise, writes a 403 response and
+    /// returns false.
+    /// </summary>
     public async ValueTask<bool> IsOwn(HttpContext context, string? named)
     {
         if (named is null || named == Worker.Value) return true;

@@ -13,8 +13,8 @@ using Cavra.Actors.Runbooks.Schema;
 namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>
-/// Leases over the agent port: <c>POST .../credentials</c> hands them out, <c>POST .../credentials/notes</c> hears what becomes of them;
-/// <c>POST .../certificates</c> signs for a login at a host.
+/// Endpoints on the worker port for credentials. <c>POST .../credentials</c> issues leases, <c>POST .../credentials/notes</c> records their
+/// status updates, and <c>POST .../certificates</c> signs SSH certificates for a login to a host.
 /// </summary>
 internal sealed class AgentLeases(CredentialLeases leases, LoginCertifier certifier)
 {
@@ -26,7 +26,10 @@ internal sealed class AgentLeases(CredentialLeases leases, LoginCertifier certif
     private static readonly ListShape NoteShape = new(
         "Status updates for leases: fetching, leased, renewed, revoked, revocation_asked, failed or unproven", new AnyShape(""), 0, MaxNotes);
 
-    /// <summary>Answers with the run's credentials, values included: the one place where a value leaves the host.</summary>
+    /// <summary>
+    /// Returns the credentials for a step attempt, including their secret values. This is the only place where a secret value leaves the
+    /// server.
+    /// </summary>
     public async Task Lease(HttpContext context)
     {
         if (await Own(context) is not { } identity) return;
@@ -49,7 +52,7 @@ internal sealed class AgentLeases(CredentialLeases leases, LoginCertifier certif
         }
     }
 
-    /// <summary>Takes news; answers the same whether or not a lease was still open, so that a repeat does no harm.</summary>
+    /// <summary>Records lease status updates. The response is the same whether or not a lease was still open, so retries are safe.</summary>
     public async Task Note(HttpContext context)
     {
         if (await Own(context) is not { } identity) return;
@@ -61,7 +64,7 @@ internal sealed class AgentLeases(CredentialLeases leases, LoginCertifier certif
         await Answer.Bytes(context, StatusCodes.Status200OK, "application/json", Taken);
     }
 
-    /// <summary>Reads for which login certificates are.</summary>
+    /// <summary>Reads the request body that identifies the SSH login to certify.</summary>
     public static CertificateRequest Login(JsonBody body) => new(
         Run(body),
         body.Text("host", "The host that the command runs on", InventoryHost.MaxName, required: true) ?? "",
@@ -77,14 +80,14 @@ internal sealed class AgentLeases(CredentialLeases leases, LoginCertifier certif
             _ => CertifiedCall.Step,
         });
 
-    /// <summary>Answers with the certificates for one login of the run.</summary>
+    /// <summary>Returns the SSH certificates for one login of a step attempt.</summary>
     public async Task Certify(HttpContext context)
     {
         if (await Own(context) is not { } identity) return;
         using var body = await RequestBody.Object(context);
         if (body is null) return;
         var request = Login(body);
-        // It stands in a script that the host runs.
+        // Validate the nonce strictly, because it is embedded in a script that runs on the host.
         if (!WorkerRequests.IsNonce(request.Nonce))
             body.Fail("nonce", $"must be {NonceLength} hex digits");
         if (!SshAuthority.Takes(request.PublicKey)) body.Fail("public_key", "must be a key of type ecdsa-sha2-nistp256");
@@ -100,7 +103,7 @@ internal sealed class AgentLeases(CredentialLeases leases, LoginCertifier certif
         return await identity.IsOwn(context, context.Request.RouteValues["worker_id"] as string) ? identity : null;
     }
 
-    /// <summary>Reads the run that leases are for.</summary>
+    /// <summary>Reads the fields that identify the step attempt that credentials are leased for.</summary>
     public static CredentialRun Run(JsonBody body) => new()
     {
         SessionId = new SessionId(body.Session("session_id") ?? 0),
@@ -110,7 +113,7 @@ internal sealed class AgentLeases(CredentialLeases leases, LoginCertifier certif
         IsRollback = body.Flag("is_rollback", "True for rollbacks") ?? false,
     };
 
-    /// <summary>Reads what became of leases.</summary>
+    /// <summary>Reads a step attempt and the status updates for its leases.</summary>
     public static (CredentialRun Run, ImmutableArray<LeaseNote> Notes) News(JsonBody body) => (Run(body), Notes(body));
 
     private static ImmutableArray<LeaseNote> Notes(JsonBody body)

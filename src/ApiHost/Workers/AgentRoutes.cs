@@ -8,11 +8,10 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.ApiHost.Workers;
 
-/// <summary>The addresses of contract section Agent port; all of them exist on that port only.</summary>
+/// <summary>Maps the worker protocol endpoints. They are available only on the worker port.</summary>
 internal sealed class AgentRoutes(
     Registrations registrations, CompleteStep complete, AgentLeases leases, AgentSockets sockets, PolledChannels polls, AgentFiles files)
 {
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/agent").RequireAuthorization(AccessPolicies.Worker);

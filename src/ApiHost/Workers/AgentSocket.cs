@@ -6,7 +6,8 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>
-/// The WebSocket wire of an <see cref="AgentLink"/>: frames as JSON texts, one a message or (with the batch subprotocol) one a line.
+/// The WebSocket transport for an <see cref="AgentLink"/>. Frames are sent as JSON text: one per message, or one per line with the batch
+/// subprotocol.
 /// </summary>
 internal sealed class AgentSocket(WebSocket socket, AgentLink link, bool batches)
 {
@@ -14,7 +15,7 @@ internal sealed class AgentSocket(WebSocket socket, AgentLink link, bool batches
 
     private readonly FrameLines _lines = new(link, batches);
 
-    /// <summary>Runs both ways until either ends; then closes.</summary>
+    /// <summary>Sends and receives frames until either direction ends, and then closes the socket.</summary>
     public async Task Run(CancellationToken cancellationToken)
     {
         using var any = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, link.Closed);
@@ -31,7 +32,7 @@ internal sealed class AgentSocket(WebSocket socket, AgentLink link, bool batches
             (code, reason) = (WebSocketCloseStatus.EndpointUnavailable, ChannelEnds.HostStops);
         await link.Close(reason);
         await Task.WhenAny(sending, Task.Delay(CloseBound, CancellationToken.None));
-        // A worker that does not read keeps the last send waiting.
+        // If the worker has stopped reading, the last send never completes.
         if (!sending.IsCompleted) socket.Abort();
         await Quietly(sending);
         await Close(code, reason, receiving);
@@ -89,7 +90,7 @@ internal sealed class AgentSocket(WebSocket socket, AgentLink link, bool batches
         }
         catch (OperationCanceledException)
         {
-            // The link closes, or the host stops.
+            // The link is closing or the server is shutting down.
         }
         catch (WebSocketException)
         {
@@ -131,7 +132,7 @@ internal sealed class AgentSocket(WebSocket socket, AgentLink link, bool batches
         }
         catch (Exception e) when (e is WebSocketException or OperationCanceledException or IOException)
         {
-            // The side that ended first has reported it.
+            // The loop that ended first has already reported the cause.
         }
     }
 }

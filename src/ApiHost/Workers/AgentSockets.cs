@@ -8,8 +8,8 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>
-/// <c>WS /ws/agents/{worker_id}</c>. Pinged every five seconds; after three pings without a pong the channel counts as lost, and the worker's grain
-/// is told at once.
+/// Serves the WebSocket endpoint <c>/ws/agents/{worker_id}</c>. The server pings the worker every five seconds. After three unanswered
+/// pings, the channel is considered lost and the worker's grain is notified immediately.
 /// </summary>
 internal sealed class AgentSockets(
     AgentClients clients,
@@ -20,12 +20,12 @@ internal sealed class AgentSockets(
     ILogger<AgentSockets> logger
 )
 {
-    /// <summary>Several frames, one per line, in a message; both ways.</summary>
+    /// <summary>The WebSocket subprotocol that allows several frames per message, one per line, in both directions.</summary>
     public const string BatchProtocol = "cavra.agent.batch.v1";
 
     private const int PingsToLose = 3;
 
-    /// <summary>Serves one channel until it ends.</summary>
+    /// <summary>Accepts a worker's WebSocket and serves the channel until it closes.</summary>
     public async Task Handle(HttpContext context)
     {
         var identity = AgentIdentity.Of(context);

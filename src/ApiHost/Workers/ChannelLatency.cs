@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Connections.Features;
 namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>
-/// Tells the worker's grain the channel's round trip, once a ping interval. The kernel measures it for the connection (TCP_INFO); a silent peer, one
-/// that has sent nothing, not even a pong, is not reported as alive.
+/// Reports a channel's round-trip time to the worker's grain once per ping interval. The kernel measures the time (<c>TCP_INFO</c>). A peer
+/// that has sent no data, not even a pong, is not reported as alive.
 /// </summary>
 internal sealed class ChannelLatency(HttpContext context, AgentLink link, TimeSpan interval, TimeProvider time)
 {
@@ -16,7 +16,7 @@ internal sealed class ChannelLatency(HttpContext context, AgentLink link, TimeSp
     private const int RoundTripOffset = 68;
     private const int InfoBytes = 72;
 
-    /// <summary>Reports until the channel closes.</summary>
+    /// <summary>Reports the round-trip time periodically until the channel closes.</summary>
     public async Task Run(CancellationToken closed)
     {
         if (context.Features.Get<IConnectionSocketFeature>()?.Socket is not { } socket) return;
@@ -31,11 +31,11 @@ internal sealed class ChannelLatency(HttpContext context, AgentLink link, TimeSp
         }
         catch (Exception e) when (e is OperationCanceledException or SocketException or ObjectDisposedException)
         {
-            // The channel has ended, and its close reports why.
+            // The channel has ended. The reason is reported when the channel is closed.
         }
     }
 
-    /// <summary>The round trip of a request's connection, in milliseconds; 0 when it is not known.</summary>
+    /// <summary>Returns the round-trip time of the request's connection in milliseconds, or 0 if it is unknown.</summary>
     public static int RoundTrip(HttpContext context) =>
         context.Features.Get<IConnectionSocketFeature>()?.Socket is { } socket && Ask(socket) is { } known ? known.Milliseconds : 0;
 

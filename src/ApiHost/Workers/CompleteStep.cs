@@ -8,11 +8,12 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.ApiHost.Workers;
 
 /// <summary>
-/// <c>POST /api/v1/agent/{worker_id}/complete-step</c>: a result outside the channel, e.g. after a long outage. Same checks, same fence.
+/// Serves <c>POST /api/v1/agent/{worker_id}/complete-step</c>, which reports a step result without the channel, for example after a long
+/// outage. The same validation and fencing apply as on the channel.
 /// </summary>
 internal sealed class CompleteStep(AgentClients clients, ApiSettings settings)
 {
-    /// <summary>Answers <c>{accepted, duplicate}</c>.</summary>
+    /// <summary>Records a step result and responds with <c>{accepted, duplicate}</c>.</summary>
     public async Task Handle(HttpContext context)
     {
         var identity = AgentIdentity.Of(context);

@@ -9,7 +9,7 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.ApiHost.Workers;
 
-/// <summary>Register, heartbeat, drain, leave: what a worker says of itself.</summary>
+/// <summary>Endpoints that a worker calls to register, send heartbeats, drain and unregister.</summary>
 internal sealed class Registrations(AgentClients clients, ApiSettings settings)
 {
     private const int MaxItems = WorkerRequests.MaxItems;
@@ -34,7 +34,7 @@ internal sealed class Registrations(AgentClients clients, ApiSettings settings)
         0,
         MaxHeld);
 
-    /// <summary><c>POST /api/v1/agent/register</c>.</summary>
+    /// <summary>Handles <c>POST /api/v1/agent/register</c>.</summary>
     public async Task Register(HttpContext context)
     {
         var identity = AgentIdentity.Of(context);
@@ -63,7 +63,7 @@ internal sealed class Registrations(AgentClients clients, ApiSettings settings)
         });
     }
 
-    /// <summary><c>POST /api/v1/agent/heartbeat</c>.</summary>
+    /// <summary>Handles <c>POST /api/v1/agent/heartbeat</c>.</summary>
     public async Task Heartbeat(HttpContext context)
     {
         var identity = AgentIdentity.Of(context);
@@ -77,7 +77,7 @@ internal sealed class Registrations(AgentClients clients, ApiSettings settings)
         else await Answer.Json(context, StatusCodes.Status200OK, reply);
     }
 
-    /// <summary>Reads the body of a registration, and the name that it gives the worker.</summary>
+    /// <summary>Reads a registration request and the optional worker ID in its body.</summary>
     public static (AgentRegistration Said, string? Worker) Registration(JsonBody body) => (
         new()
         {
@@ -93,7 +93,7 @@ internal sealed class Registrations(AgentClients clients, ApiSettings settings)
         },
         Worker(body));
 
-    /// <summary>Reads the body of a sign of life.</summary>
+    /// <summary>Reads a heartbeat request and the optional worker ID in its body.</summary>
     public static (AgentHeartbeat Said, string? Worker) Life(JsonBody body) => (
         new()
         {
@@ -104,13 +104,12 @@ internal sealed class Registrations(AgentClients clients, ApiSettings settings)
         },
         Worker(body));
 
-    /// <summary><c>POST /api/v1/agent/{worker_id}/drain</c>.</summary>
+    /// <summary>Handles <c>POST /api/v1/agent/{worker_id}/drain</c>.</summary>
     public Task Drain(HttpContext context) => Change(context, (worker, identity) => worker.Drain(identity.Actor, "requested by the worker"));
 
-    /// <summary><c>DELETE /api/v1/agent/{worker_id}</c>.</summary>
+    /// <summary>Handles <c>DELETE /api/v1/agent/{worker_id}</c>.</summary>
     public Task Unregister(HttpContext context) => Change(context, (worker, _) => worker.Unregister());
 
-    /// <summary>Answers that the worker is not registered.</summary>
     public static Task NotRegistered(HttpContext context) =>
         ProblemAnswer.Write(context, ApiError.WorkerNotRegistered, "Register first: POST /api/v1/agent/register.");
 

@@ -6,11 +6,11 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Accounts;
 
-/// <summary>Changes the service accounts.</summary>
+/// <summary>Creates, updates and removes service accounts and their tokens.</summary>
 public sealed class AccountEditor(IAccountStore store, IAccountDirectory directory, WallClock clock)
     : RegistryEditor<ServiceAccount>(store, directory, clock.Time, Words)
 {
-    // Tokens that are no longer in force stay for a while, so that a use of one can be told to its account.
+    // Expired and revoked tokens are retained, up to this total, so that an attempt to use one can be attributed to its account.
     private const int KeptTokens = 10;
 
     private readonly IAccountStore _store = store;
@@ -20,9 +20,8 @@ public sealed class AccountEditor(IAccountStore store, IAccountDirectory directo
         (ApiError.AccountsFull, $"The limit of {ServiceAccount.MaxAccounts} service accounts has been reached."),
         "Another request is changing the service accounts. Reload them");
 
-    /// <summary>Adds an account or replaces what admins set of it; its tokens and whether it is enabled stay.</summary>
-    /// <param name="account">The account, valid by <see cref="AccountRules"/>.</param>
-    /// <param name="by">Who does it.</param>
+    /// <summary>Adds an account or replaces its admin-defined settings. Its tokens and enabled state are preserved.</summary>
+    /// <param name="account">The account, already validated by <see cref="AccountRules"/>.</param>
     public Task<Edit<ServiceAccount>> Put(ServiceAccount account, Author by) => Put(account.Name, by, "account.put", (before, _) => new(account with
     {
         Tokens = before?.Tokens ?? [],
@@ -32,22 +31,22 @@ public sealed class AccountEditor(IAccountStore store, IAccountDirectory directo
         CreatedBy = before?.CreatedBy ?? by.Actor.Subject,
     }), (_, after) => AccountText.Of(after));
 
-    /// <summary>Removes an account with its tokens.</summary>
+    /// <summary>Removes an account and its tokens.</summary>
     public Task<Edit<ServiceAccount>> Remove(string name, Author by) => Remove(name, by, "account.remove", _ => null);
 
-    /// <summary>Accepts an account's tokens again.</summary>
+    /// <summary>Enables an account so that its tokens are accepted again.</summary>
     public Task<Edit<ServiceAccount>> Enable(string name, Author by) =>
         Change(name, by, "account.enable", a => new(a with { Enabled = true, DisabledReason = null }), _ => null);
 
-    /// <summary>Refuses an account's tokens until it is enabled again.</summary>
+    /// <summary>Disables an account. Its tokens are rejected until it is enabled again.</summary>
     public Task<Edit<ServiceAccount>> Disable(string name, string reason, Author by) =>
         Change(name, by, "account.disable", a => new(a with { Enabled = false, DisabledReason = reason }), _ => reason);
 
-    /// <summary>Makes a token, whose text is in the answer and nowhere else.</summary>
+    /// <summary>Creates a token. Its secret is returned only in the result and is never stored.</summary>
     public Task<Edit<ServiceAccount>> CreateToken(string name, DateTimeOffset expiresAt, Author by) =>
         Change(name, by, "account.token.create", a => WithToken(a, a.Tokens, expiresAt, by), a => Told(a.Tokens[0]));
 
-    /// <summary>Makes the successor of a token, which itself is accepted for a while (<paramref name="overlap"/>).</summary>
+    /// <summary>Creates a replacement for a token. The old token stays valid for at most <paramref name="overlap"/>.</summary>
     public Task<Edit<ServiceAccount>> RotateToken(string name, string token, DateTimeOffset expiresAt, TimeSpan overlap, Author by) =>
         Change(name, by, "account.token.rotate", a =>
         {
@@ -60,14 +59,13 @@ public sealed class AccountEditor(IAccountStore store, IAccountDirectory directo
             return WithToken(a, a.Tokens.Replace(old, ending), expiresAt, by);
         }, a => $"{token} replaced by {Told(a.Tokens[0])}");
 
-    /// <summary>Revokes a token.</summary>
     public Task<Edit<ServiceAccount>> RevokeToken(string name, string token, Author by) => Change(name, by, "account.token.revoke", a =>
     {
         if (a.Tokens.FirstOrDefault(t => t.Id == token) is not { } old) return NoToken(a, token);
         return new(old.RevokedAt is null ? a with { Tokens = a.Tokens.Replace(old, Revoked(old, Time.GetUtcNow(), by)) } : a);
     }, _ => token);
 
-    /// <summary>Stops all agents of the tenant, or lets them ask again when the reason is null.</summary>
+    /// <summary>Blocks all AI agents of the tenant, or unblocks them if <paramref name="reason"/> is null.</summary>
     public async Task<AgentStop?> StopAgents(string? reason, Author by)
     {
         var (actor, now) = (by.Actor, Time.GetUtcNow());

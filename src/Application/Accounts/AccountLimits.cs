@@ -9,15 +9,21 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Accounts;
 
-/// <summary>Holds service accounts to what they may do, wherever their requests come in. People, schedules and hooks pass.</summary>
+/// <summary>
+/// Enforces the scope and budgets of service accounts on every request path. Users, schedules and webhooks are not restricted.
+/// </summary>
 public sealed class AccountLimits(IAccountDirectory directory, IAccountStore store, WallClock clock)
 {
     /// <summary>
-    /// Tokens are dated by the wall clock and runs by the steady one, which may be hours apart (docs/adr/0010). In doubt a token was there.
+    /// Token times use the wall clock and run times use the steady clock, and the two can differ by hours (docs/adr/0010). A token within
+    /// this margin is treated as having been valid.
     /// </summary>
     private static readonly TimeSpan ClocksApart = TimeSpan.FromDays(1);
 
-    /// <summary>Why an actor may not act on runs of a runbook in an environment; null when it may. What is not known yet is not judged.</summary>
+    /// <summary>
+    /// Returns a refusal if the actor may not act on runs of this runbook in this environment; otherwise null. A null runbook or
+    /// environment is not checked.
+    /// </summary>
     public Refusal? Scope(Actor actor, string? runbook, TargetEnvironment? environment)
     {
         if (ServiceAccount.NameOf(actor) is not { } name) return null;
@@ -26,16 +32,19 @@ public sealed class AccountLimits(IAccountDirectory directory, IAccountStore sto
             ?? AccountRules.Scope(account, runbook, environment);
     }
 
-    /// <summary>What a service account is limited to now; null for everybody else.</summary>
+    /// <summary>Returns a service account's current runbook and environment limits, or null for any other actor.</summary>
     public RequesterLimits? Limits(Actor actor) =>
         ServiceAccount.NameOf(actor) is { } name && directory.Of(actor.Tenant).TryGetValue(name, out var account)
             ? new(account.Runbooks, account.Environments)
             : null;
 
-    /// <summary>Whether an actor may read what runs in an environment print.</summary>
+    /// <summary>Returns whether the actor may read the output of runs in an environment.</summary>
     public bool Sees(Actor actor, TargetEnvironment environment) => Scope(actor, null, environment) is null;
 
-    /// <summary>Why the service account that asked for something may ask no more; null while it may, and for people.</summary>
+    /// <summary>
+    /// Returns why the service account that made a request can no longer make requests. Returns null if it still can or the subject is not
+    /// a service account.
+    /// </summary>
     public string? Problem(TenantId tenant, string subject)
     {
         if (!subject.StartsWith(ServiceAccount.SubjectPrefix, StringComparison.Ordinal)) return null;
@@ -45,28 +54,31 @@ public sealed class AccountLimits(IAccountDirectory directory, IAccountStore sto
             : Gone(name))?.Detail;
     }
 
-    /// <summary>The same for what a plan was asked for or made for.</summary>
+    /// <summary>
+    /// Checks the actor's scope against the plan, or against the request if there is no plan. Returns null if the request is allowed.
+    /// </summary>
     public Refusal? Scope(PlanRequest request, SessionPlan? plan) => Scope(
         request.Actor,
         plan?.RunbookId ?? request.RunbookId,
-        // Without a plan, the refusal would describe the requested environment: its hosts, credentials and policy.
+        // Check the requested environment even without a plan, because the planning error would reveal that environment's hosts,
+        // credentials and policy.
         plan?.Environment ?? (request.DerivesProfile ? null : EnvironmentProfiles.Of(request.EnvironmentProfile).Environment));
 
     /// <summary>
-    /// Whether a person has seen a token of the account that started a run, one that was in force then: the run may be that person's own, even if
-    /// somebody else owns the account.
+    /// Returns whether a person created a token for the requesting service account that was valid at the time of the request. If so, the
+    /// person may have started the run, even if someone else owns the account.
     /// </summary>
-    /// <param name="person">Who wants to decide.</param>
+    /// <param name="person">The person who wants to vote.</param>
     /// <param name="requester">The subject that started the run.</param>
-    /// <param name="at">When it did, or asked for the decision.</param>
+    /// <param name="at">When the run was started or the approval was requested.</param>
     public bool HasSeenTokenFor(Actor person, string requester, DateTimeOffset at) =>
         requester.StartsWith(ServiceAccount.SubjectPrefix, StringComparison.Ordinal)
         && directory.Of(person.Tenant).TryGetValue(requester[ServiceAccount.SubjectPrefix.Length..], out var account)
         && account.Tokens.Any(t => (t.CreatedBy == person.Subject || t.CreatedBy == person.Person)
             && t.CreatedAt <= at + ClocksApart && t.ExpiresAt > at - ClocksApart);
 
-    /// <summary>Counts a start against the budgets of the account that asks.</summary>
-    /// <returns>The number to give back when no run comes of it, or why there may be none; neither for an actor without budgets.</returns>
+    /// <summary>Counts a run start against the service account's budgets.</summary>
+    /// <returns>The reservation ID to release if no run is started, or the refusal. Both are null for an actor without budgets.</returns>
     public async Task<(long? Start, Refusal? Refusal)> TakeStart(Actor actor, SessionPlan plan)
     {
         if (ServiceAccount.NameOf(actor) is not { } name) return default;
@@ -84,10 +96,10 @@ public sealed class AccountLimits(IAccountDirectory directory, IAccountStore sto
         );
     }
 
-    /// <summary>Gives a counted start back.</summary>
+    /// <summary>Releases a budget reservation whose run was not started.</summary>
     public Task ReturnStart(TenantId tenant, long start) => store.ReturnStart(tenant, start);
 
-    // Removed between its token's check and now.
+    // The account was deleted after its token was validated.
     private static Refusal Gone(string name) => Refusal.Of(ApiError.AccountDisabled, $"Service account {name} was deleted.");
 
     private static ImmutableArray<string> HostsOf(SessionPlan plan) =>

@@ -3,10 +3,9 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Accounts;
 
-/// <summary>What an account may do, in a line for the audit log.</summary>
+/// <summary>Formats a service account's permissions as one line for the audit log.</summary>
 internal static class AccountText
 {
-    /// <summary>The line.</summary>
     public static string Of(ServiceAccount account)
     {
         var runbooks = account.Runbooks.IsEmpty ? "all runbooks" : string.Join(", ", account.Runbooks);

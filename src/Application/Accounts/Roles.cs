@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Application.Accounts;
 
-/// <summary>The API's roles; everything else in a token's <c>roles</c> is a group.</summary>
+/// <summary>The API roles. Any other value in a token's <c>roles</c> claim is treated as a group.</summary>
 public static class Roles
 {
     /// <summary>Reads runs and runbooks.</summary>
@@ -18,6 +18,6 @@ public static class Roles
     /// <summary>Reads evidence and the audit log.</summary>
     public const string Auditor = "auditor";
 
-    /// <summary>All of them: each may read.</summary>
+    /// <summary>All roles. Each of them grants read access.</summary>
     public static readonly ImmutableArray<string> All = [Viewer, Operator, Approver, Admin, Auditor];
 }

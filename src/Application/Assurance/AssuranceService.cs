@@ -7,21 +7,23 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Assurance;
 
-/// <summary>What the assurance grains share: whom they may tell, telling them with evidence, and keeping rows.</summary>
+/// <summary>
+/// Operations shared by the assurance grains: selecting notification providers, delivering events to them, and storing evidence rows.
+/// </summary>
 internal sealed class AssuranceService(IAssuranceStore store, IAssuranceReader reader, IAssuranceConnectors connectors, TimeProvider time)
 {
     public IAssuranceStore Store => store;
 
     public IAssuranceReader Reader => reader;
 
-    /// <summary>The time in the contract's milliseconds.</summary>
+    /// <summary>Returns the current time truncated to milliseconds, which is the precision of the API contract.</summary>
     public DateTimeOffset Now()
     {
         var now = time.GetUtcNow();
         return new DateTimeOffset(now.UtcTicks - (now.UtcTicks % TimeSpan.TicksPerMillisecond), TimeSpan.Zero);
     }
 
-    /// <summary>Configured providers that an order asks for; or why there are none.</summary>
+    /// <summary>Returns the configured providers that a delivery order requests, or a refusal if there are none.</summary>
     public (ImmutableArray<string> Providers, AssuranceReply? No) Eligible(DeliveryOrder order)
     {
         if (connectors.Providers.IsEmpty)
@@ -38,17 +40,16 @@ internal sealed class AssuranceService(IAssuranceStore store, IAssuranceReader r
             : (eligible, null);
     }
 
-    /// <summary>The refusal of a schedule that nobody stored and nobody was ever notified of; null for every other.</summary>
+    /// <summary>Returns a not-found refusal if the drill schedule is not stored and has no notification history; otherwise null.</summary>
     public async Task<AssuranceReply?> WithoutSchedule(TenantId tenant, string? schedule) =>
         schedule is null or DrillRules.DefaultSchedule || await store.Load(tenant, StoredState.DrillSchedule, schedule) is not null
             || await Any(tenant, AssuranceNames.NotificationPlan, "schedule_id", schedule)
                 ? null
                 : NoSchedule(schedule);
 
-    /// <summary>Refuses a drill schedule that is not stored.</summary>
     public static AssuranceReply NoSchedule(string schedule) => AssuranceReply.No(ApiError.NotFound, $"Drill schedule {schedule} was not found.");
 
-    /// <summary>Whether there is a row of some kind about something.</summary>
+    /// <summary>Returns whether an evidence row of the given kind has the given field value.</summary>
     public async Task<bool> Any(TenantId tenant, string kind, string field, string value)
     {
         var fields = ImmutableSortedDictionary<string, string>.Empty.Add(field, value);
@@ -56,16 +57,21 @@ internal sealed class AssuranceService(IAssuranceStore store, IAssuranceReader r
         return (await reader.List(tenant, filter, 1, 0, CancellationToken.None)).Total > 0;
     }
 
-    /// <summary>Tells providers; nobody is told of nothing.</summary>
+    /// <summary>Delivers an event to the providers and returns the results. Sends nothing if the list is empty.</summary>
     public async Task<ConnectorDelivery> Tell(ImmutableArray<string> providers, AssuranceEvent told, DeliveryOrder order)
     {
         var results = providers.IsEmpty ? [] : await connectors.Deliver(providers, told, order);
         return ConnectorDelivery.Of(told.EventType, told.EventId, Now(), results);
     }
 
-    /// <summary>What a delivery made good, provider by provider. To be asked before its row is kept.</summary>
-    /// <param name="row">Its row.</param>
-    /// <param name="about">By which column earlier deliveries of the same are found; null for all of the source.</param>
+    /// <summary>
+    /// Returns, for each provider, the earlier failed deliveries that this delivery recovers. Call this before the delivery's row is
+    /// stored.
+    /// </summary>
+    /// <param name="row">The delivery's evidence row.</param>
+    /// <param name="about">
+    /// The field and value that identify earlier deliveries on the same subject, or null to match all deliveries of the source.
+    /// </param>
     public async Task<ImmutableArray<ConnectorRecovery>> Recovered(
         TenantId tenant, ConnectorDelivery delivery, EvidenceRow row, string source, string generatedBy, (string Name, string Id)? about,
         Acceptance? by = null)
@@ -83,22 +89,22 @@ internal sealed class AssuranceService(IAssuranceStore store, IAssuranceReader r
         return recovered.DrainToImmutable();
     }
 
-    /// <summary>Recoveries for an answer.</summary>
     public static JsonArray Shown(ImmutableArray<ConnectorRecovery> recoveries) => new([.. recoveries.Select(AssuranceJson.Node)]);
 
     /// <summary>
-    /// Keeps rows; null when they are there. That they were before is the repeat of a request whose first answer was lost: ids are made from its key.
+    /// Stores evidence rows. Returns null on success, or an unavailable reply. Rows that already exist count as success: their IDs derive
+    /// from the idempotency key, so the request is a retry after a lost response.
     /// </summary>
     public async Task<AssuranceReply?> Keep(AuditEntry audit, params IReadOnlyList<EvidenceRow> rows) =>
         await store.Add(rows, audit) == AppendOutcome.Unavailable ? Unavailable : null;
 
-    /// <summary>What is answered when nobody knows whether something was stored.</summary>
+    /// <summary>The reply for a write that the store did not confirm.</summary>
     public static AssuranceReply Unavailable { get; } = AssuranceReply.No(ApiError.Unavailable, "The record could not be saved. Try again.");
 
     public static AuditEntry Audit(Actor actor, DateTimeOffset now, string action, string about, string? traceId, string? detail = null) =>
         new(now, actor.Subject, actor.Tenant, action, about, "ok", actor.Ip, traceId, detail);
 
-    /// <summary>Id of the row with a delivery's evidence.</summary>
+    /// <summary>Returns the ID of the evidence row for a delivery.</summary>
     public static string DeliveryRowId(string about, DateTimeOffset now, string provider = "") =>
         AssuranceNames.Fingerprint("connector-delivery-", about, $"{now.UtcTicks}", provider);
 

@@ -5,23 +5,25 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Application.Assurance;
 
-/// <summary>What providers are told by a plan: that a drill comes near, or how the retry worker is.</summary>
-/// <param name="Source">Its name among the sources of deliveries.</param>
-/// <param name="PlanId">The plan's id.</param>
-/// <param name="GeneratedBy">Who made the plan.</param>
-/// <param name="Plan">The plan's row.</param>
-/// <param name="Providers">Whom it selects.</param>
-/// <param name="Told">What they are told.</param>
-/// <param name="About">By which column its rows are found, and whose they are.</param>
+/// <summary>A planned notification about an upcoming drill or about the health of the audit retry worker.</summary>
+/// <param name="Source">The delivery source name that is recorded in the evidence.</param>
+/// <param name="GeneratedBy">Who generated the plan.</param>
+/// <param name="Plan">The plan's evidence row.</param>
+/// <param name="Providers">The providers that the plan selected.</param>
+/// <param name="Told">The event to deliver.</param>
+/// <param name="About">The field name and ID by which the related evidence rows are found.</param>
 internal sealed record Notice(
     string Source, string PlanId, string GeneratedBy, EvidenceRow Plan, ImmutableArray<string> Providers, AssuranceEvent Told,
     (string Name, string Id) About)
 {
-    /// <summary>Whether a success makes good only what failed about the same; else whatever of the source failed.</summary>
+    /// <summary>
+    /// Whether a successful delivery recovers only earlier failures on the same subject. If false, it recovers all earlier failures of the
+    /// source.
+    /// </summary>
     public bool RecoversItsOwn { get; init; }
 
-    /// <summary>Tells the providers, and keeps the plan, how they took it and what that made good.</summary>
-    /// <param name="answer">Begins with what the notice is about, and its plan.</param>
+    /// <summary>Delivers the event to the providers, then stores the plan, the delivery results and any recoveries as evidence.</summary>
+    /// <param name="answer">The response to add the results to. It already contains the subject and the plan.</param>
     public async Task<AssuranceReply> Send(AssuranceService assurance, TenantId tenant, DeliveryOrder order, AuditEntry audit, JsonObject answer)
     {
         var delivery = await assurance.Tell(Providers, Told, order);

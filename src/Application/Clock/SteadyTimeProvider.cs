@@ -1,22 +1,27 @@
 namespace Cavra.Actors.Application.Clock;
 
 /// <summary>
-/// The clock that deadlines are judged by (docs/adr/0010). It starts at the wall clock's time and goes on with
-/// monotonic time; what the wall clock is ahead or behind it makes good at <see cref="MostSlew"/> at most. So a step of the wall clock makes no
-/// worker silent and no approval expired, and this clock never goes backwards while the process lives. Timestamps and timers are those of the wall's
-/// provider.
+/// The clock that is used for deadlines (docs/adr/0010). It starts at the wall-clock time, advances with monotonic time, and slews toward
+/// the wall clock at a rate of at most <see cref="MostSlew"/>. A wall-clock jump therefore cannot time out a worker or expire an approval,
+/// and this clock never goes backward within a process. Timestamps and timers come from the underlying provider.
 /// </summary>
-/// <param name="wall">The wall clock, and monotonic time.</param>
-/// <param name="stepped">Told of each step of more than <see cref="Step"/>, with its size (forward is positive), on whichever thread asked for the
-/// time; must not throw.</param>
+/// <param name="wall">The source of wall-clock and monotonic time.</param>
+/// <param name="stepped">
+/// Called with the size of each jump larger than <see cref="Step"/> (positive is forward), on the thread that read the time. Must not
+/// throw.
+/// </param>
 public sealed class SteadyTimeProvider(TimeProvider wall, Action<TimeSpan>? stepped = null) : TimeProvider
 {
     /// <summary>
-    /// By how much this clock may run faster or slower than monotonic time: 1 %, so a deadline of 45 s is early or late by 0.45 s at most.
+    /// The maximum rate at which this clock runs faster or slower than monotonic time. At 1%, a 45-second deadline is off by at most 0.45
+    /// seconds.
     /// </summary>
     public const double MostSlew = 0.01;
 
-    /// <summary>A wall clock that moves by so much more or less than monotonic time was set; less is drift.</summary>
+    /// <summary>
+    /// A difference between elapsed wall-clock and monotonic time above this threshold counts as a clock jump. A smaller difference is
+    /// drift.
+    /// </summary>
     public static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
 
     private const double MostDrift = 0.001;
@@ -25,13 +30,16 @@ public sealed class SteadyTimeProvider(TimeProvider wall, Action<TimeSpan>? step
     private Look _last = Look.First(wall);
     private long _steps;
 
-    /// <summary>The wall clock: for what others judge by their own clocks (tokens, certificates, signatures).</summary>
+    /// <summary>
+    /// The wall clock. Use it for times that other systems check against their own clocks, such as those in tokens, certificates and
+    /// signatures.
+    /// </summary>
     public TimeProvider Wall { get; } = wall;
 
-    /// <summary>By how much the wall clock is ahead of this one; negative when it is behind.</summary>
+    /// <summary>How far the wall clock is ahead of this clock. Negative if the wall clock is behind.</summary>
     public TimeSpan Behind => Wall.GetUtcNow() - GetUtcNow();
 
-    /// <summary>How many steps the wall clock made.</summary>
+    /// <summary>The number of wall-clock jumps detected.</summary>
     public long Steps => Interlocked.Read(ref _steps);
 
     /// <inheritdoc/>
@@ -76,7 +84,9 @@ public sealed class SteadyTimeProvider(TimeProvider wall, Action<TimeSpan>? step
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
         Wall.CreateTimer(callback, state, dueTime, period);
 
-    /// <summary>A look at the wall clock: between two of them the time is a line, or two, so that rounding adds up to nothing.</summary>
+    /// <summary>
+    /// A sample of both clocks. Times between samples are computed from the last sample, so rounding errors do not accumulate.
+    /// </summary>
     private sealed record Look(long Stamp, DateTimeOffset Steady, DateTimeOffset Wall)
     {
         public static Look First(TimeProvider wall)

@@ -1,5 +1,7 @@
 namespace Cavra.Actors.Application.Clock;
 
-/// <summary>The wall clock beside the steady one: for what others judge by their own clocks (tokens, certificates, signatures of requests).</summary>
-/// <param name="Time">The clock.</param>
+/// <summary>
+/// Provides the wall clock, as opposed to the steady clock. Use it for times that other systems check against their own clocks, such as
+/// those in tokens, certificates and request signatures.
+/// </summary>
 public sealed record WallClock(TimeProvider Time);

@@ -13,9 +13,9 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Application.Credentials;
 
 /// <summary>
-/// Leases credentials to workers and keeps the ledger (docs/guides/credentials.md). A worker gets what the run that is out at it may have, once:
-/// agents are not trusted to know what they own. Order: the session says yes, the ledger takes the row, the value is opened, the session has its
-/// event, the value goes out.
+/// Leases credentials to workers and records each lease in the ledger (docs/guides/credentials.md). Workers are not trusted, so a worker
+/// gets only the credentials of its current step attempt, and only once. The order is: the session authorizes the request, the ledger
+/// stores the lease, the value is decrypted, the session records the event, and the value is returned.
 /// </summary>
 public sealed partial class CredentialLeases(
     IGrainFactory grains,
@@ -28,10 +28,13 @@ public sealed partial class CredentialLeases(
     ILogger<CredentialLeases> log
 )
 {
-    /// <summary>Longest lease.</summary>
+    /// <summary>The maximum lease duration, in seconds.</summary>
     public const int LongestSeconds = 300;
 
-    /// <summary>The run's credentials; the caller disposes of them. A refusal has the code for the worker.</summary>
+    /// <summary>
+    /// Leases the credentials of a step attempt. The caller must dispose the granted leases. A refusal contains the error code for the
+    /// worker.
+    /// </summary>
     public async Task<(GrantedLeases? Granted, Refusal? Refusal)> Lease(WorkerId worker, CredentialRun run, string? traceId)
     {
         var session = grains.GetGrain<IExecutionSession>(run.SessionId.Value);
@@ -49,12 +52,14 @@ public sealed partial class CredentialLeases(
         return await Open(session, worker, permit.Environment, rows);
     }
 
-    /// <summary>Takes news of leases, in order; what is not the worker's own, or is over, changes nothing.</summary>
+    /// <summary>
+    /// Applies a worker's lease updates in order. Updates for leases that have ended or belong to another worker are ignored.
+    /// </summary>
     public async Task Note(WorkerId worker, CredentialRun run, ImmutableArray<LeaseNote> notes)
     {
         foreach (var note in notes)
         {
-            // The lease's name says which run it is of; another session's grain must not hear of it.
+            // A lease ID starts with its assignment ID. Check it so that an update never reaches another session's grain.
             if (!note.LeaseId.StartsWith(run.AssignmentId.Value + "/", StringComparison.Ordinal))
                 continue;
             if (await ledger.Note(worker, note, time.GetUtcNow()) is not { } row || row.SessionId != run.SessionId)
@@ -68,7 +73,10 @@ public sealed partial class CredentialLeases(
         }
     }
 
-    /// <summary>Tells the session; one that has ended or gone on does not mind.</summary>
+    /// <summary>
+    /// Reports a lease or its revocation to the session. Returns false if the session is unreachable or refuses the report, which is
+    /// harmless if it has ended or moved on.
+    /// </summary>
     public async Task<bool> Tell(CredentialLease row, bool revoked)
     {
         try
@@ -89,7 +97,7 @@ public sealed partial class CredentialLeases(
         var rows = ImmutableArray.CreateBuilder<CredentialLease>(permit.Uses.Length);
         foreach (var use in permit.Uses)
         {
-            // Read anew: since the plan was made the credential may have been removed, or moved to another environment.
+            // Read the credential again: it may have been removed or moved to another environment since the plan was created.
             var stored = await store.Find(permit.Tenant, use.Id, CancellationToken.None);
             if (stored.Count == 0) return ([], Refusal.Of(ApiError.UnknownCredential, $"credential {use.Id} no longer exists"));
             if (stored.FirstOrDefault(v => v.Scope == permit.Environment) is not { } known)

@@ -6,9 +6,9 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Application.Credentials;
 
 /// <summary>
-/// Ends leases that nobody holds any more: their worker died or left without a word, or their time ran out. With a token of its own
-/// (<c>CAVRA_VAULT__REVOKER_TOKEN_FILE</c>) it revokes at Vault by the accessor that the ledger has; what cannot be revoked is left to its time and
-/// then stands in the ledger as expired: a gap.
+/// Ends abandoned leases: those whose worker died or left without revoking them, and those that have expired. With its own token
+/// (<c>CAVRA_VAULT__REVOKER_TOKEN_FILE</c>), it revokes them in Vault by the accessor stored in the ledger. A lease that cannot be revoked
+/// is left to expire and is then recorded in the ledger as a gap.
 /// </summary>
 public sealed partial class LeaseKeeper(
     ICredentialLedger ledger,
@@ -18,7 +18,7 @@ public sealed partial class LeaseKeeper(
     ILogger<LeaseKeeper> log
 ) : RepeatedWork(TimeSpan.FromSeconds(5), time)
 {
-    /// <summary>How long a worker has to give leases back after its assignment is over, before the host does it.</summary>
+    /// <summary>How long a worker has to revoke its leases after its assignment ends, before the server revokes them.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
     private const string Self = "system";

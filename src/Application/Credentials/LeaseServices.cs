@@ -2,14 +2,13 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Application.Credentials;
 
-/// <summary>What leases credentials to workers, in every process that hands work to them.</summary>
+/// <summary>Registers credential leasing, which every process that assigns work to workers needs.</summary>
 public static class LeaseServices
 {
-    /// <summary>Adds it.</summary>
     public static IServiceCollection AddCredentialLeases(this IServiceCollection services) =>
         services.AddSingleton<LeaseMetrics>().AddSingleton<CredentialLeases>();
 
-    /// <summary>Adds what ends leases that nobody holds any more, and what reports on leases and Vault.</summary>
+    /// <summary>Registers the cleanup of abandoned leases and the services that report lease gaps and Vault health.</summary>
     public static IServiceCollection AddLeaseKeeper(this IServiceCollection services) => services
         .AddServerVault()
         .AddSingleton<VaultRevoker>()

@@ -3,12 +3,15 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Application.Credentials;
 
-/// <summary>Adds unconfirmed revocations to a run's view. They come from the ledger, which can still change after the run has ended.</summary>
+/// <summary>
+/// Adds unconfirmed lease revocations to a session's view. They are read from the ledger, which can still change after the session has
+/// ended.
+/// </summary>
 public sealed class RunLeaseGaps(ICredentialLedger ledger)
 {
     private const int MaxLeases = 100;
 
-    /// <summary>The view with its gaps, if it has any.</summary>
+    /// <summary>Returns the view with any unconfirmed revocations added.</summary>
     public async Task<SessionView> AddToAsync(SessionView run, CancellationToken cancellationToken)
     {
         // A step that failed while it fetched credentials does not list them as used.

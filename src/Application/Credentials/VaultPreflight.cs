@@ -12,7 +12,7 @@ public sealed class VaultPreflight(IConfiguration configuration, IRegistryDirect
 {
     private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>At most one warning.</summary>
+    /// <summary>Returns one warning if the plan needs Vault and the health check fails; otherwise an empty array.</summary>
     public async Task<ImmutableArray<string>> GetWarningsAsync(TenantId tenant, SessionPlan plan, CancellationToken cancellationToken)
     {
         var needs = FindNeeds(tenant, plan);

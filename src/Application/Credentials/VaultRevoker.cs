@@ -9,7 +9,7 @@ namespace Cavra.Actors.Application.Credentials;
 /// <summary>Revokes the Vault leases of lost workers, if the server has a revoker token or a login.</summary>
 public sealed partial class VaultRevoker(ServerVault vault, ILogger<VaultRevoker> log)
 {
-    /// <summary>Ends a lease and the token that it was taken with.</summary>
+    /// <summary>Revokes a lease and the token that was used to obtain it.</summary>
     /// <returns>The lease's new state, or why Vault did not revoke it. Both are null if the server may not revoke leases.</returns>
     public async Task<(LeaseState? State, string? Problem)> Revoke(CredentialLease left, CancellationToken cancellationToken)
     {
@@ -44,7 +44,7 @@ public sealed partial class VaultRevoker(ServerVault vault, ILogger<VaultRevoker
         return isProven ? LeaseState.Revoked : LeaseState.RevocationAsked;
     }
 
-    // Returns when the lease has ended; the token's end only queues that.
+    // Revoking the lease directly is synchronous, whereas revoking the token only queues the revocation of its leases.
     private static async Task<bool> RevokeLease(VaultClient vault, VaultToken token, string leaseId, CancellationToken cancellationToken)
     {
         try

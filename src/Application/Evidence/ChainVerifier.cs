@@ -7,9 +7,9 @@ using Cavra.Actors.Retention;
 namespace Cavra.Actors.Application.Evidence;
 
 /// <summary>
-/// Whether a session's chain of events holds. <paramref name="Events"/> were checked, against the head <paramref name="Head"/>; a break says where
-/// and why. <paramref name="Archive"/> is where the evidence of an archived session lies: what retention removed is vouched for by the signed line
-/// that it left.
+/// The result of verifying a run's event hash chain. <paramref name="Events"/> is the number of events verified against the head hash
+/// <paramref name="Head"/>. <paramref name="Break"/> gives the position and reason if the chain is broken. <paramref name="Archive"/> is
+/// the location of an archived run's evidence; a signed retention record attests to the data that retention removed.
 /// </summary>
 public sealed record ChainView(bool Intact, long Events, string Head, ChainBreak? Break, string? Archive = null);
 
@@ -18,7 +18,7 @@ public sealed class ChainVerifier(ISessionReader sessions, IRetentionStore reten
 {
     private const int PageEvents = 1000;
 
-    /// <summary>Hashes every event up to a head again.</summary>
+    /// <summary>Recomputes the hash of every event up to the given head.</summary>
     public async Task<ChainView> VerifyAsync(EvidenceHead head, CancellationToken cancellationToken)
     {
         var (tenant, session, upTo) = (head.Session.TenantId, head.Session.SessionId, head.Session.LastEventSeq);

@@ -1,18 +1,17 @@
 namespace Cavra.Actors.Application.Evidence;
 
-/// <summary>Tables for spreadsheets (RFC 4180).</summary>
+/// <summary>Writes CSV for spreadsheets (RFC 4180).</summary>
 public static class Csv
 {
-    /// <summary>Media type of the answers.</summary>
+    /// <summary>The media type of CSV responses.</summary>
     public const string Type = "text/csv; charset=utf-8";
 
-    /// <summary>The mark by which Excel reads a table as UTF-8.</summary>
+    /// <summary>The byte order mark that makes Excel read the file as UTF-8.</summary>
     public const string Mark = "\uFEFF";
 
-    /// <summary>Adds a row.</summary>
     public static void Row(StringBuilder to, params IEnumerable<string?> cells) => to.AppendJoin(',', cells.Select(Cell)).Append("\r\n");
 
-    // Spreadsheets run a cell that begins like a formula; an apostrophe before it makes it text.
+    // Prevent formula injection: spreadsheets evaluate a cell that starts like a formula, and a leading apostrophe makes it text.
     private static string Cell(string? value)
     {
         if (string.IsNullOrEmpty(value)) return "";

@@ -15,7 +15,9 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Evidence;
 
-/// <summary>A run in an auditor's report: who asked, who approved what, what ran and how it ended; and whether its record holds.</summary>
+/// <summary>
+/// A run in an audit report: who requested it, who approved which steps, what ran, the outcome, and whether its event chain is intact.
+/// </summary>
 public sealed record EvidenceRun(SessionView Session, ChainView Chain);
 
 /// <summary>Builds an auditor's report for a period: the list of runs, or a signed archive of their bundles.</summary>
@@ -80,7 +82,7 @@ public sealed class EvidenceReportBuilder(
         Func<ArchiveManifest, ArchiveManifest> extendManifest,
         CancellationToken cancellationToken)
     {
-        // Before the first byte, so that the caller can still report why signing is unavailable.
+        // Get the signing key before writing the first byte, so that the caller can still return an error if signing is unavailable.
         var key = await signer.GetCurrentKeyAsync(cancellationToken);
         await using var archive = await SignedZip.Begin(target, now, cancellationToken, isOfBundles: true);
         var runs = await AddMembersAsync(author, archive, filter with { Limit = PageSize }, cancellationToken);
@@ -164,7 +166,10 @@ public sealed class EvidenceReportBuilder(
         return JsonSerializer.SerializeToUtf8Bytes(texts.ToImmutable(), WireJson.Options);
     }
 
-    /// <summary>An emergency change has no approval, and run lists do not mark it, so it is looked up separately.</summary>
+    /// <summary>
+    /// Adds the emergency declaration to the view. An emergency change has no approval and run lists do not mark it, so it is looked up
+    /// separately.
+    /// </summary>
     private async Task<SessionView> AddEmergencyAsync(SessionView session, CancellationToken cancellationToken) =>
         await breakGlasses.Find(session.TenantId, VoteRight.AloneIn(session.SessionId), cancellationToken) is { } alone
             ? session with { BreakGlass = alone.BreakGlassId }
@@ -192,7 +197,7 @@ public sealed class EvidenceReportBuilder(
         return string.Join("; ", votes.Prepend(VoteRight.NobodyAsked(session.BreakGlass)).OfType<string>().Distinct());
     }
 
-    // An on-call role already says who was on call.
+    // Omit the suffix for an on-call role, which already shows that the voter was on call.
     private static string FormatVoter(string quorum, ApprovalVote vote) =>
         $"{vote.By} ({vote.Role}){(OnCallRole.Is(vote.Role) ? "" : VoteRight.Of(quorum, vote.BreakGlass, vote.Held))}";
 }

@@ -5,10 +5,12 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Hooks;
 
-/// <summary>As whom a hook asks for runs, and under which limits.</summary>
+/// <summary>Builds the identity and limits with which a webhook requests runs.</summary>
 public static class HookCaller
 {
-    /// <summary>The hook as the requester of its runs: an operator whose owner cannot approve them.</summary>
+    /// <summary>
+    /// Returns the actor that requests a webhook's runs. It has the operator role, and the webhook's owner cannot approve its runs.
+    /// </summary>
     public static Actor ActorOf(Hook hook, string? ip) => new()
     {
         Subject = "hook:" + hook.Name,
@@ -19,7 +21,7 @@ public static class HookCaller
         Ip = ip,
     };
 
-    /// <summary>Alerts of a hook, for its receiver.</summary>
+    /// <summary>Combines alerts with the webhook's settings into the message for its receiver grain.</summary>
     public static ReceivedAlerts Received(Hook hook, string? ip, ImmutableArray<RoutedAlert> alerts, string body) => new()
     {
         Actor = ActorOf(hook, ip),

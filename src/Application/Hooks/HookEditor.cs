@@ -6,7 +6,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Hooks;
 
-/// <summary>Changes hooks.</summary>
+/// <summary>Creates, updates and removes webhooks.</summary>
 public sealed class HookEditor(IHookStore store, IHookDirectory directory, HookSecrets secrets, TimeProvider time)
     : RegistryEditor<StoredHook>(store, directory, time, Words)
 {
@@ -17,7 +17,7 @@ public sealed class HookEditor(IHookStore store, IHookDirectory directory, HookS
         "a webhook", "Webhook", Hook.MaxHooks, (ApiError.HooksFull, $"The limit of {Hook.MaxHooks} webhooks has been reached."),
         "Another request is changing the webhooks. Reload them");
 
-    /// <summary>Adds or replaces a hook. It keeps its address and its secret.</summary>
+    /// <summary>Adds or replaces a webhook. An existing webhook keeps its URL, and keeps its secret unless a new one is given.</summary>
     public Task<Edit<StoredHook>> Put(Hook asked, string? secret, Author by) => Put(asked.Name, by, "hook.put", (before, _) =>
     {
         if (before is not null && before.Hook.Kind != asked.Kind)
@@ -26,12 +26,12 @@ public sealed class HookEditor(IHookStore store, IHookDirectory directory, HookS
         return secret is null && before is not null ? new(before with { Hook = hook }) : WithSecret(hook, secret);
     }, (_, after) => $"{after.Hook.Kind}, {after.Hook.Rules.Length} {(after.Hook.Rules.Length == 1 ? "rule" : "rules")}");
 
-    /// <summary>Replaces a hook's secret: with the source's own, or with a new one. The old one is refused from now on.</summary>
-    /// <remarks>Who changes the secret does not take the runs upon himself: the owner stays.</remarks>
+    /// <summary>Replaces a webhook's secret with the provider's secret or a generated one. The old secret is rejected from then on.</summary>
+    /// <remarks>Rotating the secret does not change the webhook's owner.</remarks>
     public Task<Edit<StoredHook>> Rotate(string name, string? secret, Author by) =>
         Change(name, by, "hook.secret", before => WithSecret(before.Hook, secret), _ => "replaced");
 
-    /// <summary>Removes a hook with its deliveries. Its runs go on.</summary>
+    /// <summary>Removes a webhook and its deliveries. Runs that it started continue.</summary>
     public Task<Edit<StoredHook>> Remove(string name, Author by) => Remove(name, by, "hook.remove", h => h.Hook.HookId);
 
     /// <inheritdoc/>

@@ -5,38 +5,41 @@ using Cavra.Actors.Hooks;
 namespace Cavra.Actors.Application.Hooks;
 
 /// <summary>
-/// Secrets of hooks. One that is only compared is random and stored as its SHA-256; one that signs bodies is needed whole and stored sealed
-/// (AES-256-GCM) under a key that the installation's hosts share, bound to its hook.
+/// Generates, stores and checks webhook secrets. A secret that is only compared is random and is stored as its SHA-256 hash. A signing
+/// secret must be recoverable, so it is encrypted (AES-256-GCM) with a key that all servers share and is bound to its webhook.
 /// </summary>
 public sealed class HookSecrets(EvidenceKeys installation)
 {
-    /// <summary>Fewest characters of a secret that somebody brings.</summary>
+    /// <summary>The minimum length of a user-supplied secret.</summary>
     public const int Shortest = 16;
 
-    /// <summary>Most characters of such a secret.</summary>
+    /// <summary>The maximum length of a user-supplied secret.</summary>
     public const int Longest = 500;
 
     private const string Purpose = "cavra hook secrets";
 
-    /// <summary>Whether a source signs bodies; the others send the secret itself, as a bearer token or a basic password.</summary>
+    /// <summary>
+    /// Returns whether the provider signs request bodies. Other providers send the secret itself, as a bearer token or a basic
+    /// authentication password.
+    /// </summary>
     public static bool SignsBodies(HookKind kind) => kind is HookKind.Grafana or HookKind.Pagerduty or HookKind.Jira or HookKind.Generic;
 
-    /// <summary>A new secret: 256 random bits as text.</summary>
+    /// <summary>Generates a secret of 256 random bits, hex-encoded.</summary>
     public static string New() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32));
 
-    /// <summary>What is stored of a secret.</summary>
+    /// <summary>Returns the stored form of a secret: ciphertext for a signing secret, or a SHA-256 hash otherwise.</summary>
     public byte[] Store(Hook hook, string secret)
     {
         var plain = Encoding.UTF8.GetBytes(secret);
         return SignsBodies(hook.Kind) ? installation.Seal(Purpose, plain, Encoding.UTF8.GetBytes(hook.HookId)) : SHA256.HashData(plain);
     }
 
-    /// <summary>Whether a text is the secret of a hook whose source sends it.</summary>
+    /// <summary>Returns whether the presented value matches the webhook's secret. Applies to providers that send the secret itself.</summary>
     public static bool IsSecret(StoredHook hook, string given) =>
         CryptographicOperations.FixedTimeEquals(SHA256.HashData(Encoding.UTF8.GetBytes(given)), hook.Secret);
 
-    /// <summary>The HMAC-SHA256 of some bytes under the secret of a hook whose source signs.</summary>
-    /// <exception cref="CryptographicException">Another installation's key sealed it.</exception>
+    /// <summary>Computes the HMAC-SHA256 of the prefix and body with the webhook's signing secret.</summary>
+    /// <exception cref="CryptographicException">The secret was encrypted with another installation's key.</exception>
     public byte[] Sign(StoredHook hook, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> body)
     {
         var plain = installation.Open(Purpose, hook.Secret, Encoding.UTF8.GetBytes(hook.Hook.HookId));

@@ -3,7 +3,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Hosts;
 
-/// <summary>Formats the audit detail of a host change. Requirements depend on labels and environment, so it has their old and new values.</summary>
+/// <summary>
+/// Formats the audit detail of a host change. It includes the old and new labels and environment, because policy requirements depend on
+/// them.
+/// </summary>
 internal static class HostAuditDetail
 {
     /// <summary>Appends the changed values to a summary, for example <c>labels; label team: "payments" -> "search"</c>.</summary>

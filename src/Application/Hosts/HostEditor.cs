@@ -10,7 +10,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Hosts;
 
-/// <summary>Changes the host inventory.</summary>
+/// <summary>Adds, updates, removes and imports hosts in the inventory.</summary>
 public sealed class HostEditor(
     IRegistryStore<InventoryHost> store,
     IRegistryDirectory<InventoryHost> directory,
@@ -25,12 +25,11 @@ public sealed class HostEditor(
         (ApiError.InventoryFull, $"The inventory has reached the limit of {InventoryHost.MaxHosts} hosts."),
         "Another request is changing the inventory. Reload it");
 
-    /// <summary>Adds a host or replaces what people set of it; its source stays.</summary>
-    /// <param name="host">The host, valid by <see cref="HostRules"/>.</param>
-    /// <param name="by">Who does it.</param>
+    /// <summary>Adds a host or replaces its user-defined settings. The host's import source is preserved.</summary>
+    /// <param name="host">The host, already validated by <see cref="HostRules"/>.</param>
     public Task<Edit<InventoryHost>> Put(InventoryHost host, Author by) => Put(host.Name, by, "host.put", (before, inventory) =>
     {
-        // An earlier release would log in with the stored key, or lose the field with its next change.
+        // A server of an earlier release would ignore this setting and log in with the stored key, or drop the field on its next update.
         if (host.Certificate && format is { Level: < FormatLevel.Third })
             return Edit<InventoryHost>.Refused(ApiError.ClusterUpgrading,
                 "certificate: upgrade all servers and workers first. Some still run an earlier release.");
@@ -40,7 +39,7 @@ public sealed class HostEditor(
     }, (before, after) => HostAuditDetail.Format(
         WithKeys(after, before is null ? "added" : string.Join(", ", HostDifference.Of(before, after))), before, after));
 
-    /// <summary>Removes a host, unless others are reached through it.</summary>
+    /// <summary>Removes a host, unless it is the jump host of other hosts.</summary>
     public Task<Edit<InventoryHost>> Remove(string name, Author by) => Remove(name, by, "host.remove", DescribeRemoval, (_, inventory) =>
     {
         var behind = inventory.Items.Values.Where(h => h.JumpHost == name).Select(h => h.Name).Order(NaturalOrder.Instance).ToList();
@@ -49,7 +48,7 @@ public sealed class HostEditor(
         return Edit<InventoryHost>.Refused(ApiError.HostInUse, $"Host {name} is the jump host for {behind[0]}{more}.");
     });
 
-    /// <summary>Imports a file; a dry run only says what would happen.</summary>
+    /// <summary>Imports hosts from a file. A dry run returns the plan without saving anything.</summary>
     public async Task<HostImportPlan> Import(HostFile file, HostImportOptions options, bool isDryRun, Author by)
     {
         HostImportPlan? plan = null;
@@ -75,7 +74,7 @@ public sealed class HostEditor(
     private Edit<InventoryHost>? Problem(InventoryHost host, Registry<InventoryHost> inventory)
     {
         var after = new Dictionary<string, InventoryHost>(inventory.Items, StringComparer.Ordinal) { [host.Name] = host };
-        // Also for the hosts behind it: their way leads through the changed one.
+        // Also validate the hosts that use this host as their jump host.
         var touched = after.Values.Where(h => h.Name == host.Name || h.JumpHost == host.Name);
         var way = touched.Select(h => JumpHosts.Problem(h, after)).FirstOrDefault(p => p is not null);
         return way is null ? CredentialProblem(host, inventory.Tenant) : Edit<InventoryHost>.Refused(ApiError.JumpHostInvalid, way);

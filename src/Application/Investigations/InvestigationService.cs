@@ -100,7 +100,7 @@ public sealed class InvestigationService(
         return new(await UpdateAsync(author.Actor.Tenant, open, Join, entry, cancellationToken) ?? open.Investigation);
     }
 
-    /// <summary>Returns null if someone else opened one first.</summary>
+    /// <summary>Creates an investigation. Returns null if a concurrent request opened one first.</summary>
     private async Task<Edit<Investigation>?> TryCreateAsync(Author author, InvestigationRequest request, CancellationToken cancellationToken)
     {
         if (request.Profile is not { } profile)

@@ -20,7 +20,7 @@ public static class PausedRunCommands
         return [.. steps.SelectMany(s => s.Hosts).Select(h => h.Host).Distinct()];
     }
 
-    /// <summary>Refuses other hosts, and gives the run's hosts to commands that name none.</summary>
+    /// <summary>Refuses a command that targets other hosts. A command that names no hosts defaults to the run's hosts.</summary>
     public static Edit<AdHocCommand> RestrictToHosts(AdHocCommand command, ImmutableArray<string> hosts)
     {
         var other = command.All().SelectMany(c => c.Hosts).FirstOrDefault(host => !hosts.Contains(host));

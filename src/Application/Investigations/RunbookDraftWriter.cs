@@ -13,10 +13,9 @@ namespace Cavra.Actors.Application.Investigations;
 /// <summary>Drafts a Markdown runbook from the commands and comments of an investigation.</summary>
 public sealed class RunbookDraftWriter(ISessionReader sessions, IRunComments comments, AccountLimits accounts)
 {
-    /// <summary>The maximum number of commands in a draft. Each one's run is loaded in full.</summary>
+    /// <summary>The maximum number of commands in a draft. The run of each command is loaded in full.</summary>
     public const int MaxCommands = 200;
 
-    /// <summary>Returns the draft's Markdown.</summary>
     public async Task<string> WriteAsync(Actor actor, Investigation investigation, CancellationToken cancellationToken)
     {
         var tenant = actor.Tenant;

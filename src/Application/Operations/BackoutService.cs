@@ -8,7 +8,7 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Application.Operations;
 
-/// <summary>What a backout changed. <paramref name="Cancelled"/> includes the queued runs.</summary>
+/// <summary>The counts of runs and workers that a backout affected. <paramref name="Cancelled"/> includes the queued runs.</summary>
 public sealed record BackoutResult(int Cancelled, int DrainingWorkers, int DrainedQueue);
 
 /// <summary>Turns off worker orchestration for a tenant, drains its workers and cancels its runs. Idempotent.</summary>

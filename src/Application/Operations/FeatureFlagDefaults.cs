@@ -2,10 +2,12 @@ using Cavra.Actors.Operations;
 
 namespace Cavra.Actors.Application.Operations;
 
-/// <summary>The flags that exist and their first values (configuration section <c>FeatureFlags</c>; both true).</summary>
+/// <summary>
+/// The known feature flags and their default values, from the <c>FeatureFlags</c> configuration section. Both flags default to true.
+/// </summary>
 public sealed record FeatureFlagDefaults
 {
-    /// <summary>First values by name; a name that is not here does not exist.</summary>
+    /// <summary>Default values by flag name. A flag that is not listed here does not exist.</summary>
     public ImmutableSortedDictionary<string, bool> Values { get; init; } =
         ImmutableSortedDictionary.CreateRange(
             StringComparer.Ordinal,

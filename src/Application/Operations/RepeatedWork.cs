@@ -2,28 +2,25 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cavra.Actors.Application.Operations;
 
-/// <summary>Background work that looks at intervals. A look that fails never ends the host: the next one may succeed.</summary>
-/// <param name="interval">Between two looks.</param>
-/// <param name="time">The process' clock.</param>
+/// <summary>A background service that runs at a fixed interval. A failed iteration is logged and never stops the server.</summary>
+/// <param name="interval">The time between iterations.</param>
 public abstract class RepeatedWork(TimeSpan interval, TimeProvider time) : BackgroundService
 {
     private bool _hasFailed;
 
-    /// <summary>The process' clock.</summary>
     protected TimeProvider Time { get; } = time;
 
-    /// <summary>One look.</summary>
+    /// <summary>Runs one iteration.</summary>
     public abstract Task Look(CancellationToken cancellationToken);
 
-    /// <summary>What the first look waits for.</summary>
+    /// <summary>Completes when the first iteration may start.</summary>
     protected virtual Task Begin(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    /// <summary>Logs a look that failed.</summary>
-    /// <param name="error">Why.</param>
-    /// <param name="isFirst">Whether the look before it succeeded.</param>
+    /// <summary>Logs a failed iteration.</summary>
+    /// <param name="isFirst">Whether this is the first failure since the last successful iteration.</param>
     protected abstract void Failed(Exception error, bool isFirst);
 
-    /// <summary>Looks once, and logs a failure.</summary>
+    /// <summary>Runs one iteration and logs any failure instead of throwing.</summary>
     public async Task LookSafely(CancellationToken cancellationToken)
     {
         try

@@ -8,21 +8,21 @@ using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.Application.Policy;
 
-/// <summary>Proposes changes of a tenant's policy; the one in force stays until an admin accepts another.</summary>
+/// <summary>Creates proposals to change a tenant's policy. The active policy stays in effect until an admin accepts a proposal.</summary>
 public sealed class PolicyProposer(IProposalStore<PolicyProposal> proposals, PolicyDataSource policy, TimeProvider time)
 {
-    /// <summary>Proposes it; null when as many wait as may.</summary>
-    /// <param name="actor">Who does it; the person behind it may not accept it.</param>
-    /// <param name="proposed">Data that can be used.</param>
-    /// <param name="reason">Why, for the admins.</param>
-    /// <param name="traceId">The request's trace, for the audit.</param>
-    /// <param name="onlyNews">Not again what was declined in the place of the same policy.</param>
-    /// <param name="cancellationToken">Ends the reading.</param>
+    /// <summary>
+    /// Creates a proposal, or returns an identical existing one. Returns null if the limit of open proposals has been reached.
+    /// </summary>
+    /// <param name="actor">The proposer. The person that this actor represents cannot accept the proposal.</param>
+    /// <param name="proposed">The validated policy.</param>
+    /// <param name="reason">The justification that is shown to admins.</param>
+    /// <param name="onlyNews">Whether to avoid proposing again a change that was already declined against the same active policy.</param>
     public async Task<PolicyProposal?> Propose(
         Actor actor, PolicyData proposed, string reason, string? traceId, bool onlyNews, CancellationToken cancellationToken)
     {
         var current = policy.Of(actor.Tenant);
-        // A repeat after a lost answer: the same text by the same person is the same proposal.
+        // Makes retries idempotent: the same text from the same proposer is the same proposal.
         var known = await proposals.ListAsync(
             actor.Tenant, onlyNews ? null : ProposalState.Open, PolicyProposal.MaxOpen, null, cancellationToken);
         if (known.Items.FirstOrDefault(p => p.State != ProposalState.Accepted

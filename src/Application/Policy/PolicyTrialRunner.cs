@@ -11,8 +11,8 @@ public sealed class PolicyTrialRunner(IPastRuns runs, PolicyDataSource policy, T
     private const int MaxRuns = 200_000;
     private const int PageSize = 1_000;
 
-    // A trial works an eighth of the time, so that live runs are barely affected.
-    // On a busy machine it pauses less, so that 100,000 runs take a minute at most.
+    // A trial works for one eighth of the time so that it barely affects active runs. On a busy machine it pauses less, so that 100,000
+    // runs take at most a minute.
     private const int PauseFactor = 7;
     private static readonly TimeSpan MaxPageDuration = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan DefaultPeriod = TimeSpan.FromDays(90);
@@ -39,7 +39,7 @@ public sealed class PolicyTrialRunner(IPastRuns runs, PolicyDataSource policy, T
         }
     }
 
-    /// <summary>Returns false if a limit stopped the trial early.</summary>
+    /// <summary>Evaluates past sessions page by page. Returns false if a limit stopped the trial early.</summary>
     private async Task<bool> EvaluateRunsAsync(PolicyTrial trial, TenantId tenant, DateTimeOffset since, CancellationToken cancellationToken)
     {
         var last = new SessionId(0);

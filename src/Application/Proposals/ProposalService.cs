@@ -10,14 +10,11 @@ namespace Cavra.Actors.Application.Proposals;
 public abstract class ProposalService<T>(IProposalStore<T> store, TimeProvider time)
     where T : Proposal
 {
-    /// <summary>The refusal for a proposal that is no longer open.</summary>
     protected static Refusal AlreadyDecided { get; } =
         Refusal.Of(ApiError.ProposalDecided, "This proposal has already been accepted or declined.");
 
-    /// <summary>The store for this kind of proposal.</summary>
     protected IProposalStore<T> Store => store;
 
-    /// <summary>The clock for proposals and decisions.</summary>
     protected TimeProvider Time => time;
 
     /// <summary>Accepts or declines an open proposal.</summary>

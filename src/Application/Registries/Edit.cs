@@ -4,10 +4,9 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Registries;
 
-/// <summary>Who changes something.</summary>
-/// <param name="Actor">Who it is.</param>
-/// <param name="TraceId">The request's trace, for the audit.</param>
-/// <param name="Seen">The version that the change replaces, 0 for none; any when null.</param>
+/// <summary>Identifies who makes a change, for auditing and optimistic concurrency.</summary>
+/// <param name="TraceId">The request's trace ID, for the audit log.</param>
+/// <param name="Seen">The version that the change expects to replace: 0 if the item must not exist, or null to skip the check.</param>
 public sealed record Author(Actor Actor, string? TraceId, long? Seen = null)
 {
     /// <summary>Creates the audit entry for a successful action by this author.</summary>
@@ -15,24 +14,24 @@ public sealed record Author(Actor Actor, string? TraceId, long? Seen = null)
         new(at, Actor.Subject, Actor.Tenant, action, target, "ok", Actor.Ip, TraceId, detail);
 }
 
-/// <summary>What became of a change.</summary>
-/// <param name="Item">The thing after the change, or as it was before it was removed.</param>
-/// <param name="Refusal">Why nothing was changed, or null.</param>
+/// <summary>The result of a change: the affected item or a refusal.</summary>
+/// <param name="Item">The item after the change or, for a removal, the item that was removed.</param>
+/// <param name="Refusal">Why nothing was changed, or null on success.</param>
 public sealed record Edit<T>(T? Item, Refusal? Refusal = null)
     where T : class
 {
-    /// <summary>Whether it was added.</summary>
+    /// <summary>Whether the change created the item.</summary>
     public bool IsNew { get; init; }
 
-    /// <summary>The text of a secret that the change made: it is stored nowhere.</summary>
+    /// <summary>The plaintext of a secret that the change generated. It is not stored.</summary>
     public string? Secret { get; init; }
 
-    /// <summary>Nothing was changed.</summary>
+    /// <summary>Creates a result for a change that was refused.</summary>
     public static Edit<T> Refused(ApiError code, string detail) => new(null, Refusal.Of(code, detail));
 
-    /// <summary>Nothing was changed, because a field of the request is invalid.</summary>
+    /// <summary>Creates a result for a request with an invalid field.</summary>
     public static Edit<T> Invalid(string field, string message) => new(null, FieldRefusal.Create(field, message));
 
-    /// <summary>Leaves the secret out.</summary>
+    /// <summary>Returns a description that omits the secret.</summary>
     public override string ToString() => Refusal?.Code ?? typeof(T).Name;
 }

@@ -4,34 +4,34 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Registries;
 
-/// <summary>How people are told about things of one kind.</summary>
-/// <param name="A">One of them: <c>a host</c>.</param>
-/// <param name="The">Before its name: <c>Host</c>.</param>
-/// <param name="Most">How many a tenant may have.</param>
-/// <param name="Full">Code and explanation when it has so many.</param>
-/// <param name="Busy">Who is changing them: <c>Another request is changing the inventory. Reload it</c>.</param>
+/// <summary>The error messages and item limit for one kind of registry item.</summary>
+/// <param name="A">The item's noun with its indefinite article, such as <c>a host</c>.</param>
+/// <param name="The">The label that precedes an item's name, such as <c>Host</c>.</param>
+/// <param name="Most">The maximum number of items per tenant.</param>
+/// <param name="Full">The error code and message for when the limit is reached.</param>
+/// <param name="Busy">The message for repeated write conflicts, such as <c>Another request is changing the inventory. Reload it</c>.</param>
 public sealed record RegistryWords(string A, string The, int Most, (ApiError Code, string Detail) Full, string Busy);
 
 /// <summary>
-/// Changes a tenant's things of one kind: decides on them as they are, and again when another change came first. Each change is one transaction with
-/// its audit rows and counts at this host when it returns, at the others within seconds. Calls throw <see cref="StoreUnavailableException"/> when
-/// the database is away.
+/// Base class for editing a tenant's registry of named items with optimistic concurrency: if another change commits first, the edit is
+/// evaluated again. Each change is stored in one transaction with its audit entries. It takes effect on this server before the call
+/// returns, and on other servers within seconds. Methods throw <see cref="StoreUnavailableException"/> if the database is unavailable.
 /// </summary>
 public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirectory<T> directory, TimeProvider time, RegistryWords words)
     where T : class, INamed<T>
 {
-    // Somebody else wins each time: with so many changes at once a person should look first.
+    // After this many consecutive write conflicts, stop retrying so that the user can review the concurrent changes.
     private const int MostTries = 10;
 
     private readonly Edit<T> _missing = Edit<T>.Refused(ApiError.NotFound,
         $"The {words.A.Split(' ')[1]} was not found, or you do not have access to it.");
 
-    /// <summary>The clock that changes are dated by.</summary>
+    /// <summary>The clock that is used to timestamp changes.</summary>
     protected TimeProvider Time => time;
 
-    /// <summary>Adds or replaces a thing.</summary>
-    /// <param name="decide">The thing from the one before, if any. The same one changes nothing.</param>
-    /// <param name="detail">What the audit log says of the thing before and after.</param>
+    /// <summary>Adds or replaces an item.</summary>
+    /// <param name="decide">Builds the new item from the existing one, if any. Returning the same instance changes nothing.</param>
+    /// <param name="detail">Builds the audit detail from the old and new item.</param>
     protected Task<Edit<T>> Put(string name, Author by, string action, Func<T?, Registry<T>, Edit<T>> decide, Func<T?, T, string?> detail) =>
         Change(by, registry =>
         {
@@ -41,7 +41,7 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
             return Save(before, decide(before, registry), registry, by, after => Audit(by, action, after, detail(before, after)));
         });
 
-    /// <summary>Changes a thing that there is.</summary>
+    /// <summary>Updates an existing item.</summary>
     protected Task<Edit<T>> Change(string name, Author by, string action, Func<T, Edit<T>> decide, Func<T, string?> detail) =>
         Change(by, registry =>
         {
@@ -50,7 +50,7 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
             return Save(before, decide(before), registry, by, after => Audit(by, action, after, detail(after)));
         });
 
-    /// <summary>Removes a thing, unless something speaks against it.</summary>
+    /// <summary>Removes an item, unless <paramref name="objection"/> returns a refusal.</summary>
     protected Task<Edit<T>> Remove(
         string name, Author by, string action, Func<T, string?> detail, Func<T, Registry<T>, Edit<T>?>? objection = null) =>
         Change(by, registry =>
@@ -61,7 +61,7 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
             return (new(registry.Tenant, registry.Revision) { Removed = [item], Audit = [Audit(by, action, item, detail(item))] }, new(item));
         });
 
-    /// <summary>Stores what is decided on a tenant's things, all of it or nothing.</summary>
+    /// <summary>Computes a change from the tenant's current items and stores it atomically. Retries after a write conflict.</summary>
     protected async Task<Edit<T>> Change(Author by, Func<Registry<T>, (RegistryChange<T>? Change, Edit<T> Edit)> decide)
     {
         for (var tries = 0; tries < MostTries; tries++)
@@ -87,10 +87,10 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
         return (new(registry.Tenant, registry.Revision) { Saved = [item], Audit = [audit(item)] }, edit with { Item = item, IsNew = before is null });
     }
 
-    /// <summary>Makes what was stored count at this host.</summary>
+    /// <summary>Reloads this server's cache so that stored changes take effect immediately.</summary>
     protected Task Refresh() => directory.Refresh(CancellationToken.None);
 
-    /// <summary>Why a change from an outdated version is refused.</summary>
+    /// <summary>Returns the error message for a change that is based on an outdated version.</summary>
     protected virtual string WhyConflict(string name, T? before, long seen) => (seen, before) switch
     {
         (0, _) => $"There is already {words.A} named {name}.",
@@ -98,17 +98,16 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
         _ => $"{words.The} {name} was changed by {before.UpdatedBy}. Reload it and try again.",
     };
 
-    /// <summary>The version of a changed thing.</summary>
+    /// <summary>Returns the version to assign to a changed item.</summary>
     protected virtual long NextVersion(T? before, Registry<T> registry) => registry.Revision + 1;
 
-    /// <summary>A thing with who changes it now.</summary>
+    /// <summary>Returns the item with its tenant, new version, modification time and author set.</summary>
     protected T Stamp(T item, T? before, Registry<T> registry, Author by) =>
         item.Stamped(registry.Tenant, NextVersion(before, registry), time.GetUtcNow(), by.Actor.Subject);
 
-    /// <summary>The name of a thing in the audit log.</summary>
+    /// <summary>Returns the name that identifies the item in the audit log.</summary>
     protected virtual string AuditedName(T item) => item.Name;
 
-    /// <summary>A row of the audit log.</summary>
     protected AuditEntry Audit(Author by, string action, T item, string? detail) =>
         new(time.GetUtcNow(), by.Actor.Subject, by.Actor.Tenant, action, AuditedName(item), "ok", by.Actor.Ip, by.TraceId, detail);
 }

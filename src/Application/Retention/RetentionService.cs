@@ -7,7 +7,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Retention;
 
-/// <summary>Reports what retention does, and manages legal holds.</summary>
+/// <summary>Reports retention status and manages legal holds.</summary>
 public sealed class RetentionService(IRetentionStore store, IEvidenceReader evidence, RetentionRules rules, TimeProvider time)
 {
     /// <summary>The limit for each count in a plan.</summary>

@@ -1,17 +1,17 @@
 namespace Cavra.Actors.Application.SampleData;
 
-/// <summary>Numbers that look like chance and are the same for the same seed, in each process and release (SplitMix64).</summary>
+/// <summary>A seeded pseudorandom generator (SplitMix64). The same seed gives the same sequence in every process and release.</summary>
 internal sealed class Dice(ulong seed, ulong number)
 {
     private ulong _state = Mix(seed) ^ number;
 
-    /// <summary>A number from 0, below a bound.</summary>
+    /// <summary>Returns an integer from 0 (inclusive) to <paramref name="below"/> (exclusive).</summary>
     public int Next(int below) => (int)(Roll() % (ulong)below);
 
-    /// <summary>A number from one to below another.</summary>
+    /// <summary>Returns an integer from <paramref name="from"/> (inclusive) to <paramref name="below"/> (exclusive).</summary>
     public int Next(int from, int below) => from + Next(below - from);
 
-    /// <summary>A number from 0, below 1.</summary>
+    /// <summary>Returns a number from 0 (inclusive) to 1 (exclusive).</summary>
     public double NextDouble() => (Roll() >> 11) * (1.0 / (1UL << 53));
 
     private ulong Roll() => Mix(_state = unchecked(_state + 0x9E3779B97F4A7C15));

@@ -1,8 +1,8 @@
 namespace Cavra.Actors.Application.SampleData;
 
-/// <summary>Takes made-up runs away again, which is more than a host may do with real ones.</summary>
+/// <summary>Deletes sample runs. Servers cannot delete real runs in this way.</summary>
 public interface IMadeUpRuns
 {
-    /// <summary>Removes them with all that came with them; answers how many there were.</summary>
+    /// <summary>Deletes all sample runs and their related data. Returns the number of runs deleted.</summary>
     Task<int> Remove(CancellationToken cancellationToken);
 }

@@ -4,8 +4,9 @@ using Cavra.Actors.Installation.Files;
 namespace Cavra.Actors.Application.SampleData;
 
 /// <summary>
-/// Which text of each sample's file a tenant had last: so a version that came from the file is told from one that a person wrote. A line for each in
-/// <c>samples</c> of the data directory; without the file nothing is known, and nothing is lost but that.
+/// Records the digest of each sample runbook file that was last loaded into a tenant, so that a loaded version can be distinguished from a
+/// user's edit. The digests are stored one per line in the <c>samples</c> file of the data directory. If that file is missing, only this
+/// history is lost.
 /// </summary>
 internal sealed class LoadedSamples
 {
@@ -14,10 +15,10 @@ internal sealed class LoadedSamples
 
     private LoadedSamples(string path) => _path = path;
 
-    /// <summary>Nothing was ever noted here.</summary>
+    /// <summary>Whether the tracking file does not exist yet.</summary>
     public bool AreNew { get; private init; }
 
-    /// <summary>Reads what is known.</summary>
+    /// <summary>Loads the recorded digests from the data directory.</summary>
     public static LoadedSamples Read(DataDirectory data)
     {
         var samples = new LoadedSamples(data.Samples) { AreNew = !File.Exists(data.Samples) };
@@ -30,13 +31,13 @@ internal sealed class LoadedSamples
         return samples;
     }
 
-    /// <summary>Whether the text is what a tenant had last of the sample's file.</summary>
+    /// <summary>Returns whether this text is the version of the sample that was last loaded into the tenant.</summary>
     public bool Has(string tenant, string id, string text) => _digests.GetValueOrDefault(Name(tenant, id)) == Digest(text);
 
-    /// <summary>The tenant has this text of the file now.</summary>
+    /// <summary>Records that this version of the sample was loaded into the tenant.</summary>
     public void Note(string tenant, string id, string text) => _digests[Name(tenant, id)] = Digest(text);
 
-    /// <summary>Writes what is known.</summary>
+    /// <summary>Saves the recorded digests to the data directory.</summary>
     public void Write() => PrivateFile.Write(_path, string.Concat(_digests.Select(d => $"{d.Key} {d.Value}\n")));
 
     private static string Name(string tenant, string id) => $"{tenant}/{Uri.EscapeDataString(id)}";

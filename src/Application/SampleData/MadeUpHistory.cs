@@ -14,8 +14,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Application.SampleData;
 
 /// <summary>
-/// Months of runs that never were, for people who try the product: planned by the runbooks and the policy in force, played through the machines of
-/// real runs, and stored by the same writers. Nothing is carried out, and nobody is notified.
+/// Generates months of sample run history for users who are evaluating the product. The runs are planned with the active runbooks and
+/// policy, played through the real state machines, and stored by the real writers. No command is executed and no notification is sent.
 /// </summary>
 public sealed class MadeUpHistory(
     IGrainFactory grains,
@@ -28,32 +28,32 @@ public sealed class MadeUpHistory(
     TimeProvider time
 )
 {
-    /// <summary>What the ids of made-up break-glasses begin with.</summary>
+    /// <summary>The ID prefix of sample break-glass requests.</summary>
     public const string Emergencies = MadeUpSurroundings.Emergency;
 
-    /// <summary>The schedule that made-up runs came from.</summary>
+    /// <summary>The name of the schedule that sample runs are attributed to.</summary>
     public const string Schedule = "demo-nightly-check";
 
-    /// <summary>The hook that made-up alerts came to; there are none without it.</summary>
+    /// <summary>The name of the webhook that receives sample alerts. No alerts are generated if it does not exist.</summary>
     public const string Hook = "demo-alerts";
 
-    /// <summary>Whose history it is.</summary>
+    /// <summary>The tenant that owns the sample data.</summary>
     public static TenantId Tenant => MadeUpPeople.Tenant;
 
-    /// <summary>The idempotency key of all made-up runs: by it they are known, also in their evidence.</summary>
+    /// <summary>The idempotency key of all sample runs. It identifies them as samples, including in their evidence.</summary>
     public const string Mark = Playback.Mark;
 
-    /// <summary>The trace of all that is made up.</summary>
+    /// <summary>The trace ID of all sample data.</summary>
     public const string Trace = Playback.Trace;
 
-    // Enough for the writers to fill their batches.
+    // High enough for the store's writers to fill their batches.
     private const int AtOnce = 64;
     private const int Waiting = 3;
     private const int Paused = 2;
     private static readonly WorkerId Worker = new("local-1");
 
-    /// <summary>Writes the history; the same seed gives the same one.</summary>
-    /// <returns>How many runs there are, and for what no plan could be made.</returns>
+    /// <summary>Generates and stores the history. The same seed produces the same history.</summary>
+    /// <returns>The number of runs stored, and a message for each scenario that could not be planned.</returns>
     public async Task<(int Runs, ImmutableArray<string> Left)> Write(int seed, int days, int runs, CancellationToken cancellationToken)
     {
         var plans = new Dictionary<MadeUpKind, PlannedStart>();
@@ -68,7 +68,7 @@ public sealed class MadeUpHistory(
         var kinds = plans.Keys.SelectMany(k => Enumerable.Repeat(k, k.Weight)).ToArray();
         if (kinds.Length == 0) return (0, left.DrainToImmutable());
         var stories = new List<(MadeUpRun Run, SessionId Id, int Number)>();
-        // Numbers rise with time, as those of real runs do.
+        // Assign IDs in chronological order, as for real runs.
         foreach (var story in Enumerable.Range(0, runs).Select(n => Story(seed, n, days, runs, kinds, plans)).OrderBy(s => s.At))
             stories.Add((story, await ids.Next(cancellationToken), stories.Count));
         var written = new ConcurrentBag<WrittenRun>();
@@ -129,7 +129,9 @@ public sealed class MadeUpHistory(
         };
     }
 
-    /// <summary>Selects the kind for an unfinished run: a staging run that pauses on failure, or a prod change that needs approval.</summary>
+    /// <summary>
+    /// Selects the scenario for an unfinished run: a staging run that pauses on failure, or a prod change that needs approval.
+    /// </summary>
     private static MadeUpKind? Open(SessionState state, int number, Dictionary<MadeUpKind, PlannedStart> plans)
     {
         var fitting = plans.Where(p => state == SessionState.Paused
@@ -138,7 +140,7 @@ public sealed class MadeUpHistory(
         return fitting.Count == 0 ? null : fitting[number % fitting.Count];
     }
 
-    /// <summary>Mostly by day, and seldom at the weekend; never today, which belongs to real runs.</summary>
+    /// <summary>Picks a start time before today, mostly during working hours on weekdays. Today is reserved for real runs.</summary>
     private DateTimeOffset When(Dice random, int days)
     {
         while (true)

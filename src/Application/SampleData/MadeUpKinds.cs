@@ -2,17 +2,17 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Application.SampleData;
 
-/// <summary>A kind of run that the made-up team does again and again.</summary>
-/// <param name="Weight">How often, beside the others.</param>
-/// <param name="Asker">Who or what usually asks.</param>
-/// <param name="Inputs">Inputs as JSON, by name.</param>
+/// <summary>A kind of run that recurs in the sample history.</summary>
+/// <param name="Weight">How often it occurs, relative to the other scenarios.</param>
+/// <param name="Asker">What triggers the run.</param>
+/// <param name="Inputs">The runbook inputs by name, with JSON values.</param>
 internal sealed record MadeUpKind(
     string Runbook, EnvironmentProfile Profile, int Weight, SessionSource Asker = SessionSource.Person, params (string Name, string Json)[] Inputs)
 {
     private const string Web = "\"role=shop-web\"";
     private const string Balancer = "\"role=shop-lb\"";
 
-    /// <summary>All kinds: shipped runbooks, on the hosts of the made-up shop.</summary>
+    /// <summary>All scenarios. They use the bundled runbooks and the hosts of the sample shop.</summary>
     public static readonly ImmutableArray<MadeUpKind> All =
     [
         new("rb-rolling-restart", EnvironmentProfile.ProdStandard, 12, SessionSource.Person, ("hosts", Web)),

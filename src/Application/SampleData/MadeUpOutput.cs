@@ -2,7 +2,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Application.SampleData;
 
-/// <summary>What commands of the shipped runbooks might have printed.</summary>
+/// <summary>Generates plausible output for the commands of the bundled runbooks.</summary>
 internal static class MadeUpOutput
 {
     private static readonly ImmutableArray<string> Errors =
@@ -11,7 +11,6 @@ internal static class MadeUpOutput
         "no space left on device\n", "curl: (28) operation timed out after 10001 milliseconds\n",
     ];
 
-    /// <summary>The output of a command.</summary>
     public static string Of(StepCommand command, string? host, Dice random)
     {
         var text = string.Join(' ', command.Argv);
@@ -31,10 +30,10 @@ internal static class MadeUpOutput
         };
     }
 
-    /// <summary>What a command that fails says.</summary>
+    /// <summary>Returns a random error message for a failed command.</summary>
     public static string Error(Dice random) => Errors[random.Next(Errors.Length)];
 
-    /// <summary>A value that a step finds for later ones.</summary>
+    /// <summary>Returns a sample value for a step output that later steps use.</summary>
     public static string ValueOf(string name) => name == "count" ? "0" : "none";
 
     private static string Disk(Dice random) => $"""

@@ -3,13 +3,13 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Application.SampleData;
 
-/// <summary>The people of the made-up history. None of them can sign in.</summary>
+/// <summary>The users in the sample history. None of them can sign in.</summary>
 internal static class MadeUpPeople
 {
     /// <summary>The tenant of the development identities.</summary>
     public static readonly TenantId Tenant = new("demo");
 
-    /// <summary>All may ask, and may decide on what others asked for.</summary>
+    /// <summary>All sample users. Each can start runs and approve the runs of the others.</summary>
     public static readonly ImmutableArray<Actor> All =
     [
         .. new[] { "amara", "bjorn", "chiara", "dmitri", "elif", "farid", "greta", "hugo", "ines", "jonas" }
@@ -21,7 +21,7 @@ internal static class MadeUpPeople
             }),
     ];
 
-    /// <summary>The AI agent, with its service account.</summary>
+    /// <summary>The service account of the sample AI agent.</summary>
     public static readonly Actor Agent = new()
     {
         Subject = "account:demo-triage",

@@ -3,10 +3,9 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Application.SampleData;
 
-/// <summary>What is to become of a run that never was.</summary>
+/// <summary>Describes how a sample session starts and what happens to it.</summary>
 internal sealed record MadeUpRun
 {
-    /// <summary>Who asked for it.</summary>
     public required Actor Requester { get; init; }
 
     public required string Ticket { get; init; }
@@ -15,20 +14,20 @@ internal sealed record MadeUpRun
 
     public required DateTimeOffset At { get; init; }
 
-    /// <summary>What asked, other than a person.</summary>
+    /// <summary>The session's trigger, or null if a person started it.</summary>
     public SessionOrigin? Origin { get; init; }
 
-    /// <summary>The step that fails the first time; null for none.</summary>
+    /// <summary>The number of the step that fails on its first attempt, or null if no step fails.</summary>
     public int? FailsAt { get; init; }
 
-    /// <summary>Whether an approver says no.</summary>
+    /// <summary>Whether an approver rejects the session.</summary>
     public bool IsRejected { get; init; }
 
-    /// <summary>The state in which it is left, so that real people may go on with it; null for a run that ends.</summary>
+    /// <summary>The state in which the session is left for real users to continue, or null if it runs to the end.</summary>
     public SessionState? StopsAt { get; init; }
 
     public required WorkerId Worker { get; init; }
 }
 
-/// <summary>A plan with what a start records beside it.</summary>
+/// <summary>A plan together with the facts and inputs that are recorded when a session starts.</summary>
 internal sealed record PlannedStart(SessionPlan Plan, RunFacts Facts, GivenInputs? Inputs);

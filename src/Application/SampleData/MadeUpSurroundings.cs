@@ -9,18 +9,17 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Application.SampleData;
 
-/// <summary>A made-up run that was stored.</summary>
+/// <summary>A sample session that has been stored.</summary>
 internal sealed record WrittenRun(SessionId Id, string Ticket, SessionSource Source, DateTimeOffset At, SessionState State);
 
-/// <summary>What stands beside made-up runs: the schedule and the alerts that they came from, and emergencies.</summary>
+/// <summary>Stores the data that accompanies sample sessions: the schedule and alerts that triggered them, and break-glass requests.</summary>
 internal sealed class MadeUpSurroundings(IScheduleStore schedules, IHookStore hooks, IBreakGlassStore emergencies)
 {
-    /// <summary>What the ids of made-up emergencies begin with.</summary>
+    /// <summary>The ID prefix of sample break-glass requests.</summary>
     public const string Emergency = "bg-demo-";
 
     private static readonly TenantId Tenant = MadeUpPeople.Tenant;
 
-    /// <summary>Stores all of it.</summary>
     public async Task Write(IReadOnlyList<WrittenRun> runs, DateTimeOffset now)
     {
         await WriteSchedule([.. runs.Where(r => r.Source == SessionSource.Schedule)], now);

@@ -7,7 +7,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Application.SampleData;
 
-/// <summary>What people do to a made-up run.</summary>
+/// <summary>Simulates the approvals and operator actions of a sample session.</summary>
 internal sealed partial class Playback
 {
     private static readonly ImmutableArray<string> Notes =
@@ -28,7 +28,7 @@ internal sealed partial class Playback
             task = Apply(task, new ApprovalCommand.Vote(ballot, _now), voter, audit);
         }
 
-        // Nobody may decide: the time for it passes.
+        // There are not enough eligible approvers, so advance the clock until the approval expires.
         if (ApprovalMachine.IsOpen(task))
         {
             _now = task.Request.ExpiresAt > _now ? task.Request.ExpiresAt : _now;
@@ -43,7 +43,7 @@ internal sealed partial class Playback
     /// <summary>Pre-checks are approved during playback, so that the approval left for the user is for the change itself.</summary>
     private bool CoversMainStep(Approval open) => open.Request.StepNumbers.Any(n => Current.Plan.Steps[n - 1].Phase == StepPhase.Main);
 
-    /// <summary>Leaves the approval to real people, and the worker to other runs.</summary>
+    /// <summary>Leaves the approval open for real users and releases the worker.</summary>
     private bool LeaveOpen(Approval open)
     {
         var (task, audit) = Opened(open);
@@ -74,7 +74,7 @@ internal sealed partial class Playback
         return next;
     }
 
-    /// <summary>Answers a question, or says what is to become of a run that failed.</summary>
+    /// <summary>Simulates an operator who answers a step's question, or who retries, rolls back or cancels a paused session.</summary>
     private bool Direct()
     {
         Wait(60_000, 900_000);

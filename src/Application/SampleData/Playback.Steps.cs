@@ -4,7 +4,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Application.SampleData;
 
-/// <summary>What a worker would have told of a made-up run's steps.</summary>
+/// <summary>Simulates the frames that a worker would send for the steps of a sample session.</summary>
 internal sealed partial class Playback
 {
     private bool Carry(Run command)
@@ -26,7 +26,7 @@ internal sealed partial class Playback
         if (hosts.IsDefaultOrEmpty) Print(null, fails);
         else
         {
-            // The last one that is begun fails; the others are left alone.
+            // In a failing step, the last host that is started fails and the remaining hosts are skipped.
             var begun = fails ? hosts[..((hosts.Length + 1) / 2)] : hosts;
             foreach (var host in begun)
             {

@@ -13,18 +13,21 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Application.SampleData;
 
 /// <summary>
-/// Plays a made-up run through the state machines of real ones, in made-up time: what is stored is what a real run would have stored, with its
-/// events, approvals and audit rows.
+/// Plays a sample session through the real state machines in simulated time. The resulting events, approvals and audit entries are the same
+/// as a real session would store.
 /// </summary>
 internal sealed partial class Playback(SessionId id, MadeUpRun run, Dice random)
 {
-    /// <summary>In every created event and row: by this a made-up run is known, also in its evidence.</summary>
+    /// <summary>
+    /// The idempotency key in the creation event and row of every sample session. It identifies the session as a sample, including in its
+    /// evidence.
+    /// </summary>
     public const string Mark = "made-up-history";
 
-    /// <summary>The trace of all that is made up.</summary>
+    /// <summary>The trace ID of all sample data.</summary>
     public const string Trace = "de300000000000000000000000000001";
 
-    // A run that goes in circles is a fault here; it ends nobody's request.
+    // Stops a simulation that loops because of a bug, without failing the caller's request.
     private const int MostTurns = 1000;
     private static readonly SessionOptions Options = new();
     private readonly List<SessionEvent> _events = [];
@@ -37,10 +40,13 @@ internal sealed partial class Playback(SessionId id, MadeUpRun run, Dice random)
 
     private Session Current => _session!;
 
-    /// <summary>The approvals that the run asked for, as they ended.</summary>
+    /// <summary>The approvals that the session requested, in their final state.</summary>
     public IReadOnlyList<(Approval Task, IReadOnlyList<AuditEntry> Audit)> Approvals => _approvals;
 
-    /// <summary>Plays it to its end, or to where it stays open; null when it cannot even start.</summary>
+    /// <summary>
+    /// Simulates the session until it ends or reaches its stop state. Returns the commit to store, or null if the session cannot be
+    /// created.
+    /// </summary>
     public SessionCommit? Play()
     {
         var create = new CreateSession
@@ -57,7 +63,7 @@ internal sealed partial class Playback(SessionId id, MadeUpRun run, Dice random)
         if (!Ask(create)) return null;
         for (var turn = 0; turn < MostTurns && !Current.Ended && GoesOn(); turn++)
         {
-            // Each turn moves the run on.
+            // The loop condition advances the session.
         }
 
         return new()

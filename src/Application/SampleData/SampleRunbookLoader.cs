@@ -16,7 +16,7 @@ public sealed partial class SampleRunbookLoader(IGrainFactory grains, IInputFile
     private const string Self = "system";
     private const string FirstReleaseSelf = "admin";
 
-    // The one place of a sample that differs from installation to installation; the sample says so where it stands.
+    // The only part of a sample that differs between installations. The sample that uses this path documents the substitution.
     private const string SampleTriage = "/var/lib/cavra-actors/triage";
 
     /// <summary>Loads the runbooks in a folder. A failure is logged, and the next start retries.</summary>
@@ -35,13 +35,14 @@ public sealed partial class SampleRunbookLoader(IGrainFactory grains, IInputFile
                 }
                 catch (Exception e) when (!cancellationToken.IsCancellationRequested)
                 {
-                    // A busy machine or database. The host serves without samples, and the next start brings them.
+                    // The machine or database is busy. The server runs without this sample and retries on the next start.
                     Missed(e, id);
                     isWhole = false;
                 }
         }
 
-        // With notes on some of them only, the next start would take what the first release stored of the others for a person's.
+        // Save the digests only if every sample was stored. With a partial record, the next start would mistake samples from the first
+        // release for user edits.
         if (isWhole) samples.Write();
     }
 
@@ -52,7 +53,7 @@ public sealed partial class SampleRunbookLoader(IGrainFactory grains, IInputFile
         if (newest is not null && await catalog.Retirement(id) is not null) return;
         if (newest is not null && newest.Source != text && !IsFromFile(newest, samples, tenant))
         {
-            // Said only when there is something to do: not at each start for a file that has not changed since that version.
+            // Warn only if the file has changed since it was last loaded, not on every start.
             if (!samples.Has(tenant, id, text)) Kept(id, newest.Version, newest.CreatedBy, file);
             return;
         }
@@ -65,7 +66,7 @@ public sealed partial class SampleRunbookLoader(IGrainFactory grains, IInputFile
             var reply = await catalog.Put(new PutRunbook(actor, id, text, type, null, null) { Folders = folders });
             if (reply.Refusal is { } refusal) Refused(id, refusal.Detail);
             else if (reply.Problems.Length > 0) Refused(id, $"line {reply.Problems[0].Line}: {reply.Problems[0].Message}");
-            // A change of comments alone makes no version: the stored text stays the one before.
+            // A change to comments alone creates no new version, so the stored text can differ from the file.
             newest = reply.Document;
         }
 
@@ -86,8 +87,8 @@ public sealed partial class SampleRunbookLoader(IGrainFactory grains, IInputFile
     }
 
     /// <summary>
-    /// Whether nobody changed the version since it was loaded. The first release stored the files in the name of an administrator and noted nothing:
-    /// there a runbook's only version is the file's.
+    /// Returns whether the latest version came from the sample file and not from a user. The first release stored samples as <c>admin</c>
+    /// and recorded no digests, so in that case version 1 is treated as the file's.
     /// </summary>
     private static bool IsFromFile(RunbookDocument newest, LoadedSamples samples, string tenant) => newest.CreatedBy == Self
         || (samples.AreNew ? newest.Version == 1 && newest.CreatedBy == FirstReleaseSelf : samples.Has(tenant, newest.RunbookId, newest.Source));

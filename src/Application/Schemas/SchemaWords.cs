@@ -2,13 +2,13 @@ using System.Text.Json.Nodes;
 
 namespace Cavra.Actors.Application.Schemas;
 
-/// <summary>A schema in a few words, for errors and tables: <c>an integer from 1 to 10000</c>.</summary>
+/// <summary>Describes a JSON schema in a short phrase for errors and tables, such as <c>an integer from 1 to 10000</c>.</summary>
 public static class SchemaWords
 {
-    /// <summary>Keyword for text that is bounded by its size in UTF-8; validators pass over it.</summary>
+    /// <summary>The schema keyword that limits a string's size in UTF-8 bytes. Standard validators ignore it.</summary>
     public const string MaxBytes = "x-max-bytes";
 
-    /// <summary>What fits the schema.</summary>
+    /// <summary>Returns a phrase that describes the values that the schema accepts.</summary>
     public static string Of(JsonNode schema)
     {
         if (schema["const"] is { } only) return $"{only}";
@@ -53,7 +53,7 @@ public static class SchemaWords
         return "a list" + (range.Length > 0 ? range : " of" + items);
     }
 
-    /// <summary>One of some words.</summary>
+    /// <summary>Joins alternatives as <c>a, b or c</c>.</summary>
     public static string OneOf(List<string> words) => words.Count == 1 ? words[0] : $"{string.Join(", ", words[..^1])} or {words[^1]}";
 
     private static string Range(JsonNode? least, JsonNode? most, string unit)

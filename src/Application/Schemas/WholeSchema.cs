@@ -6,13 +6,13 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Application.Schemas;
 
 /// <summary>
-/// A wire type's schema as a document of its own: required is what the reader asks for, and a type that stands in several places is written out
-/// in each, since other bounds may hold there.
+/// Builds a self-contained JSON schema for a wire type. Only members that the deserializer requires are marked as required. A type that is
+/// used in several places is inlined in each, because its bounds can differ by location.
 /// </summary>
 internal static class WholeSchema
 {
-    /// <summary>The schema.</summary>
-    /// <param name="words">What is said of its members, if anything.</param>
+    /// <summary>Builds the schema for a type.</summary>
+    /// <param name="words">Returns the description of a member. Pass null to omit descriptions.</param>
     public static JsonObject Of(Type type, Func<MemberInfo, string?>? words)
     {
         var schema = WireJson.Options.GetJsonSchemaAsNode(type, new JsonSchemaExporterOptions
@@ -28,7 +28,7 @@ internal static class WholeSchema
     {
         if (node is not JsonObject schema) return node;
         if (context.PropertyInfo?.AttributeProvider is MemberInfo member && words?.Invoke(member) is { } meaning) schema["description"] = meaning;
-        // The exporter names all parameters of a constructor; the reader takes one that is absent for null, false or 0.
+        // The exporter marks every constructor parameter as required, but the deserializer defaults a missing one to null, false or 0.
         if (!schema.Remove("required")) return schema;
         var required = context.TypeInfo.Properties.Where(p => p.IsRequired).Select(p => JsonValue.Create(p.Name)).ToArray();
         if (required.Length > 0) schema["required"] = new JsonArray(required);
@@ -44,7 +44,7 @@ internal static class WholeSchema
         }
 
         if (node is not JsonObject schema) return;
-        // A type within itself stays a reference.
+        // A recursive type stays a reference.
         if ((string?)schema["$ref"] is { } reference && !path.StartsWith(reference, StringComparison.Ordinal))
         {
             schema.Remove("$ref");

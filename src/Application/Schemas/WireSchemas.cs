@@ -6,14 +6,14 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Application.Schemas;
 
-/// <summary>JSON Schemas of wire types, from the same metadata that writes them.</summary>
+/// <summary>Generates JSON schemas for wire types from the same metadata that serializes them.</summary>
 public static class WireSchemas
 {
-    /// <summary>The name of a type's schema: <c>Page&lt;SessionView&gt;</c> is <c>SessionViewPage</c>.</summary>
+    /// <summary>Returns the schema name of a type. For example, <c>Page&lt;SessionView&gt;</c> becomes <c>SessionViewPage</c>.</summary>
     public static string NameOf(Type type) =>
         type.IsGenericType ? type.GetGenericArguments()[0].Name + type.Name[..type.Name.IndexOf('`', StringComparison.Ordinal)] : type.Name;
 
-    /// <summary>A schema's type but for null.</summary>
+    /// <summary>Returns the schema's JSON type, ignoring <c>null</c>.</summary>
     public static string? KindOf(JsonObject shape) => shape["type"] switch
     {
         JsonArray kinds => kinds.Select(k => k!.GetValue<string>()).FirstOrDefault(k => k != "null"),
@@ -21,12 +21,12 @@ public static class WireSchemas
         _ => null,
     };
 
-    /// <summary>Corrects what the exporter says of types that write themselves.</summary>
+    /// <summary>Corrects the exported schema for types that have a custom JSON converter.</summary>
     public static JsonNode Transform(JsonSchemaExporterContext context, JsonNode schema)
     {
         var type = context.TypeInfo.Type;
         if (Own(Nullable.GetUnderlyingType(type) ?? type, Nullable.GetUnderlyingType(type) is not null) is { } own) return own;
-        // The exporter says nothing of a list's items when they have a converter of their own.
+        // The exporter omits a list's item schema if the item type has a custom converter.
         if (
             schema is JsonObject list
             && KindOf(list) == "array"
@@ -38,7 +38,7 @@ public static class WireSchemas
         return schema;
     }
 
-    // Types that write themselves.
+    // Returns the schema of a type that has a custom JSON converter, or null for any other type.
     private static JsonNode? Own(Type type, bool nullable)
     {
         if (type == typeof(SessionId)) return Kind("integer", nullable);

@@ -5,20 +5,20 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Application.Schemas;
 
 /// <summary>
-/// What the wire types' own documentation says of them and their members, for schemas and pages. The compiler writes it beside each library;
-/// without that file schemas have no descriptions.
+/// Reads the XML documentation of wire types and their members for use in schemas and reference pages. The compiler writes the XML file
+/// next to each assembly; without it, schemas have no descriptions.
 /// </summary>
 public static class WireWords
 {
     private static readonly Lazy<Dictionary<string, XElement>> Members = new(Load);
 
-    /// <summary>A type's or property's summary in plain text; null when it has none.</summary>
+    /// <summary>Returns the summary of a type or property as plain text, or null if it has none.</summary>
     public static string? Of(MemberInfo member)
     {
         var type = (member as Type ?? member.DeclaringType!).FullName!.Replace('+', '.');
         var words = member is Type ? Members.Value.GetValueOrDefault("T:" + type)?.Element("summary")
             : Members.Value.GetValueOrDefault($"P:{type}.{member.Name}")?.Element("summary")
-                // A positional record documents its members as its constructor's parameters.
+                // A positional record documents its members as constructor parameters.
                 ?? Members.Value.GetValueOrDefault("T:" + type)?.Elements("param").FirstOrDefault(p => (string?)p.Attribute("name") == member.Name);
         return words is null ? null : Plain(words);
     }

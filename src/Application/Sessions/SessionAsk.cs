@@ -5,41 +5,41 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Sessions;
 
-/// <summary>A session that somebody or something wants to start.</summary>
-/// <param name="Request">Who asks for which runbook, with which inputs.</param>
+/// <summary>A request to start a session.</summary>
+/// <param name="Request">The requester, runbook and inputs.</param>
 public sealed record SessionAsk(PlanRequest Request)
 {
-    /// <summary>What asks and why; null for a person who gives no reason.</summary>
+    /// <summary>The trigger and reason for the session, or null for a person who gives no reason.</summary>
     public SessionOrigin? Origin { get; init; }
 
-    /// <summary>The investigation or paused run that it belongs to.</summary>
+    /// <summary>The investigation or paused session that this session belongs to.</summary>
     public SessionId? ParentId { get; init; }
 
-    /// <summary>Whether it may only look, because its parent holds the targets.</summary>
+    /// <summary>Whether the session must be read-only because its parent holds the target locks.</summary>
     public bool OnlyLooks { get; init; }
 
-    /// <summary>Under which key: a second start with the same mark within a day makes no second session.</summary>
+    /// <summary>The idempotency key. A second request with the same key within a day does not start another session.</summary>
     public IdempotencyMark? Idempotency { get; init; }
 
-    /// <summary>The W3C trace id of what led to it.</summary>
+    /// <summary>The W3C trace ID of the request that caused the start.</summary>
     public string? TraceId { get; init; }
 
-    /// <summary>Its span, as W3C <c>traceparent</c>.</summary>
+    /// <summary>The W3C <c>traceparent</c> of the request that caused the start.</summary>
     public string? Traceparent { get; init; }
 }
 
-/// <summary>How a start went: exactly one of view, refusal and earlier session is there.</summary>
+/// <summary>The result of a start request. Exactly one of the view, the refusal and the existing session ID is set.</summary>
 public sealed record SessionStart
 {
-    /// <summary>The session, as it was after its first commit.</summary>
+    /// <summary>The new session, as of its first commit.</summary>
     public SessionView? View { get; init; }
 
-    /// <summary>Why there is none.</summary>
+    /// <summary>Why the session was not started.</summary>
     public Refusal? Refusal { get; init; }
 
-    /// <summary>Whether a refusal came after the plan was made: from the session itself, or from its ticket.</summary>
+    /// <summary>Whether planning succeeded. If so, any refusal came from a later check, such as the session itself or its ticket.</summary>
     public bool IsPlanned { get; init; } = true;
 
-    /// <summary>The session that the same mark started before.</summary>
+    /// <summary>The session that was already started with the same idempotency key.</summary>
     public SessionId? Earlier { get; init; }
 }

@@ -13,12 +13,12 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Application.Sessions;
 
 /// <summary>
-/// Starts a session: plan, number, session, in this order; the session's own commit makes it real. People, service accounts,
-/// schedules and hooks all come through here, and so under the same policy.
+/// Starts sessions: creates the plan, allocates an ID, then creates the session, which exists only once its first commit succeeds. Users,
+/// service accounts, schedules and webhooks all start sessions here, so the same policy applies to all of them.
 /// </summary>
 public sealed class SessionStarter(IGrainFactory grains, ISessionIds ids, IIdempotencyStore marks, AccountLimits accounts)
 {
-    /// <summary>Starts it, or says why not; nothing was made then.</summary>
+    /// <summary>Starts a session or returns a refusal. No session is created if the request is refused.</summary>
     public async Task<SessionStart> Start(SessionAsk ask, CancellationToken cancellationToken = default)
     {
         var (request, tenant) = (ask.Request with { Origin = ask.Origin }, ask.Request.Actor.Tenant);
@@ -59,8 +59,8 @@ public sealed class SessionStarter(IGrainFactory grains, ISessionIds ids, IIdemp
     }
 
     /// <summary>
-    /// The break-glass that makes good for quorums that nobody could meet; null when there is none, or something else stands against the start.
-    /// Preview and start say the same.
+    /// Returns the active break-glass grant that overrides unsatisfiable quorums. Returns null if there is none or the plan has other
+    /// problems. Preview and start share this check so that they agree.
     /// </summary>
     public static async ValueTask<string?> BreakGlassFor(IGrainFactory grains, PlanRequest request, PlanReply planned) =>
         planned is { Plan: not null, Problems.Length: > 0 }
@@ -68,14 +68,18 @@ public sealed class SessionStarter(IGrainFactory grains, ISessionIds ids, IIdemp
             ? await grains.GetGrain<IBreakGlass>(request.Actor.Tenant.Value).ActiveFor(request.TicketId)
             : null;
 
-    /// <summary>Why a plan may not run below a paused run, which keeps what it acts on until somebody answers it; null when it only looks.</summary>
+    /// <summary>
+    /// Returns a refusal if the plan is mutating, or null if it is read-only. A paused parent session keeps its target locks, so its child
+    /// sessions must be read-only.
+    /// </summary>
     public static Refusal? Changes(SessionPlan plan) => SessionTargets.Any(plan)
         ? Refusal.Of(ApiError.ChangesHeldTargets,
             "The paused run has locked these hosts. Only read-only commands can run on them until the run is resumed or ended.")
         : null;
 
     /// <summary>
-    /// Notes a change that one person makes alone before it begins, so that no crash leaves it without a review. Null when nobody was passed over.
+    /// Records an emergency change that bypasses approval. This happens before the session starts, so that a crash cannot leave the change
+    /// without a review. Returns null if no approval was bypassed.
     /// </summary>
     private async Task<BreakGlassReply?> DeclareAlone(SessionAsk ask, PlanReply planned, SessionId id)
     {
@@ -96,7 +100,7 @@ public sealed class SessionStarter(IGrainFactory grains, ISessionIds ids, IIdemp
         (await marks.Find(tenant, mark.Key, cancellationToken))?.Session
             ?? throw new InvalidOperationException($"the idempotency key of a repeated start matches no run in {tenant.Value}");
 
-    // A backout that came between the look at the flag and the session's first commit has not seen the session: it is ended here.
+    // Cancels a session that a backout missed because the backout ran between the flag check and the session's first commit.
     private async Task<SessionView> LeftByBackout(SessionView view, string? trace)
     {
         var end = new CancelSession("worker orchestration was turned off while the run was starting", Backout: true)

@@ -3,54 +3,53 @@ using Cavra.Actors.Sources;
 
 namespace Cavra.Actors.Application.Sources;
 
-/// <summary>Repositories, as this host reaches them.</summary>
+/// <summary>Reads runbook repositories from this server.</summary>
 public interface ISourceRepository
 {
-    /// <summary>The hash of the newest commit.</summary>
-    /// <exception cref="SourceException">It cannot be had.</exception>
+    /// <summary>Returns the hash of the latest commit.</summary>
+    /// <exception cref="SourceException">The repository cannot be read.</exception>
     Task<string> Newest(RunbookSource source, CancellationToken cancellationToken);
 
-    /// <summary>Reads the newest commit with its runbooks.</summary>
-    /// <exception cref="SourceException">It cannot be had, or must not be taken.</exception>
+    /// <summary>Reads the latest commit and its runbooks.</summary>
+    /// <exception cref="SourceException">The commit cannot be read or must not be imported.</exception>
     Task<CommitContent> Read(RunbookSource source, CancellationToken cancellationToken);
 
-    /// <summary>Removes what was fetched for sources that are none of these.</summary>
+    /// <summary>Deletes the fetched data of every source that is not in the given list.</summary>
     void Keep(IReadOnlyCollection<RunbookSource> sources);
 }
 
-/// <summary>What a commit has for its tenant.</summary>
-/// <param name="Commit">The commit.</param>
-/// <param name="Files">Its runbooks.</param>
+/// <summary>The content to import from a commit.</summary>
+/// <param name="Files">The commit's runbook files.</param>
 public sealed record CommitContent(RepositoryCommit Commit, ImmutableArray<RepositoryRunbook> Files)
 {
-    /// <summary>Archives of the folders that go with runbooks, by digest.</summary>
+    /// <summary>Archives of the folders that the runbooks reference, by digest.</summary>
     public IReadOnlyDictionary<string, byte[]> Archives { get; init; } = ImmutableDictionary<string, byte[]>.Empty;
 
-    /// <summary>The source's inventory; null when it names none.</summary>
+    /// <summary>The inventory file's content, or null if the source has no inventory configured.</summary>
     public byte[]? Inventory { get; init; }
 
-    /// <summary>The source's policy; null when it names none.</summary>
+    /// <summary>The policy file's text, or null if the source has no policy configured.</summary>
     public string? Policy { get; init; }
 
-    /// <summary>What makes it impossible to take it.</summary>
+    /// <summary>Problems that prevent the commit from being imported.</summary>
     public ImmutableArray<FileProblem> Problems { get; init; } = [];
 
-    /// <summary>Files of YAML that are no runbooks.</summary>
+    /// <summary>YAML files that were skipped because they are not runbooks.</summary>
     public ImmutableArray<string> LeftOut { get; init; } = [];
 
-    /// <summary>Whether the commit that was taken last is no longer a part of the history.</summary>
+    /// <summary>Whether the last imported commit is no longer in the branch's history.</summary>
     public bool IsRewritten { get; init; }
 }
 
-/// <summary>Why a repository cannot be followed now.</summary>
-/// <param name="code">Stable.</param>
-/// <param name="message">For people.</param>
-/// <param name="commit">The commit that must not be taken; null when none was read.</param>
+/// <summary>Thrown when a repository cannot be synced.</summary>
+/// <param name="code">A stable, machine-readable error code.</param>
+/// <param name="message">A human-readable description.</param>
+/// <param name="commit">The rejected commit, or null if no commit was read.</param>
 public sealed class SourceException(string code, string message, RepositoryCommit? commit = null) : Exception(message)
 {
-    /// <summary>Stable.</summary>
+    /// <summary>A stable, machine-readable error code.</summary>
     public string Code { get; } = code;
 
-    /// <summary>The commit that must not be taken; null when none was read.</summary>
+    /// <summary>The rejected commit, or null if no commit was read.</summary>
     public RepositoryCommit? Commit { get; } = commit;
 }

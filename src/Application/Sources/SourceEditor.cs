@@ -8,7 +8,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Application.Sources;
 
-/// <summary>Changes the repositories that a tenant follows.</summary>
+/// <summary>Adds, updates and removes the repositories that a tenant syncs from.</summary>
 public sealed class SourceEditor(
     ISourceStore store, ISourceDirectory directory, IRegistryDirectory<ImmutableArray<Credential>> credentials, TimeProvider time)
     : RegistryEditor<RunbookSource>(store, directory, time, Words)
@@ -20,13 +20,13 @@ public sealed class SourceEditor(
         (ApiError.SourcesFull, $"The limit of {RunbookSource.MaxSources} repositories has been reached."),
         "Another request is changing the repositories. Reload them");
 
-    /// <summary>Adds or replaces a source. It keeps the address that pushes call.</summary>
+    /// <summary>Adds or replaces a source. An existing source keeps its push webhook URL.</summary>
     public Task<Edit<RunbookSource>> Put(RunbookSource asked, Author by) => Put(asked.Name, by, SourceChange.PutAction, (before, registry) =>
         asked.Credential is { } id && !credentials.Of(registry.Tenant).ContainsKey(id)
             ? Edit<RunbookSource>.Refused(ApiError.UnknownCredential, $"Credential {id} was not found.")
             : new(asked with { PushId = before?.PushId ?? RandomNumberGenerator.GetHexString(PushIdBytes, lowercase: true) }),
         (before, after) => SourceChange.Describe(before, after, by.Actor.Owner));
 
-    /// <summary>Ends the following. Its runbooks stay, and people may change them again.</summary>
+    /// <summary>Removes a source. Its runbooks remain and can be edited directly again.</summary>
     public Task<Edit<RunbookSource>> Remove(string name, Author by) => Remove(name, by, SourceChange.RemoveAction, s => s.Url);
 }

@@ -6,24 +6,24 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Application.Workers;
 
 /// <summary>
-/// One worker's way into the cluster. It was made from the worker's certificate and can name nothing but that worker's grain, and sessions to report
-/// to under that worker's name. Whatever a worker sends, this is all that can come of it.
+/// One worker's access to the cluster. It is created from the worker's certificate and can only call that worker's grain and report to
+/// sessions under that worker's name. This limits the effect of anything that a worker sends.
 /// </summary>
-/// <param name="grains">The cluster; nobody else in this folder has it.</param>
-/// <param name="local">Channels that end in this process.</param>
-/// <param name="worker">By the certificate, or the engine inside this host.</param>
+/// <param name="grains">The grain factory. No other type in this folder has access to it.</param>
+/// <param name="local">The worker channels that terminate in this process.</param>
+/// <param name="worker">The worker ID from the certificate, or the ID of the in-process engine.</param>
 public sealed class AgentClient(IGrainFactory grains, LocalChannels local, WorkerId worker)
 {
-    // Making a reference costs as much as a call by it. By the last digits of their numbers: sessions of one moment have neighbouring ones.
+    // Caches session grain references, because creating one costs as much as a call through it. Indexed by session ID modulo the array
+    // length, because concurrent sessions have adjacent IDs.
     private readonly Reported?[] _reported = new Reported?[128];
 
-    /// <summary>The worker.</summary>
     public WorkerId Worker => worker;
 
     /// <summary>The worker's own grain.</summary>
     public IAgentPort Port => grains.GetGrain<IAgentPort>(worker.Value);
 
-    /// <summary>Reports frames of one session; the session takes them only from the worker that it was given to.</summary>
+    /// <summary>Reports frames to a session. The session accepts them only from its assigned worker.</summary>
     public Task<ImmutableArray<FrameReceipt>> Report(SessionId session, ImmutableArray<SessionFrame> frames)
     {
         var place = (ulong)session.Value % (ulong)_reported.Length;
@@ -32,7 +32,9 @@ public sealed class AgentClient(IGrainFactory grains, LocalChannels local, Worke
         return known.Session.Report(worker, frames);
     }
 
-    /// <summary>The tenant of a session that this worker has, when an input file of that digest belongs to it.</summary>
+    /// <summary>
+    /// Returns the session's tenant if the session is assigned to this worker and has an input file with this digest; otherwise null.
+    /// </summary>
     public async Task<TenantId?> TenantOfFile(SessionId session, string sha256)
     {
         var view = await grains.GetGrain<IExecutionSession>(session.Value).View();
@@ -40,14 +42,18 @@ public sealed class AgentClient(IGrainFactory grains, LocalChannels local, Worke
         return isOwn ? view!.TenantId : null;
     }
 
-    /// <summary>The tenant of a session that this worker has, when a step of it keeps files.</summary>
+    /// <summary>
+    /// Returns the session's tenant if the session is assigned to this worker and has a step that saves artifacts; otherwise null.
+    /// </summary>
     public async Task<TenantId?> TenantOfKept(SessionId session)
     {
         var view = await grains.GetGrain<IExecutionSession>(session.Value).View();
         return view?.WorkerId == worker && view.Steps.Any(s => !s.Fields.IsDefault && s.Fields.Any(f => f.Name == "keep")) ? view.TenantId : null;
     }
 
-    /// <summary>What the grain calls to reach a channel; until <see cref="Release"/>.</summary>
+    /// <summary>
+    /// Creates the observer reference through which the worker grain calls a channel. It is valid until <see cref="Release"/> is called.
+    /// </summary>
     public IAgentChannel Refer(IAgentChannel channel)
     {
         var reference = grains.CreateObjectReference<IAgentChannel>(channel);
@@ -55,7 +61,6 @@ public sealed class AgentClient(IGrainFactory grains, LocalChannels local, Worke
         return reference;
     }
 
-    /// <summary>Lets a reference go.</summary>
     public void Release(IAgentChannel reference)
     {
         local.Remove(reference);
@@ -65,12 +70,12 @@ public sealed class AgentClient(IGrainFactory grains, LocalChannels local, Worke
     private sealed record Reported(SessionId Id, IExecutionSession Session);
 }
 
-/// <summary>Makes the clients of workers.</summary>
+/// <summary>Creates the grain client for a worker.</summary>
 public sealed class AgentClients(IGrainFactory grains, LocalChannels local)
 {
-    /// <summary>That of a connection.</summary>
+    /// <summary>Creates the client for an authenticated worker connection.</summary>
     public AgentClient Of(WorkerIdentity identity) => new(grains, local, identity.Worker);
 
-    /// <summary>That of the engine in this process.</summary>
+    /// <summary>Creates the client for the in-process engine.</summary>
     public AgentClient OfEngine(string name) => new(grains, local, new WorkerId(name));
 }

@@ -13,7 +13,9 @@ public sealed partial class AgentLink
     private static readonly TimeSpan LastRetry = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryBound = TimeSpan.FromSeconds(60);
 
-    /// <summary>Tells the worker's grain that the channel is alive. Closes the link if a new activation of the grain does not know it.</summary>
+    /// <summary>
+    /// Reports to the worker grain that the channel is alive. Closes the link if the grain was reactivated and does not know this channel.
+    /// </summary>
     public async Task ReportAliveAsync(int roundTripMs)
     {
         try
@@ -26,7 +28,8 @@ public sealed partial class AgentLink
         }
     }
 
-    // An outage is waited out, for what is not acknowledged only comes again after a reconnect; default when it lasts too long.
+    // Retries during an outage, because the worker resends unacknowledged frames only after a reconnect. If the outage lasts too long,
+    // closes the link and returns a default array.
     private async Task<ImmutableArray<FrameReceipt>> Report(SessionId session, ImmutableArray<SessionFrame> batch)
     {
         var started = _time.GetTimestamp();

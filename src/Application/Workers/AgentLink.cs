@@ -12,15 +12,19 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Application.Workers;
 
 /// <summary>
-/// One worker's channel without its wire: reports frames to their sessions (of one session in order, of several side by side), collects
-/// acknowledgements, and takes what goes down. The WebSocket and the engine inside the host are its two wires.
+/// The transport-independent part of a worker's channel. It reports incoming frames to their sessions (in order per session, in parallel
+/// across sessions), batches acknowledgements, and queues outgoing frames. The transport is either a WebSocket or the in-process engine.
 /// </summary>
 public sealed partial class AgentLink : IAgentChannel, IDisposable
 {
-    /// <summary>Frames that may wait to go down; one more closes the channel, the worker resends and is resent to after its reconnect.</summary>
+    /// <summary>
+    /// The maximum number of queued outgoing frames. Exceeding it closes the channel, and both sides resend after the worker reconnects.
+    /// </summary>
     public const int DownLimit = 4096;
 
-    /// <summary>Frames that may wait to be reported; beyond it the wire is not read.</summary>
+    /// <summary>
+    /// The maximum number of incoming frames that are waiting to be reported. At the limit, reading from the transport pauses.
+    /// </summary>
     public const int UpLimit = 512;
 
     private static readonly TimeSpan ReasonTime = TimeSpan.FromMilliseconds(500);
@@ -28,7 +32,7 @@ public sealed partial class AgentLink : IAgentChannel, IDisposable
     private const int MaxBatch = 256;
     private const int MaxFaults = 100;
 
-    /// <summary>Acknowledgements that may wait to be sent with the next frame, and how long.</summary>
+    /// <summary>The maximum number of acknowledgements that are held to be sent with the next frame, and how long they are held.</summary>
     private const int MaxWaitingAcks = 64;
     private static readonly TimeSpan AckDelay = TimeSpan.FromMilliseconds(5);
 
@@ -49,35 +53,34 @@ public sealed partial class AgentLink : IAgentChannel, IDisposable
     private int _disposed;
     private int _faults;
 
-    /// <summary>Makes the link of a worker.</summary>
     public AgentLink(AgentClient client, string channelId, TimeProvider time, RedactionRules redaction, ILogger logger)
     {
         (_client, ChannelId, _time, _logger, Closed) = (client, channelId, time, logger, _closed.Token);
         _redaction = new FrameRedaction(redaction);
-        // Waits for the wire are in real time, whatever clock the host lives by.
+        // Transport delays use real time, regardless of the server's time provider.
         _ackTimer = new Timer(static link => ((AgentLink)link!).SendAcks(), this, Timeout.Infinite, Timeout.Infinite);
     }
 
-    /// <summary>The worker, by its certificate.</summary>
+    /// <summary>The worker that the certificate identifies.</summary>
     public WorkerId Worker => _client.Worker;
 
-    /// <summary>This channel's name; a later one of the same worker has another.</summary>
+    /// <summary>The ID of this channel. Each connection of a worker has a different ID.</summary>
     public string ChannelId { get; }
 
-    /// <summary>Waits until something is to go down; false when the link has ended.</summary>
+    /// <summary>Waits until an outgoing frame is available. Returns false if the link has ended.</summary>
     public ValueTask<bool> WaitToSend(CancellationToken cancellationToken) => _down.Reader.WaitToReadAsync(cancellationToken);
 
-    /// <summary>The next frame to go down, in order; last the acknowledgements that waited for one.</summary>
+    /// <summary>Dequeues the next outgoing frame in order. Held acknowledgements are returned after all other frames.</summary>
     public bool TryTake([MaybeNullWhen(false)] out AgentFrame frame)
     {
         if (_down.Reader.TryRead(out frame)) return true;
         lock (_gate) return _acks.TryDequeue(out frame);
     }
 
-    /// <summary>Cancelled when the link is to end; then <see cref="CloseReason"/> says why.</summary>
+    /// <summary>Cancelled when the link must close. <see cref="CloseReason"/> then contains the reason.</summary>
     public CancellationToken Closed { get; }
 
-    /// <summary>Why the link is to end.</summary>
+    /// <summary>The reason that the link was closed.</summary>
     public string CloseReason { get; private set; } = "closed";
 
     /// <inheritdoc/>
@@ -87,7 +90,10 @@ public sealed partial class AgentLink : IAgentChannel, IDisposable
         return Task.CompletedTask;
     }
 
-    /// <summary>Ends the link in a moment, unless somebody does who knows more: who replaced a channel tells it at the same time.</summary>
+    /// <summary>
+    /// Closes the link after a short delay. The delay lets a more specific reason take precedence, such as the channel having been
+    /// replaced.
+    /// </summary>
     public async Task CloseSoon(string reason)
     {
         try
@@ -97,7 +103,7 @@ public sealed partial class AgentLink : IAgentChannel, IDisposable
         }
         catch (Exception e) when (e is OperationCanceledException or ObjectDisposedException)
         {
-            // It has a reason.
+            // The link was already closed with another reason.
         }
     }
 
@@ -109,13 +115,13 @@ public sealed partial class AgentLink : IAgentChannel, IDisposable
         return Volatile.Read(ref _disposed) == 1 ? Task.CompletedTask : _closed.CancelAsync();
     }
 
-    /// <summary>Whether so many frames could not be read that the channel is to end.</summary>
+    /// <summary>Whether the worker has sent so many malformed frames that the channel must close.</summary>
     public bool HasTooManyFaults => Volatile.Read(ref _faults) > MaxFaults;
 
-    /// <summary>Takes frames that came in together; waits while too many are unreported.</summary>
+    /// <summary>Queues incoming frames for reporting. Waits while too many frames are unreported.</summary>
     public async ValueTask Accept(IReadOnlyList<SessionFrame> frames)
     {
-        // In pieces that fit: a larger one would wait for room that it takes itself.
+        // Split the frames into chunks within the limit. A larger batch would deadlock waiting for slots that it holds itself.
         foreach (var some in frames.Chunk(UpLimit)) await Enqueue(some);
     }
 
@@ -143,7 +149,7 @@ public sealed partial class AgentLink : IAgentChannel, IDisposable
         foreach (var session in idle ?? []) _ = Pump(session);
     }
 
-    /// <summary>Answers a frame that could not be read.</summary>
+    /// <summary>Sends a <c>malformed_frame</c> acknowledgement for a frame that could not be read.</summary>
     public void Refuse(string? messageId, FrameFault fault)
     {
         Interlocked.Increment(ref _faults);
@@ -177,7 +183,8 @@ public sealed partial class AgentLink : IAgentChannel, IDisposable
             }
             catch (Exception e)
             {
-                // A cancelled call too: if the pump ended while the channel lives, nothing would report this session's frames any more.
+                // This includes cancelled calls. If this loop exited while the channel is open, the session's frames would never be
+                // reported.
                 ReportFailed(e, Worker.Value, session.Value);
                 foreach (var frame in batch) Queue(new AckFrame { MessageId = frame.MessageId, Code = ApiError.InternalError });
             }
@@ -188,7 +195,7 @@ public sealed partial class AgentLink : IAgentChannel, IDisposable
         }
     }
 
-    // The queue stays in the dictionary while its pump runs: frames that come meanwhile find it there and start no other.
+    // A session's queue stays in the dictionary while it is being drained, so that new frames join it instead of starting a second loop.
     private ImmutableArray<SessionFrame>? Next(SessionId session)
     {
         lock (_gate)
@@ -240,7 +247,10 @@ public sealed partial class AgentLink : IAgentChannel, IDisposable
             );
     }
 
-    /// <summary>Nobody waits for a plain acknowledgement: it goes with the next frame, most often the next command, or a moment later.</summary>
+    /// <summary>
+    /// Holds a success acknowledgement, which the worker does not wait for. It is sent with the next frame, usually the next command, or
+    /// after a short delay.
+    /// </summary>
     private void QueueAck(AckFrame ack)
     {
         bool isFull;
@@ -254,7 +264,7 @@ public sealed partial class AgentLink : IAgentChannel, IDisposable
         if (isFull) SendAcks();
     }
 
-    // One acknowledgement in the channel is enough to wake the wire, which then takes the others along.
+    // One acknowledgement in the outbound channel is enough to wake the transport, which then dequeues the others.
     private void SendAcks()
     {
         lock (_gate)

@@ -3,16 +3,21 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Application.Workers;
 
-/// <summary>Reads and bounds what workers send: input like any other. Unknown fields are ignored, unknown words refused.</summary>
+/// <summary>
+/// Parses and validates the frames that workers send, which are untrusted input. Unknown fields are ignored; unknown enum values are
+/// rejected.
+/// </summary>
 public static class FrameCheck
 {
-    /// <summary>Most bytes of one frame: 32 KiB of data, every character escaped, and the rest.</summary>
+    /// <summary>
+    /// The maximum size of a frame in bytes. It allows for 32 KiB of data with every character escaped, plus the other fields.
+    /// </summary>
     public const int MaxFrameBytes = 256 * 1024;
 
     private const int MaxId = 255;
     private const char Replacement = '\uFFFD';
 
-    /// <summary>The frame; else what is wrong with it, and its <c>message_id</c> when it has one.</summary>
+    /// <summary>Parses a frame. If it is invalid, returns the error and the frame's <c>message_id</c>, if any.</summary>
     public static (AgentFrame? Frame, FrameFault? Fault, string? MessageId) Read(ReadOnlySpan<byte> utf8)
     {
         if (utf8.Length > MaxFrameBytes) return (null, new("$", $"a frame of at most {MaxFrameBytes} bytes"), null);
@@ -27,7 +32,7 @@ public static class FrameCheck
         }
     }
 
-    /// <summary>What is wrong with a frame; null when it is good.</summary>
+    /// <summary>Returns the frame's first validation error, or null if it is valid.</summary>
     public static FrameFault? Fault(AgentFrame frame)
     {
         var kind = FrameKind.Of(frame);
@@ -35,7 +40,7 @@ public static class FrameCheck
         return kind.Bounds.Fault(frame) is { } member ? FrameFault.Of(kind, member) : null;
     }
 
-    /// <summary>The frame with NUL, which PostgreSQL cannot hold, replaced as other undecodable bytes are.</summary>
+    /// <summary>Replaces NUL characters, which PostgreSQL cannot store, with the Unicode replacement character.</summary>
     public static AgentFrame Clean(AgentFrame frame) => frame switch
     {
         StepOutputFrame output when HasNul(output.Data) => output with { Data = NoNul(output.Data)! },

@@ -19,7 +19,7 @@ public sealed class FrameLines(AgentLink link, bool isBatched)
     private readonly ChannelPlans _plans = new();
     private volatile bool _isPlanUnknown;
 
-    /// <summary>Returns the valid frames of a message, and answers each invalid frame with <c>malformed_frame</c>.</summary>
+    /// <summary>Returns the valid frames of a message, and responds to each invalid frame with <c>malformed_frame</c>.</summary>
     public IReadOnlyList<SessionFrame> ReadMessage(ReadOnlySpan<byte> message)
     {
         var frames = new List<SessionFrame>();

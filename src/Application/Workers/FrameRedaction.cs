@@ -6,18 +6,18 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Application.Workers;
 
 /// <summary>
-/// Redacts what workers send before it is stored: they have done so with the values that they leased, this is the second wall against a worker that
-/// did not. Of one channel; used by one thread at a time.
+/// Redacts secrets from worker frames before they are stored. Workers already redact the values that they leased; this is a second line of
+/// defense against a worker that did not. Use one instance per channel. Not thread-safe.
 /// </summary>
 public sealed class FrameRedaction(RedactionRules rules) : IDisposable
 {
-    /// <summary>Runs whose output is followed over their frames; beyond it all begin anew.</summary>
+    /// <summary>The maximum number of output streams that are tracked across frames. At the limit, all streams are reset.</summary>
     private const int MaxRuns = 256;
 
     private readonly Redactor _redactor = new(rules);
     private readonly Dictionary<Run, RedactionStream> _streams = [];
 
-    /// <summary>The frame, without secrets in any text of it.</summary>
+    /// <summary>Returns the frame with secrets redacted from all of its text fields.</summary>
     public SessionFrame Pass(SessionFrame frame) => frame switch
     {
         StepOutputFrame output => Output(output),

@@ -2,7 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Cavra.Actors.Application.Workers;
 
-/// <summary>Reports in metrics when the certificates of connected workers expire.</summary>
+/// <summary>Exposes the expiry times of connected workers' certificates as metrics.</summary>
 public interface IWorkerCertificateWatch
 {
     /// <summary>Records the certificate that a worker presented.</summary>

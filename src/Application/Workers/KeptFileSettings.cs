@@ -3,8 +3,8 @@ using Cavra.Actors.Queries;
 namespace Cavra.Actors.Application.Workers;
 
 /// <summary>Size limits for the artifacts that steps save.</summary>
-/// <param name="Limits">The limits.</param>
-/// <param name="Variables">The names of their settings, for error messages.</param>
+/// <param name="Limits">The size limits per file, per run and per tenant.</param>
+/// <param name="Variables">The names of the settings that define the limits, for error messages.</param>
 public sealed record KeptFileSettings(KeptFileLimits Limits, (string File, string Run, string All) Variables)
 {
     /// <summary>Returns the maximum size of the next artifact, and the setting that limits it.</summary>

@@ -4,19 +4,18 @@ using Cavra.Actors.Workers;
 namespace Cavra.Actors.Application.Workers;
 
 /// <summary>
-/// The channels of workers that end in this process, by the references that their grains have. A grain on the same silo hands its frames over
-/// directly: through Orleans each would be two messages.
+/// The worker channels that terminate in this process, keyed by their observer references. A grain on the same silo passes frames to them
+/// directly, which saves two Orleans messages per frame.
 /// </summary>
 public sealed class LocalChannels
 {
     private readonly ConcurrentDictionary<IAgentChannel, IAgentChannel> _channels = new();
 
-    /// <summary>The channel is here, until <see cref="Remove"/>. Any thread may send by it.</summary>
+    /// <summary>Registers a local channel until <see cref="Remove"/> is called. Any thread may send through the channel.</summary>
     public void Add(IAgentChannel reference, IAgentChannel channel) => _channels[reference] = channel;
 
-    /// <summary>The channel has ended.</summary>
     public void Remove(IAgentChannel reference) => _channels.TryRemove(reference, out _);
 
-    /// <summary>The channel itself when it is here, else the reference.</summary>
+    /// <summary>Returns the channel itself if it is in this process; otherwise the reference.</summary>
     internal IAgentChannel Nearest(IAgentChannel reference) => _channels.GetValueOrDefault(reference, reference);
 }

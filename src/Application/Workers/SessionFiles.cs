@@ -5,16 +5,16 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Application.Workers;
 
-/// <summary>Files that pass between the store and the worker that has their session: inputs of its steps, and what these keep.</summary>
+/// <summary>Transfers a session's input files and artifacts between the store and the session's worker.</summary>
 public sealed class SessionFiles(IInputFileStore given, IKeptFileStore kept, KeptFileSettings settings)
 {
     private const string NotIts = "The run is not assigned to this worker, or none of its steps has artifacts.";
 
-    /// <summary>The content of an input file; null when the worker has no session with such a file.</summary>
+    /// <summary>Returns an input file's content, or null if the session is not assigned to this worker or has no such file.</summary>
     public async Task<byte[]?> Load(AgentClient client, SessionId session, string digest, CancellationToken cancellationToken) =>
         await client.TenantOfFile(session, digest) is { } tenant ? await given.Load(tenant, digest, cancellationToken) : null;
 
-    /// <summary>Bytes that the next kept file may have, and the setting that says so.</summary>
+    /// <summary>Returns the maximum size of the next artifact in bytes, and the name of the setting that limits it.</summary>
     public async Task<(long Bytes, string Limit, Refusal? Refusal)> Room(AgentClient client, SessionId session, CancellationToken cancellationToken)
     {
         if (await client.TenantOfKept(session) is not { } tenant) return (0, "", Refusal.Of(ApiError.NotFound, NotIts));
@@ -24,8 +24,8 @@ public sealed class SessionFiles(IInputFileStore given, IKeptFileStore kept, Kep
     }
 
     /// <summary>
-    /// Takes a piece of a file. An empty one announces the file, or ends it when all is there: its digest is compared then. The answer says what is
-    /// to come next, so that a worker which lost its connection goes on from there, at whatever host.
+    /// Stores a chunk of an artifact. An empty chunk starts the upload or, once all bytes are stored, completes it and verifies the digest.
+    /// The result contains the next offset, so a worker that lost its connection can resume on any server.
     /// </summary>
     public async Task<(KeptFileStand? Stand, Refusal? Refusal)> Keep(
         AgentClient client, SessionId session, KeptFileChunk piece, CancellationToken cancellationToken)

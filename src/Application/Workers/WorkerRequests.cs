@@ -8,24 +8,24 @@ using Cavra.Actors.Workers;
 namespace Cavra.Actors.Application.Workers;
 
 /// <summary>
-/// The limits of what a worker may send outside its channel, on every transport. Each <c>FindInvalidField</c> method returns the first invalid
-/// field with its rule, or null.
+/// Validates the requests that a worker sends outside its channel, on every transport. Each validation method returns a message that names
+/// the first invalid field and its rule, or null if the request is valid.
 /// </summary>
 public static class WorkerRequests
 {
-    /// <summary>The most capabilities, sandbox profiles, labels or lease notes in one request.</summary>
+    /// <summary>The maximum number of capabilities, sandbox profiles, labels or lease updates in one request.</summary>
     public const int MaxItems = 64;
 
-    /// <summary>The longest name in a registration or heartbeat.</summary>
+    /// <summary>The maximum length of a name in a registration or heartbeat.</summary>
     public const int MaxName = 128;
 
-    /// <summary>The highest concurrency, and the most runs that a heartbeat lists.</summary>
+    /// <summary>The maximum concurrency that a worker may declare, and the maximum number of sessions in a heartbeat.</summary>
     public const int MaxConcurrency = 1000;
 
-    /// <summary>The longest id or key in a request for credentials or certificates.</summary>
+    /// <summary>The maximum length of an ID or key in a request for credentials or certificates.</summary>
     public const int MaxId = 300;
 
-    /// <summary>The highest step number or attempt.</summary>
+    /// <summary>The maximum step number or attempt number.</summary>
     public const int MaxNumber = 10_000;
 
     /// <summary>The number of hex digits in a login nonce.</summary>
@@ -34,7 +34,6 @@ public static class WorkerRequests
     private const int MaxTokenSeconds = 24 * 3600;
     private static readonly string NameRule = $"1 to {MaxName} characters without control characters or surrounding spaces";
 
-    /// <summary>Validates a registration.</summary>
     public static string? FindInvalidField(AgentRegistration? request) => request switch
     {
         null => "the registration is missing",
@@ -50,7 +49,6 @@ public static class WorkerRequests
         _ => null,
     };
 
-    /// <summary>Validates a heartbeat.</summary>
     public static string? FindInvalidField(AgentHeartbeat? request) => request switch
     {
         null => "the heartbeat is missing",
@@ -69,7 +67,6 @@ public static class WorkerRequests
             ? null
             : $"the step must have a session_id, an assignment_id, and a step_number and attempt from 1 to {MaxNumber}";
 
-    /// <summary>Validates a request for login certificates.</summary>
     public static string? FindInvalidField(LoginRequest? request) => request switch
     {
         null => "the request is missing",
@@ -82,7 +79,7 @@ public static class WorkerRequests
         _ => FindInvalidField(request.Run),
     };
 
-    /// <summary>Validates a part of a kept file.</summary>
+    /// <summary>Validates a chunk of an artifact upload.</summary>
     public static string? FindInvalidField(KeptFileChunk? request) => request switch
     {
         _ when request?.Sha256 is null || !InputFile.IsDigest(request.Sha256) => "sha256 must be a SHA-256 digest in lowercase hex",
@@ -94,7 +91,7 @@ public static class WorkerRequests
     /// <summary>Returns whether a nonce is safe to put into the script that a host runs.</summary>
     public static bool IsNonce(string? nonce) => nonce is { Length: NonceLength } && nonce.All(char.IsAsciiHexDigitLower);
 
-    /// <summary>Returns whether a lease note is within its limits.</summary>
+    /// <summary>Returns whether a lease update is within its limits.</summary>
     public static bool IsValidNote(LeaseNote? note)
     {
         // A Vault token may live longer than the leases that were taken with it.

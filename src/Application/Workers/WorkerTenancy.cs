@@ -3,9 +3,9 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Application.Workers;
 
-/// <summary>Decides which tenants a worker belongs to.</summary>
+/// <summary>Determines which tenants a worker serves.</summary>
 public static class WorkerTenancy
 {
-    /// <summary>A worker that lists no tenants serves all of them.</summary>
+    /// <summary>Returns whether the worker serves the tenant. A worker that lists no tenants serves all of them.</summary>
     public static bool Serves(this WorkerView worker, TenantId tenant) => worker.Tenants.IsDefaultOrEmpty || worker.Tenants.Contains(tenant);
 }

@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Accounts;
 
-/// <summary><c>cavra account add</c></summary>
+/// <summary>Implements <c>cavra account add</c>.</summary>
 internal static class AccountAdd
 {
     internal static Command Create(CliContext context)

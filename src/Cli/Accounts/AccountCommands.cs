@@ -4,7 +4,9 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Accounts;
 
-/// <summary><c>cavra account ...</c> (docs/guides/service-accounts.md): identities for programs and AI agents.</summary>
+/// <summary>
+/// Implements <c>cavra account</c>, which manages service accounts for programs and AI agents (docs/guides/service-accounts.md).
+/// </summary>
 internal static class AccountCommands
 {
     internal static readonly NamedKind Kind = new("/api/v1/accounts", "account");
@@ -23,7 +25,7 @@ internal static class AccountCommands
             Agents(context, "resume-agents", "Allow requests from AI agents again", "resume"),
         };
 
-    /// <summary>Prints an account as names and values, and its tokens.</summary>
+    /// <summary>Prints an account's properties and its tokens.</summary>
     internal static void Print(ApiCall call, JsonElement account)
     {
         var team = account.Text("team") is { Length: > 0 } text ? $", team {text}" : "";

@@ -4,7 +4,9 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Accounts;
 
-/// <summary><c>cavra account token ...</c>: a new token stands alone on standard output, so that it can go straight to where it is kept.</summary>
+/// <summary>
+/// Implements <c>cavra account token</c>. A new token is the only text on standard output, so it can be piped directly to a secret store.
+/// </summary>
 internal static class AccountTokenCommands
 {
     internal static Command Create(CliContext context) =>

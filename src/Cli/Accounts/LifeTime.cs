@@ -3,10 +3,10 @@ using Cavra.Actors.Cli.Tokens;
 
 namespace Cavra.Actors.Cli.Accounts;
 
-/// <summary>How long accounts and tokens last: given as a duration, sent as a time.</summary>
+/// <summary>Handles account and token lifetimes, which are entered as a duration and sent as an expiry time.</summary>
 internal static class LifeTime
 {
-    /// <summary>An option that takes a duration.</summary>
+    /// <summary>Creates a command-line option that accepts a duration.</summary>
     internal static Option<TimeSpan?> Option(string name, string description) => new(name)
     {
         Description = description,
@@ -19,7 +19,7 @@ internal static class LifeTime
         },
     };
 
-    /// <summary>Writes the end, if a duration was given.</summary>
+    /// <summary>Writes the <c>expires_at</c> property if a duration was specified.</summary>
     internal static void Write(Utf8JsonWriter json, CliContext context, TimeSpan? duration)
     {
         if (duration is { } given) json.WriteString("expires_at", context.Time.GetUtcNow() + given);

@@ -5,7 +5,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Approvals;
 
-/// <summary><c>cavra approve</c>, <c>reject</c> and <c>approvals</c>.</summary>
+/// <summary>Implements <c>cavra approve</c>, <c>cavra reject</c> and <c>cavra approvals</c>.</summary>
 internal static class ApprovalCommands
 {
     internal static Command Approve(CliContext context) => Decide(context, "approve", "Approve a step that is waiting for approval", approved: true);
@@ -102,7 +102,7 @@ internal static class ApprovalCommands
         };
     }
 
-    // A vote that does not meet the quorum yet leaves the approval open: say what is missing.
+    // A vote that does not reach the quorum leaves the approval pending, so show the vote count and the quorum.
     private static string Missing(JsonElement session, int step) =>
         session.Items("approvals").LastOrDefault(a => IsOpen(a) && a.Items("step_numbers").Any(n => n.GetInt32() == step))
             is { ValueKind: JsonValueKind.Object } open
@@ -111,7 +111,7 @@ internal static class ApprovalCommands
 
     private static bool IsOpen(JsonElement approval) => approval.Text("state") is "pending" or "notified";
 
-    // Whole, never cut: this is what the approver agrees to.
+    // Prints the request in full, never truncated, because this is what the approver agrees to.
     private static void What(Printer printer, JsonElement item, DateTimeOffset now)
     {
         printer.Line("");
@@ -125,7 +125,8 @@ internal static class ApprovalCommands
         if (item.Text("origin.security_effect") is { Length: > 0 } effect) printer.Line($"  security impact: {effect}");
         if (item.Text("requester_problem") is { Length: > 0 } problem) printer.Line($"  warning: {problem}");
         foreach (var rule in item.Items("rules")) printer.Line($"  approval required: {rule.Text("reason")} [{rule.Text("id")}]");
-        // What is repeated for other hosts has one sheet, with all of them. Approvals of older releases have none.
+        // A step that is repeated for other hosts has one detail sheet that covers all of them. Approvals from older releases have no
+        // sheets.
         var sheets = item.Items("steps").ToDictionary(s => s.Text("step_number"));
         foreach (var (step, command) in item.Items("step_numbers").Select(JsonRead.Shown).Zip(item.Items("commands")))
         {
@@ -136,7 +137,7 @@ internal static class ApprovalCommands
             StepSheet.Print(printer, sheet);
         }
         Findings.Print(printer, item, now);
-        // The id binds the vote to what stands above; a later attempt has another one.
+        // Include the approval ID so that the vote applies only to the request printed above. A later attempt has a different ID.
         printer.Line(
             $"  {ThisCommand.Name} approve {item.Text("session_id")} --step {item.Items("step_numbers").Select(JsonRead.Shown).FirstOrDefault()} --approval-id {item.Text("approval_id")}"
         );

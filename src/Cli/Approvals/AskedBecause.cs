@@ -2,12 +2,12 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Approvals;
 
-/// <summary>Why people are asked about a step, and what would change that, from the rules of its gate.</summary>
+/// <summary>Explains why a step requires approval and what would change that, based on the rules of its gate.</summary>
 internal static class AskedBecause
 {
     private const int MostShown = 3;
 
-    // They say where a run waits, which is no reason by itself.
+    // These rules only determine where a run waits for approval. They do not explain why it is required.
     private static readonly string[] Places = ["gate.per-phase", "gate.per-step", "gate.per-group", "gate.once", "gate.final-only", "scope.allowed"];
 
     private static readonly Dictionary<string, string> Changes = new(StringComparer.Ordinal)
@@ -19,14 +19,14 @@ internal static class AskedBecause
         ["gate.prod"] = "set `reading_asks_nobody` in the policy to auto-approve read-only steps, or use `--mode once` to approve all steps together",
     };
 
-    /// <summary>The reasons as one text; empty without any.</summary>
+    /// <summary>Joins the rules' reasons into one string. Returns an empty string if there are none.</summary>
     internal static string Reasons(IEnumerable<JsonElement> rules)
     {
         var all = Of(rules).Select(r => r.Text("reason")).Distinct().ToList();
         return string.Join(' ', all.Take(MostShown)) + (all.Count > MostShown ? $" And {all.Count - MostShown} more." : "");
     }
 
-    /// <summary>What would change the answer, as far as there is something.</summary>
+    /// <summary>Returns suggestions for reducing the approval requirement, for the rules that have one.</summary>
     internal static IEnumerable<string> Remedies(IEnumerable<JsonElement> rules) =>
         Of(rules).Select(r => Changes.GetValueOrDefault(r.Text("id"))).OfType<string>().Distinct();
 

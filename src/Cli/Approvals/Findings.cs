@@ -2,7 +2,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Approvals;
 
-/// <summary>What the steps before an approval printed, as <c>cavra approvals</c> shows it.</summary>
+/// <summary>Prints the output of the steps that ran before an approval, for <c>cavra approvals</c>.</summary>
 internal static class Findings
 {
     internal static void Print(Printer printer, JsonElement item, DateTimeOffset now)

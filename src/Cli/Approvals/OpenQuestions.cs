@@ -4,13 +4,17 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Approvals;
 
-/// <summary>Runs that ask people a question: who looks for what waits for people looks among the approvals.</summary>
+/// <summary>
+/// Finds runs that are waiting for an answer to a question. They are listed with approvals, because users look there for anything that
+/// needs a person.
+/// </summary>
 internal static class OpenQuestions
 {
-    // Each is read whole, because lists do not tell whether the rollback of a step asks.
+    // Limits the number of requests. Each run is fetched in full, because the list does not show whether a step's rollback is asking a
+    // question.
     private const int Most = 20;
 
-    /// <summary>A line for each, with the command that answers it.</summary>
+    /// <summary>Returns one line per waiting run, including the command that answers its question.</summary>
     internal static async Task<IReadOnlyList<string>> FindAsync(ApiCall call)
     {
         var paused = await call.Api.GetAsync("/api/v1/executions?state=paused&limit=200", call.Stop);

@@ -5,7 +5,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Assurance;
 
-/// <summary><c>cavra assurance ...</c>: rollback-drill notifications, their audit, and the retry worker's health.</summary>
+/// <summary>Implements <c>cavra assurance</c>, which manages rollback drill notifications, their audit exports and the retry worker.</summary>
 internal static class AssuranceCommands
 {
     internal const string Drills = "/runtime/go-pilot/rollback-drill-notifications";

@@ -6,7 +6,9 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Assurance;
 
-/// <summary><c>cavra saas ...</c>: the public-safe SaaS contract, made here and printed as JSON; nothing is asked and nothing is sent.</summary>
+/// <summary>
+/// Implements <c>cavra saas</c>, which builds the public SaaS contract locally and prints it as JSON. It makes no network requests.
+/// </summary>
 internal static class SaasCommands
 {
     internal static Command Create(CliContext context)
@@ -77,7 +79,10 @@ internal static class SaasCommands
 
     private static string NewId() => SaasContract.CorrelationId(RandomNumberGenerator.GetBytes(6));
 
-    /// <summary>Options that stand for fields of the contract's body; what was not given is left out, so that defaults are the contract's.</summary>
+    /// <summary>
+    /// Maps command-line options to fields of the contract's request body. Unspecified options are omitted, so that the contract's defaults
+    /// apply.
+    /// </summary>
     private sealed class Fields
     {
         private readonly List<(string Name, Func<ParseResult, JsonNode?> Read)> _fields = [];
@@ -102,7 +107,8 @@ internal static class SaasCommands
             return made;
         }
 
-        /// <exception cref="ContractViolationException">One of them looks like a secret.</exception>
+        /// <summary>Builds the request fields from the parsed options.</summary>
+        /// <exception cref="ContractViolationException">A value looks like a secret.</exception>
         internal PublicFields Read(ParseResult parsed)
         {
             var body = new JsonObject { ["tenant_id"] = parsed.GetValue(Tenant) };

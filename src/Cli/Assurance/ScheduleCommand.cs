@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Assurance;
 
-/// <summary><c>cavra assurance schedule</c>: stores when rollback drills are due, and who is notified.</summary>
+/// <summary>Implements <c>cavra assurance schedule</c>, which saves when rollback drills are due and who is notified.</summary>
 internal static class ScheduleCommand
 {
     internal static Command Create(CliContext context)

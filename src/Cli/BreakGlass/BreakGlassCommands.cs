@@ -5,7 +5,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.BreakGlass;
 
-/// <summary><c>cavra break-glass ...</c></summary>
+/// <summary>Implements <c>cavra break-glass</c>, which manages emergency access.</summary>
 internal static class BreakGlassCommands
 {
     private const string Path = "/api/v1/break-glass";

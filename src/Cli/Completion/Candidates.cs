@@ -4,15 +4,14 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Completion;
 
-/// <summary>What may stand where the cursor is, by the same commands that then read the line.</summary>
+/// <summary>Computes shell completions from the same command tree that parses the command line.</summary>
 internal static class Candidates
 {
-    /// <param name="context">The program's.</param>
-    /// <param name="words">What was typed behind <c>cavra</c>; the last one is the one at the cursor, and may be empty.</param>
-    /// <param name="stop">Ends the search.</param>
+    /// <summary>Returns the completions for the word at the cursor, with their descriptions.</summary>
+    /// <param name="words">The words typed after <c>cavra</c>. The last word is the one at the cursor and may be empty.</param>
     internal static async Task<IEnumerable<(string Word, string About)>> Of(CliContext context, IReadOnlyList<string> words, CancellationToken stop)
     {
-        // Behind it stands a command for a host.
+        // The words after `--` are a command to run on a host, so they are not completed.
         if (words.Contains("--")) return [];
         var (before, begun, joined) = Split(words);
         var root = CommandLine.Root(context);
@@ -29,7 +28,7 @@ internal static class Candidates
             : argument is not null ? await Values(argument, argument.CompletionSources)
             : options.Where(IsFree).Select(Told);
         return found
-            // A shell would read more than a word in any other.
+            // Skip candidates that need quoting, because the shell would interpret their special characters.
             .Where(f => f.Word.StartsWith(begun, StringComparison.Ordinal) && ShellQuoting.Quote(f.Word) == f.Word)
             .Select(f => (joined + f.Word, f.About));
 
@@ -45,7 +44,9 @@ internal static class Candidates
 
     private static bool TakesValue(Option option) => option.ValueType != typeof(bool) && option.Arity.MaximumNumberOfValues > 0;
 
-    /// <summary>The word at the cursor apart; of <c>--option=value</c> the value.</summary>
+    /// <summary>
+    /// Separates the word at the cursor from the preceding words. For <c>--option=value</c>, the word at the cursor is the value.
+    /// </summary>
     private static (IReadOnlyList<string> Before, string Begun, string Joined) Split(IReadOnlyList<string> words)
     {
         var (before, begun) = (words.SkipLast(1).ToList(), words.Count > 0 ? words[^1] : "");

@@ -3,7 +3,10 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Completion;
 
-/// <summary><c>cavra completion</c>: the shells' scripts, which ask the hidden command <c>words</c> at each press of the tabulator key.</summary>
+/// <summary>
+/// Implements <c>cavra completion</c>, which prints shell scripts that call the hidden <c>words</c> subcommand each time the user presses
+/// Tab.
+/// </summary>
 internal static class CompletionCommand
 {
     internal static Command Create(CliContext context)

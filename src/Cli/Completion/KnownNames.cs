@@ -4,19 +4,19 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Completion;
 
-/// <summary>Names that the API knows. When it does not answer soon, there are none, and nobody is told.</summary>
-/// <param name="Path">The list.</param>
-/// <param name="Name">The field by which commands call one of them.</param>
-/// <param name="About">Fields that tell a person which one it is.</param>
+/// <summary>Completes resource names from an API list. Silently returns no completions if the API does not respond quickly.</summary>
+/// <param name="Path">The API path of the list.</param>
+/// <param name="Name">The JSON field that identifies a resource on the command line.</param>
+/// <param name="About">The JSON fields to show as the completion's description.</param>
 internal sealed record KnownNames(string Path, string Name, params string[] About)
 {
-    // Somebody waits with a finger on the key.
+    // Keep this timeout short: the user has just pressed Tab and is waiting.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(1);
 
     private static readonly KnownNames Runs = new("/api/v1/executions?limit=50&steps=false", "session_id", "runbook_id", "ticket_id", "state");
     private static readonly KnownNames Waiting = Runs with { Path = Runs.Path + "&state=waiting_for_approval" };
 
-    /// <summary>By the words that the help has for them.</summary>
+    /// <summary>The completers, keyed by the argument, option or command name that appears in the help text.</summary>
     private static readonly Dictionary<string, KnownNames> ByWord = new(StringComparer.Ordinal)
     {
         ["run"] = Runs,
@@ -34,7 +34,7 @@ internal sealed record KnownNames(string Path, string Name, params string[] Abou
         ["account"] = new("/api/v1/accounts?limit=200", "name", "kind", "owner"),
     };
 
-    /// <summary>Those that an argument or an option may have.</summary>
+    /// <summary>Returns the resource names that are valid values for an argument or option.</summary>
     internal static async Task<IEnumerable<(string Word, string About)>> Of(
         CliContext context, ParseResult parsed, Symbol symbol, string begun, CancellationToken stop)
     {
@@ -56,7 +56,10 @@ internal sealed record KnownNames(string Path, string Name, params string[] Abou
 
     private string Tell(JsonElement item) => string.Join("  ", About.Select(field => item.Text(field)).Where(text => text.Length > 0));
 
-    /// <summary>An option has the word as its name; of an id, the command says whose it is: <c>cavra run show ID</c>.</summary>
+    /// <summary>
+    /// Returns the keyword that selects a completer: the name of the option or argument. A generic ID argument uses the top-level command
+    /// instead, such as <c>run</c> for <c>cavra run show ID</c>.
+    /// </summary>
     private static string Word(ParseResult parsed, Symbol symbol)
     {
         if (symbol is Option) return symbol.Name.TrimStart('-');

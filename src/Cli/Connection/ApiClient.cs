@@ -5,19 +5,21 @@ using Cavra.Actors.Runbooks.StepConnectors;
 
 namespace Cavra.Actors.Cli.Connection;
 
-/// <summary>The public HTTP API. Every refusal becomes a <see cref="CliFailureException"/> that a person understands.</summary>
+/// <summary>
+/// A client for the public HTTP API. Error responses are thrown as a <see cref="CliFailureException"/> with a user-facing message.
+/// </summary>
 internal sealed class ApiClient : IDisposable
 {
-    // Longer than any answer takes (long polls end after 25 s), shorter than a person's patience with a dead server.
+    // Longer than the slowest response (long polls end after 25 s), but short enough to detect an unresponsive server promptly.
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan[] Pauses = [TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(8)];
     private readonly HttpClient _http;
     private readonly Func<TimeSpan, CancellationToken, Task> _delay;
     private readonly Action<string> _remark;
 
-    /// <param name="target">Where it is, and who asks.</param>
-    /// <param name="delay">Waits between two tries.</param>
-    /// <param name="remark">Tells the person that it takes longer, and why.</param>
+    /// <summary>Creates a client for the given server and token.</summary>
+    /// <param name="delay">Waits between retries.</param>
+    /// <param name="remark">Prints a message that explains why a request is being retried.</param>
     internal ApiClient(ApiTarget target, Func<TimeSpan, CancellationToken, Task>? delay = null, Action<string>? remark = null)
     {
         (Target, _delay, _remark) = (target, delay ?? Task.Delay, remark ?? (_ => { }));
@@ -31,9 +33,9 @@ internal sealed class ApiClient : IDisposable
         JsonAsync(HttpMethod.Get, path, null, null, cancellationToken);
 
     /// <summary>
-    /// A changing call with a JSON body. The key makes a repeat harmless, so that without a verdict it is asked again for a quarter of a minute.
+    /// Sends a POST request with a JSON body. If an idempotency key is given, retries for about 15 seconds while the outcome is unknown.
     /// </summary>
-    /// <exception cref="NoVerdictException">There was none to the end.</exception>
+    /// <exception cref="NoVerdictException">The outcome was still unknown after the last attempt.</exception>
     internal async Task<JsonElement> PostAsync(
         string path,
         Action<Utf8JsonWriter> members,
@@ -57,29 +59,31 @@ internal sealed class ApiClient : IDisposable
         }
     }
 
-    /// <summary>Stores something under its name; a repeat changes nothing.</summary>
+    /// <summary>Sends an idempotent PUT request with a JSON body.</summary>
     internal Task<JsonElement> PutAsync(string path, Action<Utf8JsonWriter> members, CancellationToken cancellationToken) =>
         JsonAsync(HttpMethod.Put, path, JsonBody(members), null, cancellationToken);
 
     internal Task<JsonElement> DeleteAsync(string path, CancellationToken cancellationToken) =>
         JsonAsync(HttpMethod.Delete, path, null, null, cancellationToken);
 
-    /// <summary>A call with a body of another kind, or none.</summary>
+    /// <summary>Sends a request with a body of any content type, or no body, and returns the JSON response.</summary>
     internal Task<JsonElement> SendAsync(HttpMethod method, string path, HttpContent? body, CancellationToken cancellationToken) =>
         JsonAsync(method, path, body, null, cancellationToken);
 
-    /// <summary>Replaces something unless it was changed since it had this digest.</summary>
+    /// <summary>Replaces a resource only if it still has the given digest, using <c>If-Match</c>.</summary>
     internal Task<JsonElement> ReplaceAsync(string path, HttpContent body, string digest, CancellationToken cancellationToken) =>
         JsonAsync(HttpMethod.Put, path, body, ("If-Match", $"\"{digest}\""), cancellationToken);
 
-    /// <summary>Bytes of a text answer.</summary>
+    /// <summary>Sends a GET request and returns the raw response body.</summary>
     internal async Task<byte[]> BytesAsync(string path, CancellationToken cancellationToken)
     {
         var (status, body) = await SendAsync(HttpMethod.Get, path, null, null, cancellationToken);
         return IsSuccess(status) ? body : throw Problem.From(status, body);
     }
 
-    /// <summary>Copies an answer of any length to a stream; a broken connection is an error, never a short file.</summary>
+    /// <summary>
+    /// Streams a response of any length to the destination. Throws if the connection breaks, so a download is never silently truncated.
+    /// </summary>
     internal async Task CopyAsync(string path, Func<Stream> to, CancellationToken cancellationToken)
     {
         try
@@ -101,7 +105,7 @@ internal sealed class ApiClient : IDisposable
         }
     }
 
-    /// <summary>Adds what is still missing of a file of a known size; goes on where a connection broke off.</summary>
+    /// <summary>Downloads the remaining bytes of a file of known size. Resumes with a range request if the connection breaks.</summary>
     internal async Task AppendAsync(string path, FileStream to, long size, CancellationToken cancellationToken)
     {
         for (var tries = 0; to.Length < size;)
@@ -133,7 +137,10 @@ internal sealed class ApiClient : IDisposable
 
     public void Dispose() => _http.Dispose();
 
-    /// <summary>A name of dots would be resolved on the way, and another thing asked for or removed.</summary>
+    /// <summary>
+    /// Builds the request URL. Rejects <c>.</c> and <c>..</c> segments, which URL normalization would resolve so that the request reads or
+    /// deletes a different resource.
+    /// </summary>
     private string Address(string path)
     {
         var address = Target.Api.AbsoluteUri.TrimEnd('/') + path;

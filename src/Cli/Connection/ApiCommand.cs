@@ -3,7 +3,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Connection;
 
-/// <summary>What a command that talks to the API works with.</summary>
+/// <summary>The API client, printer and parsed arguments that are passed to the handler of an API command.</summary>
 internal sealed record ApiCall(CliContext Context, ApiClient Api, Printer Printer, ParseResult Parsed, CancellationToken Stop)
 {
     internal T Value<T>(Argument<T> argument) => Parsed.GetValue(argument)!;
@@ -11,13 +11,13 @@ internal sealed record ApiCall(CliContext Context, ApiClient Api, Printer Printe
     internal T? Value<T>(Option<T> option) => Parsed.GetValue(option);
 }
 
-/// <summary>Makes a command that talks to the API: adds the options that all of them have.</summary>
+/// <summary>Attaches a handler and the shared connection options to commands that call the API.</summary>
 internal static class ApiCommand
 {
-    /// <param name="command">The command, with its own arguments and options.</param>
-    /// <param name="defaultIdentity">The development identity when the person names none.</param>
-    /// <param name="act">What it does; answers the exit code.</param>
-    /// <param name="withoutApi">What it can do where there is no API; it has the reason.</param>
+    /// <summary>Adds the output and connection options to a command and sets its handler.</summary>
+    /// <param name="defaultIdentity">The development identity to use if <c>--as</c> is not specified.</param>
+    /// <param name="act">The handler, which returns the exit code.</param>
+    /// <param name="withoutApi">A fallback handler for when no server is available. It receives the error message.</param>
     internal static Command Acting(
         this Command command, CliContext context, string defaultIdentity, Func<ApiCall, Task<int>> act,
         Func<ParseResult, Printer, string, Task<int>>? withoutApi = null)
@@ -27,14 +27,18 @@ internal static class ApiCommand
         return command.Calling(context, defaultIdentity, parsed => parsed.GetValue(output) == "json", act, withoutApi);
     }
 
-    /// <summary>Its options alone.</summary>
+    /// <summary>Adds only the output and connection options, with a handler that does nothing.</summary>
     internal static Command Acting(this Command command, CliContext context) => command.Acting(context, "", _ => Task.FromResult(ExitCodes.Ok));
 
-    /// <summary>The same for a command whose answer goes to a file: it has an <c>--output</c> of its own.</summary>
+    /// <summary>
+    /// Adds the connection options and sets the handler, but omits the <c>--output</c> format option. Use it for commands that write raw
+    /// output, such as a download that defines its own <c>--output</c>.
+    /// </summary>
     internal static Command Saving(this Command command, CliContext context, string defaultIdentity, Func<ApiCall, Task<int>> act) =>
         command.Calling(context, defaultIdentity, _ => false, act, withoutApi: null);
 
-    // Each command has options of its own: one that is in many keeps a list of them all, and reads it to its end for each new one.
+    // Create new option instances for each command. A shared option keeps a list of its parent commands and scans the whole list whenever
+    // one is added.
     private static Command Calling(
         this Command command, CliContext context, string defaultIdentity, Func<ParseResult, bool> isJson, Func<ApiCall, Task<int>> act,
         Func<ParseResult, Printer, string, Task<int>>? withoutApi)

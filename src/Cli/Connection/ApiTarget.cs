@@ -2,16 +2,16 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Connection;
 
-/// <summary>Which API to talk to, and as whom.</summary>
-/// <param name="Api">Base address, without a slash at its end.</param>
-/// <param name="Token">Bearer token.</param>
+/// <summary>The server URL and bearer token for API requests.</summary>
+/// <param name="Api">The base URL, without a trailing slash.</param>
 internal sealed record ApiTarget(Uri Api, string Token)
 {
     /// <summary>
-    /// From <c>--api</c> and <c>--token</c>, else <c>CAVRA_API</c> and <c>CAVRA_TOKEN</c>, else the running development installation's
-    /// <c>dev.json</c>, of a cluster that of its first API host that runs. A development token is only ever given to the API that it belongs to.
+    /// Resolves the URL and token from <c>--api</c> and <c>--token</c>, then <c>CAVRA_API</c> and <c>CAVRA_TOKEN</c>, then the
+    /// <c>dev.json</c> of the running development instance (in a cluster, that of the first running API server). A development token is
+    /// sent only to the server that issued it.
     /// </summary>
-    /// <exception cref="CliFailureException">Nothing says where the API is, or who asks.</exception>
+    /// <exception cref="CliFailureException">No URL or no token is configured.</exception>
     internal static ApiTarget Find(CliContext context, string? api, string? token, string? asName, string defaultName)
     {
         var running = FindDevFiles(context);
@@ -35,7 +35,10 @@ internal sealed record ApiTarget(Uri Api, string Token)
             );
     }
 
-    /// <summary>The data directory that this command line means: configured, else the nearest <c>.cavra</c> upwards, else the script's.</summary>
+    /// <summary>
+    /// Returns the data directory: <c>CAVRA_DATA</c> if set, otherwise the nearest <c>.cavra</c> in the current directory or its parents,
+    /// otherwise the one next to the <c>cavra</c> script.
+    /// </summary>
     internal static DataDirectory FindData(CliContext context)
     {
         if (context.Variable("CAVRA_DATA") is { } configured) return DataDirectory.From(configured, context.CurrentDirectory);
@@ -47,7 +50,7 @@ internal sealed record ApiTarget(Uri Api, string Token)
         return DataDirectory.From(null, context.Variable("CAVRA_HOME") ?? context.CurrentDirectory);
     }
 
-    /// <summary>The running development installation's file; null when none runs here.</summary>
+    /// <summary>Returns the connection file of the running development instance, or null if no instance is running.</summary>
     internal static DevFile? FindDevFile(CliContext context) => FindDevFiles(context).FirstOrDefault();
 
     private static List<DevFile> FindDevFiles(CliContext context)
@@ -62,6 +65,6 @@ internal sealed record ApiTarget(Uri Api, string Token)
         }
     }
 
-    /// <summary>Leaves the token out.</summary>
+    /// <summary>Returns only the URL, so that the token is never printed.</summary>
     public override string ToString() => Api.ToString();
 }

@@ -3,28 +3,26 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Connection;
 
-/// <summary>Things that a tenant keeps under a name, with the commands that each kind has.</summary>
-/// <param name="Root">Their list in the API: <c>/api/v1/hosts</c>.</param>
-/// <param name="Word">What one of them is called: <c>host</c>.</param>
+/// <summary>Creates the standard <c>list</c>, <c>show</c> and <c>remove</c> commands for a kind of named resource.</summary>
+/// <param name="Root">The API path of the collection, such as <c>/api/v1/hosts</c>.</param>
+/// <param name="Word">The singular name of the resource kind, such as <c>host</c>.</param>
 internal sealed record NamedKind(string Root, string Word)
 {
     internal Argument<string> Name() => new(Word.ToUpperInvariant()) { Description = $"Name of the {Word}" };
 
     internal string Path(string name) => $"{Root}/{Uri.EscapeDataString(name)}";
 
-    /// <summary><c>list</c></summary>
     internal Command List(CliContext context, string description, string whenEmpty, params Column[] columns) =>
         new Command("list", description).Acting(
             context, "viewer", async call => call.Printer.Page(await WholeList.Read(call, Root + "?limit=200"), whenEmpty, columns));
 
-    /// <summary><c>show</c></summary>
     internal Command Show(CliContext context, string description, Action<ApiCall, JsonElement> print) => Show(context, description, (call, thing) =>
     {
         print(call, thing);
         return Task.CompletedTask;
     });
 
-    /// <summary><c>show</c>, with what else has to be asked for.</summary>
+    /// <summary>Creates a <c>show</c> command with an asynchronous print callback, which can make further API requests.</summary>
     internal Command Show(CliContext context, string description, Func<ApiCall, JsonElement, Task> print)
     {
         var name = Name();
@@ -37,7 +35,6 @@ internal sealed record NamedKind(string Root, string Word)
         });
     }
 
-    /// <summary><c>remove</c></summary>
     internal Command Remove(CliContext context, string identity, string description)
     {
         var name = Name();

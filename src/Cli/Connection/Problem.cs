@@ -4,7 +4,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Connection;
 
-/// <summary>The API's refusals (problem+json) as one clear message: code, what is wrong, where, and what to do.</summary>
+/// <summary>
+/// Converts an API error response (<c>application/problem+json</c>) to an exception whose message has the error code, details, locations
+/// and a hint.
+/// </summary>
 internal static class Problem
 {
     internal static CliFailureException From(HttpStatusCode status, byte[] body)
@@ -17,13 +20,13 @@ internal static class Problem
         text.Append(": ").Append(detail);
         foreach (var rule in problem.Items("rules")) text.Append("\n  rule ").Append(rule.Text("id")).Append(": ").Append(rule.Text("reason"));
         var places = problem.Items("problems").Select(Place).ToList();
-        // The detail of a document with one problem is that problem.
+        // If a submitted document has only one problem, `detail` already contains it, so append only its code.
         var codes = problem.Items("problems").Select(p => p.Text("code") is { Length: > 0 } known ? $" [{known}]" : "").ToList();
         if (places is [var only] && detail.EndsWith(only, StringComparison.Ordinal)) text.Append(codes[0]);
         else foreach (var (place, known) in places.Zip(codes)) text.Append("\n  ").Append(place).Append(known);
         if (problem.At("errors") is { ValueKind: JsonValueKind.Object } errors)
         {
-            // Those of a document stand above already, with their places.
+            // Skip field errors that were already listed above with their line and column.
             var said = text.ToString();
             foreach (var error in errors.EnumerateObject().Select(field => $"{field.Name}: {JsonRead.Shown(field.Value)}"))
                 if (!said.Contains(error, StringComparison.Ordinal)) text.Append("\n  ").Append(error);
@@ -39,7 +42,7 @@ internal static class Problem
         return $"line {problem.Text("line")}, column {problem.Text("column")}: {(path.Length > 0 ? path + ": " : "")}{problem.Text("message")}";
     }
 
-    // The API away or without its database, a proxy that finds it away, or the same request on its way already.
+    // The outcome is unknown if the API or its database is down, a proxy cannot reach the API, or the same request is already in progress.
     private static bool HasNoVerdict(HttpStatusCode status, string code) =>
         status is HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout
         || code == ApiError.IdempotencyInProgress;
@@ -73,7 +76,7 @@ internal static class Problem
             _ when ApiError.IsAnyOf(code, ApiError.RateLimited, ApiError.Unavailable) => "Try again in a few seconds.",
             _ when code == ApiError.DigestMismatch =>
                 $"The step has changed since you reviewed it. Review it with {ThisCommand.Name} run show ID, then try again.",
-            // Other codes say themselves what is not there.
+            // More specific not-found codes already identify the missing resource and need no hint.
             _ when code == ApiError.NotFound && status == HttpStatusCode.NotFound =>
                 "Check the ID, and that your token belongs to the right tenant.",
             _ => null,

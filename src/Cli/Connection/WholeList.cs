@@ -2,12 +2,10 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Connection;
 
-/// <summary>Reads a list of the API to its end.</summary>
 internal static class WholeList
 {
-    /// <summary>All pages as one.</summary>
-    /// <param name="call">The command's call.</param>
-    /// <param name="path">The list, with its query.</param>
+    /// <summary>Fetches every page of an API list and merges the items into a single page.</summary>
+    /// <param name="path">The API path of the list. It must include a query string.</param>
     internal static async Task<JsonElement> Read(ApiCall call, string path)
     {
         var first = await call.Api.GetAsync(path, call.Stop);

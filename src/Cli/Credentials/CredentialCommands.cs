@@ -7,7 +7,10 @@ using Cavra.Actors.Credentials.Memory;
 
 namespace Cavra.Actors.Cli.Credentials;
 
-/// <summary><c>cavra credential ...</c> (docs/guides/credentials.md). A value comes from standard input only and never comes back.</summary>
+/// <summary>
+/// Implements <c>cavra credential</c> (see docs/guides/credentials.md). Secret values are read only from standard input and are never
+/// returned.
+/// </summary>
 internal static class CredentialCommands
 {
     private const int ShortestSecret = 4;
@@ -84,11 +87,13 @@ internal static class CredentialCommands
             );
         });
 
-    /// <summary>The environments for which a credential has no value: a runbook that names it is refused there.</summary>
+    /// <summary>
+    /// Lists the environments in which a credential has no value. A runbook that uses the credential is rejected in those environments.
+    /// </summary>
     private static string Missing(JsonElement page, JsonElement credential)
     {
         var all = page.Items("items").ToList();
-        // The rest of the last one may stand on the next page.
+        // The last credential on this page may have more scopes on the next page.
         if (page.Text("next_cursor").Length > 0 && all[^1].Text("credential_id") == credential.Text("credential_id")) return "";
         var known = all.Where(c => c.Text("credential_id") == credential.Text("credential_id")).Select(c => c.Text("scope"));
         return string.Join(", ", Environments.Except(known));
@@ -136,7 +141,7 @@ internal static class CredentialCommands
         try
         {
             await using var input = context.OpenInput();
-            // Two bytes more, for the line ending that is dropped.
+            // Allow two extra bytes for the trailing line ending, which is removed below.
             value = await SecretBuffer.ReadToEnd(input, SecretBuffer.LargestSecret + 2, cancellationToken)
                 ?? throw new CliFailureException($"the value is larger than {SecretBuffer.LargestSecret} bytes.", ExitCodes.Usage);
         }
@@ -156,7 +161,8 @@ internal static class CredentialCommands
         throw new CliFailureException(problem, ExitCodes.Usage);
     }
 
-    // The line ending of `echo` is not part of a password. The last one of a file with several lines is: ssh refuses a key without it.
+    // Strip the newline that `echo` appends to a password. Keep the final newline of a multiline value, because ssh rejects a key file
+    // without it.
     private static void DropLineEnding(SecretBuffer value)
     {
         if (value.GetSpan().TrimEnd("\r\n"u8).ContainsAny((byte)'\n', (byte)0))

@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Credentials;
 
-/// <summary><c>cavra credential leases</c>: the ledger of which step held which credential.</summary>
+/// <summary>Implements <c>cavra credential leases</c>, which lists the credentials that each step held.</summary>
 internal static class LeaseList
 {
     internal static Command Create(CliContext context)
@@ -31,7 +31,7 @@ internal static class LeaseList
         });
     }
 
-    /// <summary>Warnings for the credentials of a run that may still be valid.</summary>
+    /// <summary>Returns a warning for each credential that a run leased and that may still be valid.</summary>
     internal static IEnumerable<string> DescribeGaps(JsonElement run)
     {
         foreach (var gap in run.Items("lease_gaps"))

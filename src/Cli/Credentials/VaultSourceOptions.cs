@@ -24,7 +24,7 @@ internal sealed class VaultSourceOptions
         HelpName = "MOUNT",
     };
 
-    /// <summary>The query parameters for the options, or an empty string for the sealed store.</summary>
+    /// <summary>Returns the query parameters for the Vault options, or an empty string if the value goes in Cavra's encrypted store.</summary>
     internal string ToQuery(ApiCall call) => (call.Value(Kv), call.Value(Database), call.Value(Mount)?.Trim('/')) switch
     {
         (null, null, null) => "",

@@ -2,7 +2,7 @@ using Cavra.Actors.Evidence.Bundles;
 
 namespace Cavra.Actors.Cli.Evidence;
 
-/// <summary>What an archive says of itself, for people.</summary>
+/// <summary>Formats an evidence archive's manifest for display.</summary>
 internal static class ArchiveWords
 {
     internal static string Summary(ArchiveManifest archive) =>

@@ -7,7 +7,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Evidence;
 
-/// <summary><c>cavra evidence archive</c>: the evidence of all runs of a time, in one signed file.</summary>
+/// <summary>Implements <c>cavra evidence archive</c>, which exports the evidence for all runs in a time range as one signed file.</summary>
 internal static class EvidenceArchive
 {
     internal static Command Create(CliContext context)
@@ -38,18 +38,18 @@ internal static class EvidenceArchive
         });
     }
 
-    /// <summary>The time that a person means.</summary>
+    /// <summary>Validates the <c>--since</c> and <c>--until</c> values. The end defaults to the current time.</summary>
     internal static (DateTimeOffset Since, DateTimeOffset Until) Range(CliContext context, DateTimeOffset since, DateTimeOffset? until)
     {
         var end = until ?? context.Time.GetUtcNow();
         return end > since ? (since, end) : throw new CliFailureException("--until must be later than --since.", ExitCodes.Usage);
     }
 
-    /// <summary>Where the archive of a time is.</summary>
+    /// <summary>Returns the API path that downloads the archive for a time range.</summary>
     internal static string Address((DateTimeOffset Since, DateTimeOffset Until) range, string? environment) =>
         $"/api/v1/evidence/archive?since={Query(range.Since)}&until={Query(range.Until)}" + (environment is null ? "" : $"&environment={environment}");
 
-    /// <summary>The option that limits a command to an environment.</summary>
+    /// <summary>Creates the <c>--environment</c> filter option.</summary>
     internal static Option<string?> Environment()
     {
         var option = new Option<string?>("--environment") { Description = "Include only runs in this environment", HelpName = "dev|staging|prod" };

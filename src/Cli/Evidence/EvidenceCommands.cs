@@ -5,7 +5,7 @@ using Cavra.Actors.Cli.Runs;
 
 namespace Cavra.Actors.Cli.Evidence;
 
-/// <summary><c>cavra evidence ...</c></summary>
+/// <summary>Implements <c>cavra evidence</c>, which downloads and verifies signed audit evidence.</summary>
 internal static class EvidenceCommands
 {
     internal static Command Create(CliContext context) => new("evidence", "Download and verify signed audit evidence")

@@ -8,7 +8,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Evidence;
 
-/// <summary><c>cavra evidence control</c>: answers an auditor's questions from an archive alone.</summary>
+/// <summary>Implements <c>cavra evidence control</c>, which evaluates audit controls offline against an evidence archive.</summary>
 internal static class EvidenceControl
 {
     private const int NotProven = 4;
@@ -47,10 +47,10 @@ internal static class EvidenceControl
 
     internal static Option<bool> Proof() => new("--proof") { Description = "Also list the checks that passed, with their evidence" };
 
-    /// <summary>Prints what a control found in a file that was checked.</summary>
+    /// <summary>Prints a control's results for a verified evidence file and returns the exit code.</summary>
     internal static int Answer(Printer printer, Control control, CheckResult checkedFile, bool withProof)
     {
-        // What a changed file says counts for nothing.
+        // Results from a tampered or untrusted file are ignored.
         var counts = checkedFile.Verdict is Verdict.Intact or Verdict.Unlisted;
         if (counts && control.Environment is { } asked && checkedFile.Archive?.Environment is { } only && asked != only)
             throw new CliFailureException($"the archive contains only {only} runs.", ExitCodes.Usage);

@@ -6,10 +6,13 @@ using Cavra.Actors.Evidence.Verification;
 
 namespace Cavra.Actors.Cli.Evidence;
 
-/// <summary>Checks a file of evidence by the keys that the person trusts: needs neither network nor installation.</summary>
+/// <summary>
+/// Provides the <c>--key</c> and <c>--anchor</c> options and verifies an evidence file against them. Needs no network access or running
+/// instance.
+/// </summary>
 internal sealed class EvidenceTrust(CliContext context)
 {
-    /// <summary>The signing key is not among the trusted ones.</summary>
+    /// <summary>The exit code for evidence that was signed with an untrusted key.</summary>
     internal const int KeyNotTrusted = 3;
 
     private readonly Option<string[]> _keys = new("--key")
@@ -25,13 +28,12 @@ internal sealed class EvidenceTrust(CliContext context)
         HelpName = "FILE",
     };
 
-    /// <summary>The options of a command that checks evidence.</summary>
+    /// <summary>The options to add to any command that verifies evidence.</summary>
     internal IEnumerable<Option> Options => [_keys, _anchors];
 
-    /// <summary>Checks a file.</summary>
-    /// <param name="parsed">The command line.</param>
-    /// <param name="file">The file as the person named it.</param>
-    /// <param name="reading">Is told of the runs; null for nobody.</param>
+    /// <summary>Verifies an evidence file with the keys and anchors given on the command line.</summary>
+    /// <param name="file">The path as the user typed it.</param>
+    /// <param name="reading">An optional callback that receives each run in the file.</param>
     internal CheckResult Check(ParseResult parsed, string file, RunReading? reading = null)
     {
         var bundle = Existing(file);
@@ -53,7 +55,7 @@ internal sealed class EvidenceTrust(CliContext context)
             foreach (var file in files) keys.AddRange(EvidencePublicKey.ReadAll(File.ReadAllText(Existing(file))));
             if (files.Length > 0) return keys;
             var data = ApiTarget.FindData(context);
-            // A host writes the first; an earlier release left the second.
+            // Current servers write the public keys file. Earlier releases left only the signing key file.
             if (new[] { data.EvidencePublicKeys, data.EvidenceKey }.FirstOrDefault(File.Exists) is not { } own)
                 throw new CliFailureException(
                     $"no trusted key was found in {data.Root}. Pass --key PEM (from GET /api/v1/keys), or run this command on the machine where the instance's data "

@@ -4,7 +4,7 @@ using Cavra.Actors.Evidence.Verification;
 
 namespace Cavra.Actors.Cli.Evidence;
 
-/// <summary><c>cavra evidence verify</c></summary>
+/// <summary>Implements <c>cavra evidence verify</c>, which checks an evidence bundle or archive offline.</summary>
 internal static class EvidenceVerify
 {
     internal static Command Create(CliContext context)
@@ -35,7 +35,7 @@ internal static class EvidenceVerify
         return command;
     }
 
-    /// <summary>What was looked at, and what is wrong.</summary>
+    /// <summary>Returns output lines that describe the verified file, followed by any notes, warnings and findings.</summary>
     internal static IEnumerable<string> Lines(CheckResult result)
     {
         if (result.Manifest is { } manifest)
@@ -47,7 +47,6 @@ internal static class EvidenceVerify
         foreach (var finding in result.Findings) yield return $"{finding.Where}: {finding.What}";
     }
 
-    /// <summary>The verdict in words.</summary>
     internal static string Words(CheckResult result) => result.Verdict switch
     {
         Verdict.Intact => $"intact, signed with key {result.KeyId}",

@@ -7,13 +7,14 @@ using Cavra.Actors.Evidence.Verification;
 namespace Cavra.Actors.Cli.Evidence;
 
 /// <summary>
-/// What happened on hosts without a run: <c>cavra evidence control host-logins</c> asks an archive, <c>cavra host audit</c> fetches one first.
+/// Commands that find host logins not made by a run. <c>cavra evidence control host-logins</c> reads an existing archive, and
+/// <c>cavra host audit</c> downloads one first.
 /// </summary>
 internal static class HostLoginsControl
 {
     private const string Logs = "System log files (plain or .gz) or directories, used in addition to logs collected by rb-host-logins runs";
 
-    /// <summary>The control of an archive.</summary>
+    /// <summary>Creates <c>cavra evidence control host-logins</c>, which checks an archive offline.</summary>
     internal static Command OfArchive(CliContext context)
     {
         var file = new Argument<string>("ARCHIVE") { Description = "Archive from cavra evidence archive" };
@@ -32,7 +33,7 @@ internal static class HostLoginsControl
         return command;
     }
 
-    /// <summary>The same for the runs of an installation.</summary>
+    /// <summary>Creates <c>cavra host audit</c>, which downloads an archive from the server and then checks it.</summary>
     internal static Command OfHosts(CliContext context)
     {
         var (logs, zone, proof) = (Files(), Zone(), EvidenceControl.Proof());
@@ -81,7 +82,9 @@ internal static class HostLoginsControl
         return control;
     }
 
-    /// <summary>Reads the archive twice: the logs that runs read must be there before any run can explain a login.</summary>
+    /// <summary>
+    /// Reads the archive twice: the first pass loads the logs that runs collected, and the second matches runs to the logins in those logs.
+    /// </summary>
     private static int Answer(Printer printer, HostLogins control, bool withProof, Func<RunReading, CheckResult> check)
     {
         var first = check(new(control.Read) { OnlyOf = HostLogins.ReadingRunbook });

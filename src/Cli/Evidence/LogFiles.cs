@@ -4,7 +4,7 @@ using Cavra.Actors.Evidence.Verification;
 
 namespace Cavra.Actors.Cli.Evidence;
 
-/// <summary>Reads collected logs: plain or gzip files, and folders of them. Whatever cannot be read is reported to the control.</summary>
+/// <summary>Reads log lines from plain files, gzip files and directories. Unreadable files are reported to the audit control.</summary>
 internal static class LogFiles
 {
     private const int MaxDepth = 32;
@@ -26,7 +26,7 @@ internal static class LogFiles
         try
         {
             if (Directory.Exists(path)) ReadFolder(path, depth, visited, control);
-            // Pipes and devices have no length either, and opening one that happens to lie in a folder could block.
+            // Skip zero-length entries in a directory. Pipes and devices also have zero length, and opening one could block.
             else if (depth == 0 || new FileInfo(ResolveLink(path)).Length > 0) ReadFile(path, control);
         }
         catch (InvalidDataException)

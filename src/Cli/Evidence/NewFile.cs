@@ -3,10 +3,10 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Evidence;
 
-/// <summary>Saves evidence under a name that is free, or not at all.</summary>
+/// <summary>Downloads evidence to a new file. Never overwrites an existing file or leaves a partial one.</summary>
 internal static class NewFile
 {
-    /// <summary>Saves an answer of the API; answers the whole path.</summary>
+    /// <summary>Downloads an API response to a new file and returns the file's full path.</summary>
     internal static async Task<string> Save(ApiCall call, string name, string from)
     {
         var path = Path.GetFullPath(name, call.Context.CurrentDirectory);
@@ -24,7 +24,7 @@ internal static class NewFile
         }
         finally
         {
-            // Without its folder there is nothing to delete, and that would be an error of its own.
+            // Check first, because deleting throws if the parent directory does not exist.
             if (File.Exists(part)) File.Delete(part);
         }
     }

@@ -4,16 +4,16 @@ using Cavra.Actors.Evidence.Verification;
 
 namespace Cavra.Actors.Cli.Evidence;
 
-/// <summary>The keys by which evidence is believed.</summary>
+/// <summary>The public keys that are trusted to sign evidence.</summary>
 internal sealed class TrustedKeys(List<EvidencePublicKey> keys) : IDisposable
 {
-    /// <summary>Those that an installation publishes (<c>GET /api/v1/keys</c>).</summary>
+    /// <summary>Creates a key set from the response of <c>GET /api/v1/keys</c>.</summary>
     internal static TrustedKeys Of(JsonElement published) => new([.. published.Items("keys").Select(k => EvidencePublicKey.FromPem(k.Text("pem")))]);
 
-    /// <summary>Checks a file.</summary>
-    /// <param name="bundle">Its whole path.</param>
-    /// <param name="anchors">Anchor files to compare with.</param>
-    /// <param name="reading">Is told of the runs; null for nobody.</param>
+    /// <summary>Verifies an evidence file against these keys.</summary>
+    /// <param name="bundle">The full path of the file.</param>
+    /// <param name="anchors">The anchor files to compare against.</param>
+    /// <param name="reading">An optional callback that receives each run in the file.</param>
     internal CheckResult Check(string bundle, IReadOnlyList<string> anchors, RunReading? reading)
     {
         try

@@ -5,7 +5,7 @@ using Cavra.Actors.Evidence.Controls;
 
 namespace Cavra.Actors.Cli.Evidence;
 
-/// <summary><c>cavra evidence control vault-reads</c>: compares Vault's audit log with an archive.</summary>
+/// <summary>Implements <c>cavra evidence control vault-reads</c>, which compares Vault's audit log with an evidence archive.</summary>
 internal static class VaultReadsControl
 {
     internal static Command Create(CliContext context)

@@ -5,10 +5,12 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Hooks;
 
-/// <summary><c>cavra hook add</c>: one rule by options, or all of them from a file.</summary>
+/// <summary>
+/// Implements <c>cavra hook add</c>, which creates a webhook with one rule from options or with any number of rules from a file.
+/// </summary>
 internal static class HookAdd
 {
-    // What the API says of a hook and does not take.
+    // Fields that the API returns for a webhook but does not accept in a request.
     private static readonly string[] Answered = ["hook_id", "name", "path", "owner", "version", "updated_at", "updated_by"];
 
     internal static Command Create(CliContext context)

@@ -5,7 +5,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Hooks;
 
-/// <summary><c>cavra hook ...</c> (docs/guides/webhooks.md): alerts that start runs.</summary>
+/// <summary>Implements <c>cavra hook</c>, which manages the webhooks that start runs from alerts (see docs/guides/webhooks.md).</summary>
 internal static class HookCommands
 {
     internal static readonly NamedKind Kind = new("/api/v1/hooks", "hook");
@@ -25,10 +25,10 @@ internal static class HookCommands
         HookSecret.Create(context),
     };
 
-    /// <summary>Where a source delivers to.</summary>
+    /// <summary>Returns the URL to which the provider sends alerts.</summary>
     internal static string Address(ApiCall call, JsonElement hook) => call.Api.Target.Api.ToString().TrimEnd('/') + hook.Text("path");
 
-    /// <summary>An alert's outcome in a line.</summary>
+    /// <summary>Formats an alert's outcome as a single line.</summary>
     internal static string Outcome(JsonElement alert)
     {
         var outcome = alert.Text("waits_until").Length > 0 ? "queued" : alert.Text("outcome").Replace('_', ' ');
@@ -66,7 +66,7 @@ internal static class HookCommands
         });
     }
 
-    /// <summary>Prints a hook as names and values, and its rules.</summary>
+    /// <summary>Prints a webhook's settings and rules.</summary>
     internal static void Print(ApiCall call, JsonElement hook)
     {
         call.Printer.Facts(

@@ -3,10 +3,10 @@ using System.Text.Json.Nodes;
 
 namespace Cavra.Actors.Cli.Hooks;
 
-/// <summary>Reads JSON and secrets from files, so that neither stands in arguments.</summary>
+/// <summary>Builds webhook request bodies. Reads JSON and secrets from files so that they do not appear in command-line arguments.</summary>
 internal static class HookFile
 {
-    // The API's limit for a body.
+    // The API's maximum request body size.
     private const int MaxBytes = 1 << 20;
 
     internal static async Task<byte[]> Read(CliContext context, string path, CancellationToken cancellationToken) =>

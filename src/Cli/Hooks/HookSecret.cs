@@ -5,7 +5,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Hooks;
 
-/// <summary><c>cavra hook secret</c></summary>
+/// <summary>Implements <c>cavra hook secret</c>, which replaces a webhook's secret.</summary>
 internal static class HookSecret
 {
     internal static Command Create(CliContext context)
@@ -29,7 +29,7 @@ internal static class HookSecret
         });
     }
 
-    /// <summary>Shows a new secret.</summary>
+    /// <summary>Prints the webhook's secret if the response includes one and the output format is not JSON.</summary>
     internal static void Print(ApiCall call, JsonElement saved)
     {
         if (call.Printer.Json || saved.Text("secret") is not { Length: > 0 } secret) return;

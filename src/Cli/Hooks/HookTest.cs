@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Hooks;
 
-/// <summary><c>cavra hook test</c></summary>
+/// <summary>Implements <c>cavra hook test</c>, which evaluates a payload against a webhook's rules without starting a run.</summary>
 internal static class HookTest
 {
     internal static Command Create(CliContext context)

@@ -4,7 +4,9 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Hooks;
 
-/// <summary><c>cavra hook waiting</c> and <c>cavra hook drop</c>: alerts that a hook's limits hold back.</summary>
+/// <summary>
+/// Implements <c>cavra hook waiting</c> and <c>cavra hook drop</c>, which list and discard the alerts queued by a webhook's limits.
+/// </summary>
 internal static class HookWaiting
 {
     internal static Command List(CliContext context)

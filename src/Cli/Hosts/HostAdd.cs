@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Hosts;
 
-/// <summary><c>cavra host add</c></summary>
+/// <summary>Implements <c>cavra host add</c>, which adds a host to the inventory.</summary>
 internal static class HostAdd
 {
     internal static Command Create(CliContext context)
@@ -69,7 +69,7 @@ internal static class HostAdd
                 json.WriteString("environment", call.Value(environment));
                 json.WriteString("jump_host", call.Value(jump));
                 json.WriteString("key_credential", call.Value(key));
-                // An API of the release before refuses fields that it does not know.
+                // Send these fields only when set, because a server on the previous release rejects unknown fields.
                 if (call.Value(certificate)) json.WriteBoolean("certificate", true);
                 if (call.Value(from) is { } networks) json.WriteString("login_from", networks);
                 if (call.Value(method) is { } by) json.WriteString("become_method", by);
@@ -90,7 +90,6 @@ internal static class HostAdd
         });
     }
 
-    /// <summary>Stores a host.</summary>
     internal static Task<JsonElement> Put(ApiCall call, string name, Action<Utf8JsonWriter> members) =>
         call.Api.PutAsync(HostCommands.Kind.Path(name), members, call.Stop);
 }

@@ -4,7 +4,10 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Hosts;
 
-/// <summary><c>cavra host ca</c>: the SSH CA that hosts trust, and what their <c>sshd_config</c> needs for it.</summary>
+/// <summary>
+/// Implements <c>cavra host ca</c>, which manages the SSH certificate authority and prints the <c>sshd_config</c> settings that hosts need
+/// to trust it.
+/// </summary>
 internal static class HostCa
 {
     private const string Path = "/api/v1/host-ca";

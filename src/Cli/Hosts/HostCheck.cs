@@ -6,7 +6,9 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Hosts;
 
-/// <summary><c>cavra host check</c>: what a host must allow for a runbook's steps as root and other accounts, and what of it is missing.</summary>
+/// <summary>
+/// Implements <c>cavra host check</c>, which lists the sudo or doas rules that a runbook needs on a host and reports which are missing.
+/// </summary>
 internal static class HostCheck
 {
     internal static Command Create(CliContext context)
@@ -82,7 +84,7 @@ internal static class HostCheck
             })]),
         }.Element();
 
-    /// <summary>Why there is nothing to allow. A runbook's own choice of hosts is mostly not the one that somebody prepares.</summary>
+    /// <summary>Explains why no rules are needed. Often the runbook does not target the host being checked.</summary>
     private static string Nothing(JsonElement plan, JsonElement host) =>
         plan.Items("steps").Any(s => s.Items("hosts").Any(h => JsonRead.Shown(h) == host.Text("name")))
             ? $"no step runs as another user on {host.Text("name")}"

@@ -5,7 +5,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Hosts;
 
-/// <summary><c>cavra host ...</c> (docs/guides/hosts.md): the machines that steps may act on over SSH.</summary>
+/// <summary>Implements <c>cavra host</c>, which manages the machines that steps can reach over SSH (see docs/guides/hosts.md).</summary>
 internal static class HostCommands
 {
     internal static readonly NamedKind Kind = new("/api/v1/hosts", "host");
@@ -30,7 +30,7 @@ internal static class HostCommands
         return option;
     }
 
-    /// <summary>A query without the parameters that have no value.</summary>
+    /// <summary>Builds a query string, omitting parameters that have no value.</summary>
     internal static string Query(params (string Name, string? Value)[] parameters) =>
         "?" + string.Join('&', parameters.Where(p => !string.IsNullOrEmpty(p.Value)).Select(p => $"{p.Name}={Uri.EscapeDataString(p.Value!)}"));
 
@@ -65,7 +65,7 @@ internal static class HostCommands
         });
     }
 
-    /// <summary>Prints a host as names and values.</summary>
+    /// <summary>Prints a host's settings and key fingerprints.</summary>
     internal static void Print(ApiCall call, JsonElement host)
     {
         call.Printer.Facts(

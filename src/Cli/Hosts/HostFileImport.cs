@@ -6,7 +6,7 @@ using Cavra.Actors.Importers.Inventories;
 
 namespace Cavra.Actors.Cli.Hosts;
 
-/// <summary><c>cavra host import</c>: sends a file as it is; the API reads it.</summary>
+/// <summary>Implements <c>cavra host import</c>. The file is uploaded unchanged and parsed by the server.</summary>
 internal static class HostFileImport
 {
     internal static Command Create(CliContext context)
@@ -59,10 +59,10 @@ internal static class HostFileImport
 
     private static string? Flag(bool value) => value ? "true" : null;
 
-    // A table is never taken for an inventory, whatever its first line holds.
+    // Force the CSV format for `.csv` and `.tsv` files, so that content detection cannot mistake them for an Ansible inventory.
     private static string? FormatOf(string path) => Path.GetExtension(path).ToLowerInvariant() is ".csv" or ".tsv" ? "csv" : null;
 
-    // With its folder: inventories of several environments are often called the same.
+    // Include the parent directory, because inventory files for different environments often have the same name.
     private static string SourceOf(CliContext context, string path)
     {
         if (path == "-") throw new CliFailureException("--source NAME is required when reading from standard input.", ExitCodes.Usage);

@@ -6,13 +6,16 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Hosts;
 
-/// <summary>Logs in to a host as its account, with the OpenSSH client and keys of the person at the terminal, and asks sudo what it allows.</summary>
-/// <param name="options">Further options of the client, such as a configuration file.</param>
+/// <summary>
+/// Checks which commands sudo allows on a host. Logs in as the host's inventory user with the local OpenSSH client and the current user's
+/// keys.
+/// </summary>
+/// <param name="options">Additional <c>ssh</c> arguments, such as a configuration file.</param>
 internal sealed class HostLogin(CliContext context, JsonElement host, IReadOnlyList<string> options)
 {
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(30);
 
-    /// <summary>The same rights with what the host says of them; null with the reason when nobody could log in.</summary>
+    /// <summary>Returns the rules updated with the results from the host, or null and an error message if the login failed.</summary>
     internal async Task<(IReadOnlyList<HostRight>? Rights, string Problem)> Ask(IReadOnlyList<HostRight> rights)
     {
         var keys = Path.GetTempFileName();
@@ -35,7 +38,7 @@ internal sealed class HostLogin(CliContext context, JsonElement host, IReadOnlyL
         }
     }
 
-    // Lists what is allowed; nothing is run.
+    // The script only lists permissions with `sudo -l`. It does not run the commands.
     private string Script(IReadOnlyList<HostRight> rights)
     {
         var isAsked = host.Text("become_method") != "doas" && host.Text("become_credential").Length == 0;

@@ -6,24 +6,21 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Hosts;
 
-/// <summary>A command that a step runs as another account on a host.</summary>
-/// <param name="Step">The step's number.</param>
-/// <param name="IsRollback">Whether it takes the step back.</param>
-/// <param name="Account">The account.</param>
-/// <param name="Command">What runs.</param>
-/// <param name="Variables">Variables that hold its credentials.</param>
+/// <summary>A command that a step runs as another user on a host, and that therefore needs a sudo or doas rule.</summary>
+/// <param name="Account">The user that the command runs as.</param>
+/// <param name="Variables">The environment variables that hold the step's credentials.</param>
 internal sealed record HostRight(long Step, bool IsRollback, string Account, StepCommand Command, ImmutableArray<string> Variables)
 {
-    /// <summary>Where the host has the program; null when that is not known.</summary>
+    /// <summary>The path of the program on the host, or null if it is unknown.</summary>
     internal string? Path { get; init; }
 
-    /// <summary>Whether the host allows it; null when that is not known.</summary>
+    /// <summary>Whether the host already allows the command, or null if this was not checked.</summary>
     internal bool? IsAllowed { get; init; }
 
-    /// <summary>Whether the host's sudo is sudo-rs.</summary>
+    /// <summary>Whether the host uses sudo-rs, the Rust implementation of sudo.</summary>
     internal bool IsSudoRs { get; init; }
 
-    /// <summary>All that the steps of a previewed plan need on a host.</summary>
+    /// <summary>Returns the distinct rules that the steps of a previewed plan need on a host.</summary>
     internal static IReadOnlyList<HostRight> Of(JsonElement plan, JsonElement host)
     {
         var rights = new List<HostRight>();
@@ -43,7 +40,7 @@ internal sealed record HostRight(long Step, bool IsRollback, string Account, Ste
         return [.. rights.DistinctBy(r => (r.Account, r.Command.Shell ? "" : string.Join('\0', r.Command.Argv)))];
     }
 
-    /// <summary>The lines of the host's sudoers or doas.conf that allow it.</summary>
+    /// <summary>Returns the <c>sudoers</c> or <c>doas.conf</c> lines that allow the command.</summary>
     internal IReadOnlyList<string> Lines(JsonElement host) => AllowingLine.All(
         WireNames<BecomeMethod>.TryParse(host.Text("become_method"), out var method) ? method : BecomeMethod.Sudo,
         host.Text("user"),

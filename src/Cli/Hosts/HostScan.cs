@@ -6,7 +6,7 @@ using Cavra.Actors.Hosts;
 
 namespace Cavra.Actors.Cli.Hosts;
 
-/// <summary><c>cavra host scan</c>: shows the keys that a host presents, and stores them only when a person says so.</summary>
+/// <summary>Implements <c>cavra host scan</c>, which shows a host's SSH keys and saves them only after the user confirms.</summary>
 internal static class HostScan
 {
     private static readonly string[] Kept =
@@ -60,7 +60,7 @@ internal static class HostScan
         return (await context.In.ReadLineAsync(context.Stop))?.Trim() == "yes";
     }
 
-    // Under the version that was read, so that no other change is lost.
+    // Sends the version that was read, so that a concurrent change is not overwritten.
     private static Task<JsonElement> Store(ApiCall call, JsonElement host, IReadOnlyList<string> keys) => HostAdd.Put(call, host.Text("name"), json =>
     {
         foreach (var field in Kept)

@@ -3,14 +3,16 @@ using Cavra.Actors.Runbooks.Hosts;
 
 namespace Cavra.Actors.Cli.Hosts;
 
-/// <summary>Asks a host for its public keys with OpenSSH's <c>ssh-keyscan</c>. The answer is unproven: a person compares the fingerprints.</summary>
+/// <summary>
+/// Fetches a host's public keys with <c>ssh-keyscan</c>. The keys are not authenticated, so the user must verify the fingerprints.
+/// </summary>
 internal static class KeyScan
 {
     private const string Program = "ssh-keyscan";
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(30);
 
-    /// <summary>The host's keys as <c>TYPE BASE64</c>.</summary>
-    /// <exception cref="CliFailureException">It gave none.</exception>
+    /// <summary>Returns the host's keys, each as <c>TYPE BASE64</c>.</summary>
+    /// <exception cref="CliFailureException">The host returned no keys.</exception>
     internal static async Task<IReadOnlyList<string>> Run(CliContext context, string address, int port)
     {
         var folders = (context.Variable("PATH") ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries);
@@ -39,7 +41,7 @@ internal static class KeyScan
         }
     }
 
-    // Lines that begin with # are its greeting.
+    // Skip lines that start with `#`, which `ssh-keyscan` uses to print the server's banner.
     private static string LastError(string errors) =>
         errors.Split('\n', StringSplitOptions.RemoveEmptyEntries).LastOrDefault(l => l[0] != '#') ??
             "Check that an SSH server is listening on that port.";

@@ -7,7 +7,7 @@ using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.Cli.Investigations;
 
-/// <summary>Writes piped input into the text of a command, where policy evaluates it, approvers see it and the digest covers it.</summary>
+/// <summary>Embeds piped input in the command text, so that policy evaluates it, approvers see it and the digest covers it.</summary>
 internal static partial class CommandInput
 {
     private const string Delimiter = "CAVRA_STDIN";
@@ -23,13 +23,15 @@ internal static partial class CommandInput
         StringComparer.Ordinal, "base64", "cat", "du", "head", "md5sum", "sha256sum", "tail", "wc", "zcat");
 
     /// <summary>
-    /// Whether the command might read standard input. If it cannot, the input is left alone: it belongs to the caller, such as a
-    /// <c>while read</c> loop.
+    /// Returns whether the command might read standard input. If it cannot, the CLI leaves the input unread for the calling script, such as
+    /// a <c>while read</c> loop.
     /// </summary>
     internal static bool MayRead(string command) => command.AsSpan().ContainsAny("`(<")
         || !Separator().Split(command).Where(list => !string.IsNullOrWhiteSpace(list)).All(list => IgnoresInput(list.Split('|')[0]));
 
-    /// <summary>The command with <paramref name="input"/> as its standard input, byte for byte.</summary>
+    /// <summary>
+    /// Returns a shell command that runs <paramref name="command"/> with the exact bytes of <paramref name="input"/> as its standard input.
+    /// </summary>
     internal static string Attach(string command, byte[] input)
     {
         var text = Utf8.IsValid(input) ? Encoding.UTF8.GetString(input) : null;
@@ -46,7 +48,7 @@ internal static partial class CommandInput
             $"the data would make the command longer than {AdHocCommand.MaxText} characters");
     }
 
-    /// <summary>The error for input that cannot be delivered.</summary>
+    /// <summary>Creates the error for standard input that cannot be sent with the command.</summary>
     internal static CliFailureException Refuse(string reason, string fix = "Pass it to a runbook as a file input (--input NAME=@FILE)") => new(
         $"stdin_not_delivered: standard input cannot be sent because {reason}. Nothing was run. {fix}, or add --no-stdin to run without it.",
         ExitCodes.Usage);
@@ -59,7 +61,7 @@ internal static partial class CommandInput
         return NonReaders.Contains(program) || (FileReaders.Contains(program) && words.Skip(1).Any(word => word.StartsWith('/')));
     }
 
-    /// <summary>Escapes for <c>printf '%b'</c> inside single quotes.</summary>
+    /// <summary>Escapes text for use as a single-quoted argument of <c>printf '%b'</c>.</summary>
     private static string Escape(string text) => NeedsEscape()
         .Replace(text.Replace(@"\", @"\\", StringComparison.Ordinal), match => EscapeBytes(match.Value))
         .Replace("'", EscapeBytes("'"), StringComparison.Ordinal);
@@ -67,7 +69,9 @@ internal static partial class CommandInput
     private static string EscapeBytes(string text) =>
         text == "\r" ? @"\r" : string.Concat(Encoding.UTF8.GetBytes(text).Select(b => @"\0" + Convert.ToString(b, 8).PadLeft(3, '0')));
 
-    /// <summary>Invisible characters, and the first character of text that would be read as a placeholder, a template or a reserved name.</summary>
+    /// <summary>
+    /// Matches invisible characters, and the first character of text that would be read as a placeholder, a template or a reserved name.
+    /// </summary>
     [GeneratedRegex(@"[\r\p{Cf}\p{Co}\p{Zl}\p{Zp}]|<(?=[A-Za-z][A-Za-z0-9_-]*>)|\{(?=\{ *[A-Za-z_])|C(?=AVRA_STDIN)|c(?=avra_input_)", RegexOptions.None, 1000)]
     private static partial Regex NeedsEscape();
 

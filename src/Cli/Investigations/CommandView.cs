@@ -4,7 +4,10 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Investigations;
 
-/// <summary>A command as if it ran here: its output on the streams to which it wrote, and a remark only when it waits.</summary>
+/// <summary>
+/// Shows a remote command as if it ran locally. Its output goes to the matching stream, and status messages appear only when it waits for
+/// approval or fails.
+/// </summary>
 internal sealed class CommandView(ApiCall call, WatchedRun run) : WatchView
 {
     private readonly OutputLines _output = new();
@@ -45,8 +48,8 @@ internal sealed class CommandView(ApiCall call, WatchedRun run) : WatchView
         return Task.CompletedTask;
     }
 
-    /// <summary>Says how redirected output differs from what the command wrote.</summary>
-    /// <returns>Whether bytes were lost. Masked secrets are intended and do not count.</returns>
+    /// <summary>Warns if redirected output differs from what the command wrote.</summary>
+    /// <returns>Whether any data was lost. Masking a secret is intentional and is not reported as data loss.</returns>
     internal bool ReportDamage()
     {
         if (call.Context.IsTerminal) return false;
@@ -72,11 +75,11 @@ internal sealed class CommandView(ApiCall call, WatchedRun run) : WatchView
 
     private void Write(int step, string stream, string line, string host)
     {
-        // Of one host everybody knows whose words these are.
+        // Prefix lines with the host name only if the step has several hosts.
         var hosts = run.Step(step).Hosts;
         var text = hosts.Count > 1 ? $"{host.PadRight(run.Step(step).LongestHost)}  {line}" : line;
         var to = stream == "stdout" ? call.Context.Out : call.Context.Error;
-        // As it was written for a file or pipe, harmless for a terminal.
+        // Write the text unchanged to a file or pipe, but escape control characters for a terminal.
         to.WriteLine(call.Context.IsTerminal ? SafeText.Block(text) : text);
     }
 }

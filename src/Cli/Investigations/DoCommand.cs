@@ -7,7 +7,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Investigations;
 
-/// <summary><c>cavra do</c>: runs a command in an investigation, prints what it prints, and exits as it does.</summary>
+/// <summary>Implements <c>cavra do</c>, which runs a command in an investigation, streams its output and exits with its exit code.</summary>
 internal sealed class DoCommand
 {
     private readonly Argument<string[]> _command = new("COMMAND")
@@ -81,7 +81,7 @@ internal sealed class DoCommand
         }
 
         var inputs = await RunInputs.Read(call, call.Value(_use), call.Value(_input) ?? []);
-        // One argument is what a person typed in quotes; several are the words of a command.
+        // A single argument is a quoted shell command. Several arguments are the words of a command, and each one is quoted.
         var command = call.Value(_command) switch
         {
             null or [] => null,
@@ -136,7 +136,8 @@ internal sealed class DoCommand
         json.WriteEndObject();
     }
 
-    /// <param name="idle">Standard input that was idle when the run started; null if it was read to its end or not at all.</param>
+    /// <summary>Streams the run's output until the run stops, and returns the exit code.</summary>
+    /// <param name="idle">Standard input that had no data when the run started. Null if the input was fully read or is not used.</param>
     private static async Task<int> Follow(ApiCall call, JsonElement session, PipedInput? idle)
     {
         var watched = new WatchedRun(session, 0);
@@ -164,7 +165,9 @@ internal sealed class DoCommand
         return isInputDropped || (isOutputDamaged && watched.State == "completed") ? ExitCodes.Failed : ExitCodes.Mirror(watched.State);
     }
 
-    /// <summary>Cancels a run that has not begun. A running command is left to finish, because killing it could do more harm.</summary>
+    /// <summary>
+    /// Cancels a run that has not started executing. A running command is left to finish, because killing it could do more harm.
+    /// </summary>
     private static async Task CancelForLateInputAsync(ApiCall call, WatchedRun watched)
     {
         call.Printer.Remark($"stdin_not_delivered: standard input arrived after run {watched.Id} was submitted without it. "

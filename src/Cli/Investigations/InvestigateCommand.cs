@@ -5,14 +5,14 @@ using Cavra.Actors.Investigations;
 
 namespace Cavra.Actors.Cli.Investigations;
 
-/// <summary><c>cavra investigate</c>: opens, joins, shows and closes what people look into for a ticket.</summary>
+/// <summary>Implements <c>cavra investigate</c>, which opens, joins, shows and closes the investigation for a ticket.</summary>
 internal static class InvestigateCommand
 {
     private static readonly Dictionary<string, string> Profiles = new(StringComparer.Ordinal)
     {
         ["dev"] = "dev-flex",
         ["staging"] = "staging-standard",
-        // Its strict sister takes no pipes, which every look needs.
+        // Not `prod-critical`: that profile forbids shell pipes, which most diagnostic commands need.
         ["prod"] = "prod-standard",
     };
 
@@ -95,7 +95,7 @@ internal static class InvestigateCommand
         }
         catch (CliFailureException e) when (profile is null && e.Message.Contains("no investigation of this ticket is open", StringComparison.Ordinal))
         {
-            // Nobody works on it: what was done is still there to be seen.
+            // No investigation is open, so show the most recent closed one.
             investigation = await Past(call, ticket) ?? throw new CliFailureException(
                 $"{ticket} has no investigation yet. To open one, add --environment dev, staging or prod", ExitCodes.Usage);
         }

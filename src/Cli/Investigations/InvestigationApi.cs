@@ -3,18 +3,18 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Investigations;
 
-/// <summary>Finds the investigation that a command line means.</summary>
+/// <summary>Finds the investigation that a command refers to.</summary>
 internal static class InvestigationApi
 {
     internal const string Root = "/api/v1/investigations";
 
-    /// <summary>The variable that names a ticket for a whole terminal.</summary>
+    /// <summary>The environment variable that sets the default ticket for a terminal.</summary>
     internal const string Variable = "CAVRA_TICKET";
 
     internal static string Path(JsonElement investigation, string rest = "") => $"{Root}/{investigation.Text("investigation_id")}{rest}";
 
-    /// <summary>The newest investigation of a ticket.</summary>
-    /// <exception cref="CliFailureException">There is none.</exception>
+    /// <summary>Returns the most recent investigation for a ticket.</summary>
+    /// <exception cref="CliFailureException">The ticket has no matching investigation.</exception>
     internal static async Task<JsonElement> Newest(ApiCall call, string ticket, bool isOpen = false)
     {
         var page = await call.Api.GetAsync($"{Root}?limit=1&ticket_id={Uri.EscapeDataString(ticket)}{(isOpen ? "&state=open" : "")}", call.Stop);
@@ -24,8 +24,10 @@ internal static class InvestigationApi
                     + "--environment ENV --reason TEXT");
     }
 
-    /// <summary>The open investigation that is meant: of the ticket that was named, or the only one in which this person takes part.</summary>
-    /// <exception cref="CliFailureException">There is none, or it could be several.</exception>
+    /// <summary>
+    /// Returns the open investigation for the specified ticket or, if no ticket is specified, the only one that the user has joined.
+    /// </summary>
+    /// <exception cref="CliFailureException">No investigation matches, or more than one does.</exception>
     internal static async Task<JsonElement> Current(ApiCall call, string? ticket)
     {
         if ((ticket ?? call.Context.Variable(Variable)) is { } named) return await Newest(call, named, isOpen: true);

@@ -2,7 +2,7 @@ using Cavra.Actors.Cli.Connection;
 
 namespace Cavra.Actors.Cli.Investigations;
 
-/// <summary>Saves the evidence of an investigation: one signed file with the bundles of all of its commands.</summary>
+/// <summary>Downloads an investigation's evidence as one signed file that contains the bundles of all its commands.</summary>
 internal static class InvestigationEvidence
 {
     internal static async Task<int> Save(ApiCall call, string ticket, string file)

@@ -1,12 +1,12 @@
 namespace Cavra.Actors.Cli.Investigations;
 
 /// <summary>
-/// Reads what is piped into <c>cavra do</c>. Cron jobs, CI runners and scripts often pass on a pipe that nobody writes to, so the wait for the first
-/// byte is short, and the caller watches <see cref="Arrival"/> for input that comes later.
+/// Reads the standard input piped into <c>cavra do</c>. Cron jobs, CI runners and scripts often pass a pipe that is never written to, so
+/// the wait for the first byte is short. The caller watches <see cref="Arrival"/> to detect late input.
 /// </summary>
 internal sealed class PipedInput
 {
-    /// <summary>The input becomes part of the command's text, which has its own limit.</summary>
+    /// <summary>The input is embedded in the command text, which has its own size limit.</summary>
     internal const int MaxBytes = 24 * 1024;
 
     private const int CloseOnExec = 0x80000;
@@ -24,24 +24,24 @@ internal sealed class PipedInput
         Arrival = Task.Run(async () => await _stream.ReadAsync(_buffer));
     }
 
-    /// <summary>Completes with the length of the first read; 0 if the input is empty.</summary>
+    /// <summary>Completes with the number of bytes in the first read, or 0 if the input is empty.</summary>
     internal Task<int> Arrival { get; }
 
-    /// <summary>Starts to read; null if standard input is a terminal or closed.</summary>
+    /// <summary>Starts reading standard input. Returns null if standard input is a terminal or is closed.</summary>
     internal static PipedInput? Open(CliContext context) => context.HasPipedInput() ? new(context) : null;
 
-    /// <summary>Whether this process inherited a standard input that is not a terminal.</summary>
+    /// <summary>Returns whether this process inherited a standard input that is not a terminal.</summary>
     internal static bool IsRedirected()
     {
         if (!Console.IsInputRedirected) return false;
         const string Info = "/proc/self/fdinfo/0";
         if (!OperatingSystem.IsLinux() || !File.Exists(Info)) return !OperatingSystem.IsLinux();
-        // If standard input was closed, the runtime has reused its descriptor for a file of its own.
+        // If standard input was closed, the runtime has reused descriptor 0 for an internal file, which has the close-on-exec flag set.
         var flags = File.ReadLines(Info).FirstOrDefault(line => line.StartsWith("flags:", StringComparison.Ordinal));
         return flags is null || (Convert.ToInt32(flags["flags:".Length..].Trim(), 8) & CloseOnExec) == 0;
     }
 
-    /// <summary>All of the input; null if nothing arrived in time and the pipe is still open.</summary>
+    /// <summary>Reads all of the input. Returns null if no data arrived in time and the pipe is still open.</summary>
     internal async Task<byte[]?> ReadAsync(CancellationToken cancellationToken)
     {
         try
@@ -71,7 +71,7 @@ internal sealed class PipedInput
         }
     }
 
-    /// <summary>Whether a running program has this pipe as its standard output, as the left side of a shell pipeline does.</summary>
+    /// <summary>Returns whether a running process has this pipe as its standard output, as the left side of a shell pipeline does.</summary>
     private static bool HasProducer()
     {
         if (!OperatingSystem.IsLinux()) return true;

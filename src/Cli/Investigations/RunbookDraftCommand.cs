@@ -3,7 +3,7 @@ using Cavra.Actors.Cli.Connection;
 
 namespace Cavra.Actors.Cli.Investigations;
 
-/// <summary><c>cavra runbook draft</c>: the page of a night's work.</summary>
+/// <summary>Implements <c>cavra runbook draft</c>, which generates a Markdown runbook from an investigation.</summary>
 internal static class RunbookDraftCommand
 {
     internal static Command Create(CliContext context)
@@ -25,7 +25,7 @@ internal static class RunbookDraftCommand
                 return ExitCodes.Ok;
             }
 
-            // What somebody has completed is not written over.
+            // Never overwrite an existing file, which may be a draft that the user has edited.
             await using (var to = new FileStream(Path.GetFullPath(name, call.Context.CurrentDirectory), FileMode.CreateNew))
                 await to.WriteAsync(page, call.Stop);
             call.Printer.Line(

@@ -5,10 +5,10 @@ using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.Cli.Investigations;
 
-/// <summary>What was done in an investigation, in order: commands with their ends, and what people said.</summary>
+/// <summary>Prints an investigation's commands, their results and its comments in chronological order.</summary>
 internal static class Timeline
 {
-    /// <summary>Lines of output that are shown of a command; `run output` has all.</summary>
+    /// <summary>The number of output lines shown per command. <c>cavra run output</c> shows the full output.</summary>
     private const int MostLines = 5;
 
     internal static async Task Print(ApiCall call, JsonElement investigation)
@@ -31,7 +31,7 @@ internal static class Timeline
 
     private static async Task Run(ApiCall call, JsonElement listed)
     {
-        // Lists know neither hosts nor outputs.
+        // List responses omit hosts and output, so fetch the full session.
         var run = await call.Api.GetAsync(RunCommands.Path(listed.Number("session_id") ?? 0), call.Stop);
         var step = run.Items("steps").FirstOrDefault();
         var hosts = string.Join(", ", step.Items("hosts").Select(h => h.Text("host")));

@@ -7,8 +7,8 @@ using Cavra.Actors.Cli.Connection;
 namespace Cavra.Actors.Cli.Mcp;
 
 /// <summary>
-/// Carries an AI client's messages, one on a line, to the API's <c>/mcp</c> and the answers back. All tools are there; here is nothing to keep up to
-/// date.
+/// Forwards an AI client's newline-delimited messages to the API's <c>/mcp</c> endpoint and writes the responses back. All tools are
+/// implemented on the server, so the bridge does not change when tools do.
 /// </summary>
 internal sealed class McpBridge : IDisposable
 {
@@ -26,7 +26,7 @@ internal sealed class McpBridge : IDisposable
     internal McpBridge(ApiTarget target, CliContext context)
     {
         (_context, _address) = (context, new Uri(target.Api.AbsoluteUri.TrimEnd('/') + "/mcp"));
-        // Until an answer begins: tools that wait longer say after seconds that they do.
+        // This timeout applies only until the response starts. Long-running tools send a progress message within seconds.
         _http = new HttpClient(new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(10), AllowAutoRedirect = false })
         {
             Timeout = TimeSpan.FromMinutes(2),
@@ -42,7 +42,7 @@ internal sealed class McpBridge : IDisposable
         _room.Dispose();
     }
 
-    /// <summary>Carries messages until the client ends its input; what is on its way then is still answered.</summary>
+    /// <summary>Forwards messages until the client closes standard input, then waits for in-flight requests to finish.</summary>
     internal async Task Run(CancellationToken cancellationToken)
     {
         while (await _context.In.ReadLineAsync(cancellationToken) is { } line)
@@ -50,7 +50,7 @@ internal sealed class McpBridge : IDisposable
             if (line.Length == 0) continue;
             await _room.WaitAsync(cancellationToken);
             var carried = CarryOne(line, cancellationToken);
-            // The first exchange settles the protocol's version, which every later request names.
+            // Wait for the first exchange, which negotiates the protocol version that all later requests must send.
             if (_version is null) await carried;
         }
 
@@ -125,7 +125,7 @@ internal sealed class McpBridge : IDisposable
         }
     }
 
-    // Notifications have no id and want no answer.
+    // JSON-RPC notifications have no ID and must not get a response, so their errors go to standard error.
     private Task Refuse(JsonNode? id, int code, string message, CancellationToken cancellationToken) => id is null && code != ParseError
         ? _context.Error.WriteLineAsync("cavra: " + message)
         : Tell(new JsonObject
@@ -137,7 +137,7 @@ internal sealed class McpBridge : IDisposable
 
     private async Task Tell(string message, CancellationToken cancellationToken)
     {
-        // One message is one line.
+        // Re-serialize the message as a single line, which the stdio transport requires.
         var told = JsonNode.Parse(message)!;
         _version ??= told["result"]?["protocolVersion"]?.ToString();
         await _output.WaitAsync(cancellationToken);

@@ -3,7 +3,7 @@ using Cavra.Actors.Cli.Connection;
 
 namespace Cavra.Actors.Cli.Mcp;
 
-/// <summary><c>cavra mcp</c>: for AI clients that start their servers themselves.</summary>
+/// <summary>Implements <c>cavra mcp</c>, a stdio MCP server for AI clients that launch their servers as subprocesses.</summary>
 internal static class McpCommand
 {
     internal static Command Create(CliContext context) =>

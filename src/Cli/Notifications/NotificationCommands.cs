@@ -5,7 +5,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Notifications;
 
-/// <summary><c>cavra notification ...</c>: what was pushed to connectors.</summary>
+/// <summary>Implements <c>cavra notification</c>, which lists and resends the messages sent to notification providers.</summary>
 internal static class NotificationCommands
 {
     private const string Path = "/api/v1/notifications";

@@ -5,7 +5,7 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.OnCall;
 
-/// <summary><c>cavra on-call check</c>: validates an on-call file without an installation.</summary>
+/// <summary>Implements <c>cavra on-call check</c>, which validates an on-call schedule file offline.</summary>
 internal static class OnCallCheck
 {
     internal static Command Create(CliContext context)

@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.OnCall;
 
-/// <summary><c>cavra on-call</c></summary>
+/// <summary>Implements <c>cavra on-call</c>, which shows who is on call.</summary>
 internal static class OnCallCommand
 {
     internal static Command Create(CliContext context) =>

@@ -6,7 +6,10 @@ using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.Cli.Policy;
 
-/// <summary><c>cavra policy ...</c> (docs/reference/policy.md): tries a policy before it counts, and changes it with another admin.</summary>
+/// <summary>
+/// Implements <c>cavra policy</c>, which tests a policy before it takes effect and changes it with a second admin's approval (see
+/// docs/reference/policy.md).
+/// </summary>
 internal static class PolicyCommands
 {
     internal static Command Create(CliContext context) => new("policy", "Validate, test and update policies")
@@ -60,8 +63,8 @@ internal static class PolicyCommands
         return command;
     }
 
-    /// <summary>Says what is not as the case expects.</summary>
-    /// <returns>1 when something is not.</returns>
+    /// <summary>Evaluates a test case under each profile and prints any mismatches.</summary>
+    /// <returns>1 if the case failed, otherwise 0.</returns>
     private static int Judge(CliContext context, string path, PolicyCase row, PolicyData data)
     {
         var isWrong = false;

@@ -6,7 +6,9 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Policy;
 
-/// <summary><c>cavra policy show|propose|proposal</c>: one admin proposes a policy, another one accepts it.</summary>
+/// <summary>
+/// Implements <c>cavra policy show</c>, <c>propose</c> and <c>proposal</c>. One admin proposes a policy, and another admin must accept it.
+/// </summary>
 internal static class PolicyProposals
 {
     private const string Root = "/api/v1/policy/proposals";

@@ -5,7 +5,7 @@ using Cavra.Actors.Cli.Tokens;
 
 namespace Cavra.Actors.Cli.Policy;
 
-/// <summary><c>cavra policy try</c>: what a policy file would have said of the installation's past runs.</summary>
+/// <summary>Implements <c>cavra policy try</c>, which simulates a policy file against past runs.</summary>
 internal static class PolicyTry
 {
     internal static Command Create(CliContext context)

@@ -4,7 +4,9 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Retention;
 
-/// <summary><c>cavra retention ...</c> (docs/guides/retention.md): what of old runs is removed, and what is held.</summary>
+/// <summary>
+/// Implements <c>cavra retention</c>, which shows how old run data is removed and manages legal holds (see docs/guides/retention.md).
+/// </summary>
 internal static class RetentionCommands
 {
     private const string Root = "/api/v1/retention";

@@ -4,7 +4,7 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
-/// <summary>Writes what is made of a file with many jobs, and says what a person does next.</summary>
+/// <summary>Writes the files produced by a multi-job import, such as an AWX export, and prints the next steps.</summary>
 internal static class FolderImport
 {
     internal static int Save(CliContext context, string path, ImportedFolder made, string? target, string? id)
@@ -15,7 +15,7 @@ internal static class FolderImport
             throw new CliFailureException(
                 $"importing {path} creates {made.Files.Count} files. Specify a directory with --out FOLDER.", ExitCodes.Usage);
         var folder = Path.GetFullPath(target, context.CurrentDirectory);
-        // Before anything is written: half of an import would be in the way of the next one.
+        // Check for conflicts before writing anything, because a partial import would block the next attempt.
         if (made.Files.FirstOrDefault(f => Path.Exists(Path.Combine(folder, f.Name))) is { } there)
             throw new CliFailureException($"cannot write {Path.Combine(target, there.Name)}: it exists. Choose another directory.", ExitCodes.Usage);
         try

@@ -6,12 +6,12 @@ using Cavra.Actors.Runbooks.Uses;
 namespace Cavra.Actors.Cli.Runbooks;
 
 /// <summary>
-/// What a file may use before anybody has stored it: the files given with it, then what is stored, then the files in its folder. The runbook is put
-/// together here then, by the same code as on the server.
+/// Resolves the runbooks that a file references, including unsaved ones, so that the CLI can assemble the runbook with the same code as the
+/// server. Searches the files on the command line, then the server, then the file's directory.
 /// </summary>
-/// <param name="call">The command's call; null when there is no API, and so nothing stored.</param>
-/// <param name="given">The files given with it.</param>
-/// <param name="folder">Reads the runbook files beside a file.</param>
+/// <param name="call">The API context, or null when offline.</param>
+/// <param name="given">The files specified on the command line.</param>
+/// <param name="folder">Returns the other runbook files in a file's directory.</param>
 internal sealed class NearbyRunbooks(ApiCall? call, IReadOnlyList<RunbookFile> given, Func<RunbookFile, IReadOnlyList<RunbookFile>> folder)
     : IUsableRunbooks
 {
@@ -28,10 +28,16 @@ internal sealed class NearbyRunbooks(ApiCall? call, IReadOnlyList<RunbookFile> g
     /// <inheritdoc/>
     public string Places => $": it was not found on the server, in the specified files or in {_folder}";
 
-    /// <summary>Files of the folder that were read although nobody gave them: they have to be stored with the runbook.</summary>
+    /// <summary>
+    /// The referenced files that were found in the directory but not specified on the command line. They must be saved together with the
+    /// runbook.
+    /// </summary>
     public IEnumerable<RunbookFile> NotGiven => _files.Values.Except(given);
 
-    /// <summary>Finds what a file uses. False when all of it is stored, so that the server can look at the file by itself.</summary>
+    /// <summary>
+    /// Locates the runbooks that a file references. Returns false if all of them are on the server, in which case the server can validate
+    /// the file.
+    /// </summary>
     internal async Task<bool> FindUsed(RunbookFile file)
     {
         _folder = Path.GetDirectoryName(file.Path) is { Length: > 0 } named ? named : "the same directory";

@@ -8,7 +8,9 @@ using Cavra.Actors.Runbooks.StepConnectors;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
-/// <summary><c>cavra runbook check</c>: what a page has, what it must know, and what people do. It needs no API.</summary>
+/// <summary>
+/// Implements <c>cavra runbook check</c>, which lists a Markdown runbook's commands, required values and manual steps offline.
+/// </summary>
 internal static class PageCheck
 {
     private static readonly Dictionary<PageFindingKind, string> Words = new()
@@ -74,7 +76,7 @@ internal static class PageCheck
         var id = file.OwnId() ?? "it";
         var isOpen = problems.Count > 0 && problems.All(p => p.Code == OpenPoint.Code);
         printer.Line($"{file.Path}: {(problems.Count == 0 ? $"valid, {id}" : isOpen ? $"resolve the open points ({problems.Count}) before saving {id}" : "not a valid runbook")}");
-        // Nobody would miss the worker's own disk there, and everybody that of the machine they had in mind.
+        // Warn about commands without a host. They run on the worker, but the author most likely meant a specific machine.
         var nowhere = loaded.Runbook?.Steps
             .Count(s => s is { Ask: null, Hosts.IsDefaultOrEmpty: true } && s.Connector == StepConnectorTable.Default) ?? 0;
         if (nowhere > 0)

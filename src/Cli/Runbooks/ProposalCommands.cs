@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
-/// <summary><c>cavra runbook proposal ...</c>: runbooks that operators and AI agents suggest.</summary>
+/// <summary>Implements <c>cavra runbook proposal</c>, which reviews runbooks proposed by operators and AI agents.</summary>
 internal static class ProposalCommands
 {
     private const string Root = "/api/v1/runbook-proposals";

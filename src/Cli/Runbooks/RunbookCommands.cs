@@ -6,7 +6,7 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
-/// <summary><c>cavra runbook ...</c></summary>
+/// <summary>Implements <c>cavra runbook</c>, which validates, imports and manages runbooks.</summary>
 internal static class RunbookCommands
 {
     internal static Command Create(CliContext context) => new("runbook", "Validate, import and manage runbooks")
@@ -80,7 +80,7 @@ internal static class RunbookCommands
         return command.Acting(context, "admin", async call =>
         {
             var documents = RunbookFile.InOrderOfUse([.. call.Value(files).Select(file => RunbookFile.Read(context, file))]);
-            // None is stored while one of them waits for a person.
+            // Save nothing if any of the runbooks has unresolved open points.
             if (documents.SelectMany(d => d.OpenPoints()).ToList() is { Count: > 0 } open)
             {
                 var left = documents.Any(d => d.IsPage) ? "resolve the open points first" : "resolve the open points from the import first";

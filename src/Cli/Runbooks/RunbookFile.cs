@@ -8,17 +8,17 @@ using Cavra.Actors.Runbooks.Uses;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
-/// <summary>A runbook as it lies on disk. The server reads it; here only its kind and its id matter.</summary>
+/// <summary>A runbook file on disk. The server parses the content; uploading needs only the format and the ID.</summary>
 internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJson)
 {
-    /// <summary>The folder in which it lies.</summary>
+    /// <summary>The full path of the directory that contains the file.</summary>
     internal required string Folder { get; init; }
 
-    // The API's limit for a body.
+    // The API's maximum request body size.
     private const int MaxBytes = 1 << 20;
     private const int MostBeside = 1000;
 
-    // The page of a folder that also has its scripts and examples.
+    // The file to read when the path is a directory, which may also contain scripts and examples.
     private const string Skill = "SKILL.md";
 
     internal static RunbookFile Read(CliContext context, string path)
@@ -46,10 +46,12 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
         Headers = { ContentType = new MediaTypeHeaderValue(IsJson ? "application/json" : IsPage ? "text/markdown" : "application/yaml") },
     };
 
-    /// <summary>The same files, each behind those whose runbooks it uses: storing takes their newest versions.</summary>
+    /// <summary>
+    /// Sorts the files so that each comes after the runbooks that it uses, because saving a runbook pins their latest versions.
+    /// </summary>
     internal static IReadOnlyList<RunbookFile> InOrderOfUse(IReadOnlyList<RunbookFile> files) => UseOrder.Of(files, f => f.Id(), f => f.Uses());
 
-    /// <summary>Secrets that stand in it, and inputs that ask for one, as the API says it.</summary>
+    /// <summary>Returns warnings, in the API's format, for secrets written in the file and for inputs that request a secret.</summary>
     internal IEnumerable<string> Warnings()
     {
         var text = Encoding.UTF8.GetString(Bytes);
@@ -58,18 +60,18 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
                 string.Create(CultureInfo.InvariantCulture, $"line {i.Line}, column {i.Column}: {i.Path}: {i.Message}")));
     }
 
-    /// <summary>The runbooks that it uses directly.</summary>
+    /// <summary>Returns the IDs of the runbooks that this file uses directly.</summary>
     internal IReadOnlyList<string> Uses() => RunbookLoader.UsesOf(Encoding.UTF8.GetString(Bytes), Format);
 
-    /// <summary>What an import left to a person, each with its place.</summary>
+    /// <summary>Returns the open points that an import left for the user to resolve, each with its file position.</summary>
     internal IEnumerable<string> OpenPoints() => RunbookLoader.OwnProblems(Encoding.UTF8.GetString(Bytes), Format)
         .Where(p => p.Code == OpenPoint.Code)
         .Select(p => $"{Path}:{p.Line}:{p.Column}: {p.Message}");
 
-    /// <summary>Reads it as the server does.</summary>
+    /// <summary>Parses and validates the runbook with the same loader as the server.</summary>
     internal LoadedRunbook Load(IUsableRunbooks usable) => RunbookLoader.Load(Encoding.UTF8.GetString(Bytes), Format, usable);
 
-    /// <summary>Other runbook files of its folder, by name; those that cannot be read are left out.</summary>
+    /// <summary>Reads the other YAML and JSON files in this file's directory, sorted by name. Unreadable files are skipped.</summary>
     internal IReadOnlyList<RunbookFile> Beside(CliContext context)
     {
         var folder = System.IO.Path.GetDirectoryName(Path) ?? "";
@@ -87,7 +89,7 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
             }
             catch (CliFailureException)
             {
-                // Somebody else's file: nobody asked for it.
+                // Ignore the error: the user did not specify this file, and it may be unrelated.
             }
         }
 
@@ -109,14 +111,18 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
         return await api.SendAsync(HttpMethod.Put, $"/api/v1/runbooks/{Uri.EscapeDataString(id)}{folders}", file.Content(), cancellationToken);
     }
 
-    /// <summary>The id that the document gives itself, however it is written; null when none can be read.</summary>
+    /// <summary>Returns the runbook ID declared in the document, in any format, or null if it cannot be read.</summary>
     internal string? OwnId() => RunbookLoader.IdOf(Encoding.UTF8.GetString(Bytes), Format);
 
-    /// <summary>The id that the address needs, empty when none is found. The server checks that it agrees with the document.</summary>
+    /// <summary>
+    /// Returns the ID to use in the request URL, or an empty string if none is found. The server verifies that it matches the document.
+    /// </summary>
     private string Id() =>
         IsJson ? JsonId() : IsPage ? OwnId() ?? "" : YamlId().Match(Encoding.UTF8.GetString(Bytes)) is { Success: true } match ? match.Groups["id"].Value : "";
 
-    /// <summary>Why there is no id: the server reads the document and names the line that broke it.</summary>
+    /// <summary>
+    /// Builds the error for a file without a readable ID. The server validates the document so that the error can point to the faulty line.
+    /// </summary>
     private async Task<CliFailureException> WithoutId(ApiClient api, CancellationToken cancellationToken)
     {
         var answer = IsJson ? default : await api.SendAsync(HttpMethod.Post, "/api/v1/runbooks/validate", Content(), cancellationToken);

@@ -6,13 +6,15 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
-/// <summary>Folders that go with the steps of a runbook: each is stored as one archive, right before the runbook.</summary>
+/// <summary>
+/// Uploads the directories that a runbook's steps reference. Each is uploaded as one archive just before the runbook is saved.
+/// </summary>
 internal static class RunbookFolders
 {
-    /// <summary>Stores them.</summary>
-    /// <param name="paths">As the runbook names them.</param>
-    /// <param name="beside">The folder of the runbook's file.</param>
-    /// <returns>What the runbook's request says of them.</returns>
+    /// <summary>Packs and uploads each directory.</summary>
+    /// <param name="paths">The directory paths as written in the runbook.</param>
+    /// <param name="beside">The directory that contains the runbook file.</param>
+    /// <returns>The query string that attaches the archives to the request that saves the runbook.</returns>
     internal static async Task<string> Store(ApiClient api, IReadOnlyList<string> paths, string beside, CancellationToken cancellationToken)
     {
         var query = new StringBuilder();

@@ -7,7 +7,7 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
-/// <summary><c>cavra runbook import</c>: needs the file only, neither network nor installation.</summary>
+/// <summary>Implements <c>cavra runbook import</c>, which converts a Rundeck, Ansible or AWX file to a runbook offline.</summary>
 internal static partial class RunbookImport
 {
     internal const int PartsMissing = 3;
@@ -54,7 +54,7 @@ internal static partial class RunbookImport
         return command;
     }
 
-    /// <summary>Names what was not taken.</summary>
+    /// <summary>Prints the parts that could not be imported to standard error.</summary>
     internal static void List(CliContext context, string path, IEnumerable<MissingPart> missing)
     {
         foreach (var part in missing)
@@ -78,7 +78,7 @@ internal static partial class RunbookImport
         try
         {
             using var input = File.OpenRead(Path.GetFullPath(path, context.CurrentDirectory));
-            // One byte more than allowed tells a larger file, also where it has no length.
+            // Read one byte past the limit to detect oversized input, even from a stream that has no length.
             var bytes = new byte[ImportedRunbook.MaxBytes + 1];
             var count = input.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
             return count <= ImportedRunbook.MaxBytes ? Utf8(path, bytes[..count])
@@ -90,7 +90,7 @@ internal static partial class RunbookImport
         }
     }
 
-    /// <summary>XML says itself how it is encoded; all else is what runbooks may be.</summary>
+    /// <summary>Converts a file to UTF-8. XML uses its declared encoding, and all other files follow the encoding rules for runbooks.</summary>
     private static byte[] Utf8(string path, byte[] bytes)
     {
         var name = XmlEncoding().Match(Encoding.Latin1.GetString(bytes, 0, Math.Min(bytes.Length, 200))).Groups["name"].Value;
@@ -113,7 +113,7 @@ internal static partial class RunbookImport
     {
         try
         {
-            // A runbook that somebody has worked on is not overwritten.
+            // Never overwrite an existing runbook, which the user may have edited.
             using var output = new FileStream(Path.GetFullPath(name, context.CurrentDirectory), FileMode.CreateNew);
             output.Write(Encoding.UTF8.GetBytes(text));
         }

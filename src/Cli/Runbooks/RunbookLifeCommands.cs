@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
-/// <summary><c>cavra runbook retire</c>, <c>restore</c> and <c>remove</c>.</summary>
+/// <summary>Implements <c>cavra runbook retire</c>, <c>restore</c> and <c>remove</c>.</summary>
 internal static class RunbookLifeCommands
 {
     internal static Command Retire(CliContext context) =>

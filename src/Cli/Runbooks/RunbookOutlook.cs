@@ -5,7 +5,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
-/// <summary>What a good runbook would meet in each environment: who is asked and why, or what refuses it. For people, beside the answer.</summary>
+/// <summary>
+/// Prints, for each environment, whether a valid runbook would need approval or be denied, and why. The summary is informational and is
+/// omitted from JSON output.
+/// </summary>
 internal static class RunbookOutlook
 {
     private static readonly (string Environment, string Profile)[] Environments =
@@ -31,7 +34,9 @@ internal static class RunbookOutlook
         }
     }
 
-    /// <summary>Null when the server does not say: the check itself has been answered, and the rest is a help.</summary>
+    /// <summary>
+    /// Returns the previewed plan, or null if the request fails. The summary is optional, so a failure must not fail the command.
+    /// </summary>
     private static async Task<JsonElement?> Ask(ApiCall call, Action<Utf8JsonWriter> body)
     {
         try
@@ -55,7 +60,7 @@ internal static class RunbookOutlook
         if (asked.Count == 0)
             return ["no approval required"];
         var rules = asked.SelectMany(s => s.Items("rules")).ToList();
-        // Two people are needed where any step needs them.
+        // Report the highest quorum that any step requires.
         var quorum = asked.Select(s => s.Text("gate.quorum")).Max(StringComparer.Ordinal);
         return
         [

@@ -6,7 +6,7 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
-/// <summary><c>cavra runbook validate</c></summary>
+/// <summary>Implements <c>cavra runbook validate</c>, which validates runbooks without saving them.</summary>
 internal static class RunbookValidation
 {
     internal static Command Create(CliContext context)
@@ -31,7 +31,7 @@ internal static class RunbookValidation
         }, (parsed, printer, why) => CheckHere(context, parsed.GetValue(files)!, printer, why));
     }
 
-    /// <summary>The same rules without a server. Used runbooks are found among the files.</summary>
+    /// <summary>Validates the files without a server, using the same rules. Referenced runbooks are resolved from local files.</summary>
     private static async Task<int> CheckHere(CliContext context, IReadOnlyList<string> files, Printer printer, string why)
     {
         printer.Remark($"validated offline, without the server's policy, hosts and saved runbooks: {why.Split('\n')[0]}");
@@ -68,7 +68,7 @@ internal static class RunbookValidation
         ["warnings"] = new JsonArray([.. (loaded.Valid ? warnings : []).Select(w => JsonValue.Create(w))]),
     }.Element();
 
-    /// <summary>A file that cannot be read is reported like a bad one, so that the files behind it are checked too.</summary>
+    /// <summary>Reads a file, or returns null and an error message, so that one unreadable file does not stop validation of the rest.</summary>
     private static RunbookFile? Read(CliContext context, string path, out string? problem)
     {
         problem = null;
@@ -83,7 +83,9 @@ internal static class RunbookValidation
         }
     }
 
-    /// <summary>The server's answer, or the same of a runbook that uses files which nobody has stored.</summary>
+    /// <summary>
+    /// Validates a file on the server or, if it references unsaved local files, locally. The result has the same format either way.
+    /// </summary>
     private static async Task<JsonElement> Check(CliContext context, ApiCall call, RunbookFile file, IReadOnlyList<RunbookFile> given)
     {
         var nearby = new NearbyRunbooks(call, given, f => f.Beside(context));

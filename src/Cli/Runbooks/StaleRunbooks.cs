@@ -6,8 +6,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Cli.Runbooks;
 
 /// <summary>
-/// <c>cavra runbook list --stale</c>: runbooks that nobody has seen work for long, or that name what is gone. Each is asked for by itself, so a long
-/// catalog takes a moment.
+/// Implements <c>cavra runbook list --stale</c>, which finds runbooks that have not succeeded recently or that reference missing resources.
+/// Each runbook needs separate API requests, so a large catalog is slow.
 /// </summary>
 internal sealed class StaleRunbooks(ApiCall call)
 {
@@ -49,7 +49,7 @@ internal sealed class StaleRunbooks(ApiCall call)
             new Column("MISSING", "gone"));
     }
 
-    /// <summary>Null for somebody who may not see which credentials there are.</summary>
+    /// <summary>Returns the IDs of all credentials, or null if the user is not allowed to list them.</summary>
     private async Task<HashSet<string>?> Credentials()
     {
         try

@@ -7,7 +7,9 @@ using ModelContextProtocol.Client;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
-/// <summary><c>cavra runbook tools</c>: what a server offers to steps with <c>connector: mcp</c>.</summary>
+/// <summary>
+/// Implements <c>cavra runbook tools</c>, which lists the tools that an MCP server offers to steps with <c>connector: mcp</c>.
+/// </summary>
 internal static class ToolList
 {
     internal static Command Create(CliContext context)

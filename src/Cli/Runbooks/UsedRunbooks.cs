@@ -5,7 +5,10 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runbooks;
 
-/// <summary>Runbooks that use others: which versions they have, and <c>cavra runbook refresh</c>, which takes the newest.</summary>
+/// <summary>
+/// Implements <c>cavra runbook refresh</c>, which updates a runbook to the latest versions of the runbooks that it uses, and prints those
+/// dependencies.
+/// </summary>
 internal static class UsedRunbooks
 {
     internal static Command Refresh(CliContext context)
@@ -30,7 +33,7 @@ internal static class UsedRunbooks
         });
     }
 
-    /// <summary>One line on a version that was stored, and who still has the steps of an earlier one.</summary>
+    /// <summary>Prints the saved version, any warnings, and the runbooks that still use an earlier version.</summary>
     internal static void PrintStored(ApiCall call, JsonElement stored)
     {
         if (call.Printer.WroteJson(stored)) return;
@@ -43,7 +46,7 @@ internal static class UsedRunbooks
         foreach (var warning in stored.Items("warnings")) call.Printer.Remark("warning: " + JsonRead.Shown(warning));
     }
 
-    /// <summary>What a stored runbook uses, and how to take what is newer.</summary>
+    /// <summary>Prints the runbooks that a saved runbook uses, with the command that updates each outdated one.</summary>
     internal static void PrintUses(Printer printer, JsonElement runbook)
     {
         foreach (var use in runbook.Items("uses"))

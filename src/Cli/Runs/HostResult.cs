@@ -2,14 +2,14 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary>Reads the result of a step on one host.</summary>
+/// <summary>Interprets and formats the result of a step on one host.</summary>
 internal static class HostResult
 {
-    /// <summary>Whether the step failed on the host, even if it was rolled back there afterwards.</summary>
+    /// <summary>Returns whether the step failed on the host, even if it was rolled back afterwards.</summary>
     internal static bool HasFailed(JsonElement host) =>
         host.Text("state") == "failed" || (host.Text("state") == "rolled_back" && host.Text("outcome") is "failed" or "unknown");
 
-    /// <summary>The host's state, with a failure that a rollback would otherwise hide.</summary>
+    /// <summary>Formats the host's state. If the step failed and was rolled back, the text shows both.</summary>
     internal static string FormatState(JsonElement host) =>
         host.Text("state") == "rolled_back" && HasFailed(host) ? $"{host.Text("outcome")}, rolled back" : StateNames.FormatStep(host.Text("state"));
 }

@@ -5,7 +5,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary><c>cavra run answer</c>: answers the question of a manual step.</summary>
+/// <summary>Implements <c>cavra run answer</c>, which answers the question in a manual step.</summary>
 internal static class RunAnswer
 {
     internal static Command Create(CliContext context)
@@ -49,8 +49,8 @@ internal static class RunAnswer
         });
     }
 
-    /// <summary>The question that a paused run waits for, and how to answer it.</summary>
-    /// <returns>Whether there is one.</returns>
+    /// <summary>Prints the question that a paused run is waiting on, and the commands that answer it.</summary>
+    /// <returns>Whether the run has an open question.</returns>
     internal static bool Print(Printer printer, JsonElement session)
     {
         if (OpenQuestion(session) is not { } step) return false;
@@ -69,7 +69,10 @@ internal static class RunAnswer
         return true;
     }
 
-    /// <summary>The command that answers the open question of <paramref name="step"/>, and no later question.</summary>
+    /// <summary>
+    /// Returns the CLI command that answers the open question of <paramref name="step"/>. The command includes the question ID, so it
+    /// cannot answer a later question.
+    /// </summary>
     internal static string FormatCommand(JsonElement session, JsonElement step) =>
         $"{ThisCommand.Name} run answer {session.Text("session_id")} --step {step.Text("step_number")}"
         + (session.Text("question_id") is { Length: > 0 } question ? $" --question {question}" : "");
@@ -77,8 +80,8 @@ internal static class RunAnswer
     private static bool IsUndone(JsonElement step) => step.Text("rollback.state") == "pending";
 
     /// <summary>
-    /// The step that a person is to take back, or the next one, when it asks and the run waits for that. After a failure it waits for a directive
-    /// first.
+    /// Returns the step whose question the paused run is waiting on: a pending manual rollback, or else the next step if it is manual.
+    /// Returns null if there is none, or if the run failed and first needs an operator action.
     /// </summary>
     internal static JsonElement? OpenQuestion(JsonElement session)
     {

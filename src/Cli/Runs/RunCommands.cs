@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary><c>cavra run ...</c></summary>
+/// <summary>Implements <c>cavra run</c>, which starts, watches and manages runs.</summary>
 internal static class RunCommands
 {
     internal static Command Create(CliContext context) => new("run", "Start, watch and manage runs")

@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary><c>cavra run comment</c>: what people wrote about a run, and one's own words to it.</summary>
+/// <summary>Implements <c>cavra run comment</c>, which lists, adds and withdraws comments on a run.</summary>
 internal static class RunComment
 {
     internal static Command Create(CliContext context)

@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary><c>cavra run compare</c>: what was different between two runs.</summary>
+/// <summary>Implements <c>cavra run compare</c>, which shows the differences between two runs.</summary>
 internal static class RunCompare
 {
     private static readonly string[] Parts = ["facts", "inputs", "steps", "outputs"];

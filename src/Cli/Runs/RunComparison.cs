@@ -4,10 +4,10 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary>What is different between two runs. Everything that is equal is left out.</summary>
+/// <summary>Computes the differences between two sessions. Equal values are omitted.</summary>
 internal static class RunComparison
 {
-    /// <summary>Bytes of a step's output that are compared.</summary>
+    /// <summary>The maximum number of bytes of each step's output to compare.</summary>
     internal const int MostOutput = 128 << 10;
 
     private static readonly string[] Facts = ["runbook_id", "runbook_version", "state", "reason", "environment_profile", "requested_by", "worker_id"];
@@ -38,7 +38,7 @@ internal static class RunComparison
             .SelectMany(inputs => inputs.EnumerateObject().Select(i => i.Name))
             .Distinct(StringComparer.Ordinal);
 
-    // Not by path: an input's name may hold a dot.
+    // Look up the property directly instead of by dotted path, because an input name may contain a dot.
     private static string Input(JsonElement run, string name) =>
         run.At("inputs") is { ValueKind: JsonValueKind.Object } inputs && inputs.TryGetProperty(name, out var value) ? JsonRead.Shown(value) : "";
 
@@ -73,7 +73,7 @@ internal static class RunComparison
         ["execution_ms"] = step.Number("execution_ms"),
     };
 
-    /// <summary>Whether two durations differ by less than a quarter, or by less than a second.</summary>
+    /// <summary>Returns whether two durations in milliseconds differ by less than 25% or by less than one second.</summary>
     private static bool IsAbout(long? a, long? b) => a == b || (a is { } x && b is { } y && Math.Abs(x - y) < Math.Max(1000, Math.Max(x, y) / 4));
 
     private static async Task<JsonArray> Outputs(ApiCall call, JsonElement a, JsonElement b)

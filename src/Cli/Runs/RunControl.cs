@@ -3,7 +3,7 @@ using Cavra.Actors.Cli.Connection;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary>Commands that steer a live run; each answers with the run as it then is.</summary>
+/// <summary>Implements the commands that pause, cancel, resume or roll back an active run. Each prints the run's resulting state.</summary>
 internal static class RunControl
 {
     internal static Command Pause(CliContext context)

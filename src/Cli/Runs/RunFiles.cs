@@ -7,7 +7,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary><c>cavra run files</c>: what steps of a run kept. A file has its name only when its digest is right, and replaces none.</summary>
+/// <summary>
+/// Implements <c>cavra run files</c>, which lists and downloads a run's artifacts. A download gets its final name only after its digest is
+/// verified, and never overwrites a file.
+/// </summary>
 internal static class RunFiles
 {
     internal static Command Create(CliContext context)
@@ -55,7 +58,7 @@ internal static class RunFiles
         foreach (var file in files)
         {
             var name = (file.Text("host") is { Length: > 0 } host ? host + "/" : "") + file.Text("name");
-            // The API's word, and still a path on this machine.
+            // The name comes from the server but becomes a local path, so validate it.
             if (!KeptFile.IsName(name)) throw new CliFailureException($"the server returned an invalid file name: {name}");
             var path = Path.Combine(folder, OperatingSystem.IsWindows() ? name.Replace(':', '_') : name);
             try
@@ -85,7 +88,7 @@ internal static class RunFiles
             return;
         }
 
-        // It stays when the connection breaks or the command is stopped: the next call goes on with it.
+        // The partial file is kept if the connection breaks or the command is canceled, so that the next attempt can resume it.
         var part = $"{path}.{digest[..8]}.part";
         var query = $"?name={Uri.EscapeDataString(file.Text("name"))}";
         if (file.Text("host") is { Length: > 0 } host) query += $"&host={Uri.EscapeDataString(host)}";

@@ -6,16 +6,16 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Cli.Runs;
 
 /// <summary>
-/// Inputs as they are typed: <c>NAME=VALUE</c>, <c>NAME:=JSON</c>. What <c>NAME=@PATH</c> and a name given twice mean depends on the type that the
-/// runbook declares, so only then it is asked.
+/// Parses <c>NAME=VALUE</c> and <c>NAME:=JSON</c> input arguments. The meaning of <c>NAME=@PATH</c> and of a repeated name depends on the
+/// input's declared type, so the runbook is fetched only in those cases.
 /// </summary>
 internal static class RunInputs
 {
     private const string List = "list";
     private const string File = "file";
 
-    /// <summary>The values as the API takes them; files are stored on the way.</summary>
-    /// <exception cref="CliFailureException">An input is wrong.</exception>
+    /// <summary>Converts input arguments to the values that the API expects, uploading any file inputs.</summary>
+    /// <exception cref="CliFailureException">An input is invalid.</exception>
     internal static async Task<IReadOnlyList<(string Name, JsonElement Value)>> Read(ApiCall call, string? runbook, IReadOnlyList<string> texts)
     {
         var given = texts.Select(Split).GroupBy(i => i.Name, StringComparer.Ordinal).ToList();

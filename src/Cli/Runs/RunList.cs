@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary><c>cavra run list</c></summary>
+/// <summary>Implements <c>cavra run list</c>, which lists runs, newest first.</summary>
 internal static class RunList
 {
     private const string States =
@@ -36,7 +36,7 @@ internal static class RunList
             var query = string.Concat(filters
                 .Where(f => call.Value(f.Option) is not null)
                 .Select(f => $"&{f.Field}={Uri.EscapeDataString(call.Value(f.Option)!)}"));
-            // The table shows nothing of the steps.
+            // The table does not show steps, so do not request them.
             var steps = call.Printer.Json ? "" : "&steps=false";
             var page = await call.Api.GetAsync($"/api/v1/executions?limit={call.Value(limit)}{query}{steps}", call.Stop);
             if (call.Printer.WroteJson(page)) return ExitCodes.Ok;

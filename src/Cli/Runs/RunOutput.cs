@@ -5,7 +5,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary><c>cavra run output</c>: a step's stored output, whole.</summary>
+/// <summary>Implements <c>cavra run output</c>, which prints the full saved output of a step.</summary>
 internal static class RunOutput
 {
     private const int PageBytes = 1 << 20;
@@ -87,7 +87,10 @@ internal static class RunOutput
         }
     }
 
-    /// <summary>The output is there already, so a run that cannot be read any more is no failure.</summary>
+    /// <summary>
+    /// Returns whether the output was truncated and how many hosts the step has. Errors are ignored because the output itself has already
+    /// been fetched.
+    /// </summary>
     private static async Task<(bool IsCut, int Hosts)> AboutAsync(ApiCall call, long run, int step)
     {
         try

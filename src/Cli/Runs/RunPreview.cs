@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary><c>cavra run preview</c>: what would run, nothing is created.</summary>
+/// <summary>Implements <c>cavra run preview</c>, which shows what a run would do without creating it.</summary>
 internal static class RunPreview
 {
     internal static Command Create(CliContext context)
@@ -47,13 +47,15 @@ internal static class RunPreview
         foreach (var step in plan.Items("steps"))
         {
             printer.Line($"step {step.Text("step_number")}: {step.Text("reason")} [{string.Join(", ", Rules(step))}]");
-            // What was cut in the table is shown whole: this is what people agree to.
+            // If the table truncated the command, print it in full, because users approve the exact command.
             if (step.CommandSummary("command") != step.Command("command")) printer.Block(step.Command("command"));
             StepSheet.Print(printer, step);
         }
     }
 
-    /// <summary>What the sandbox of the steps that run in one keeps them from; others say at their place that they have none.</summary>
+    /// <summary>
+    /// Describes the sandbox profile and its controls. Steps that run on hosts have no sandbox, which is shown in their step details.
+    /// </summary>
     private static string Sandbox(List<JsonElement> steps)
     {
         var inside = steps.Where(s => !StepSheet.IsOnHosts(s)).Select(s => $"{s.Text("sandbox_profile")}: {s.Text("controls")}");

@@ -5,7 +5,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary>What <c>run start</c> and <c>run preview</c> both ask for.</summary>
+/// <summary>The arguments and options shared by <c>cavra run start</c> and <c>cavra run preview</c>, and the request built from them.</summary>
 internal sealed class RunRequest
 {
     private const string DevFlex = "dev-flex";
@@ -73,8 +73,11 @@ internal sealed class RunRequest
         foreach (var (option, _) in _purpose) command.Add(option);
     }
 
-    /// <summary>Posts it. A ticket alone finds its runbook, which says where it runs; one for several environments runs in development.</summary>
-    /// <exception cref="CliFailureException">An input is not NAME=VALUE, or it was refused.</exception>
+    /// <summary>
+    /// Sends the request. If only a ticket is specified, the server selects the runbook and infers the profile from it. If the runbook
+    /// allows several environments, <c>dev-flex</c> is used.
+    /// </summary>
+    /// <exception cref="CliFailureException">An input is not in <c>NAME=VALUE</c> format, or the server rejected the request.</exception>
     internal async Task<JsonElement> Post(ApiCall call, string path, string? key)
     {
         var write = await Body(call);
@@ -119,7 +122,7 @@ internal sealed class RunRequest
         };
     }
 
-    // A look at a machine in dev needs no ticket. A run that may change staging or production does.
+    // Generates a ticket ID for a development run. Runs in staging or production require a real ticket.
     private string AdHocTicket(ApiCall call)
     {
         if (call.Value(_profile) is not (null or DevFlex))

@@ -7,12 +7,12 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary><c>cavra run show</c></summary>
+/// <summary>Implements <c>cavra run show</c>, which prints a run's steps, approvals and recent output.</summary>
 internal static class RunShow
 {
     private const int MostOutputs = 50;
 
-    // Of a step on more hosts, those that went well are counted.
+    // If a step has more hosts than this, the hosts without problems are counted instead of listed.
     private const int MostHosts = 20;
 
     internal static Command Create(CliContext context)
@@ -102,7 +102,7 @@ internal static class RunShow
         return string.Join("; ", kinds.Take(Most)) + (kinds.Count > Most ? $"; and {kinds.Count - Most} more (use -o json to see all)" : "");
     }
 
-    /// <summary>Who paused or cancelled it.</summary>
+    /// <summary>Returns a " by USER" suffix that names the user who paused or canceled the session, or an empty string.</summary>
     private static string By(JsonElement session) =>
         session.Text("state") is "paused" or "cancelled" && session.Text("stopped_by") is { Length: > 0 } by ? " by " + by : "";
 
@@ -110,10 +110,10 @@ internal static class RunShow
         ? effect + (session.Text("stopped_by") is { Length: > 0 } by ? $"; requested by {by}" : "") + $": {session.Text("stopping.reason")}"
         : "";
 
-    /// <summary>Whether only a person can make the run go on.</summary>
+    /// <summary>Returns whether the session is paused or waiting for approval, and so cannot continue without a person.</summary>
     internal static bool AwaitsPeople(JsonElement session) => session.Text("state") is "waiting_for_approval" or "paused";
 
-    /// <summary>The state of a run or a step, with the reason.</summary>
+    /// <summary>Formats the state of a session or step, followed by the reason if there is one.</summary>
     private static string State(JsonElement of, Func<string, string> format) =>
         format(of.Text("state")) + (of.Text("reason") is { Length: > 0 } reason ? $" ({reason})" : "");
 
@@ -121,7 +121,9 @@ internal static class RunShow
         ? "was interrupted and may have run only partially"
         : rollback.Text("exit_code") is { Length: > 0 } code ? $"failed with exit code {code}" : "failed";
 
-    /// <summary>Of one host the step itself says all, unless something went wrong there.</summary>
+    /// <summary>
+    /// Returns whether to print per-host results. For a single host, the step's row is enough unless the host reported a problem.
+    /// </summary>
     private static bool SaysMoreByHost(JsonElement step) =>
         step.Items("hosts").Take(2).Count() > 1 || step.Items("hosts").Any(h => h.Text("detail").Length > 0);
 

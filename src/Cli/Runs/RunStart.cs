@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary><c>cavra run start</c></summary>
+/// <summary>Implements <c>cavra run start</c>, which starts a run and optionally watches it.</summary>
 internal static class RunStart
 {
     internal static Command Create(CliContext context)
@@ -26,7 +26,7 @@ internal static class RunStart
         {
             var session = await Start(call, request, call.Value(key) ?? NewKey());
             var id = session.Number("session_id") ?? throw new CliFailureException("the server's response has no session_id.");
-            // Watched, the JSON form is one event per line and nothing else.
+            // When watching with JSON output, print only the events, one per line.
             if (call.Value(watch) || call.Value(exitStatus))
             {
                 if (!call.Printer.Json)
@@ -42,7 +42,8 @@ internal static class RunStart
         });
     }
 
-    // Typed again as it was, it would get another key and could run twice.
+    // If the outcome is unknown, show the idempotency key. Repeating the command without it would generate a new key and could start a
+    // second run.
     private static async Task<JsonElement> Start(ApiCall call, RunRequest request, string key)
     {
         try
@@ -58,6 +59,6 @@ internal static class RunStart
         }
     }
 
-    /// <summary>A key of its own for a command that is given none: whatever resends the request on the way changes nothing twice.</summary>
+    /// <summary>Generates an idempotency key, so that a request that is resent is applied only once.</summary>
     internal static string NewKey() => "cli-" + Guid.NewGuid().ToString("N");
 }

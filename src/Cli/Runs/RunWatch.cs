@@ -5,7 +5,7 @@ using Cavra.Actors.Cli.Runs.Watching;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary><c>cavra run watch</c></summary>
+/// <summary>Implements <c>cavra run watch</c>, which streams a run's events until the run finishes.</summary>
 internal static class RunWatch
 {
     internal static Command Create(CliContext context)

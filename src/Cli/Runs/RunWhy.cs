@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary><c>cavra run why</c>: why a run is not running.</summary>
+/// <summary>Implements <c>cavra run why</c>, which explains why a run is blocked.</summary>
 internal static class RunWhy
 {
     internal static Command Create(CliContext context)

@@ -4,16 +4,15 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary>How preview, inbox and run show a step. The API names its fields alike in all of them.</summary>
+/// <summary>Prints steps for previews, approval lists and runs. The API uses the same step field names in all three.</summary>
 internal static class StepSheet
 {
-    // Of a run with more steps, those are left out of tables that wait or succeeded like the steps around them.
+    // If a run has more steps than this, tables omit the pending or successful steps that have the same state as their neighbors.
     internal const int MostShown = 100;
 
-    /// <summary>All steps, a line for each.</summary>
-    /// <param name="printer">Takes it.</param>
-    /// <param name="plan">What has the steps.</param>
-    /// <param name="own">What is known of a step here, between its name and its command.</param>
+    /// <summary>Prints a table with one row per step.</summary>
+    /// <param name="plan">The plan or session that contains the steps.</param>
+    /// <param name="own">Additional columns to show between the step's name and its command.</param>
     internal static void Table(Printer printer, JsonElement plan, params Column[] own)
     {
         var steps = plan.Items("steps").ToList();
@@ -25,12 +24,17 @@ internal static class StepSheet
         if (shown.Count < steps.Count) printer.Line($"Showing {shown.Count} of {steps.Count} steps. Use -o json to see all.");
     }
 
-    /// <summary>A step whose state differs from that of the step before or behind it, and every one that failed.</summary>
+    /// <summary>
+    /// Returns whether a step stays in a shortened table: it is first, last, failed or running, or its state differs from that of an
+    /// adjacent step.
+    /// </summary>
     private static bool IsOfNote(List<JsonElement> steps, JsonElement step, int at) =>
         at == 0 || at == steps.Count - 1 || step.Text("state") is "failed" or "running" || step.Items("hosts").Any(HostResult.HasFailed)
         || step.Text("state") != steps[at - 1].Text("state") || step.Text("state") != steps[at + 1].Text("state");
 
-    /// <summary>What people agree to beside the step's command: the way back, and all that it can reach.</summary>
+    /// <summary>
+    /// Prints the details that an approver needs in addition to the command: the rollback and everything that the step can access.
+    /// </summary>
     internal static void Print(Printer printer, JsonElement step)
     {
         Fact(printer, "rollback", step.IsTrue("irreversible") ? "none (irreversible)" : step.Command("rollback.command") + AsAnother(step));
@@ -49,38 +53,38 @@ internal static class StepSheet
             Fact(printer, "file", $"{file.Text("name")}, {file.Text("size")} bytes, sha256 {file.Text("sha256")}");
     }
 
-    /// <summary>What it locks beside its hosts, which are named already.</summary>
+    /// <summary>Formats the targets that the step locks, excluding its hosts, which are listed separately.</summary>
     private static string Targets(JsonElement step)
     {
         var hosts = step.Items("hosts").Select(h => "host:" + JsonRead.Shown(h)).ToHashSet();
         return RangeText.Of(step.Items("targets").Select(JsonRead.Shown).Where(t => !hosts.Contains(t)));
     }
 
-    /// <summary>What its runbook says of it.</summary>
+    /// <summary>Prints the fields that the runbook declares for the step.</summary>
     internal static void Fields(Printer printer, JsonElement step)
     {
         foreach (var field in step.Items("fields"))
             Fact(printer, field.Text("name"), field.Text("value"));
     }
 
-    /// <summary>A step's command in one line, with the account that it becomes.</summary>
+    /// <summary>Formats a step's command as one line, prefixed with the user that it runs as.</summary>
     private static string Command(JsonElement step) =>
         (Account(step) is { Length: > 0 } account ? $"as {account}: " : "") + step.CommandSummary("command");
 
-    /// <summary>The account that it becomes on its hosts; empty for the one that logs in.</summary>
+    /// <summary>Returns the user that the step runs as on its hosts, or an empty string for the login user.</summary>
     internal static string Account(JsonElement step) => step.Items("fields").FirstOrDefault(f => f.Text("name") == "become").Text("value");
 
-    /// <summary>Whether its command runs on hosts of the inventory, where there is no sandbox.</summary>
+    /// <summary>Returns whether the step runs on inventory hosts, where there is no sandbox.</summary>
     internal static bool IsOnHosts(JsonElement step) => step.Items("hosts").Any();
 
-    /// <summary>Whether a person does it, in place of a command.</summary>
+    /// <summary>Returns whether a person performs the step instead of a command.</summary>
     internal static bool IsByHand(JsonElement step) => step.Items("fields").Any(f => f.Text("name") == "ask");
 
-    /// <summary>The sandbox or the machine; or the hosts with the way from one to the next.</summary>
+    /// <summary>Describes where the step runs: in a sandbox, on the worker's machine, or on hosts with their rollout strategy.</summary>
     private static string Where(JsonElement step)
     {
         var hosts = step.Items("hosts").Select(JsonRead.Shown).ToList();
-        // Approvals of older releases say nothing of their steps.
+        // Approvals created by older releases do not include step details.
         if (hosts.Count == 0) return step.ValueKind != JsonValueKind.Object || IsByHand(step) ? "" : step.Text("connector") switch
         {
             "" or "command" => "in a sandbox on the worker",
@@ -107,7 +111,7 @@ internal static class StepSheet
         return own == back || step.Command("rollback.command").Length == 0 ? "" : $" (as {(back.Length > 0 ? back : "the login user")})";
     }
 
-    // A script's lines stand under each other; nothing is cut.
+    // Prints a labeled value in full. The lines of a multiline value, such as a script, are aligned.
     private static void Fact(Printer printer, string name, string text)
     {
         if (text.Length == 0) return;

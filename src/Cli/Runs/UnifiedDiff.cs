@@ -3,12 +3,14 @@ using DiffPlex.DiffBuilder.Model;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary>The difference of two texts by lines, as <c>diff -u</c> marks it: what changed, with a few lines around it.</summary>
+/// <summary>Formats a line-by-line diff of two texts in the style of <c>diff -u</c>, with a few lines of context.</summary>
 internal static class UnifiedDiff
 {
     private const int Around = 2;
 
-    /// <summary>Lines that begin with a minus, a plus or a blank; empty when both texts say the same.</summary>
+    /// <summary>
+    /// Returns the diff with each line prefixed by <c>-</c>, <c>+</c> or a space. Returns an empty string if the texts are equal.
+    /// </summary>
     internal static string Of(string before, string after)
     {
         var lines = InlineDiffBuilder.Diff(before, after, ignoreWhiteSpace: false).Lines;

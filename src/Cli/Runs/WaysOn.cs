@@ -2,10 +2,12 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runs;
 
-/// <summary>What a person may type while a run is paused: a line for each choice that the API accepts, with what it does.</summary>
+/// <summary>
+/// Formats the commands that a user can run to continue a paused session: one line for each action that the API accepts, with its effect.
+/// </summary>
 internal static class WaysOn
 {
-    /// <summary>Empty while the run is not paused.</summary>
+    /// <summary>Returns the lines to print, or none if the session is not paused.</summary>
     internal static IEnumerable<string> Of(JsonElement session)
     {
         if (session.Text("state") != "paused") return [];
@@ -14,7 +16,7 @@ internal static class WaysOn
             return [$"to continue: {RunAnswer.FormatCommand(session, step)}   # to see the question: {ThisCommand.Name} run show {id}"];
         var choices = session.Items("directives").Select(d =>
             $"  {ThisCommand.Name} run directive {id} {d.Text("directive"),-8} --reason TEXT   # {d.Text("effect")}").ToList();
-        // A host of an earlier release does not say what it accepts.
+        // Servers on earlier releases do not report which actions they accept.
         return choices.Count == 0 ? [$"to see how to continue: {ThisCommand.Name} run directive --help"] : ["to continue, run one of:", .. choices];
     }
 }

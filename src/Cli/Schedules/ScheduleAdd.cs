@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Runs;
 
 namespace Cavra.Actors.Cli.Schedules;
 
-/// <summary><c>cavra schedule add</c></summary>
+/// <summary>Implements <c>cavra schedule add</c>, which creates or replaces a schedule.</summary>
 internal static class ScheduleAdd
 {
     internal static Command Create(CliContext context)

@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Schedules;
 
-/// <summary><c>cavra schedule ...</c> (docs/guides/schedules.md): what starts runbooks again and again.</summary>
+/// <summary>Implements <c>cavra schedule</c>, which manages recurring runs (see docs/guides/schedules.md).</summary>
 internal static class ScheduleCommands
 {
     internal static readonly NamedKind Kind = new("/api/v1/schedules", "schedule");
@@ -21,7 +21,7 @@ internal static class ScheduleCommands
         Kind.Remove(context, "operator", "Remove a schedule and its history without stopping its runs"),
     };
 
-    /// <summary>Prints a schedule with its next dates, or the document.</summary>
+    /// <summary>Prints a schedule and its next run times, or the raw response for JSON output.</summary>
     internal static int Print(ApiCall call, JsonElement schedule) => call.Printer.Answer(schedule, () =>
     {
         call.Printer.Facts(
@@ -113,7 +113,7 @@ internal static class ScheduleCommands
     private static string Rule(JsonElement schedule) =>
         schedule.Text("every") is { Length: > 0 } every ? "every " + every : $"{schedule.Text("cron")}{Days(schedule)} {schedule.Text("time_zone")}";
 
-    // A crontab would mean more days.
+    // Call out this mode because it differs from crontab, which runs when either day field matches.
     private static string Days(JsonElement schedule) => schedule.Text("cron_days") == "both" ? " (day of month and day of week must both match)" : "";
 
     private static string State(JsonElement schedule)
@@ -122,7 +122,7 @@ internal static class ScheduleCommands
         return schedule.Text("refused_in_a_row") is { Length: > 0 } refused && refused != "0" ? $"rejected {refused} times in a row" : "active";
     }
 
-    // A started run is known by how it stands now.
+    // For a run that was started, show its current state.
     private static string Result(JsonElement run) => run.Text("outcome") switch
     {
         "started" => run.Text("state") is { Length: > 0 } state ? StateNames.FormatRun(state) : "started",

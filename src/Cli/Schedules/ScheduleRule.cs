@@ -3,7 +3,7 @@ using Cavra.Actors.Cli.Connection;
 
 namespace Cavra.Actors.Cli.Schedules;
 
-/// <summary>The options from which a schedule's dates come.</summary>
+/// <summary>The command-line options that define when a schedule runs.</summary>
 internal sealed class ScheduleRule
 {
     private readonly Option<string?> _cron = new("--cron")
@@ -39,7 +39,8 @@ internal sealed class ScheduleRule
         foreach (var option in (Option[])[_cron, _days, _every, _zone, _quiet, _jitter]) command.Add(option);
     }
 
-    /// <exception cref="CliFailureException">There is no rule, or there are two.</exception>
+    /// <summary>Returns a callback that writes the timing options to a request body.</summary>
+    /// <exception cref="CliFailureException">Neither or both of <c>--cron</c> and <c>--every</c> were specified.</exception>
     internal Action<Utf8JsonWriter> Fields(ApiCall call)
     {
         if (call.Value(_cron) is null == call.Value(_every) is null)

@@ -4,7 +4,7 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Sources;
 
-/// <summary><c>cavra source add</c></summary>
+/// <summary>Implements <c>cavra source add</c>, which adds a Git repository and syncs its runbooks.</summary>
 internal static class SourceAdd
 {
     private const int MostSigners = 64 * 1024;

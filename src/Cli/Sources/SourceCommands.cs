@@ -6,7 +6,7 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Sources;
 
-/// <summary><c>cavra source ...</c> (docs/guides/git-repositories.md): repositories whose runbooks are followed.</summary>
+/// <summary>Implements <c>cavra source</c>, which syncs runbooks from Git repositories (see docs/guides/git-repositories.md).</summary>
 internal static class SourceCommands
 {
     internal static readonly NamedKind Kind = new("/api/v1/sources", "source");
@@ -20,7 +20,7 @@ internal static class SourceCommands
         Kind.Remove(context, "admin", "Stop syncing a repository and keep its runbooks"),
     };
 
-    /// <summary>Has the repository looked at, and prints how far it was followed.</summary>
+    /// <summary>Syncs a repository now and prints its status. Returns a failure exit code if the sync reported a problem.</summary>
     internal static async Task<int> LookAt(ApiCall call, string name)
     {
         var source = await call.Api.PostAsync($"{Kind.Path(name)}/look", static _ => { }, null, call.Stop);

@@ -4,16 +4,16 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Cli.Terminal;
 
 /// <summary>
-/// Lenient reading of the API's answers: a field that is absent or new is no error, for a client may be older or newer than its server.
+/// Reads API responses leniently. Missing and unknown fields are not errors, because the CLI may be older or newer than the server.
 /// </summary>
 internal static class JsonRead
 {
     private const int SummaryLength = 64;
 
-    /// <summary>What was put together here, to be read and printed like an answer of the API.</summary>
+    /// <summary>Converts locally built JSON to an element that can be read and printed like an API response.</summary>
     internal static JsonElement Element(this JsonNode document) => JsonElement.Parse(document.ToJsonString());
 
-    /// <summary>A member by path (<c>meta.actor</c>); undefined when any part is absent.</summary>
+    /// <summary>Returns the value at a dotted path such as <c>meta.actor</c>, or an undefined element if any segment is missing.</summary>
     internal static JsonElement At(this JsonElement element, string path)
     {
         foreach (var name in path.Length == 0 ? [] : path.Split('.'))
@@ -23,37 +23,42 @@ internal static class JsonRead
         return element;
     }
 
-    /// <summary>A member as text for people: scalars as they are, lists joined; empty when absent or null.</summary>
+    /// <summary>
+    /// Returns the value at a path as display text, with array items joined by commas. Returns an empty string if the value is missing or
+    /// null.
+    /// </summary>
     internal static string Text(this JsonElement element, string path) => Shown(element.At(path));
 
-    /// <summary>The numbers of the steps that an approval is about: <c>1 to 5000</c>.</summary>
+    /// <summary>Formats the step numbers that an approval covers as ranges, such as <c>1 to 5000</c>.</summary>
     internal static string Steps(this JsonElement element) => RangeText.Of(element.Items("step_numbers").Select(Shown));
 
-    /// <summary>A member as a whole number; null when it is none.</summary>
+    /// <summary>Returns the integer at a path, or null if the value is missing or is not an integer.</summary>
     internal static long? Number(this JsonElement element, string path) =>
         element.At(path) is { ValueKind: JsonValueKind.Number } number && number.TryGetInt64(out var value) ? value : null;
 
-    /// <summary>Whether a member is <c>true</c>.</summary>
+    /// <summary>Returns whether the value at a path is JSON <c>true</c>.</summary>
     internal static bool IsTrue(this JsonElement element, string path) => element.At(path).ValueKind == JsonValueKind.True;
 
-    /// <summary>A member's elements; none when it is no list.</summary>
+    /// <summary>Returns the items of the array at a path, or an empty sequence if the value is not an array.</summary>
     internal static IEnumerable<JsonElement> Items(this JsonElement element, string path) => Items(element.At(path));
 
-    /// <summary>A command as a person reads it: the argv as a quoted command line, or the shell text.</summary>
+    /// <summary>
+    /// Returns the command at a path as display text: an argument array as a quoted command line, or a shell script unchanged.
+    /// </summary>
     internal static string Command(this JsonElement element, string path)
     {
         var command = element.At(path);
         return command.ValueKind == JsonValueKind.Array ? ShellQuoting.FormatCommand(Items(command).Select(Shown)) : Shown(command);
     }
 
-    /// <summary>A command in one short line; one that was cut ends in dots.</summary>
+    /// <summary>Returns the command at a path as one short line, with an ellipsis if it was truncated.</summary>
     internal static string CommandSummary(this JsonElement element, string path)
     {
         var line = string.Join("; ", element.Command(path).Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries));
         return line.Length <= SummaryLength ? line : line[..(SummaryLength - 4)] + " ...";
     }
 
-    /// <summary>A time in the reader's own zone, to the second.</summary>
+    /// <summary>Formats the timestamp at a path in the local time zone, to the second.</summary>
     internal static string Time(this JsonElement element, string path) =>
         DateTimeOffset.TryParse(element.Text(path), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
             ? time.ToLocalTime().ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)

@@ -3,12 +3,12 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Cli.Terminal;
 
-/// <summary>A time as people type it: a day, a moment, or how long ago.</summary>
+/// <summary>Parses a command-line time, given as a date, a timestamp or an age such as <c>30d</c>.</summary>
 internal static class PastTime
 {
     internal const string Forms = "a date such as 2026-11-01 (00:00 UTC), a timestamp such as 2026-11-01T08:00:00+01:00, or an age such as 30d";
 
-    /// <summary>An option that takes one.</summary>
+    /// <summary>Creates an option that accepts a date, a timestamp or an age.</summary>
     internal static Option<DateTimeOffset?> Option(CliContext context, string name, string description) => new(name)
     {
         Description = $"{description}. Accepts {Forms}.",
@@ -29,7 +29,7 @@ internal static class PastTime
             return true;
         }
 
-        // Which of 11/01/2026 is the month depends on who reads it.
+        // Accept only ISO dates, because a date such as 11/01/2026 is ambiguous.
         time = default;
         const DateTimeStyles Utc = DateTimeStyles.AssumeUniversal | DateTimeStyles.AdjustToUniversal;
         return text.Length >= "2026-11-01".Length && text[4] == '-' && text[7] == '-' && text[..4].All(char.IsAsciiDigit)

@@ -2,7 +2,7 @@ using Spectre.Console;
 
 namespace Cavra.Actors.Cli.Terminal;
 
-/// <summary>A column of a table: its heading and how it reads a row.</summary>
+/// <summary>A table column: its heading and a function that returns the cell text for a row.</summary>
 internal sealed record Column(string Heading, Func<JsonElement, string> Read)
 {
     internal Column(string heading, string path)
@@ -11,18 +11,18 @@ internal sealed record Column(string Heading, Func<JsonElement, string> Read)
     }
 }
 
-/// <summary>Writes answers: as JSON for programs (<c>-o json</c>), as tables and lines for people.</summary>
+/// <summary>Prints command results as JSON (<c>-o json</c>), or as tables and text.</summary>
 internal sealed class Printer(CliContext context, bool json)
 {
     private static readonly JsonWriterOptions Indented = new() { Indented = true };
 
-    /// <summary>Whether the answer is to be printed as JSON.</summary>
+    /// <summary>Whether results are printed as JSON.</summary>
     internal bool Json { get; } = json;
 
-    /// <summary>A console that writes to the command's output.</summary>
+    /// <summary>A Spectre console that writes to standard output.</summary>
     internal IAnsiConsole Console { get; } = CreateConsole(context);
 
-    /// <summary>A JSON document. Everything but ASCII is escaped: safe on a terminal, the same for programs.</summary>
+    /// <summary>Prints a JSON document. Non-ASCII characters are escaped, which is safe for terminals and equivalent for parsers.</summary>
     internal void Document(JsonElement document, bool indented = true)
     {
         using var buffer = new MemoryStream();
@@ -30,13 +30,13 @@ internal sealed class Printer(CliContext context, bool json)
         context.Out.WriteLine(Encoding.UTF8.GetString(buffer.ToArray()));
     }
 
-    /// <summary>A line of text, made harmless.</summary>
+    /// <summary>Prints a line to standard output with control characters escaped.</summary>
     internal void Line(string text) => context.Out.WriteLine(SafeText.Line(text));
 
-    /// <summary>A remark that is no result: to the error stream.</summary>
+    /// <summary>Prints a status message to standard error, separate from the command's results.</summary>
     internal void Remark(string text) => context.Error.WriteLine(SafeText.Line(text));
 
-    /// <summary>A table, or the remark when there are no rows.</summary>
+    /// <summary>Prints a table, or the given message to standard error if there are no rows.</summary>
     internal void Table(IEnumerable<JsonElement> rows, string whenEmpty, params Column[] columns)
     {
         var table = new Table().Border(TableBorder.None).Collapse();
@@ -50,24 +50,24 @@ internal sealed class Printer(CliContext context, bool json)
             Console.Write(table);
     }
 
-    /// <summary>A page of the API: the answer as it is for programs, its items as a table for people.</summary>
+    /// <summary>Prints a page from an API list as JSON or as a table, and returns the success exit code.</summary>
     internal int Page(JsonElement page, string whenEmpty, params Column[] columns)
     {
         if (!WroteJson(page)) Table(page.Items("items"), whenEmpty, columns);
         return ExitCodes.Ok;
     }
 
-    /// <summary>An answer of the API: as it is for programs, printed by <paramref name="print"/> for people.</summary>
+    /// <summary>Prints an API response as JSON, or calls <paramref name="print"/> for text output. Returns the success exit code.</summary>
     internal int Answer(JsonElement answer, Action print)
     {
         if (!WroteJson(answer)) print();
         return ExitCodes.Ok;
     }
 
-    /// <summary>The same where a line says it all.</summary>
+    /// <summary>Prints an API response as JSON, or the given line for text output. Returns the success exit code.</summary>
     internal int Answer(JsonElement answer, string line) => Answer(answer, () => Line(line));
 
-    /// <summary>Whether the answer was for a program, and is written.</summary>
+    /// <summary>Prints the response and returns true if JSON output was requested. Otherwise, prints nothing and returns false.</summary>
     internal bool WroteJson(JsonElement answer)
     {
         if (Json) Document(answer);
@@ -80,13 +80,13 @@ internal sealed class Printer(CliContext context, bool json)
         foreach (var line in text.TrimEnd('\n').Split('\n')) Line(line.TrimEnd('\r'));
     }
 
-    /// <summary>Several lines, made harmless and set in.</summary>
+    /// <summary>Prints multiline text, indented and with control characters escaped.</summary>
     internal void Block(string text)
     {
         foreach (var line in text.TrimEnd('\n').Split('\n')) Line("    " + line.TrimEnd('\r'));
     }
 
-    /// <summary>Names and values, one pair per line; pairs without a value are left out.</summary>
+    /// <summary>Prints aligned name-value pairs, one per line, skipping empty values.</summary>
     internal void Facts(params (string Name, string Value)[] facts)
     {
         var width = facts.Max(f => f.Name.Length);

@@ -1,15 +1,15 @@
 namespace Cavra.Actors.Cli.Terminal;
 
 /// <summary>
-/// Text from elsewhere made harmless for a terminal: control characters, escape sequences, bidirectional marks and invisible
-/// characters are shown as escapes, so that a step's output cannot recolour, overwrite or reorder what an approver reads.
+/// Makes untrusted text safe for a terminal by escaping control characters, escape sequences, bidirectional marks and invisible characters.
+/// This prevents a step's output from recoloring, overwriting or reordering what an approver reads.
 /// </summary>
 internal static class SafeText
 {
-    /// <summary>One line: line ends and tabs are shown as escapes too.</summary>
+    /// <summary>Escapes text for display on a single line. Line breaks and tabs are also escaped.</summary>
     internal static string Line(string? text) => Escape(text, keepLines: false);
 
-    /// <summary>Several lines: line feeds and tabs stay.</summary>
+    /// <summary>Escapes multiline text, preserving line feeds and tabs.</summary>
     internal static string Block(string? text) => Escape(text, keepLines: true);
 
     private static string Escape(string? text, bool keepLines)

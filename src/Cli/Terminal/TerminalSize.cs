@@ -1,12 +1,11 @@
 namespace Cavra.Actors.Cli.Terminal;
 
-/// <summary>How much room there is to write in.</summary>
 internal static class TerminalSize
 {
-    // Wide enough that a table in a file or a pipe is not folded.
+    // Wide enough that tables written to a file or pipe do not wrap.
     private const int NoTerminal = 200;
 
-    /// <summary>Columns.</summary>
+    /// <summary>Returns the terminal width in columns, or a default if it is unknown.</summary>
     internal static int Width()
     {
         if (Console.IsOutputRedirected) return NoTerminal;
@@ -20,7 +19,7 @@ internal static class TerminalSize
         }
     }
 
-    /// <summary>Lines; 0 when that cannot be known.</summary>
+    /// <summary>Returns the terminal height in lines, or 0 if it is unknown.</summary>
     internal static int Height()
     {
         try

@@ -1,9 +1,9 @@
 namespace Cavra.Actors.Cli.Terminal;
 
-/// <summary>What a person types here to start this program, for sentences that say what to do next.</summary>
+/// <summary>Provides the command that starts the CLI, for messages that suggest what to run next.</summary>
 internal static class ThisCommand
 {
-    /// <summary><c>cavra</c>, or the script of a checkout.</summary>
+    /// <summary><c>cavra</c> for an installed CLI, or the path of the script in a source checkout.</summary>
     internal static string Name { get; } = CliContext.NameFor(
         Environment.GetEnvironmentVariable("CAVRA_HOME"),
         Environment.CurrentDirectory);

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Cli.Terminal;
 
-/// <summary>How long something took, as the console says it: <c>83 ms</c>, <c>4.2 s</c>, <c>3 min 05 s</c>, <c>2 h 10 min</c>.</summary>
+/// <summary>Formats durations as the web console does: <c>83 ms</c>, <c>4.2 s</c>, <c>3 min 05 s</c>, <c>2 h 10 min</c>.</summary>
 internal static class Took
 {
     internal static string Text(long? milliseconds)

@@ -2,7 +2,7 @@ using Spectre.Console.Rendering;
 
 namespace Cavra.Actors.Cli.Terminal;
 
-/// <summary>A line cut to the width of a terminal, between words where it can be.</summary>
+/// <summary>Wraps a line to the terminal width, breaking between words where possible.</summary>
 internal static class WrappedLine
 {
     internal static IEnumerable<string> Of(string line, int width)
@@ -18,10 +18,12 @@ internal static class WrappedLine
         yield return line;
     }
 
-    /// <summary>How many columns it takes; some characters take two.</summary>
+    /// <summary>Returns the number of terminal columns that the text occupies. Wide characters occupy two.</summary>
     internal static int Cells(string text) => new Segment(text).CellCount();
 
-    /// <summary>The characters that fit, at least one; never half of a pair.</summary>
+    /// <summary>
+    /// Returns the length of the longest prefix within the width. The prefix has at least one character and never splits a surrogate pair.
+    /// </summary>
     private static int Fitting(string line, int width)
     {
         var (end, cells) = (0, 0);

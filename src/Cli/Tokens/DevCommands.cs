@@ -4,7 +4,9 @@ using Cavra.Actors.Installation.Keys;
 
 namespace Cavra.Actors.Cli.Tokens;
 
-/// <summary><c>cavra dev token</c>: any token, signed with the development key of this machine's data directory.</summary>
+/// <summary>
+/// Implements <c>cavra dev token</c>, which creates a token with any claims and signs it with the local data directory's development key.
+/// </summary>
 internal static class DevCommands
 {
     internal static Command Create(CliContext context) => new("dev", "Create tokens for a development instance") { Token(context) };

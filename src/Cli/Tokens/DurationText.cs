@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Cli.Tokens;
 
-/// <summary>Durations as the API writes them: <c>90s</c>, <c>10m</c>, <c>1h30m</c> or <c>00:10:00</c>, with an optional sign.</summary>
+/// <summary>Parses durations in the API's formats: <c>90s</c>, <c>10m</c>, <c>1h30m</c> or <c>00:10:00</c>, with an optional sign.</summary>
 internal static partial class DurationText
 {
     internal static bool TryParse(string text, out TimeSpan duration)
@@ -20,7 +20,7 @@ internal static partial class DurationText
             var match = Parts().Match(body);
             if (!match.Success) return false;
             var seconds = Part(match, "d") * 86_400 + Part(match, "h") * 3600 + Part(match, "m") * 60 + Part(match, "s");
-            // A hundred years: beyond it, a token's time does not fit what others read.
+            // Limit durations to 100 years, because other software may not be able to read larger token timestamps.
             if (seconds > 36_525d * 86_400) return false;
             duration = TimeSpan.FromSeconds(seconds);
         }

@@ -7,7 +7,8 @@ using Cavra.Actors.Installation.Runtime;
 namespace Cavra.Actors.Cli.Workers;
 
 /// <summary>
-/// <c>cavra worker --check</c>: what a worker on this machine would offer to steps. The worker's own program says it, without an orchestrator.
+/// Implements <c>cavra worker --check</c>, which reports the worker features that this machine supports. It runs the worker executable and
+/// needs no server.
 /// </summary>
 internal static class WorkerCheck
 {

@@ -5,7 +5,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Workers;
 
-/// <summary><c>cavra worker ...</c></summary>
+/// <summary>Implements <c>cavra worker</c>, which manages the workers that run steps.</summary>
 internal static class WorkerCommands
 {
     internal static Command Create(CliContext context)
@@ -98,7 +98,7 @@ internal static class WorkerCommands
 
     private static string Filter(string name, string? value) => value is null ? "" : $"&{name}={Uri.EscapeDataString(value)}";
 
-    /// <summary>Places that are taken; sessions that wait for a person take none.</summary>
+    /// <summary>Returns the number of occupied slots. Sessions that are waiting for a person do not occupy one.</summary>
     private static long Load(JsonElement worker) => (worker.Number("current_load") ?? 0) - (worker.Number("waiting") ?? 0);
 
     private static void Print(Printer printer, JsonElement worker)

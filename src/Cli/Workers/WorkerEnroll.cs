@@ -10,8 +10,9 @@ using Cavra.Actors.Installation.Keys;
 namespace Cavra.Actors.Cli.Workers;
 
 /// <summary>
-/// <c>cavra worker enroll</c>: a key and certificate for a worker, signed with the installation's worker CA, of which the data directory
-/// has a sealed copy. Who can read the installation's key may enroll; an installation with a CA of its own enrolls there.
+/// Implements <c>cavra worker enroll</c>, which issues a worker key and certificate using the encrypted copy of the worker CA in the data
+/// directory. Anyone who can read the instance key can enroll a worker. An instance that uses an external CA must issue certificates from
+/// that CA instead.
 /// </summary>
 internal static class WorkerEnroll
 {
@@ -63,7 +64,7 @@ internal static class WorkerEnroll
 
     private static WorkerAuthority? Authority(DataDirectory data)
     {
-        // An earlier release's host had the CA itself.
+        // Earlier releases kept the CA directly in the data directory, without an encrypted copy.
         if (!File.Exists(data.SealedWorkerAuthority)) return WorkerAuthority.Load(data);
         try
         {
@@ -76,7 +77,7 @@ internal static class WorkerEnroll
         }
     }
 
-    // What the worker's --api has to be: its TLS accepts no other name than those of the port's certificate.
+    // Explains which URL to pass as the worker's `--api`. TLS accepts only the host names in the worker port's certificate.
     private static string? Way(DevFile? running)
     {
         if (running is null || !Uri.TryCreate(running.Agent, UriKind.Absolute, out var agent)) return null;
@@ -92,7 +93,8 @@ internal static class WorkerEnroll
         && char.IsAsciiLetterOrDigit(name[0])
         && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
 
-    // Only the default of an option: the CA's key decides what may be signed, not this claim.
+    // Reads the tenant claim without verifying the token. This is safe because it only supplies an option's default; access to the CA key
+    // controls what can be signed.
     private static string? TenantOf(string? token)
     {
         if (token?.Split('.') is not [_, var claims, _]) return null;

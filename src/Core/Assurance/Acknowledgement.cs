@@ -2,74 +2,77 @@ using System.Text.Json.Serialization;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>What a person said of a notification's route, a health alert or a retry. Fields that its kind does not have are not written.</summary>
+/// <summary>
+/// A user's response to a notification route, a health alert or a retry. Fields that do not apply to the kind of acknowledgement are
+/// omitted.
+/// </summary>
 public sealed record Acknowledgement
 {
-    /// <summary>Its schema.</summary>
+    /// <summary>The document's schema version.</summary>
     public required string SchemaVersion { get; init; }
 
     /// <summary>Always <see cref="AssuranceNames.Product"/>.</summary>
     public string Product { get; init; } = AssuranceNames.Product;
 
-    /// <summary>Its id.</summary>
+    /// <summary>The acknowledgement's ID.</summary>
     public required string AcknowledgementId { get; init; }
 
-    /// <summary>Notifications: the schedule.</summary>
+    /// <summary>For a notification, the ID of the drill schedule.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ScheduleId { get; init; }
 
-    /// <summary>Health alerts: the health state.</summary>
+    /// <summary>For a health alert, the ID of the health state.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? HealthId { get; init; }
 
-    /// <summary>Retries: the plan.</summary>
+    /// <summary>For a retry, the ID of the retry plan.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? RetryPlanId { get; init; }
 
-    /// <summary>Notifications and alerts: the plan that told, as far as it was named.</summary>
+    /// <summary>For a notification or health alert, the ID of the plan that sent it, if specified.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? PlanId { get; init; }
 
-    /// <summary>Retries: the delivery, as far as it was named.</summary>
+    /// <summary>For a retry, the ID of the delivery, if specified.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? DeliveryId { get; init; }
 
-    /// <summary>Retries: the audit package, as far as it was named.</summary>
+    /// <summary>For a retry, the ID of the audit package, if specified.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? AuditId { get; init; }
 
-    /// <summary>The provider.</summary>
+    /// <summary>The notification provider.</summary>
     public required string Provider { get; init; }
 
-    /// <summary>What was said.</summary>
+    /// <summary>The state that the user selected.</summary>
     public required string AcknowledgementState { get; init; }
 
-    /// <summary>Who was signed in and said it; in those of the first release what was typed.</summary>
+    /// <summary>The signed-in user who acknowledged. In documents from the first release, the name that the user entered.</summary>
     public required string AcknowledgedBy { get; init; }
 
-    /// <summary>The name that was typed, when it is another.</summary>
+    /// <summary>The name that the user entered, if it differs from the signed-in user.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? AcknowledgedAs { get; init; }
 
-    /// <summary>The same as <see cref="AcknowledgedBy"/>; null in those of the first release.</summary>
+    /// <summary>The same value as <see cref="AcknowledgedBy"/>; null in documents from the first release.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? AcknowledgedSubject { get; init; }
 
-    /// <summary>When.</summary>
+    /// <summary>When the acknowledgement was recorded.</summary>
     public required DateTimeOffset AcknowledgedAt { get; init; }
 
-    /// <summary>A ticket or a message elsewhere.</summary>
+    /// <summary>A reference to an external ticket or message.</summary>
     public required string ExternalRef { get; init; }
 
-    /// <summary>Notes.</summary>
+    /// <summary>The user's comment.</summary>
     public required string Notes { get; init; }
 
-    /// <summary>What holds for it.</summary>
+    /// <summary>The controls that apply to this document.</summary>
     public ImmutableArray<string> Controls { get; init; } = ["records-review-only", "carries-out-nothing"];
 
-    /// <summary>The document of an acknowledgement.</summary>
-    /// <param name="kind">One of the three kinds of acknowledgements.</param>
-    /// <param name="subject">Who is signed in.</param>
+    /// <summary>Creates the acknowledgement document for a command.</summary>
+    /// <param name="kind">The document kind: a notification, health alert or retry acknowledgement.</param>
+    /// <param name="subject">The signed-in user.</param>
     public static Acknowledgement Of(string kind, Acknowledge said, string subject, DateTimeOffset now)
     {
         var document = new Acknowledgement

@@ -2,17 +2,15 @@ using System.Text.Json.Nodes;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>What connectors are told.</summary>
-/// <param name="EventType">Its name.</param>
-/// <param name="EventId">What it tells of: a schedule, an audit delivery or a health state.</param>
-/// <param name="NoticeId">This telling of it, the same for every attempt: receivers drop repeats by it.</param>
-/// <param name="Body">The event's fields.</param>
+/// <summary>An event to send to notification providers.</summary>
+/// <param name="EventId">The ID of the event's subject: a schedule, an audit delivery or a health state.</param>
+/// <param name="NoticeId">The ID of this notification. It is the same for every attempt, so receivers can discard duplicates.</param>
 public sealed record AssuranceEvent(string EventType, string EventId, string NoticeId, JsonObject Body);
 
-/// <summary>Makes the events that connectors are told. They hold no notes, no command and no secret.</summary>
+/// <summary>Creates the events that are sent to notification providers. The events never contain user comments, commands or secrets.</summary>
 public static class AssuranceEvents
 {
-    /// <summary>A drill is due.</summary>
+    /// <summary>Creates the event that announces a due drill.</summary>
     public static AssuranceEvent Of(DrillSchedule schedule, NotificationPlan plan) =>
         Event(
             "cavra.go_backend.rollback_drill.notification",
@@ -39,7 +37,7 @@ public static class AssuranceEvents
             }
         );
 
-    /// <summary>An audit package.</summary>
+    /// <summary>Creates the event that delivers an audit package.</summary>
     public static AssuranceEvent Of(AuditPackage package, AuditDeliveryPlan plan) => Event(
         "cavra.go_backend.rollback_drill.acknowledgement_audit_delivery", plan.DeliveryId, plan.DeliveryId, plan.GeneratedAt, plan.GeneratedBy,
         $"Rollback drill acknowledgement audit: {package.OutstandingCount} of {package.RouteCount} notification routes have not been "
@@ -62,8 +60,8 @@ public static class AssuranceEvents
             ["routes"] = new JsonArray([.. package.Routes.Select(AssuranceJson.Node)]),
         });
 
-    /// <summary>The retry worker is not well.</summary>
-    /// <param name="maxAlerts">Alerts that are named; the others are counted.</param>
+    /// <summary>Creates the event that reports an unhealthy retry worker.</summary>
+    /// <param name="maxAlerts">The maximum number of alerts to list. The remaining alerts are only counted.</param>
     public static AssuranceEvent Of(WorkerHealth health, HealthAlertPlan plan, int maxAlerts) => Event(
         "cavra.go_backend.rollback_drill.acknowledgement_audit_worker_health_alert", health.HealthId, plan.PlanId, plan.GeneratedAt, plan.GeneratedBy,
         $"Rollback drill audit worker health is {health.AlertLevel}", health.AlertLevel, new()

@@ -6,19 +6,18 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>How assurance documents become JSON: as <see cref="WireJson.Options"/>, with generated code.</summary>
+/// <summary>Serializes assurance documents using <see cref="WireJson.Options"/> and source-generated metadata.</summary>
 public static class AssuranceJson
 {
     private static readonly JsonSerializerOptions Options = Make();
 
-    /// <summary>A document, or a node made of documents, as text.</summary>
+    /// <summary>Serializes a document or a JSON node to a string.</summary>
     public static string Text<T>(T document) =>
         document is JsonNode node ? node.ToJsonString(Options) : JsonSerializer.Serialize(document, Info<T>());
 
-    /// <summary>A document as a node, to stand in another.</summary>
+    /// <summary>Converts a document to a JSON node that can be embedded in another document.</summary>
     public static JsonNode Node<T>(T document) => JsonSerializer.SerializeToNode(document, Info<T>())!;
 
-    /// <summary>Reads a document that was kept.</summary>
     public static T Read<T>(JsonElement json) => json.Deserialize(Info<T>())!;
 
     private static JsonTypeInfo<T> Info<T>() => (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));
@@ -35,7 +34,7 @@ public static class AssuranceJson
     }
 }
 
-/// <summary>Generated JSON code of the documents.</summary>
+/// <summary>The source-generated JSON metadata for assurance documents.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, Converters = [typeof(InstantJsonConverter)])]
 [JsonSerializable(typeof(DrillSchedule))]
 [JsonSerializable(typeof(DrillScheduleView))]

@@ -2,13 +2,13 @@ using System.Security.Cryptography;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>Names of the assurance API.</summary>
+/// <summary>The identifiers and fixed values used by the assurance API.</summary>
 public static class AssuranceNames
 {
-    /// <summary>Stands in every document.</summary>
+    /// <summary>The product name included in every document.</summary>
     public const string Product = "CAVRA";
 
-    /// <summary>Kinds of documents, as they stand in schema versions.</summary>
+    /// <summary>The document kinds, as they appear in schema versions.</summary>
     public const string
         NotificationPlan = "notification-plan",
         NotificationAck = "notification-ack",
@@ -25,7 +25,7 @@ public static class AssuranceNames
     /// <summary>The <c>metadata_kind</c> of connector deliveries.</summary>
     public const string Delivery = "release-connector-delivery";
 
-    /// <summary>What a delivery was about: its <c>connector_delivery_source</c>.</summary>
+    /// <summary>The values of <c>connector_delivery_source</c>, which identify what a delivery contained.</summary>
     public const string
         FromNotification = "go_backend_rollback_drill_notification",
         FromAudit = "go_backend_rollback_drill_acknowledgement_audit",
@@ -33,45 +33,45 @@ public static class AssuranceNames
 
     private const string MetadataPrefix = "go-backend-rollback-drill-";
 
-    /// <summary>Every kind of document that is kept.</summary>
+    /// <summary>All document kinds that are stored as evidence.</summary>
     public static readonly ImmutableArray<string> Kinds =
     [
         NotificationPlan, NotificationAck, AuditPackage, AuditDeliveryPlan, RetryPlan, RetryAck, WorkerRun, HealthAlertPlan, HealthAlertAck,
         Recovery, HandoffReadiness,
     ];
 
-    /// <summary>Connector types that can be providers.</summary>
+    /// <summary>The notification provider types that release assurance supports.</summary>
     public static readonly ImmutableArray<string> Providers =
         ["slack", "teams", "google_chat", "webhook", "splunk", "sentinel", "datadog", "jira", "servicenow", "email", "pagerduty"];
 
-    /// <summary>What became of a notification's or an alert's route.</summary>
+    /// <summary>The valid acknowledgement states for a notification route or health alert.</summary>
     public static readonly ImmutableArray<string> AcknowledgementStates = ["acknowledged", "dismissed", "escalated", "resolved"];
 
-    /// <summary>The decision that allows a retry.</summary>
+    /// <summary>The acknowledgement state that allows a retry.</summary>
     public const string Accepted = "accepted";
 
-    /// <summary>What was decided about a retry.</summary>
+    /// <summary>The valid acknowledgement states for a retry.</summary>
     public static readonly ImmutableArray<string> RetryStates = [Accepted, "deferred", "escalated", "resolved", "dismissed"];
 
-    /// <summary>The <c>metadata_kind</c> of a kind of document.</summary>
+    /// <summary>Returns the <c>metadata_kind</c> for a document kind.</summary>
     public static string Metadata(string kind) => MetadataPrefix + kind;
 
-    /// <summary>The <c>schema_version</c> of a kind of document.</summary>
+    /// <summary>Returns the <c>schema_version</c> for a document kind.</summary>
     public static string Schema(string kind) => $"cavra.go-backend-pilot.rollback-drill-{kind}.v1";
 
-    /// <summary>The dashboards' field for a <c>metadata_kind</c>.</summary>
+    /// <summary>Returns the name of the dashboard field that counts rows of a <c>metadata_kind</c>.</summary>
     public static string CountField(string metadataKind) =>
         (metadataKind.StartsWith(MetadataPrefix, StringComparison.Ordinal) ? metadataKind[MetadataPrefix.Length..] : metadataKind).Replace('-', '_')
         + "_count";
 
-    /// <summary>An id that is the same for the same state: the prefix and 16 hex digits of a hash over the parts.</summary>
+    /// <summary>Returns a deterministic ID: the prefix followed by 16 hex digits of the SHA-256 hash of the parts.</summary>
     public static string Fingerprint(string prefix, params IEnumerable<string> parts)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         foreach (var part in parts)
         {
             hash.AppendData(Encoding.UTF8.GetBytes(part));
-            // No part holds one: no two lists give the same bytes.
+            // Parts never contain a NUL byte, so this separator keeps different lists from hashing the same bytes.
             hash.AppendData([0]);
         }
 

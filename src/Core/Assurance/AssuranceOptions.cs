@@ -1,5 +1,5 @@
 namespace Cavra.Actors.Assurance;
 
-/// <summary>How release assurance acts by itself.</summary>
-/// <param name="LiveRetries">Whether the retry worker's schedule carries out retries that somebody accepted, or only says what it would do.</param>
+/// <summary>Options for the scheduled work of release assurance.</summary>
+/// <param name="LiveRetries">Whether scheduled runs of the retry worker perform accepted retries. If false, they are dry runs.</param>
 public sealed record AssuranceOptions(bool LiveRetries = false);

@@ -1,9 +1,9 @@
 namespace Cavra.Actors.Assurance;
 
-/// <summary>Evidence of a delivery to connectors. Holds no body, no secret and no query.</summary>
-/// <param name="EventId">What it told of: a schedule, an audit delivery or a health state.</param>
-/// <param name="Success">Everybody took it.</param>
-/// <param name="Deliveries">By provider, in order.</param>
+/// <summary>Evidence of a delivery to notification providers. It contains no request body, secrets or query strings.</summary>
+/// <param name="EventId">The ID of the event's subject: a schedule, an audit delivery or a health state.</param>
+/// <param name="Success">Whether every provider accepted the delivery.</param>
+/// <param name="Deliveries">The result for each provider, in order.</param>
 public sealed record ConnectorDelivery(
     string SchemaVersion,
     string Product,
@@ -14,20 +14,19 @@ public sealed record ConnectorDelivery(
     ImmutableArray<ProviderDelivery> Deliveries
 )
 {
-    /// <summary>Evidence of what became of an event.</summary>
+    /// <summary>Creates the evidence record from the per-provider results of sending an event.</summary>
     public static ConnectorDelivery Of(string eventType, string eventId, DateTimeOffset now, ImmutableArray<ProviderDelivery> deliveries) =>
         new("cavra.connector.delivery.v1", AssuranceNames.Product, eventType, eventId, now, deliveries.All(d => d.Success), deliveries);
 
-    /// <summary>Providers that it went to.</summary>
+    /// <summary>Returns the providers that the event was sent to.</summary>
     public ImmutableArray<string> To() => [.. Deliveries.Select(d => d.Provider).Distinct(StringComparer.Ordinal)];
 
-    /// <summary>Providers that did not take it.</summary>
     public ImmutableArray<string> Failed() => [.. Deliveries.Where(d => !d.Success).Select(d => d.Provider).Distinct(StringComparer.Ordinal)];
 }
 
-/// <summary>What became of the attempts at one connector.</summary>
-/// <param name="StatusCode">Of the last answer; null when there was none.</param>
-/// <param name="Error">Why it failed, without secrets; null on success.</param>
+/// <summary>The result of all attempts to deliver to one provider.</summary>
+/// <param name="StatusCode">The HTTP status code of the last response; null if there was no response.</param>
+/// <param name="Error">The failure reason, with secrets removed; null on success.</param>
 public sealed record ProviderDelivery(
     string Provider,
     bool Success,
@@ -39,5 +38,5 @@ public sealed record ProviderDelivery(
     DeliveryRequest Request
 );
 
-/// <summary>The request as far as it may be shown.</summary>
+/// <summary>The parts of a delivery's HTTP request that are safe to show.</summary>
 public sealed record DeliveryRequest(string Method, string Url, ImmutableSortedDictionary<string, string> Headers);

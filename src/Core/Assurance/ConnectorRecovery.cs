@@ -2,10 +2,10 @@ using System.Text.Json.Serialization;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>Evidence that a connector took what it had not taken before: its failures are closed.</summary>
-/// <param name="EventId">What was told in the end: a schedule, an audit delivery or a health state.</param>
-/// <param name="FailedDeliveryIds">Rows of the failed deliveries, newest first, at most <see cref="RecoveryRules.MostFailures"/>.</param>
-/// <param name="RecoveredDeliveryId">The row of the delivery that succeeded.</param>
+/// <summary>Evidence that a provider accepted a previously failing delivery, which closes the earlier failures.</summary>
+/// <param name="EventId">The ID of the delivered event's subject: a schedule, an audit delivery or a health state.</param>
+/// <param name="FailedDeliveryIds">The row IDs of the failed deliveries, newest first, up to <see cref="RecoveryRules.MostFailures"/>.</param>
+/// <param name="RecoveredDeliveryId">The row ID of the successful delivery.</param>
 public sealed record ConnectorRecovery(
     string SchemaVersion,
     string Product,
@@ -22,25 +22,25 @@ public sealed record ConnectorRecovery(
     string RecoveredDeliveryId,
     ImmutableArray<string> Controls)
 {
-    /// <summary>Retries of audit deliveries: the acknowledgement that allowed the last one.</summary>
+    /// <summary>For a retried audit delivery, the acknowledgement that allowed the last retry.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? AcknowledgementId { get; init; }
 
-    /// <summary>Who was signed in and gave it.</summary>
+    /// <summary>The signed-in user who accepted that retry.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? AcknowledgedBy { get; init; }
 }
 
-/// <summary>Which failures a delivery makes good. Pure.</summary>
+/// <summary>Determines which earlier failures a successful delivery resolves. All methods are pure.</summary>
 public static class RecoveryRules
 {
-    /// <summary>Failures that are looked at; more of them in a row are counted as so many.</summary>
+    /// <summary>The maximum number of consecutive failures examined. Longer sequences are reported as this number.</summary>
     public const int MostFailures = 100;
 
-    /// <summary>Closes a provider's failures; null when there are none.</summary>
-    /// <param name="earlier">Rows of earlier deliveries of the same to this provider, newest first.</param>
-    /// <param name="source">What the deliveries were about, as their rows say it.</param>
-    /// <param name="row">The row of the delivery that succeeded.</param>
+    /// <summary>Builds the recovery record that closes a provider's consecutive failures. Returns null if there were no failures.</summary>
+    /// <param name="earlier">The JSON rows of earlier deliveries of the same event to this provider, newest first.</param>
+    /// <param name="source">The <c>connector_delivery_source</c> of the deliveries.</param>
+    /// <param name="row">The row ID of the successful delivery.</param>
     public static ConnectorRecovery? Close(
         string provider, IEnumerable<string> earlier, ConnectorDelivery delivery, string source, string row, string generatedBy,
         Acceptance? by = null)

@@ -2,16 +2,16 @@ using System.Text.Json.Nodes;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>Lists and dashboards of evidence. Rows go in as they are stored.</summary>
+/// <summary>Builds the JSON for evidence lists and dashboards. Stored rows are embedded unchanged.</summary>
 public static class Dashboards
 {
-    /// <summary>Newest rows on a dashboard.</summary>
+    /// <summary>The number of recent rows shown on a dashboard.</summary>
     public const int MostLatest = 10;
 
     private const int MostOutstanding = 20;
 
-    /// <summary>A page of rows.</summary>
-    /// <param name="kind">What the list is of, as it stands in its schema version.</param>
+    /// <summary>Builds a list response from one page of rows.</summary>
+    /// <param name="kind">The list kind, as it appears in the schema version.</param>
     public static JsonObject List(string kind, EvidencePage page, int limit, int offset) => new()
     {
         ["schema_version"] = AssuranceNames.Schema(kind),
@@ -22,7 +22,10 @@ public static class Dashboards
         ["offset"] = offset,
     };
 
-    /// <summary>Everything in numbers: critical as long as a delivery has failed or somebody has to acknowledge.</summary>
+    /// <summary>
+    /// Builds the overall notification dashboard. Its level is critical while any delivery is failing or any acknowledgement is
+    /// outstanding.
+    /// </summary>
     public static JsonObject Notifications(
         ImmutableArray<EvidenceCount> counts,
         ImmutableArray<OutstandingAcknowledgement> outstanding,
@@ -51,9 +54,10 @@ public static class Dashboards
     }
 
     /// <summary>
-    /// Health alerts in numbers: critical on a failed delivery or an outstanding acknowledgement, warning when the last plan suppressed somebody.
+    /// Builds the health alert dashboard. Its level is critical if a delivery failed or an acknowledgement is outstanding, and warning if
+    /// the newest plan suppressed a provider.
     /// </summary>
-    /// <param name="suppressed">Providers that the newest plan suppressed.</param>
+    /// <param name="suppressed">The number of providers that the newest plan suppressed.</param>
     public static JsonObject HealthAlerts(
         ImmutableArray<EvidenceCount> counts,
         int suppressed,
@@ -81,9 +85,12 @@ public static class Dashboards
         return dashboard;
     }
 
-    /// <summary>Runs of the retry worker in numbers; what can be tried again is what the last run found and did not bring home.</summary>
-    /// <param name="runs">The newest run, with how many there are.</param>
-    /// <param name="latest">Rows to show.</param>
+    /// <summary>
+    /// Builds the retry worker dashboard. The retryable count is the number of retryable deliveries that the last run found, minus those it
+    /// delivered successfully.
+    /// </summary>
+    /// <param name="runs">The newest run and the total number of runs.</param>
+    /// <param name="latest">The rows to show.</param>
     public static JsonObject Worker(EvidencePage runs, int dryRuns, ImmutableArray<string> latest, DateTimeOffset now)
     {
         var last = runs.Rows.IsEmpty ? null : JsonNode.Parse(runs.Rows[0]);

@@ -2,12 +2,12 @@ using System.Text.Json.Nodes;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>Makes the rows under which documents are kept and listed. The document stands whole in its row.</summary>
+/// <summary>Wraps assurance documents in the evidence rows that are stored and listed. Each row embeds its complete document.</summary>
 public static class EvidenceRows
 {
     private const string Schema = "cavra.evidence.metadata.v1";
 
-    /// <summary>Members that hold the document, by kind of document.</summary>
+    /// <summary>The name of the JSON property that holds the document, by document kind.</summary>
     private static readonly ImmutableDictionary<string, string> Members = new Dictionary<string, string>
     {
         [AssuranceNames.NotificationPlan] = "plan",
@@ -23,7 +23,6 @@ public static class EvidenceRows
         [AssuranceNames.HandoffReadiness] = "worker_handoff",
     }.ToImmutableDictionary();
 
-    /// <summary>A notification plan's row.</summary>
     public static EvidenceRow Of(NotificationPlan plan) =>
         Row(
             AssuranceNames.NotificationPlan,
@@ -49,8 +48,8 @@ public static class EvidenceRows
             }
         );
 
-    /// <summary>An acknowledgement's row.</summary>
-    /// <param name="kind">One of the three kinds of acknowledgements.</param>
+    /// <summary>Creates the evidence row for an acknowledgement.</summary>
+    /// <param name="kind">The document kind: a notification, health alert or retry acknowledgement.</param>
     public static EvidenceRow Of(string kind, Acknowledgement said)
     {
         var more = new JsonObject { ["acknowledgement_id"] = said.AcknowledgementId };
@@ -85,7 +84,6 @@ public static class EvidenceRows
         );
     }
 
-    /// <summary>An audit package's row.</summary>
     public static EvidenceRow Of(AuditPackage package) =>
         Row(
             AssuranceNames.AuditPackage,
@@ -106,7 +104,6 @@ public static class EvidenceRows
             }
         );
 
-    /// <summary>An audit delivery plan's row.</summary>
     public static EvidenceRow Of(AuditDeliveryPlan plan) =>
         Row(
             AssuranceNames.AuditDeliveryPlan,
@@ -130,7 +127,6 @@ public static class EvidenceRows
             }
         );
 
-    /// <summary>A retry plan's row.</summary>
     public static EvidenceRow Of(RetryPlan plan) =>
         Row(
             AssuranceNames.RetryPlan,
@@ -151,8 +147,8 @@ public static class EvidenceRows
             }
         );
 
-    /// <summary>A worker run's row.</summary>
-    /// <param name="results">Its <c>retry_results</c>, for repeats of the request.</param>
+    /// <summary>Creates the evidence row for a run of the retry worker.</summary>
+    /// <param name="results">The run's <c>retry_results</c>, stored so that a repeated request can be replayed.</param>
     public static EvidenceRow Of(WorkerRun run, JsonArray results) =>
         Row(
             AssuranceNames.WorkerRun,
@@ -175,7 +171,6 @@ public static class EvidenceRows
             }
         );
 
-    /// <summary>A health alert plan's row.</summary>
     public static EvidenceRow Of(HealthAlertPlan plan) =>
         Row(
             AssuranceNames.HealthAlertPlan,
@@ -197,9 +192,9 @@ public static class EvidenceRows
             }
         );
 
-    /// <summary>A connector delivery's row.</summary>
-    /// <param name="source">What it was about.</param>
-    /// <param name="about">Ids of that, by name.</param>
+    /// <summary>Creates the evidence row for a delivery to notification providers.</summary>
+    /// <param name="source">The <c>connector_delivery_source</c> value.</param>
+    /// <param name="about">The IDs of the delivered content, with their field names.</param>
     public static EvidenceRow Of(
         ConnectorDelivery delivery,
         string id,
@@ -236,8 +231,8 @@ public static class EvidenceRows
         );
     }
 
-    /// <summary>A connector recovery's row.</summary>
-    /// <param name="about">Ids of what was delivered, by name.</param>
+    /// <summary>Creates the evidence row for a provider's recovery.</summary>
+    /// <param name="about">The IDs of the delivered content, with their field names.</param>
     public static EvidenceRow Of(ConnectorRecovery recovery, params ReadOnlySpan<(string Name, string Id)> about)
     {
         var more = new JsonObject
@@ -261,7 +256,7 @@ public static class EvidenceRows
         );
     }
 
-    /// <summary>A row of what a handoff's checks found.</summary>
+    /// <summary>Creates the evidence row that records the results of a handoff's checks.</summary>
     public static EvidenceRow Of(HandoffView handoff, DateTimeOffset now) =>
         Row(
             AssuranceNames.HandoffReadiness,
@@ -275,8 +270,7 @@ public static class EvidenceRows
             new() { ["handoff_id"] = handoff.HandoffId, ["handoff_status"] = handoff.HandoffStatus }
         );
 
-    /// <summary>The document in a row.</summary>
-    /// <param name="kind">Its kind.</param>
+    /// <summary>Deserializes the document embedded in a row's JSON.</summary>
     public static T Document<T>(string kind, string row)
     {
         using var json = JsonDocument.Parse(row);

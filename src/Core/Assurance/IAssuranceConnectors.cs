@@ -1,18 +1,18 @@
 namespace Cavra.Actors.Assurance;
 
-/// <summary>The connectors that are providers of release assurance.</summary>
+/// <summary>Sends release assurance events to notification providers.</summary>
 public interface IAssuranceConnectors
 {
-    /// <summary>Types of enabled connectors, in the contract's order.</summary>
+    /// <summary>The enabled provider types, in the contract's order.</summary>
     ImmutableArray<string> Providers { get; }
 
     /// <summary>
-    /// Tells some of them, all at the same time, and answers when each has taken it or the last attempt has failed: after <see cref="Bound"/> at the
-    /// latest, so that it may be waited for within a grain's turn. Never throws for what connectors do.
+    /// Sends an event to the given providers in parallel and completes when each has accepted it or failed its last attempt. Completes
+    /// within <see cref="Bound"/>, so it is safe to await in a grain turn. Provider failures are returned as results, never thrown.
     /// </summary>
-    /// <param name="providers">Some of <see cref="Providers"/>.</param>
+    /// <param name="providers">A subset of <see cref="Providers"/>.</param>
     Task<ImmutableArray<ProviderDelivery>> Deliver(ImmutableArray<string> providers, AssuranceEvent told, DeliveryOrder order);
 
-    /// <summary>Bound of a delivery with all its attempts: below the 30 seconds of a call.</summary>
+    /// <summary>The timeout for a delivery including all retries. It is shorter than the 30-second grain call timeout.</summary>
     static readonly TimeSpan Bound = TimeSpan.FromSeconds(20);
 }

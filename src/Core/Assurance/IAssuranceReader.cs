@@ -3,12 +3,12 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>A row of evidence: a document with what it is found by.</summary>
-/// <param name="Kind">Its <c>metadata_kind</c>.</param>
-/// <param name="Id">Its <c>session_id</c>; unique within its kind.</param>
-/// <param name="Providers">Every provider that it is about.</param>
-/// <param name="Pending">Plans: providers that have to acknowledge. Deliveries: providers that did not take it.</param>
-/// <param name="Json">The whole row.</param>
+/// <summary>A stored evidence document with the fields used to query it.</summary>
+/// <param name="Kind">The row's <c>metadata_kind</c>.</param>
+/// <param name="Id">The row's <c>session_id</c>, unique within its kind.</param>
+/// <param name="Providers">All providers that the document refers to.</param>
+/// <param name="Pending">For a plan, the providers that must acknowledge it. For a delivery, the providers that failed.</param>
+/// <param name="Json">The complete row as JSON.</param>
 public sealed record EvidenceRow(
     string Kind,
     string Id,
@@ -18,28 +18,28 @@ public sealed record EvidenceRow(
     string Json
 );
 
-/// <summary>Which rows; null does not narrow.</summary>
+/// <summary>Filters evidence rows. A null property matches all rows.</summary>
 public sealed record EvidenceFilter
 {
-    /// <summary>One of these kinds.</summary>
+    /// <summary>The document kinds to match.</summary>
     public ImmutableArray<string>? Kinds { get; init; }
 
-    /// <summary>These rows by id.</summary>
+    /// <summary>The row IDs to match.</summary>
     public ImmutableArray<string>? Ids { get; init; }
 
-    /// <summary>About this provider.</summary>
+    /// <summary>The provider that a row must refer to.</summary>
     public string? Provider { get; init; }
 
-    /// <summary>Fields of the row that have a column of their own, by name, with their text (<see cref="Columns"/>).</summary>
+    /// <summary>The required values of fields that have their own database column, by name. See <see cref="Columns"/>.</summary>
     public ImmutableSortedDictionary<string, string> Fields { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 
-    /// <summary>Only rows about the worker's health.</summary>
+    /// <summary>Whether to match only rows about the retry worker's health.</summary>
     public bool OfHealth { get; init; }
 
-    /// <summary>Whether the row's plan suppressed somebody.</summary>
+    /// <summary>Whether the row's plan must have suppressed a provider.</summary>
     public bool? Suppressed { get; init; }
 
-    /// <summary>What <see cref="Fields"/> may name.</summary>
+    /// <summary>The field names allowed in <see cref="Fields"/>.</summary>
     public static readonly ImmutableArray<string> Columns =
     [
         "schedule_id",
@@ -55,29 +55,31 @@ public sealed record EvidenceFilter
     ];
 }
 
-/// <summary>Rows of a page, newest first, and how many there are in all.</summary>
+/// <summary>A page of JSON rows, newest first, with the total number of matching rows.</summary>
 public sealed record EvidencePage(ImmutableArray<string> Rows, int Total);
 
-/// <summary>How many rows there are of a kind.</summary>
-/// <param name="Source">Deliveries: what they were about.</param>
-/// <param name="Failed">Deliveries: providers did not take it, and nothing later made it good.</param>
+/// <summary>The number of evidence rows of one kind.</summary>
+/// <param name="Source">For deliveries, the <c>connector_delivery_source</c>.</param>
+/// <param name="Failed">For deliveries, whether they failed and no later delivery succeeded.</param>
 public sealed record EvidenceCount(string Kind, string? Source, bool Failed, int Count);
 
-/// <summary>A provider that was told and has not acknowledged.</summary>
+/// <summary>A provider that was notified and has not acknowledged the notification.</summary>
 public sealed record OutstandingAcknowledgement(string About, string Provider, string PlanId);
 
-/// <summary>Reads of a tenant's release assurance.</summary>
+/// <summary>Reads a tenant's release assurance evidence and state.</summary>
 public interface IAssuranceReader
 {
-    /// <summary>Rows, newest first.</summary>
+    /// <summary>Returns a page of matching evidence rows, newest first.</summary>
     Task<EvidencePage> List(TenantId tenant, EvidenceFilter filter, int limit, int offset, CancellationToken cancellationToken);
 
-    /// <summary>How many rows there are of each kind.</summary>
     Task<ImmutableArray<EvidenceCount>> Counts(TenantId tenant, CancellationToken cancellationToken);
 
-    /// <summary>Who has to acknowledge still, of the newest plan of this kind for each schedule or health state that told somebody.</summary>
-    /// <param name="planKind">A <c>metadata_kind</c>.</param>
-    /// <param name="acknowledgementKind">That of its acknowledgements.</param>
+    /// <summary>
+    /// Returns the providers that have yet to acknowledge. For each schedule or health state, only the newest plan that notified a provider
+    /// is considered.
+    /// </summary>
+    /// <param name="planKind">The <c>metadata_kind</c> of the plans.</param>
+    /// <param name="acknowledgementKind">The <c>metadata_kind</c> of their acknowledgements.</param>
     Task<ImmutableArray<OutstandingAcknowledgement>> Outstanding(
         TenantId tenant,
         string planKind,
@@ -85,15 +87,15 @@ public interface IAssuranceReader
         CancellationToken cancellationToken
     );
 
-    /// <summary>Of each schedule or health state the newest plan of this kind that told somebody.</summary>
+    /// <summary>Returns, for each schedule or health state, the newest plan of this kind that notified a provider.</summary>
     Task<ImmutableArray<string>> NewestPlans(TenantId tenant, string planKind, CancellationToken cancellationToken);
 
-    /// <summary>Of each schedule or health state, and of each provider, the newest acknowledgement of this kind.</summary>
+    /// <summary>Returns the newest acknowledgement of this kind for each combination of provider and schedule or health state.</summary>
     Task<ImmutableArray<string>> NewestAcknowledgements(TenantId tenant, string acknowledgementKind, CancellationToken cancellationToken);
 
-    /// <summary>A state that still changes, as JSON; null when the tenant has none of this kind and name.</summary>
+    /// <summary>Returns a mutable state document as JSON, or null if the tenant has none with this kind and name.</summary>
     Task<string?> State(TenantId tenant, string kind, string name, CancellationToken cancellationToken);
 
-    /// <summary>Live states of a kind, newest first.</summary>
+    /// <summary>Returns a page of the active states of a kind, newest first.</summary>
     Task<Page<string>> States(TenantId tenant, string kind, int limit, string? cursor, CancellationToken cancellationToken);
 }

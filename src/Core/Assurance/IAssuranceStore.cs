@@ -4,26 +4,29 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>Evidence, which is only ever added, and states with a version, which is the fence.</summary>
+/// <summary>Persists append-only evidence and versioned state. The state's version acts as a fencing token.</summary>
 public interface IAssuranceStore
 {
-    /// <summary>A state; null when the tenant has none of this kind and name.</summary>
+    /// <summary>Returns the stored state, or null if the tenant has none with this kind and name.</summary>
     Task<StoredState?> Load(TenantId tenant, string kind, string name);
 
-    /// <summary>States of a kind that are live, and those that changed since; at most 1,000, the longest unchanged first.</summary>
+    /// <summary>Returns up to 1,000 states of a kind that are active or changed since the given time, least recently changed first.</summary>
     Task<ImmutableArray<string>> Live(TenantId tenant, string kind, DateTimeOffset since);
 
-    /// <summary>Writes a state if the stored version is one less (0: none), with rows of evidence and the audit's in one transaction.</summary>
+    /// <summary>
+    /// Saves a state, its evidence rows and an audit row in one transaction. The stored version must be one less than the new version,
+    /// where 0 means that none is stored.
+    /// </summary>
     ValueTask<AppendOutcome> Save(StoredState state, IReadOnlyList<EvidenceRow> evidence, AuditEntry audit);
 
-    /// <summary>Adds rows of evidence with the audit's, all or none: none when the first one's id is there already.</summary>
+    /// <summary>Appends evidence rows and an audit row atomically. Writes nothing if the first row's ID already exists.</summary>
     ValueTask<AppendOutcome> Add(IReadOnlyList<EvidenceRow> evidence, AuditEntry audit);
 }
 
-/// <summary>A state as it is stored; its tenant is that of the audit row.</summary>
-/// <param name="IsLive">Whether something may still happen to it by itself.</param>
+/// <summary>A stored assurance state. Its tenant is taken from the accompanying audit row.</summary>
+/// <param name="IsLive">Whether the state can still change without a user action.</param>
 public sealed record StoredState(string Kind, string Name, long Version, bool IsLive, string Json)
 {
-    /// <summary>Kinds of states.</summary>
+    /// <summary>The valid state kinds.</summary>
     public const string DrillSchedule = "drill-schedule", AuditDelivery = "audit-delivery", Handoff = "handoff";
 }

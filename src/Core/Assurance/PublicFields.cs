@@ -3,36 +3,39 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>A field that the assurance contract does not allow: 400 with this text.</summary>
+/// <summary>Thrown when a request field violates the assurance contract. The API returns the message in a 400 response.</summary>
 public sealed class ContractViolationException(string message) : Exception(message)
 {
-    /// <summary>The field, when the text is about one.</summary>
+    /// <summary>The path of the invalid field, or <c>body</c> if the error is not about one field.</summary>
     public string Field { get; init; } = "body";
 
-    /// <summary>What is wrong with it.</summary>
+    /// <summary>The description of the problem, without the field name.</summary>
     public string Problem { get; init; } = message;
 }
 
 /// <summary>
-/// Reads the fields of a public-safe body: an absent one has its default, a wrong one throws <see cref="ContractViolationException"/> that names it
-/// and says what would be right. <see cref="RequireKnown"/> refuses those that nobody asked for. What a reader asks for is also what the OpenAPI
-/// document says (<see cref="Shape"/>).
+/// Reads and validates the fields of a public assurance request body. A missing field gets its default. An invalid field throws a
+/// <see cref="ContractViolationException"/> that names the field and describes a valid value.
 /// </summary>
+/// <remarks>
+/// <see cref="RequireKnown"/> rejects fields that were never read. <see cref="Shape"/> derives the OpenAPI schema from the same read calls.
+/// </remarks>
 /// <param name="body">A JSON object.</param>
-/// <param name="at">What stands before field names in messages, for objects within the body.</param>
+/// <param name="at">The path of a nested object, used as the prefix of field names in error messages.</param>
 public sealed class PublicFields(JsonElement body, string at = "") : JsonObjectReader(body)
 {
-    /// <summary>Most characters of a label.</summary>
     public const int MaxLabel = 200;
 
     private const int MaxItems = 100;
     private static readonly JsonElement Nothing = JsonDocument.Parse("{}").RootElement;
     private readonly List<PublicFields> _within = [];
 
-    /// <summary>Where fields stand that were not found at the top, for messages.</summary>
+    /// <summary>The original paths of fields that were not at the top level, for error messages.</summary>
     public IReadOnlyDictionary<string, string> Places { get; init; } = ImmutableDictionary<string, string>.Empty;
 
-    /// <summary>The fields that a reader asks for, with their bounds; it reads an empty body for that.</summary>
+    /// <summary>
+    /// Builds a schema by running the callback against an empty body and recording the fields that it reads, with their constraints.
+    /// </summary>
     public static MapShape Shape(Action<PublicFields> read)
     {
         var fields = Recorder();
@@ -40,20 +43,21 @@ public sealed class PublicFields(JsonElement body, string at = "") : JsonObjectR
         return fields.GetRecordedShape();
     }
 
-    /// <summary>Whether a field is there, and not null.</summary>
+    /// <summary>Returns true if the field is present and not null.</summary>
     public bool Has(string name) => TryGetNonNull(name, out _);
 
-    /// <summary>Throws for a field that nobody has asked for: ignored, a misspelt one would have its default. Called when all are read.</summary>
+    /// <summary>
+    /// Throws if the body has a field that was never read; otherwise a misspelled field would silently fall back to its default. Call this
+    /// after reading all fields.
+    /// </summary>
     public void RequireKnown()
     {
         RejectUnknownFields();
         foreach (var inner in _within) inner.RequireKnown();
     }
 
-    /// <summary>Text with its blanks trimmed; the default when absent.</summary>
-    /// <param name="name">The field.</param>
-    /// <param name="meaning">What it means.</param>
-    /// <param name="absent">The default; null when it must be given.</param>
+    /// <summary>Reads a short, non-empty string and trims its whitespace.</summary>
+    /// <param name="absent">The default value, or null if the field is required.</param>
     public string Label(string name, string meaning, string? absent = null)
     {
         RecordField(name, () => new TextShape(meaning, MaxLabel), absent is null);
@@ -67,7 +71,7 @@ public sealed class PublicFields(JsonElement body, string at = "") : JsonObjectR
             : throw Wrong(name, $"must have at most {MaxLabel} characters and no control characters");
     }
 
-    /// <summary>Free text that may be absent, null or empty.</summary>
+    /// <summary>Reads optional free text. Returns an empty string if the field is missing or null.</summary>
     public string Text(string name, string meaning, int max)
     {
         RecordField(name, () => new TextShape(meaning, max, AllowEmpty: true));
@@ -78,42 +82,42 @@ public sealed class PublicFields(JsonElement body, string at = "") : JsonObjectR
             : throw Wrong(name, $"must be a string of at most {max} characters");
     }
 
-    /// <summary>A label that may be absent, null or empty, which are all null here.</summary>
+    /// <summary>Reads an optional label. Returns null if the field is missing, null or empty.</summary>
     public string? LabelOrNull(string name, string meaning)
     {
         RecordField(name, () => new TextShape(meaning, MaxLabel, AllowEmpty: true));
         return IsSaid(name) ? Label(name, meaning) : null;
     }
 
-    /// <summary>One of some words, written in whatever case and with dashes or underscores.</summary>
+    /// <summary>Reads one of the allowed values, ignoring case and treating hyphens as underscores.</summary>
     public string OneOf(string name, string meaning, string? absent, params ReadOnlySpan<string> words)
     {
         var word = Word(Choice(name, meaning, absent, words));
         return words.Contains(word) ? word : throw Wrong(name, "must be one of: " + Sorted(words));
     }
 
-    /// <summary>The same for a field that may be absent, null or empty, which are all null here.</summary>
+    /// <summary>Like <see cref="OneOf"/>, but returns null if the field is missing, null or empty.</summary>
     public string? OneOfOrNull(string name, string meaning, params ReadOnlySpan<string> words)
     {
         if (IsRecording) Choice(name, meaning, "", words);
         return LabelOrNull(name, meaning) is null ? null : OneOf(name, meaning, null, words);
     }
 
-    /// <summary>One of some words, exactly as they are written.</summary>
+    /// <summary>Reads one of the allowed values, which must match exactly.</summary>
     public string Exactly(string name, string meaning, string absent, params ReadOnlySpan<string> words)
     {
         var word = Choice(name, meaning, absent, words);
         return words.Contains(word) ? word : throw Wrong(name, "must be one of: " + Sorted(words));
     }
 
-    /// <summary>An integer within bounds; the default when absent.</summary>
+    /// <summary>Reads an integer within the given range. Returns the default if the field is missing.</summary>
     public int Integer(string name, string meaning, int absent, int min, int max)
     {
         RecordField(name, () => new IntegerShape(meaning, min, max));
         return (int?)ReadInteger(name, min, max) ?? absent;
     }
 
-    /// <summary>A number within bounds; the default when absent.</summary>
+    /// <summary>Reads a number within the given range. Returns the default if the field is missing.</summary>
     public double Number(string name, string meaning, double absent, double min, double max)
     {
         RecordField(name, () => new NumberShape(meaning, min, max));
@@ -123,14 +127,14 @@ public sealed class PublicFields(JsonElement body, string at = "") : JsonObjectR
             : throw Wrong(name, string.Create(CultureInfo.InvariantCulture, $"must be a number from {min} to {max}"));
     }
 
-    /// <summary>A boolean; null when absent.</summary>
+    /// <summary>Reads a boolean. Returns null if the field is missing.</summary>
     public bool? Flag(string name, string meaning)
     {
         RecordField(name, () => new BooleanShape(meaning));
         return ReadBoolean(name);
     }
 
-    /// <summary>A moment in RFC 3339; null when absent or null.</summary>
+    /// <summary>Reads an RFC 3339 timestamp. Returns null if the field is missing or null.</summary>
     public DateTimeOffset? Moment(string name, string meaning)
     {
         RecordField(name, () => new MomentShape(meaning));
@@ -140,10 +144,10 @@ public sealed class PublicFields(JsonElement body, string at = "") : JsonObjectR
             : throw Wrong(name, InvalidTimeMessage);
     }
 
-    /// <summary>Labels; the default when absent.</summary>
-    /// <param name="name">The field.</param>
-    /// <param name="meaning">What it means.</param>
-    /// <param name="absent">The default; then an empty list is wrong. Null: nothing, an empty list and null are all the same.</param>
+    /// <summary>Reads a list of labels.</summary>
+    /// <param name="absent">
+    /// The default value. If one is given, an empty list is invalid. Otherwise, a missing field, null and an empty list are equivalent.
+    /// </param>
     public ImmutableArray<string> Labels(string name, string meaning, ImmutableArray<string>? absent = null)
     {
         RecordField(name, () => new ListShape(meaning, new TextShape("", MaxLabel), absent is null ? 0 : 1, MaxItems));
@@ -165,7 +169,7 @@ public sealed class PublicFields(JsonElement body, string at = "") : JsonObjectR
         ];
     }
 
-    /// <summary>The fields of an object within the body; of an empty one when absent or null.</summary>
+    /// <summary>Returns a reader for a nested object. A missing or null field is treated as an empty object.</summary>
     public PublicFields Object(string name, string meaning)
     {
         if (IsRecording)
@@ -179,7 +183,10 @@ public sealed class PublicFields(JsonElement body, string at = "") : JsonObjectR
         return value.ValueKind == JsonValueKind.Object ? Within(value, At(name)) : throw Wrong(name, "must be an object");
     }
 
-    /// <summary>The members of an object within the body, each read as one; none when absent or null.</summary>
+    /// <summary>
+    /// Reads an object whose values are all objects, applying the callback to each. Returns an empty dictionary if the field is missing or
+    /// null.
+    /// </summary>
     public ImmutableSortedDictionary<string, T> Members<T>(string name, string meaning, Func<PublicFields, T> read)
     {
         if (IsRecording)
@@ -201,7 +208,7 @@ public sealed class PublicFields(JsonElement body, string at = "") : JsonObjectR
         return members.ToImmutable();
     }
 
-    /// <summary>The objects of a list, each read with its place in it.</summary>
+    /// <summary>Reads a list of objects, passing each object and its index to the callback.</summary>
     public ImmutableArray<T> Objects<T>(string name, string meaning, Func<PublicFields, int, T> read, int min = 0)
     {
         if (IsRecording)
@@ -222,11 +229,12 @@ public sealed class PublicFields(JsonElement body, string at = "") : JsonObjectR
         return [.. value.EnumerateArray().Select((item, index) => read(Within(item, $"{At(name)}[{index}]"), index))];
     }
 
-    /// <summary>Text that has to be one of some words: what is no text, or an empty one, is none of them, and the answer names them.</summary>
-    /// <param name="name">The field.</param>
-    /// <param name="meaning">What it means.</param>
-    /// <param name="absent">The default; null when it must be given.</param>
-    /// <param name="words">The words, for documents; none where they can be combined.</param>
+    /// <summary>
+    /// Reads a choice without validating it. A non-string value is returned as an empty string, so that the caller's error message can list
+    /// the allowed values.
+    /// </summary>
+    /// <param name="absent">The default value, or null if the field is required.</param>
+    /// <param name="words">The allowed values, used only for the schema; empty if values can be combined.</param>
     public string Choice(string name, string meaning, string? absent, params ReadOnlySpan<string> words)
     {
         if (IsRecording)
@@ -240,10 +248,10 @@ public sealed class PublicFields(JsonElement body, string at = "") : JsonObjectR
             : "";
     }
 
-    /// <summary>How the contract compares providers and states: trimmed, lower case, dashes as underscores.</summary>
+    /// <summary>Normalizes a provider or state name for comparison: trims it, lowercases it and replaces hyphens with underscores.</summary>
     public static string Word(string text) => text.Trim().ToLowerInvariant().Replace('-', '_');
 
-    /// <summary>An error that names a field.</summary>
+    /// <summary>Creates the exception for an invalid field.</summary>
     public ContractViolationException Wrong(string name, string problem) => new($"{At(name)} {problem}") { Field = At(name), Problem = problem };
 
     /// <summary>Throws <see cref="ContractViolationException"/>, because the assurance API reports only the first error.</summary>
@@ -266,10 +274,10 @@ public sealed class PublicFields(JsonElement body, string at = "") : JsonObjectR
         return fields;
     }
 
-    /// <summary>What is read of a required field that is absent, while fields are asked for.</summary>
+    /// <summary>Throws for a missing required field. While recording a schema, returns the placeholder instead.</summary>
     private T Missing<T>(string name, T shown, string problem = "is required") => IsRecording ? shown : throw Wrong(name, problem);
 
-    // An empty object within a list may break the rules between its fields.
+    // The empty object used for recording may violate cross-field rules.
     private static void Try<T>(PublicFields fields, Func<PublicFields, T> read)
     {
         try
@@ -278,7 +286,7 @@ public sealed class PublicFields(JsonElement body, string at = "") : JsonObjectR
         }
         catch (ContractViolationException)
         {
-            // Its fields are known by now.
+            // The fields have already been recorded.
         }
     }
 

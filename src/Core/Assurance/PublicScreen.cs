@@ -5,12 +5,12 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.Assurance;
 
 /// <summary>
-/// Keeps secrets out of what is public-safe: refuses names and values that look like one, at any depth, and says where. It never redacts: who sent
-/// a secret has to know it.
+/// Keeps secrets out of public documents by rejecting field names and values that look like secrets, at any depth, and reporting their
+/// path. Secrets are rejected instead of redacted so that the sender learns about the leak.
 /// </summary>
 public static class PublicScreen
 {
-    /// <summary>Where the fields of a body stand in messages.</summary>
+    /// <summary>The path prefix for a body's fields in error messages.</summary>
     public const string Payload = "payload";
 
     private const string Hidden = "REDACTED";
@@ -28,14 +28,14 @@ public static class PublicScreen
         "webhook_secret",
     ];
 
-    // GitHub tokens, Stripe keys, Slack tokens, private keys in PEM.
+    // Matches GitHub tokens, Stripe keys, Slack tokens and PEM private keys.
     private static readonly Regex SensitiveValue = new(
         @"\bgh[pousr]_[A-Za-z0-9_]{20,}\b|\bsk_(live|test)_[A-Za-z0-9_]{16,}\b|\bxox[baprs]-[A-Za-z0-9-]{16,}\b|-----BEGIN [A-Z ]*PRIVATE KEY-----",
         RegexOptions.NonBacktracking | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture);
 
-    /// <summary>What is wrong with a body's first sensitive field or value; null when there is none.</summary>
+    /// <summary>Returns an error message for the first sensitive field name or value in the body, or null if there is none.</summary>
     /// <param name="body">A JSON object.</param>
-    /// <param name="identifiers">Fields that stand in messages by their own name, without <see cref="Payload"/>.</param>
+    /// <param name="identifiers">The fields that are reported by their own name, without the <see cref="Payload"/> prefix.</param>
     public static string? Body(JsonElement body, params ReadOnlySpan<string> identifiers)
     {
         foreach (var field in body.EnumerateObject())
@@ -47,7 +47,7 @@ public static class PublicScreen
         return null;
     }
 
-    /// <summary>The same for any value, at a path.</summary>
+    /// <summary>Returns an error message for the first sensitive field name or value in a JSON value, or null if there is none.</summary>
     public static string? Value(JsonElement value, string path)
     {
         switch (value.ValueKind)
@@ -74,13 +74,13 @@ public static class PublicScreen
         }
     }
 
-    /// <summary>The same for a text.</summary>
+    /// <summary>Returns an error message if the text looks like it contains a secret, or null otherwise.</summary>
     public static string? Text(string text, string path) =>
         SensitiveValue.IsMatch(text)
             ? $"sensitive value is not allowed here: {path}"
             : null;
 
-    /// <summary>Hides where connectors are, at any depth: in the requests that deliveries show, and in what went wrong with them.</summary>
+    /// <summary>Redacts the addresses of notification providers from delivery requests and their error messages, at any depth.</summary>
     public static void HideAddresses(JsonNode? document)
     {
         if (document is JsonArray items)

@@ -1,19 +1,22 @@
 namespace Cavra.Actors.CommandAnalysis;
 
-/// <summary>What <c>sudo</c> or <c>doas</c> is asked to do by its words: which account, and where the command begins.</summary>
-/// <param name="Account">The account that the command gets.</param>
-/// <param name="Index">Index of the command among the arguments.</param>
-/// <param name="Assigned">Variables that are set or kept on the way.</param>
+/// <summary>The parsed arguments of a <c>sudo</c> or <c>doas</c> command.</summary>
+/// <param name="Account">The user that the inner command runs as.</param>
+/// <param name="Index">The index of the inner command in the argument list.</param>
+/// <param name="Assigned">The environment variables that are set or preserved.</param>
 internal sealed record BecomeWords(string Account, int Index, IReadOnlyList<string> Assigned)
 {
-    /// <summary>The account when none is named.</summary>
+    /// <summary>The default user when none is specified.</summary>
     public const string Root = "root";
 
     private const string Keep = "--preserve-env=";
 
     public static bool IsBecome(string program) => program is "sudo" or "doas";
 
-    /// <summary>Null when there is no command, or an option that would change more than who runs it: a shell, a folder, another host.</summary>
+    /// <summary>
+    /// Parses the arguments. Returns null if there is no inner command, or if an option changes more than the user, such as the shell,
+    /// directory or host.
+    /// </summary>
     public static BecomeWords? Of(string program, IReadOnlyList<ShellWord> arguments)
     {
         var account = Root;
@@ -51,7 +54,9 @@ internal sealed record BecomeWords(string Account, int Index, IReadOnlyList<stri
         BecomeWords? Command(int at) => at < arguments.Count && AccountName.IsValid(account) ? new BecomeWords(account, at, assigned) : null;
     }
 
-    /// <summary>The account that an option names, empty when the next word does; null for another option.</summary>
+    /// <summary>
+    /// Returns the user that an option names, an empty string if the user is the next argument, or null for any other option.
+    /// </summary>
     private static string? AccountOption(string program, string option) => option switch
     {
         "-u" => "",

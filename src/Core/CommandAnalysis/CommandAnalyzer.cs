@@ -4,10 +4,10 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>
-/// Finds every program that a step may start: behind wrappers, in shell scripts, in <c>find -exec</c>. Works on argument vectors after quoting is
-/// taken off, never on a joined string.
+/// Finds every program that a step may start, including those inside wrappers, shell scripts and <c>find -exec</c>. Analysis works on
+/// unquoted argument lists, never on a joined string.
 /// </summary>
-/// <param name="isOnHosts">Whether it runs on hosts of the inventory, where sudo and doas are how a step acts as another account.</param>
+/// <param name="isOnHosts">Whether the command runs on inventory hosts, where sudo and doas switch to another user.</param>
 internal sealed class CommandAnalyzer(bool isOnHosts)
 {
     private const int MaxDepth = 12;
@@ -50,7 +50,7 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
         var analyzer = new CommandAnalyzer(isOnHosts);
         if (account is not null)
         {
-            // Who wrote a rule on sudo meant this too.
+            // Report `become` as a sudo or doas call so that policy rules on those programs also match it.
             analyzer._account = account;
             ShellWord[] arguments = [.. BecomeArguments(account, command).Select(a => new ShellWord(a))];
             foreach (var program in becomePrograms ?? [])
@@ -62,7 +62,7 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
 
     public static CommandFacts Analyze(StepCommand command) => new CommandAnalyzer(isOnHosts: false).Find(command);
 
-    /// <summary>The arguments of sudo that run the command as the account.</summary>
+    /// <summary>Builds the sudo arguments that run the command as the given user.</summary>
     public static IEnumerable<string> BecomeArguments(string account, StepCommand command) =>
         ["-u", account, "--", .. command.Shell ? ["/bin/sh"] : command.Argv];
 
@@ -78,7 +78,10 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
         return new CommandFacts([.. _commands, .. _variants], _opaque, _functions);
     }
 
-    /// <summary>A script for another interpreter than a shell is code that only that one can read, like <c>python3 -c</c>.</summary>
+    /// <summary>
+    /// Adds a step's script. A script for a non-shell interpreter cannot be parsed, so it is treated as an opaque argument, as with
+    /// <c>python3 -c</c>.
+    /// </summary>
     private void AddStepScript(string script)
     {
         var interpreter = ScriptInterpreter.Of(script);
@@ -121,8 +124,8 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
     }
 
     /// <summary>
-    /// Adds the forms of a reading command in which a variable holds a constant that makes it do more, as in
-    /// <c>action=-delete; find . "$action"</c>. Rules and the allow-list then treat it as if it were written out.
+    /// Adds the variants of a read-only command in which a variable's constant value makes it mutating, as in
+    /// <c>action=-delete; find . "$action"</c>. Rules and the allow list then treat the value as if it were written inline.
     /// </summary>
     private void AddVariants(FoundCommand command, ParsedScript script)
     {
@@ -141,7 +144,10 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
         }
     }
 
-    /// <param name="functions">The functions that the command can call. A wrapper such as <c>env</c> or <c>command</c> calls none.</param>
+    /// <summary>Adds a command and any commands nested in its arguments.</summary>
+    /// <param name="functions">
+    /// The shell functions that the command can call. A wrapper such as <c>env</c> or <c>command</c> cannot call any.
+    /// </param>
     private void AddCommand(IReadOnlyList<ShellWord> words, CommandOrigin origin, ImmutableHashSet<string>? functions = null)
     {
         if (words.Count == 0)
@@ -249,7 +255,7 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
         List<ShellWord> words = [.. arguments.Skip(inner)];
         if (program == "watch")
         {
-            // It joins its arguments and hands them to a shell.
+            // `watch` joins its arguments and passes them to a shell.
             AddText(new ShellWord(string.Join(' ', words.Select(w => w.Text)), words.Exists(w => w.Dynamic)));
             return;
         }
@@ -259,7 +265,7 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
         AddCommand(words, origin);
     }
 
-    /// <summary>A shell started by words: <c>sh -c text</c>, <c>sh file</c>, or one that reads its input.</summary>
+    /// <summary>Analyzes a shell invocation: <c>sh -c text</c>, <c>sh file</c>, or a shell that reads standard input.</summary>
     private void AddShell(IReadOnlyList<ShellWord> arguments, CommandOrigin origin, bool isBash)
     {
         for (var i = 0; i < arguments.Count; i++)
@@ -282,7 +288,7 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
             }
             else if (!word.Text.StartsWith('-') && !word.Text.StartsWith('+'))
             {
-                // A script file is a program like any other; only allow-lists can tell which.
+                // A script file is treated like any other program, so only the allow list can restrict it.
                 return;
             }
             else if (word.Text is "--version" or "--help")
@@ -295,7 +301,7 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
             Hide(OpaqueKinds.HiddenScript, "a shell reads its commands from standard input");
     }
 
-    /// <summary>What runs on another machine is judged like what runs here.</summary>
+    /// <summary>Analyzes the remote command of an ssh call in the same way as a local command.</summary>
     private void AddSsh(IReadOnlyList<ShellWord> arguments, CommandOrigin origin)
     {
         var remote = RemoteCommand.OfSsh(arguments, out var local);

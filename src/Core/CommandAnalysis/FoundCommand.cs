@@ -3,77 +3,79 @@ namespace Cavra.Actors.CommandAnalysis;
 /// <summary>Where a command was found.</summary>
 internal enum CommandOrigin
 {
-    /// <summary>It is the step's own argument vector, or wrapped in it (<c>timeout 5 cmd</c>).</summary>
+    /// <summary>The step's own argument list, or a command wrapped in it (<c>timeout 5 cmd</c>).</summary>
     Argv,
 
-    /// <summary>It is the shell that a <c>shell: true</c> step names.</summary>
+    /// <summary>The shell that runs a step with <c>shell: true</c>.</summary>
     StepShell,
 
-    /// <summary>It stands in a script.</summary>
+    /// <summary>A command inside a script.</summary>
     Script,
 }
 
-/// <summary>One program that a step may start, as far as can be told without running it.</summary>
+/// <summary>A program that a step may start, as determined by static analysis.</summary>
 internal sealed record FoundCommand
 {
-    /// <summary>The name without folders, which rules match.</summary>
+    /// <summary>The program name without its directory. Rules match against this name.</summary>
     public required string Program { get; init; }
 
-    /// <summary>The name as written.</summary>
+    /// <summary>The program name or path as written.</summary>
     public required string Path { get; init; }
 
-    /// <summary>Arguments.</summary>
     public required IReadOnlyList<ShellWord> Arguments { get; init; }
 
-    /// <summary>Where it was found.</summary>
     public required CommandOrigin Origin { get; init; }
 
-    /// <summary>The account that it runs as by sudo or doas on a host of the inventory; null for the one that logs in, and on the worker.</summary>
+    /// <summary>
+    /// The user that the command runs as through sudo or doas on an inventory host. Null for the login user and on the worker.
+    /// </summary>
     public string? As { get; init; }
 
-    /// <summary>Whether the name is certain to be a function of the script here.</summary>
+    /// <summary>Whether the name definitely refers to a shell function at this point in the script.</summary>
     public bool IsFunction { get; init; }
 
-    /// <summary>Kinds of SQL statement in its arguments (<see cref="SqlStatements"/>).</summary>
+    /// <summary>The types of SQL statement in the arguments. See <see cref="SqlStatements"/>.</summary>
     public IReadOnlySet<string> Sql { get; init; } = EmptySql;
 
-    /// <summary>It reads as it is written (<see cref="Reading.ReadingCommands"/>). That is not a proof: see <see cref="Proof.ReadOnlyProof"/>.</summary>
+    /// <summary>
+    /// Whether the command appears read-only as written, according to <see cref="Reading.ReadingCommands"/>. For a proof, see
+    /// <see cref="Proof.ReadOnlyProof"/>.
+    /// </summary>
     public bool Reads { get; init; }
 
-    /// <summary>Hosts that it asks, <c>host:port</c>, as far as its arguments say.</summary>
+    /// <summary>The <c>host:port</c> destinations that the arguments show the command connecting to.</summary>
     public IReadOnlyList<string> Hosts { get; init; } = [];
 
-    /// <summary>Files that it writes or removes, as far as it is known to touch no others (<see cref="WrittenFiles"/>).</summary>
+    /// <summary>The files that the command writes or removes, if it is known to touch no others. See <see cref="WrittenFiles"/>.</summary>
     public IReadOnlyList<string> Writes { get; init; } = [];
 
-    /// <summary>What it tells its program to do.</summary>
+    /// <summary>The subcommand and its operands.</summary>
     public required Subcommand Subcommand { get; init; }
 
     private static readonly HashSet<string> EmptySql = [];
 }
 
-/// <summary>Why a command cannot be judged by its words. The names stand in <c>policies/data.yaml</c>.</summary>
+/// <summary>The reasons why a command cannot be analyzed statically. <c>policies/data.yaml</c> refers to these names.</summary>
 internal static class OpaqueKinds
 {
-    /// <summary>The program's name is computed.</summary>
+    /// <summary>The program name is computed at run time.</summary>
     public const string DynamicProgram = "dynamic-program";
 
-    /// <summary>Text is run as a script that cannot be read here (eval, a shell fed by a pipe, a sourced file).</summary>
+    /// <summary>The command runs a script that is not available for analysis (<c>eval</c>, a shell fed by a pipe, a sourced file).</summary>
     public const string HiddenScript = "hidden-script";
 
-    /// <summary>The script could not be taken apart.</summary>
+    /// <summary>The script could not be parsed.</summary>
     public const string Unreadable = "unreadable-script";
 
-    /// <summary>A variable that changes which programs run is set (PATH, LD_PRELOAD, IFS, ...).</summary>
+    /// <summary>The command sets a variable that changes which programs run, such as <c>PATH</c> or <c>LD_PRELOAD</c>.</summary>
     public const string Environment = "environment-override";
 
-    /// <summary>A program's name holds characters outside printable ASCII.</summary>
+    /// <summary>The program name contains characters outside printable ASCII.</summary>
     public const string LookAlike = "look-alike-name";
 
     /// <summary>SQL comes from a file or a pipe.</summary>
     public const string HiddenSql = "hidden-sql";
 
-    /// <summary>All of them.</summary>
     public static readonly IReadOnlySet<string> All = new HashSet<string>(StringComparer.Ordinal)
     {
         DynamicProgram,
@@ -85,11 +87,12 @@ internal static class OpaqueKinds
     };
 }
 
-/// <summary>Everything a step may start.</summary>
-/// <param name="Commands">The programs, wrappers included.</param>
-/// <param name="Opaque">What could not be judged: kind and a few words of detail.</param>
+/// <summary>The result of analyzing a step's command.</summary>
+/// <param name="Commands">Every program that may start, including wrappers.</param>
+/// <param name="Opaque">The kind and a short description of each part that could not be analyzed.</param>
 /// <param name="Functions">
-/// Functions of the step's own scripts that are defined wherever their name is used as a command. Their bodies are among the commands.
+/// The script functions that are defined everywhere their name is used as a command. The commands in their bodies are included in
+/// <paramref name="Commands"/>.
 /// </param>
 internal sealed record CommandFacts(
     IReadOnlyList<FoundCommand> Commands,

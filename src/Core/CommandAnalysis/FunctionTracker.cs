@@ -1,17 +1,19 @@
 namespace Cavra.Actors.CommandAnalysis;
 
-/// <summary>The functions that are certain to be defined where a command stands, and the outermost function that contains it.</summary>
+/// <summary>
+/// The shell functions that are definitely defined at a command's position, and the outermost function that contains the command.
+/// </summary>
 internal sealed record FunctionScope(ImmutableHashSet<string> Defined, string? Owner);
 
 /// <summary>
-/// Follows the structure of a script to decide which names are functions. A definition counts from its end to the end of its block, and only if it
-/// runs unconditionally in the same shell. Everywhere else the name starts the program of that name.
+/// Tracks a script's block structure to determine which names refer to functions. A definition is in effect from its end to the end of its
+/// block, and only if it runs unconditionally in the same shell. Anywhere else, the name refers to a program.
 /// </summary>
 internal sealed class FunctionTracker(bool isBash)
 {
     private readonly Stack<Block> _blocks = new();
 
-    // For top-level definitions: how many commands of the script come before them.
+    // Maps each top-level function to the number of commands that precede its definition.
     private readonly Dictionary<string, int> _topLevel = new(StringComparer.Ordinal);
 
     // After an expansion error bash drops the rest of the line. Later lines cannot rely on a definition that follows a command on its line.
@@ -25,14 +27,14 @@ internal sealed class FunctionTracker(bool isBash)
 
     public FunctionScope Scope { get; private set; } = new([], null);
 
-    /// <summary>Notes a word or redirection that is not the start of a function body.</summary>
+    /// <summary>Records a word or redirection that does not start a function body.</summary>
     public void NoteWord()
     {
         (_awaitingBody, _hasWords) = (null, true);
         _wordsInLine += Scope.Owner is null ? 1 : 0;
     }
 
-    /// <summary>Notes the header of a definition, which consists of <paramref name="words"/> words.</summary>
+    /// <summary>Records the header of a function definition, which consists of <paramref name="words"/> words.</summary>
     public void NoteDefinition(string name, int words)
     {
         _wordsInLine -= Scope.Owner is null ? words : 0;
@@ -40,7 +42,8 @@ internal sealed class FunctionTracker(bool isBash)
         _awaitingBody = isName ? new Definition(name, IsUnconditional: !_isChained, FollowsCommand: isBash && _wordsInLine > 0) : null;
     }
 
-    /// <summary>Notes a reserved word. <paramref name="hasPrefix"/>: something precedes it, so a shell may read it as an ordinary word.</summary>
+    /// <summary>Records a reserved word.</summary>
+    /// <param name="hasPrefix">Whether something precedes the word, in which case a shell may treat it as an ordinary word.</param>
     public void NoteKeyword(string word, bool hasPrefix)
     {
         if (word is "{" or "if" or "while" or "until" or "for" or "select")
@@ -71,10 +74,11 @@ internal sealed class FunctionTracker(bool isBash)
         (Scope, _awaitingBody, _awaitingSeparator, _isChained, _hasWords) = (block.Outer, null, block.Defines, block.WasChained, true);
     }
 
-    /// <summary>Notes a separator by its first character. <paramref name="isDoubled"/> marks <c>&amp;&amp;</c> and <c>||</c>.</summary>
+    /// <summary>Records a command separator, identified by its first character.</summary>
+    /// <param name="isDoubled">True for <c>&amp;&amp;</c> and <c>||</c>.</param>
     public void NoteSeparator(char separator, bool isDoubled, int commands)
     {
-        // Before a pipe or an ampersand, the definition happens in a subshell.
+        // A definition followed by a pipe or an ampersand runs in a subshell.
         if (_awaitingSeparator is { IsUnconditional: true } definition && separator is ';' or '\n')
             Define(definition, commands);
         _isChained = separator == '|' || (separator == '&' && isDoubled) || (separator == '\n' && _isChained && !_hasWords);
@@ -110,7 +114,7 @@ internal sealed class FunctionTracker(bool isBash)
             _topLevel.TryAdd(definition.Name, commands);
     }
 
-    /// <summary>Finds, for each function, the index of the first top-level command that can lead to it.</summary>
+    /// <summary>Finds, for each function, the index of the first top-level command that can call it directly or indirectly.</summary>
     private static Dictionary<string, int> FindFirstCalls(List<ScriptCommand> commands)
     {
         var bodies = commands.Where(c => c.Scope.Owner is not null).ToLookup(c => c.Scope.Owner!, StringComparer.Ordinal);
@@ -132,7 +136,7 @@ internal sealed class FunctionTracker(bool isBash)
 
         void PushCalls(ScriptCommand command)
         {
-            // A trap can call the functions that it names from here on.
+            // Once a trap is set, it can call any function that it names.
             var setsTrap = command.Words.Take(3).Any(w => w.Text == "trap");
             foreach (var name in setsTrap
                 ? bodies.Select(b => b.Key).Where(key => command.Words.Any(w => w.Text.Contains(key, StringComparison.Ordinal)))

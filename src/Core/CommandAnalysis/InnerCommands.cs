@@ -2,10 +2,10 @@ using Cavra.Actors.CommandAnalysis.Code;
 
 namespace Cavra.Actors.CommandAnalysis;
 
-/// <summary>Commands that stand in another command's arguments as words of their own.</summary>
+/// <summary>Finds commands that are passed to another command as separate arguments.</summary>
 internal static class InnerCommands
 {
-    /// <summary>Every command that the program would start from its words.</summary>
+    /// <summary>Returns every command that the program would start from its arguments.</summary>
     public static IEnumerable<IReadOnlyList<ShellWord>> Of(string program, IReadOnlyList<ShellWord> arguments)
     {
         if (program == "find")
@@ -15,7 +15,8 @@ internal static class InnerCommands
             return [inner];
         if (Wrapper.Find(program) is { } wrapper && wrapper.InnerIndex(arguments, out _) is var at and >= 0)
             return [[.. arguments.Skip(at)]];
-        // A program that nothing is known of may start others too (docker run, lxc exec, firejail): a shell among its words is taken for one.
+        // An unknown program may also start others (`docker run`, `lxc exec`, `firejail`), so treat a shell in its arguments as a nested
+        // command.
         for (var i = 0; i + 1 < arguments.Count; i++)
         {
             var name = NameOf(arguments[i].Text);
@@ -26,7 +27,7 @@ internal static class InnerCommands
         return [];
     }
 
-    /// <summary>The commands of <c>find -exec</c> and its like; the name that find puts in is known only when it runs.</summary>
+    /// <summary>Returns the commands of <c>find -exec</c> and similar actions. A word that contains <c>{}</c> is marked as dynamic.</summary>
     public static IEnumerable<IReadOnlyList<ShellWord>> OfFind(IReadOnlyList<ShellWord> arguments)
     {
         for (var i = 0; i < arguments.Count; i++)
@@ -40,6 +41,6 @@ internal static class InnerCommands
         }
     }
 
-    /// <summary>A program's name without folders.</summary>
+    /// <summary>Returns a program's name without its directory.</summary>
     public static string NameOf(string path) => path[(path.LastIndexOf('/') + 1)..];
 }

@@ -1,11 +1,11 @@
 namespace Cavra.Actors.CommandAnalysis;
 
-/// <summary>Finds scripts that are one plain command: those need no shell and so run under every profile.</summary>
+/// <summary>Recognizes scripts that consist of one simple command. They need no shell, so they can run in every profile.</summary>
 public static class PlainCommand
 {
     private const string Plain = "_@%+=:,./-";
 
-    // What only a shell knows. Some are programs as well, but do nothing useful there.
+    // Shell builtins and keywords. Some also exist as programs, but those have no useful effect.
     private static readonly HashSet<string> ShellsOwn = new(StringComparer.Ordinal)
     {
         ".",
@@ -52,11 +52,11 @@ public static class PlainCommand
         "while",
     };
 
-    /// <summary>The words of a script that is one command without any shell syntax, or null.</summary>
+    /// <summary>Returns the arguments of a script that is a single command without shell syntax; otherwise null.</summary>
     public static IReadOnlyList<string>? Of(string script) =>
         Split(script) is { Count: > 0 and <= 256 } words && IsProgram(words[0]) ? words : null;
 
-    /// <summary>The words of a text, without their quotes; null where a shell would do more than that.</summary>
+    /// <summary>Splits text into words and removes quotes. Returns null if the text uses any other shell syntax.</summary>
     public static IReadOnlyList<string>? Split(string script)
     {
         var words = new List<string>();

@@ -2,10 +2,12 @@ using System.Buffers;
 
 namespace Cavra.Actors.CommandAnalysis;
 
-/// <summary>What a program starts elsewhere: on another machine (<c>ssh</c>) or in a container (<c>docker exec</c>, <c>kubectl exec</c>).</summary>
+/// <summary>
+/// Extracts the command that a program runs on another machine (<c>ssh</c>) or in a container (<c>docker exec</c>, <c>kubectl exec</c>).
+/// </summary>
 internal static class RemoteCommand
 {
-    // Letters of OpenSSH's client that take a value, in the same word or the next one.
+    // The OpenSSH client's short options that take a value, either in the same word or in the next one.
     private static readonly SearchValues<char> SshValues = SearchValues.Create("BbcDEeFIiJLlmOoPpQRSWw");
 
     private static readonly string[] LocalPrograms = ["ProxyCommand", "LocalCommand", "KnownHostsCommand"];
@@ -28,10 +30,10 @@ internal static class RemoteCommand
     };
 
     /// <summary>
-    /// The text that ssh hands to the other machine's shell: all words behind the destination, joined. Null without any: then that shell reads its
-    /// input.
+    /// Returns the command that ssh passes to the remote shell: all words after the destination, joined. Returns null if there is none, in
+    /// which case the remote shell reads standard input.
     /// </summary>
-    /// <param name="local">Whether an option starts a program here, or names a file that may.</param>
+    /// <param name="local">Whether an option starts a local program or names a configuration file that could.</param>
     public static ShellWord? OfSsh(IReadOnlyList<ShellWord> arguments, out bool local)
     {
         local = false;
@@ -39,7 +41,7 @@ internal static class RemoteCommand
         for (var i = 0; i < arguments.Count; i++)
         {
             var word = arguments[i];
-            // ssh takes options behind the destination too, up to the first word of the command.
+            // ssh also accepts options after the destination, up to the first word of the command.
             if (!word.Dynamic && word.Text.Length > 1 && word.Text[0] == '-')
             {
                 local |= StartsHere(arguments, ref i);
@@ -54,11 +56,14 @@ internal static class RemoteCommand
         return null;
     }
 
-    /// <summary>The command of <c>docker|podman exec</c> and <c>kubectl|oc exec ... --</c>; empty without one.</summary>
+    /// <summary>
+    /// Returns the command run by <c>docker exec</c>, <c>podman exec</c>, <c>kubectl exec</c> or <c>oc exec</c>, or an empty list if there
+    /// is none.
+    /// </summary>
     public static IReadOnlyList<ShellWord> OfExec(string program, IReadOnlyList<ShellWord> arguments)
     {
         var exec = arguments.TakeWhile(a => a.Text != "exec").Count();
-        // Older ones also take the command right behind the pod.
+        // Older kubectl versions also accept the command directly after the pod name, without `--`.
         if (program is "kubectl" or "oc" && arguments.Skip(exec).Any(a => a.Text == "--"))
             return [.. arguments.Skip(exec).SkipWhile(a => a.Text != "--").Skip(1)];
         var at = exec + 1;

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.CommandAnalysis;
 
-/// <summary>The program that a script names in its first line, <c>#!/bin/bash -e</c>.</summary>
+/// <summary>The interpreter named in a script's shebang line, such as <c>#!/bin/bash -e</c>.</summary>
 public sealed class ScriptInterpreter
 {
     private static readonly HashSet<string> PosixShells =
@@ -8,19 +8,21 @@ public sealed class ScriptInterpreter
 
     private ScriptInterpreter(ImmutableArray<string> argv, string path) => (Argv, Path) = (argv, path);
 
-    /// <summary>What the kernel starts: the path and, where the line has one, a single argument. The script's file comes behind them.</summary>
+    /// <summary>
+    /// The arguments that the kernel executes: the interpreter path and at most one argument. The script's path is appended to them.
+    /// </summary>
     public ImmutableArray<string> Argv { get; }
 
-    /// <summary>The interpreter as written; behind <c>env</c> the name that env looks for.</summary>
+    /// <summary>The interpreter path as written, or the program name that <c>env</c> looks up.</summary>
     public string Path { get; }
 
-    /// <summary>Its name without folders: <c>bash</c>, <c>python3</c>.</summary>
+    /// <summary>The interpreter's name without its directory, such as <c>bash</c> or <c>python3</c>.</summary>
     public string Program => InnerCommands.NameOf(Path);
 
-    /// <summary>Whether the script is one for a POSIX shell or its relatives.</summary>
+    /// <summary>Whether the interpreter is a POSIX-compatible shell.</summary>
     public bool IsShell => PosixShells.Contains(Program);
 
-    /// <summary>The interpreter of a script; null without such a line, which means <c>/bin/sh</c>.</summary>
+    /// <summary>Parses a script's shebang line. Returns null if there is none, which implies <c>/bin/sh</c>.</summary>
     public static ScriptInterpreter? Of(string script)
     {
         if (!script.StartsWith("#!", StringComparison.Ordinal))
@@ -34,7 +36,7 @@ public sealed class ScriptInterpreter
         return new ScriptInterpreter(argv, argv.Length > 1 && InnerCommands.NameOf(argv[0]) == "env" ? BehindEnv(argv[1]) : argv[0]);
     }
 
-    /// <summary>The first word that is neither an option of env nor a variable.</summary>
+    /// <summary>Returns the first <c>env</c> argument that is neither an option nor a variable assignment.</summary>
     private static string BehindEnv(string argument) =>
         argument.Split([' ', '\t'], StringSplitOptions.RemoveEmptyEntries)
             .FirstOrDefault(w => w[0] != '-' && !w.Contains('=', StringComparison.Ordinal)) ?? "env";

@@ -1,12 +1,12 @@
 namespace Cavra.Actors.CommandAnalysis;
 
-/// <summary>What bash adds to a plain shell: <c>[[ ]]</c>, <c>(( ))</c>, arrays and <c>$'...'</c>.</summary>
+/// <summary>Parses bash extensions: <c>[[ ]]</c>, <c>(( ))</c>, arrays and <c>$'...'</c>.</summary>
 internal sealed partial class ScriptReader
 {
     private bool StartsTest() =>
         _text.AsSpan(_at).StartsWith("[[", StringComparison.Ordinal) && (_at + 2 == _text.Length || _text[_at + 2] is ' ' or '\t' or '\n' or '\\');
 
-    /// <summary>Reads <c>[[ ... ]]</c>. Its words are compared and never run; substitutions in them are.</summary>
+    /// <summary>Reads <c>[[ ... ]]</c>. Its words are only compared, but command substitutions inside them do run.</summary>
     private void ReadTest(CommandBuilder command)
     {
         _at += 2;
@@ -31,7 +31,7 @@ internal sealed partial class ScriptReader
         throw new ScriptException("a [[ is not closed");
     }
 
-    /// <summary>Reads the words of <c>name=(...)</c> behind the parenthesis.</summary>
+    /// <summary>Reads the elements of <c>name=(...)</c>, starting after the opening parenthesis.</summary>
     private void ReadArray(string name)
     {
         while (SkipBlanks())
@@ -52,7 +52,10 @@ internal sealed partial class ScriptReader
         throw new ScriptException("an array is not closed");
     }
 
-    /// <summary>Whether a second parenthesis opens here and closes together with the first; otherwise both open subshells.</summary>
+    /// <summary>
+    /// Returns whether a second parenthesis opens at this position and closes together with the first. Otherwise the two parentheses open
+    /// nested subshells.
+    /// </summary>
     private bool IsArithmetic(int at)
     {
         if (at >= _text.Length || _text[at] != '(')
@@ -70,13 +73,13 @@ internal sealed partial class ScriptReader
                 return at + 1 < _text.Length && _text[at + 1] == ')';
         }
 
-        // Not closed at all: reading it says so.
+        // The parentheses are never closed. Treat them as arithmetic so that the reader reports the error.
         return true;
     }
 
     /// <summary>
-    /// Reads arithmetic behind two parentheses. Bash computes with what variables hold, and an index in there may run commands; so the names are
-    /// kept.
+    /// Reads an arithmetic expression after <c>((</c>. Records the variable names, because bash evaluates their values and an array
+    /// subscript in a value can run commands.
     /// </summary>
     private void ReadArithmetic()
     {
@@ -89,7 +92,7 @@ internal sealed partial class ScriptReader
             if (_outermost && _state.Muted == 0 && _state.Contexts.ContainsKey(_at))
             {
                 _state.Contexts[_at] = ScriptContext.Arithmetic;
-                // Where the shell is another program's argument, a mark of one character stands for the template.
+                // When the script is an argument of another program, each template is represented by a one-character marker.
                 _at = TemplateMark.Is(c) ? _at + 1 : _text.IndexOf("}}", _at, StringComparison.Ordinal) + 2;
             }
             else if (c is '$' or '`')
@@ -116,7 +119,7 @@ internal sealed partial class ScriptReader
             Add(new ScriptCommand([], [new ShellWord(ShellScript.Arithmetic), new ShellWord("", Dynamic: true, Uses: _state.TrailSince(first))], []));
     }
 
-    /// <summary>Reads <c>$'...'</c> from its quote on, with the escapes that bash knows.</summary>
+    /// <summary>Reads <c>$'...'</c> starting at the opening quote and decodes bash escape sequences.</summary>
     private void ReadEscapedQuotes(WordBuilder word)
     {
         var text = new StringBuilder();
@@ -130,7 +133,7 @@ internal sealed partial class ScriptReader
 
         if (_at++ >= _text.Length)
             throw new ScriptException("a single quote is not closed");
-        // Bash ends the text at a NUL.
+        // Bash truncates the string at the first NUL.
         var all = text.ToString();
         word.Text.Append(all.AsSpan(0, all.IndexOf('\0', StringComparison.Ordinal) is var end and >= 0 ? end : all.Length));
     }
@@ -154,7 +157,7 @@ internal sealed partial class ScriptReader
         _ => "\\" + c,
     };
 
-    /// <summary>A character by its number, whose digits start at an offset from here; the last digit stays the current character.</summary>
+    /// <summary>Decodes a numeric escape whose digits start at the given offset. Leaves the position on the last digit.</summary>
     private string Number(int offset, int most, int radix)
     {
         var start = _at + offset;
@@ -170,7 +173,7 @@ internal sealed partial class ScriptReader
         return Rune.IsValid((int)Math.Min(value, int.MaxValue)) ? new Rune((int)value).ToString() : "?";
     }
 
-    /// <summary>Templates in an index are computed with, whatever quotes stand around them.</summary>
+    /// <summary>Marks the templates in an array subscript as unsafe, because the shell evaluates a subscript regardless of quoting.</summary>
     private void Forget(int from, int to)
     {
         for (var at = from; _outermost && _state.Contexts.Count > 0 && at < to; at++)

@@ -25,13 +25,14 @@ internal sealed partial class ScriptReader
         SkipBlanks();
         if (operation is "<" or ">" or ">>" && _at + 1 < _text.Length && _text[_at] is '<' or '>' && _text[_at + 1] == '(')
         {
-            // done < <(find ...): the file is what a command prints.
+            // Handle process substitution as a redirection target, as in `done < <(find ...)`.
             _at += 2;
             ReadCommands(End.Parenthesis);
             return;
         }
 
-        // A value that ends a here-document early would make commands of the lines behind it.
+        // Templates are unsafe in a here-document delimiter: a value could end the document early and turn the remaining lines into
+        // commands.
         _state.Muted += operation is "<<" or "<<-" ? 1 : 0;
         var word = ReadWord(out var quotedFrom);
         _state.Muted -= operation is "<<" or "<<-" ? 1 : 0;
@@ -94,7 +95,7 @@ internal sealed partial class ScriptReader
         }
     }
 
-    /// <summary>Reads a text that expands as within double quotes, for the commands that its substitutions run.</summary>
+    /// <summary>Reads text that expands as if it were double-quoted, to find the commands in its substitutions.</summary>
     private void ReadExpansionsOnly()
     {
         while (_at < _text.Length)

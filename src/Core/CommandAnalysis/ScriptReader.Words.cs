@@ -8,7 +8,8 @@ internal sealed partial class ScriptReader
 
     private int _bracketEnd;
 
-    /// <summary>Reads one word. <paramref name="quotedFrom"/> is the length of the text before the first quoting, or -1 without any.</summary>
+    /// <summary>Reads one shell word.</summary>
+    /// <param name="quotedFrom">The offset of the first quote or backslash in the word, or -1 if there is none.</param>
     private ShellWord ReadWord(out int quotedFrom)
     {
         var word = new WordBuilder();
@@ -26,7 +27,8 @@ internal sealed partial class ScriptReader
 
         quotedFrom = first;
         var raw = _text.AsSpan(start, _at - start);
-        // Brace expansion is not POSIX sh everywhere, but where it exists it makes several words. A leading tilde makes one, as "$HOME" does.
+        // Brace expansion is not POSIX, but shells that support it produce several words. A leading tilde produces one word, like
+        // `"$HOME"`.
         if (raw.Contains('{') && raw.Contains('}') && (raw.Contains(',') || raw.IndexOf("..") >= 0))
             word.MarkDynamic(splits: true);
         else if (raw.StartsWith('~'))
@@ -59,7 +61,7 @@ internal sealed partial class ScriptReader
                 word.MarkDynamic(splits: true);
                 break;
             case '*' or '?':
-                // A pattern that starts with text cannot become an option.
+                // A glob pattern that starts with literal text cannot expand to an option.
                 word.MarkDynamic(splits: word.Text.Length == 0);
                 goto default;
             case '[' when ClosesBracket():
@@ -74,8 +76,8 @@ internal sealed partial class ScriptReader
     }
 
     /// <summary>
-    /// Whether a bracket is closed within its word, as patterns are. The place of the next blank or bracket is kept, so that rows of brackets cost
-    /// no more.
+    /// Returns whether a bracket is closed within the same word, which makes it a glob pattern. Caches the position of the next terminator
+    /// so that a run of brackets is scanned only once.
     /// </summary>
     private bool ClosesBracket()
     {
@@ -215,7 +217,7 @@ internal sealed partial class ScriptReader
         word.MarkDynamic(splits, name);
     }
 
-    /// <summary>Reads <c>${...}</c> after the brace; commands in its default value are commands of the script.</summary>
+    /// <summary>Reads <c>${...}</c> after the opening brace. Commands in a default value are recorded as commands of the script.</summary>
     private void ReadParameter(WordBuilder word, bool quoted)
     {
         var start = _at;
@@ -266,7 +268,7 @@ internal sealed partial class ScriptReader
         word.MarkDynamic(splits: false, _state.TrailSince(first));
     }
 
-    /// <summary>Takes <c>NAME=value</c> in front of a command.</summary>
+    /// <summary>Records the word if it is a <c>NAME=value</c> assignment before a command.</summary>
     private bool TakeAssignment(CommandBuilder command, int start, int quotedFrom, ShellWord word)
     {
         var raw = _text.AsSpan(start, _at - start);
@@ -299,7 +301,7 @@ internal sealed partial class ScriptReader
         return true;
     }
 
-    /// <summary>The variable of <c>${name:-default}</c> and its like.</summary>
+    /// <summary>Returns the variable name in a parameter expansion such as <c>${name:-default}</c>.</summary>
     private static string NameIn(string parameter)
     {
         var start = parameter.AsSpan().IndexOfAnyExcept('#', '!') is var at and >= 0 ? at : 0;

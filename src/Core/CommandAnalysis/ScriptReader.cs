@@ -1,6 +1,9 @@
 namespace Cavra.Actors.CommandAnalysis;
 
-/// <summary>Reads the list of commands of one script text: separators, keywords, redirections, here-documents. Words are in the other part.</summary>
+/// <summary>
+/// Parses the commands of a shell script: separators, keywords, redirections and here-documents. Words are parsed in another file of this
+/// partial class.
+/// </summary>
 internal sealed partial class ScriptReader
 {
     private static readonly HashSet<string> Skipped = ["if", "then", "elif", "else", "fi", "while", "until", "do", "done", "{", "}", "!", "time"];
@@ -79,7 +82,7 @@ internal sealed partial class ScriptReader
             throw new ScriptException("a parenthesis is not closed");
     }
 
-    /// <summary>Skips blanks, joined lines and comments; false at the end of the text.</summary>
+    /// <summary>Skips whitespace, line continuations and comments. Returns false at the end of the text.</summary>
     private bool SkipBlanks()
     {
         while (_at < _text.Length)
@@ -97,7 +100,7 @@ internal sealed partial class ScriptReader
         return false;
     }
 
-    /// <summary>Takes one separator; true when it ends the surrounding case item.</summary>
+    /// <summary>Reads one command separator. Returns true if it ends the enclosing case item.</summary>
     private bool ReadSeparator(CommandBuilder command, End end)
     {
         var c = _text[_at++];
@@ -135,7 +138,7 @@ internal sealed partial class ScriptReader
             return;
         }
 
-        // for ((i = 0; ...)) everywhere; elsewhere a plain shell opens two subshells.
+        // `for ((...))` is arithmetic in every shell. Elsewhere, a POSIX shell reads `((` as two subshells.
         if (command.Words.Count == 0 && (command.Discarded || _state.IsBash) && IsArithmetic(_at))
         {
             _at++;
@@ -159,7 +162,7 @@ internal sealed partial class ScriptReader
         ReadCommands(End.Parenthesis);
     }
 
-    /// <summary>Takes one word; true when it is the <c>esac</c> that ends the surrounding case item.</summary>
+    /// <summary>Reads one word of a command. Returns true if it is the <c>esac</c> that ends the enclosing case item.</summary>
     private bool ReadCommandWord(CommandBuilder command, End end)
     {
         var start = _at;
@@ -222,7 +225,9 @@ internal sealed partial class ScriptReader
         return false;
     }
 
-    /// <summary>Reads what follows the keyword <c>function</c>. Dash does not know it and continues with the next line.</summary>
+    /// <summary>
+    /// Reads the header after the <c>function</c> keyword. Dash does not support this keyword and continues with the next line.
+    /// </summary>
     private void ReadFunctionHeader(CommandBuilder command)
     {
         SkipBlanks();
@@ -288,7 +293,10 @@ internal sealed partial class ScriptReader
             _at++;
     }
 
-    /// <summary>What goes into a pipe may hold everything that its command was given; behind a group that is not known.</summary>
+    /// <summary>
+    /// Models a command's piped output, which may contain anything that the command received. The output of a command group may contain
+    /// anything in the script.
+    /// </summary>
     private static ShellWord Output(CommandBuilder command)
     {
         var uses = string.Concat(command.Words.Append(command.Input ?? default).Select(w => TemplateMark.In(w.Text) + " " + w.Uses + " "));
@@ -329,10 +337,10 @@ internal sealed partial class ScriptReader
 
         public HereDocument? Document { get; set; }
 
-        /// <summary>The words are names and values of a loop, not a command.</summary>
+        /// <summary>Whether the words are a loop's variable and values rather than a command.</summary>
         public bool Discarded { get; set; }
 
-        /// <summary>A redirection, <c>time</c> or <c>!</c> comes first, or the first word is quoted.</summary>
+        /// <summary>Whether the command starts with a redirection, <c>time</c>, <c>!</c> or a quoted word.</summary>
         public bool HasPrefix { get; set; }
 
         public bool IsEmpty => Assignments.Count == 0 && Writes.Count == 0 && (Words.Count == 0 || Discarded);

@@ -1,33 +1,38 @@
 namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>
-/// Takes a POSIX shell script apart into simple commands without running anything. It need not know what a script computes, only which programs
-/// it may start; what it cannot tell is marked dynamic or reported, and policy fails closed on both.
+/// Statically parses a POSIX shell script into simple commands to find the programs that it may start. Anything that cannot be determined
+/// is marked as dynamic or reported as an error, and policy fails closed in both cases.
 /// </summary>
 internal static class ShellScript
 {
-    /// <summary>Variables of this prefix are ours: a prologue gives them their value and nothing else may.</summary>
+    /// <summary>The prefix of the variables that Cavra reserves for inputs. Only the generated prologue may assign them.</summary>
     public const string ReservedPrefix = "cavra_input_";
 
-    /// <summary>Stands for <c>[[ ... ]]</c> as a program: what is compared is no command, but bash may compute with it.</summary>
+    /// <summary>
+    /// The pseudo program name for <c>[[ ... ]]</c>. Its operands are not commands, but bash may evaluate them as arithmetic.
+    /// </summary>
     public const string Test = "[[ ]]";
 
-    /// <summary>Stands for <c>((...))</c> as a program, likewise.</summary>
+    /// <summary>The pseudo program name for <c>((...))</c>, whose operands bash evaluates as arithmetic.</summary>
     public const string Arithmetic = "(( ))";
 
-    /// <summary>Whether a shell of that name reads <c>[[</c> and <c>((</c>.</summary>
+    /// <summary>Returns whether the named shell supports <c>[[</c> and <c>((</c>.</summary>
     public static bool IsBash(string? program) => program is "bash" or "rbash" or "zsh" or "ksh" or "mksh";
 
     public static ParsedScript Parse(string script, bool isBash = false)
     {
         var state = new ScriptState { IsBash = isBash };
         var error = Read(script, state);
-        // The reader takes a carriage return for a blank, but a shell does not, so the block structure would be a guess.
+        // The reader treats a carriage return as whitespace but a shell does not, so the block structure is unreliable if the script has
+        // one.
         var commands = state.Tracker.Resolve(state.Commands, isParsed: error is null && !script.Contains('\r', StringComparison.Ordinal));
         return new ParsedScript(commands, state.Functions, error) { Assigned = state.Assigned };
     }
 
-    /// <summary>The contexts of the given positions; <see cref="ScriptContext.Other"/> for all when the script cannot be read.</summary>
+    /// <summary>
+    /// Returns the quoting context at each position. Every position gets <see cref="ScriptContext.Other"/> if the script cannot be parsed.
+    /// </summary>
     public static IReadOnlyDictionary<int, ScriptContext> Contexts(string script, IEnumerable<int> positions, bool isBash = false)
     {
         var state = new ScriptState { IsBash = isBash };

@@ -1,23 +1,23 @@
 namespace Cavra.Actors.CommandAnalysis;
 
-/// <summary>One word of a command after quoting is taken off.</summary>
-/// <param name="Text">The literal text; for a dynamic word only the literal pieces of it.</param>
-/// <param name="Dynamic">Whether part of it is known only when it runs (variable, substitution, pattern).</param>
-/// <param name="Splits">Whether it may become several words or none (an unquoted expansion).</param>
-/// <param name="Uses">What the computed part is made of, where that was asked for: names of variables and texts of substitutions, by blanks.</param>
+/// <summary>One word of a command after quote removal.</summary>
+/// <param name="Text">The literal text. For a dynamic word, only its literal parts.</param>
+/// <param name="Dynamic">Whether part of the word is known only at run time (a variable, substitution or glob pattern).</param>
+/// <param name="Splits">Whether the word may expand to several words or none (an unquoted expansion).</param>
+/// <param name="Uses">The space-separated variable names and substitution texts that the dynamic part depends on, if tracked.</param>
 internal readonly record struct ShellWord(string Text, bool Dynamic = false, bool Splits = false, string? Uses = null)
 {
-    /// <summary>For a word that is exactly <c>$name</c> or <c>"$name"</c>: the name.</summary>
+    /// <summary>The variable name if the word is exactly <c>$name</c> or <c>"$name"</c>; otherwise null.</summary>
     public string? Variable { get; init; }
 
-    /// <summary>Several words as the one text that programs such as ssh and watch make of them.</summary>
+    /// <summary>Joins words into a single command string, as ssh and watch do.</summary>
     public static ShellWord Join(IEnumerable<ShellWord> words)
     {
         var all = words.ToList();
         return new ShellWord(string.Join(' ', all.Select(w => w.Text)), all.Exists(w => w.Dynamic), Uses: UsesOf(all));
     }
 
-    /// <summary>What all the words are made of.</summary>
+    /// <summary>Returns the combined dependencies of the words, or null if they have none.</summary>
     public static string? UsesOf(IEnumerable<ShellWord> words)
     {
         var uses = string.Join(' ', words.Select(w => w.Uses).Where(u => u is not null));
@@ -26,37 +26,37 @@ internal readonly record struct ShellWord(string Text, bool Dynamic = false, boo
 }
 
 /// <summary>A simple command found in a script.</summary>
-/// <param name="Assignments">Names assigned in front of it.</param>
-/// <param name="Words">Program and arguments; may be empty for a bare assignment.</param>
-/// <param name="Writes">Files that it is redirected to.</param>
-/// <param name="Input">The words that its standard input is made of, as far as the script says: a here-string, or the command before a pipe.</param>
+/// <param name="Assignments">The names of the variables assigned before the command.</param>
+/// <param name="Words">The program and its arguments. Empty for a bare assignment.</param>
+/// <param name="Writes">The files that output is redirected to.</param>
+/// <param name="Input">The source of standard input, if the script shows it: a here-string or the command before a pipe.</param>
 internal sealed record ScriptCommand(IReadOnlyList<string> Assignments, IReadOnlyList<ShellWord> Words, IReadOnlyList<ShellWord> Writes,
     ShellWord? Input = null)
 {
-    /// <summary>The here-document that it reads, or null.</summary>
+    /// <summary>The here-document that the command reads, or null.</summary>
     public HereDocument? Document { get; init; }
 
-    /// <summary>The functions that it can call.</summary>
+    /// <summary>The shell functions that the command can call.</summary>
     public FunctionScope Scope { get; init; } = new([], null);
 
-    /// <summary>In <see cref="ShellWord.Uses"/>: it may be made of anything in the script.</summary>
+    /// <summary>The <see cref="ShellWord.Uses"/> value for a word that may depend on anything in the script.</summary>
     public const string Anything = "?";
 }
 
-/// <summary>A here-document. Its text follows the command's line, so it is filled in when the command has been read already.</summary>
+/// <summary>A here-document. Its body follows the command's line, so it is filled in after the command has been parsed.</summary>
 internal sealed class HereDocument
 {
-    /// <summary>What its text is computed from, as in <see cref="ShellWord.Uses"/>; null for constant text.</summary>
+    /// <summary>The dependencies of the body, in the format of <see cref="ShellWord.Uses"/>, or null for constant text.</summary>
     public string? Uses { get; set; }
 }
 
-/// <summary>Where in a script a template stands.</summary>
+/// <summary>The quoting context of a template within a shell script.</summary>
 internal enum ScriptContext
 {
-    /// <summary>Anywhere but the next four: comments, here-documents, backquotes, parameter expansions.</summary>
+    /// <summary>Any other context, such as a comment, here-document, backquotes or parameter expansion.</summary>
     Other,
 
-    /// <summary>Outside quotes, where a word may stand.</summary>
+    /// <summary>Outside quotes, where a word is expected.</summary>
     Plain,
 
     /// <summary>Inside double quotes.</summary>
@@ -65,16 +65,16 @@ internal enum ScriptContext
     /// <summary>Inside single quotes.</summary>
     SingleQuoted,
 
-    /// <summary>In <c>$((...))</c> or bash's <c>((...))</c>, where the shell computes.</summary>
+    /// <summary>Inside <c>$((...))</c> or bash's <c>((...))</c>, where the shell evaluates arithmetic.</summary>
     Arithmetic,
 }
 
-/// <summary>A script taken apart.</summary>
-/// <param name="Commands">Every simple command, nested ones included.</param>
-/// <param name="Functions">Functions that the script defines itself.</param>
-/// <param name="Error">Why it could not be taken apart completely, or null. Its readers must then fail closed.</param>
+/// <summary>The result of parsing a shell script.</summary>
+/// <param name="Commands">Every simple command, including nested ones.</param>
+/// <param name="Functions">The functions that the script defines.</param>
+/// <param name="Error">The reason why parsing was incomplete, or null. Callers must fail closed if it is set.</param>
 internal sealed record ParsedScript(IReadOnlyList<ScriptCommand> Commands, IReadOnlySet<string> Functions, string? Error)
 {
-    /// <summary>What variables are set to, loops included.</summary>
+    /// <summary>The values assigned to variables, including loop variables.</summary>
     public IReadOnlyList<(string Name, ShellWord Value)> Assigned { get; init; } = [];
 }

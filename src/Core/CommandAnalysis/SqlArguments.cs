@@ -2,7 +2,7 @@ using Cavra.Actors.CommandAnalysis.Sql;
 
 namespace Cavra.Actors.CommandAnalysis;
 
-/// <summary>Finds the SQL in the arguments of database clients, with any options, so that policy rules can match it.</summary>
+/// <summary>Finds the SQL in a database client's arguments, whatever options are used, so that policy rules can match it.</summary>
 internal static class SqlArguments
 {
     private static readonly HashSet<string> None = [];
@@ -12,7 +12,8 @@ internal static class SqlArguments
     private static readonly Syntax ClickHouse = new(SqlDialect.MySql, 'q', "dfhu", ["query"], ["queries-file"]);
     private static readonly Syntax Sqlite = new(SqlDialect.Sqlite, '\0', "", ["cmd"], ["init"]);
 
-    /// <summary>The kinds of statement given to a client; <paramref name="hidden"/> says why when some cannot be seen.</summary>
+    /// <summary>Returns the kinds of SQL statement passed to a database client.</summary>
+    /// <param name="hidden">The reason why some SQL cannot be inspected, or null if all of it is visible.</param>
     public static IReadOnlySet<string> Find(string program, IReadOnlyList<ShellWord> arguments, bool inScript, out string? hidden)
     {
         hidden = null;
@@ -48,7 +49,8 @@ internal static class SqlArguments
             else if (option == OptionKind.Sql && i + 1 < arguments.Count)
                 texts.Add(arguments[i + 1]);
             else if (syntax == Sqlite && i > 0 && !word.Text.StartsWith('-'))
-                texts.Add(word with { Dynamic = false }); // A computed operand is usually the database file.
+                // A computed operand is usually the database file, so do not report it as dynamic SQL.
+                texts.Add(word with { Dynamic = false });
         }
 
         return texts;
@@ -70,8 +72,9 @@ internal static class SqlArguments
         File,
     }
 
+    /// <summary>Describes the options through which a database client accepts SQL.</summary>
     /// <param name="SqlLetter">The short option that takes SQL.</param>
-    /// <param name="ValueLetters">Other short options that take a value, which ends a group such as <c>-Atc</c>.</param>
+    /// <param name="ValueLetters">Other short options that take a value and so end a cluster such as <c>-Atc</c>.</param>
     private sealed record Syntax(SqlDialect Dialect, char SqlLetter, string ValueLetters, string[] SqlOptions, string[] FileOptions)
     {
         /// <summary>Classifies an argument, and returns the option's value if the same argument holds it.</summary>
@@ -85,7 +88,9 @@ internal static class SqlArguments
                 : (argument[at] == 'f' && Dialect == SqlDialect.Postgres ? OptionKind.File : OptionKind.Other, null);
         }
 
-        /// <summary>The clients accept abbreviations. MySQL also accepts underscores and the prefix <c>loose-</c>.</summary>
+        /// <summary>
+        /// Classifies a long option. The clients accept abbreviations, and MySQL also accepts underscores and the prefix <c>loose-</c>.
+        /// </summary>
         private (OptionKind Kind, string? Value) ReadLongOption(string[] parts)
         {
             var name = parts[0].Replace('_', '-').Replace("loose-", "", StringComparison.Ordinal);

@@ -4,8 +4,8 @@ using Cavra.Actors.CommandAnalysis.Sql;
 namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>
-/// Finds the kinds of statement that policy rules match, wherever they occur in a text. Comments and strings are skipped, except for strings that
-/// hold code and for text whose quoting is ambiguous.
+/// Finds the kinds of SQL statement that policy rules match, wherever they occur in a text. Comments and strings are skipped, except for
+/// strings that hold code and for text whose quoting is ambiguous.
 /// </summary>
 internal static partial class SqlStatements
 {
@@ -19,7 +19,7 @@ internal static partial class SqlStatements
 
     private const int MaxDepth = 8;
 
-    /// <summary>Every kind.</summary>
+    /// <summary>All statement kinds that a rule can match.</summary>
     public static readonly IReadOnlySet<string> All =
         new HashSet<string>([DropDatabase, Drop, Truncate, Delete, UpdateAll, Program, ClientEscape], StringComparer.Ordinal);
 
@@ -35,8 +35,8 @@ internal static partial class SqlStatements
     ];
 
     /// <summary>
-    /// Whether a text consists of queries without an obvious write. This is no proof: such a text may start where only reading is allowed, but a
-    /// person must approve it unless <see cref="ReadOnlySqlParser"/> accepts it.
+    /// Returns whether a text consists of queries without an obvious write. This is only a heuristic: a read-only allow list entry accepts
+    /// such a text, but it needs manual approval unless <see cref="ReadOnlySqlParser"/> also accepts it.
     /// </summary>
     public static bool LooksLikeQuery(string sql, SqlDialect dialect)
     {
@@ -50,7 +50,7 @@ internal static partial class SqlStatements
             && !tokens.Exists(t => t.Kind == SqlTokenKind.Word && WritingWords.Contains(t.Text));
     }
 
-    /// <summary>Adds the kinds of statement in a text to a set.</summary>
+    /// <summary>Adds the kinds of statement found in a SQL text to a set.</summary>
     public static void Collect(string sql, SqlDialect dialect, HashSet<string> kinds)
     {
         var tokens = SqlTokenizer.Tokenize(sql, dialect);
@@ -75,7 +75,7 @@ internal static partial class SqlStatements
             && !line.Contains("program", StringComparison.OrdinalIgnoreCase) && !line.AsSpan().ContainsAny('`', '|');
     }
 
-    /// <summary>Lists words, semicolons and opening parentheses, including those in function bodies and dynamic SQL.</summary>
+    /// <summary>Collects the words, semicolons and opening parentheses of a text, including those in function bodies and dynamic SQL.</summary>
     private static void AddWords(SqlTokens tokens, SqlDialect dialect, int depth, List<string> words, HashSet<string> kinds)
     {
         var areStringsCode = depth > 0;
@@ -91,7 +91,7 @@ internal static partial class SqlStatements
             else if (token.Kind == SqlTokenKind.ClientCommand && depth > 0)
                 words.AddRange(SplitWords(token.Text));
             else if (isCode && depth >= MaxDepth)
-                kinds.Add(ClientEscape); // Too deeply nested to read, so it is denied like a client escape.
+                kinds.Add(ClientEscape); // The code is nested too deeply to analyze, so deny it like a client escape.
             else if (isCode)
                 AddWords(SqlTokenizer.Tokenize(token.Text, dialect), dialect, depth + 1, words, kinds);
             previous = token;
@@ -102,7 +102,7 @@ internal static partial class SqlStatements
 
     private static void CollectFromWords(List<string> words, SqlDialect dialect, HashSet<string> kinds)
     {
-        // Backwards, so that one pass knows whether SET and WHERE follow in the statement.
+        // Iterate backward so that a single pass knows whether SET and WHERE follow in the statement.
         var (hasSet, hasWhere) = (false, false);
         for (var i = words.Count - 1; i >= 0; i--)
         {

@@ -4,10 +4,10 @@ using Cavra.Actors.CommandAnalysis.Reading;
 namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>
-/// What a command tells its program to do, and with what: <c>delete</c> and <c>pod web-1</c> in <c>kubectl -n shop delete pod web-1</c>.
+/// A command's subcommand and its operands, such as <c>delete</c> and <c>pod web-1</c> in <c>kubectl -n shop delete pod web-1</c>.
 /// </summary>
-/// <param name="Verb">The subcommand. Null when there is none, or when the program may do more than the subcommand says.</param>
-/// <param name="Operands">The words behind it that are no options.</param>
+/// <param name="Verb">The subcommand. Null if there is none, or if the program may do more than the subcommand indicates.</param>
+/// <param name="Operands">The non-option arguments after the subcommand.</param>
 internal sealed record Subcommand(ShellWord? Verb, IReadOnlyList<ShellWord> Operands)
 {
     private static readonly string[] Kubernetes =
@@ -16,8 +16,8 @@ internal sealed record Subcommand(ShellWord? Verb, IReadOnlyList<ShellWord> Oper
     private static readonly string[] Redis =
         ["-h", "-p", "-s", "-a", "-u", "-n", "-r", "-i", "-t", "--user", "--pass", "--sni", "--cacert", "--cacertdir", "--cert", "--key"];
 
-    // Options that take the next word, as far as they may stand before a subcommand. One that says which machine or configuration is changed, such as
-    // systemctl -H, is left out: its value then counts as the subcommand, which no allow-list has.
+    // Options that take the next word as a value and may precede a subcommand. Options that select another machine or configuration, such
+    // as `systemctl -H`, are deliberately omitted. Their value is then parsed as the subcommand, which matches no allow list entry.
     private static readonly FrozenDictionary<string, string[]> ValueOptions = new Dictionary<string, string[]>(StringComparer.Ordinal)
     {
         ["kubectl"] = Kubernetes,
@@ -28,20 +28,20 @@ internal sealed record Subcommand(ShellWord? Verb, IReadOnlyList<ShellWord> Oper
         ["apt-get"] = ["-t", "--target-release"],
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
-    /// <summary>Whether the program's options before a subcommand are known.</summary>
+    /// <summary>Returns whether the options that may precede this program's subcommand are known.</summary>
     public static bool Knows(string program) => program is "curl" or "nginx" or "shutdown" || ValueOptions.ContainsKey(program);
 
-    /// <summary>Whether a word could be the name of a subcommand, and so may stand in an entry of the allow-list as it is.</summary>
+    /// <summary>Returns whether a word is a plausible subcommand name that can be written unquoted in an allow list entry.</summary>
     public static bool IsNameOfOne(string word) =>
         word.Length is > 0 and <= 40 && char.IsAsciiLetter(word[0]) && word.All(c => char.IsAsciiLetterOrDigit(c) || c == '-');
 
-    /// <summary>Takes the arguments of a program apart.</summary>
+    /// <summary>Extracts the subcommand and its operands from a program's arguments.</summary>
     public static Subcommand Of(string program, IReadOnlyList<ShellWord> arguments) => program switch
     {
         "curl" => CurlRequest.SubcommandOf(arguments),
         "nginx" => OfNginx(arguments),
         "shutdown" => new Subcommand(Restart.Fit(arguments, out _) == ReadingFit.Reads ? new ShellWord("reboot") : null, []),
-        // Redis reads the names of its commands in any case.
+        // Redis command names are case-insensitive.
         "redis-cli" when OfWords(program, arguments) is { Verb: { Dynamic: false } verb } found =>
             found with { Verb = verb with { Text = verb.Text.ToLowerInvariant() } },
         _ => OfWords(program, arguments),
@@ -63,7 +63,10 @@ internal sealed record Subcommand(ShellWord? Verb, IReadOnlyList<ShellWord> Oper
         return words.Count == 0 ? new Subcommand(null, []) : new Subcommand(words[0], words[1..]);
     }
 
-    /// <summary>The signal of <c>nginx -s reload</c>. With <c>-g</c> it would load what the command says.</summary>
+    /// <summary>
+    /// Uses the signal in <c>nginx -s reload</c> as the subcommand. <c>-g</c> is not accepted because it loads configuration from the
+    /// command line.
+    /// </summary>
     private static Subcommand OfNginx(IReadOnlyList<ShellWord> arguments) =>
         NginxSignal.Fit(arguments, out var read) == ReadingFit.Reads ? new Subcommand(read.Values("s").Single(), []) : new Subcommand(null, []);
 

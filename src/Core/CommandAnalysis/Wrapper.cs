@@ -2,12 +2,12 @@ using System.Collections.Frozen;
 
 namespace Cavra.Actors.CommandAnalysis;
 
-/// <summary>A program that runs another one given in its arguments.</summary>
-/// <param name="ValueOptions">Options that take the next word as value.</param>
-/// <param name="Operands">Words before the inner command that are not options (the duration of <c>timeout</c>).</param>
-/// <param name="Assignments">Whether <c>NAME=value</c> words may stand before the inner command (<c>env</c>).</param>
-/// <param name="AppendsUnknown">Whether it adds arguments that are known only when it runs (<c>xargs</c>).</param>
-/// <param name="QueryOptions">Options that make it print only (<c>command -v</c>).</param>
+/// <summary>Describes a program that runs another command given in its arguments.</summary>
+/// <param name="ValueOptions">Options that take the next word as their value.</param>
+/// <param name="Operands">The number of non-option arguments before the inner command, such as the duration of <c>timeout</c>.</param>
+/// <param name="Assignments">Whether <c>NAME=value</c> arguments may precede the inner command (<c>env</c>).</param>
+/// <param name="AppendsUnknown">Whether the program appends arguments that are known only at run time (<c>xargs</c>).</param>
+/// <param name="QueryOptions">Options with which the program prints information instead of running a command (<c>command -v</c>).</param>
 internal sealed record Wrapper(
     string[] ValueOptions,
     int Operands = 0,
@@ -57,12 +57,11 @@ internal sealed record Wrapper(
         ["toybox"] = new([]),
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
-    /// <summary>The wrapper of that name, or null.</summary>
+    /// <summary>Returns the syntax of the wrapper with this name, or null if the program is not a known wrapper.</summary>
     public static Wrapper? Find(string program) => Known.GetValueOrDefault(program);
 
-    /// <summary>
-    /// Index of the inner program among the arguments, or -1 without one. <paramref name="assigned"/> are the variables set on the way.
-    /// </summary>
+    /// <summary>Returns the index of the inner program in the arguments, or -1 if there is none.</summary>
+    /// <param name="assigned">The names of the variables that are set before the inner program.</param>
     public int InnerIndex(IReadOnlyList<ShellWord> arguments, out List<string> assigned)
     {
         assigned = [];

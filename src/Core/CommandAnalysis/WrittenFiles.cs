@@ -4,15 +4,15 @@ using Cavra.Actors.CommandAnalysis.Reading;
 namespace Cavra.Actors.CommandAnalysis;
 
 /// <summary>
-/// The files that a command writes or removes, for programs that are known to touch no others. An entry of the allow-list with <c>writes</c> lets
-/// them do just that. A program without a row, an option that its row does not name, and a path that does not say by itself where it leads count as
-/// unknown.
+/// Determines the files that a command writes or removes, for programs that are known to touch no others. An allow list entry with
+/// <c>writes</c> permits only such commands. The files are unknown if the program or an option is unlisted, or if a path is not absolute
+/// and normalized.
 /// </summary>
 internal static class WrittenFiles
 {
     private static readonly FrozenDictionary<string, Row> Table = new Dictionary<string, Row>(StringComparer.Ordinal)
     {
-        // -t and -d are left out: with them the last word is not what is written.
+        // Exclude `-t` and `-d`, with which the last argument is not the destination.
         ["install"] = new(new("bCDpTv =gmo", "* *", Code: GivesNoRights), r => r.Operands[1..]),
         ["cp"] = new(new("abdfiLnPpRrTuvx", "* *"), r => r.Operands[1..]),
         ["mv"] = new(new("bfnTuv", "* *"), r => r.Operands),
@@ -23,7 +23,7 @@ internal static class WrittenFiles
         ["tar"] = new(new("czjJvpa =fC --exclude=", "* ...", Requires: "c", Code: CreatesOneArchive), r => r.Values("f")),
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
-    /// <summary>Their whole paths; none when they are not known.</summary>
+    /// <summary>Returns the absolute paths that the command writes or removes, or an empty list if they are unknown.</summary>
     public static IReadOnlyList<string> Of(string program, IReadOnlyList<ShellWord> arguments)
     {
         if (!Table.TryGetValue(program, out var row) || row.Form.Fit(arguments, out var read) != ReadingFit.Reads)
@@ -35,12 +35,18 @@ internal static class WrittenFiles
     private static bool IsWhole(string path) =>
         path.StartsWith('/') && path.TrimEnd('/').Split('/').Skip(1).All(part => part is not ("" or "." or ".."));
 
-    /// <summary>A mode with setuid or setgid would make a program that others start as its owner.</summary>
+    /// <summary>
+    /// Returns whether every <c>-m</c> mode is numeric and has no special bits. A setuid or setgid bit would let other users run the file
+    /// as its owner.
+    /// </summary>
     private static bool GivesNoRights(ReadingArguments read) =>
         read.Values("m").All(m => m is { Dynamic: false, Text: { Length: 3 } or { Length: 4 } } && m.Text.TrimStart('0').Length <= 3
             && m.Text.All(char.IsAsciiDigit));
 
-    /// <summary>A first argument without a dash would be a cluster of old-style options, which can name a program.</summary>
+    /// <summary>
+    /// Returns whether tar creates exactly one archive. Rejects a first argument without a dash, because old-style options can name a
+    /// program.
+    /// </summary>
     private static bool CreatesOneArchive(ReadingArguments read) => read.All[0].Text.StartsWith('-') && read.Values("f").Count() == 1;
 
     private static bool IsPlainEdit(ReadingArguments read) =>
@@ -49,7 +55,8 @@ internal static class WrittenFiles
 
     private static IEnumerable<ShellWord> EditedFiles(ReadingArguments read) => read.Values("e").Any() ? read.Operands : read.Operands.Skip(1);
 
-    /// <param name="Form">How the program is called when the files are known.</param>
-    /// <param name="Files">Which of its words they are.</param>
+    /// <summary>Describes how a program names the files that it writes.</summary>
+    /// <param name="Form">The invocations for which the written files are known.</param>
+    /// <param name="Files">Selects the arguments that name those files.</param>
     private sealed record Row(ReadingCommand Form, Func<ReadingArguments, IEnumerable<ShellWord>> Files);
 }

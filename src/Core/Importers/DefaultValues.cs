@@ -4,15 +4,16 @@ using Cavra.Actors.CommandAnalysis;
 namespace Cavra.Actors.Importers;
 
 /// <summary>
-/// Other tools put an input's value into the text of a script, where a shell then removes quotes and fills in variables. Here a value stays data, so
-/// a default is written as the shell would have left it; where only a shell can work it out, a person gives the value.
+/// Adjusts imported input defaults. Other tools paste a value into the script, where the shell removes quotes and expands variables. Cavra
+/// passes values as data, so each default is rewritten to the shell's result. If only a shell can compute that result, the input becomes
+/// required.
 /// </summary>
 internal static class DefaultValues
 {
     private static readonly SearchValues<char> Active = SearchValues.Create("'\"\\$`*;|&<>");
     private static readonly SearchValues<char> ActiveInText = SearchValues.Create("\"\\$`");
 
-    /// <summary>Settles the defaults once all scripts are read.</summary>
+    /// <summary>Normalizes the default of every input. Call this after all scripts have been read.</summary>
     internal static void Settle(RunbookDraft draft)
     {
         foreach (var input in draft.Inputs.Where(i => i is { Type: null, Default.Length: > 0 })) Settle(input, draft);
@@ -20,7 +21,7 @@ internal static class DefaultValues
             if (list.Defaults.Any(v => IsHome(v) || v.AsSpan().ContainsAny(Active))) AskFor(list, string.Join(' ', list.Defaults), draft);
     }
 
-    // Ansible's modules know the home folder too.
+    // Ansible modules expand the home directory too, not only shells.
     private static bool IsHome(string value) =>
         value is "~" or ['~', '/', ..] or ['$', 'H', 'O', 'M', 'E', ..] or ['$', '{', 'H', 'O', 'M', 'E', '}', ..];
 
@@ -37,7 +38,7 @@ internal static class DefaultValues
         {
             AskFor(input, value, draft);
         }
-        // Options or paths. Other words may be one text, such as a reason.
+        // Report only values that look like several options or paths. Other multi-word values may be a single string, such as a reason.
         else if (input.IsBare && (value.Contains(" -", StringComparison.Ordinal) || value.Contains(" /", StringComparison.Ordinal)))
         {
             draft.Open(

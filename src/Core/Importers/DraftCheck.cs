@@ -5,18 +5,18 @@ using Cavra.Actors.Runbooks.Model;
 namespace Cavra.Actors.Importers;
 
 /// <summary>
-/// Writes a draft until the runbook loader finds it good. What the loader refuses is restricted or taken out, and named, so that each rule stands in
-/// one place.
+/// Repairs a draft until the runbook loader accepts it. Each part that the loader rejects is restricted or removed and then reported, so
+/// the validation rules exist only in the loader.
 /// </summary>
 internal static partial class DraftCheck
 {
     private const string Harmless = "[A-Za-z0-9_.,/:@%+-]*";
 
-    // Each round settles every problem that the loader reports, which is up to fifty.
+    // Each round fixes all the problems that the loader reports, and the loader reports at most 50.
     private const int MaxRounds = 100;
 
-    /// <summary>The runbook's text.</summary>
-    /// <exception cref="ImportException">It is over a limit of runbooks.</exception>
+    /// <summary>Repairs the draft and returns the runbook's YAML.</summary>
+    /// <exception cref="ImportException">The draft exceeds a runbook limit.</exception>
     internal static string Settle(RunbookDraft draft)
     {
         IReadOnlyList<RunbookProblem> problems = [];
@@ -43,7 +43,7 @@ internal static partial class DraftCheck
                     $"the runbook would be larger than {RunbookLoader.MaxBytes >> 10} KiB; split the file and import each part");
     }
 
-    /// <summary>Whether something could be done about the problem.</summary>
+    /// <summary>Tries to fix a loader problem by changing the draft. Returns whether the draft changed.</summary>
     private static bool Settle(RunbookDraft draft, RunbookProblem problem, HashSet<int> steps)
     {
         if (Place().Match(problem.Path) is not { Success: true } place) return false;
@@ -85,7 +85,7 @@ internal static partial class DraftCheck
         return true;
     }
 
-    /// <summary>Where a value stands in code, only one that cannot become code may come.</summary>
+    /// <summary>Restricts the inputs named in a loader error to safe characters, so that a value used in code cannot inject code.</summary>
     private static bool Restrict(RunbookDraft draft, string message, DraftStep step)
     {
         var isRestricted = false;

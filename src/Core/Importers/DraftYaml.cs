@@ -3,7 +3,9 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Importers;
 
-/// <summary>Writes a draft as its author would: plain words without quotes, scripts as blocks, an empty line between steps.</summary>
+/// <summary>
+/// Writes a draft as YAML in a hand-written style: unquoted plain strings, block scalars for scripts and a blank line between steps.
+/// </summary>
 internal sealed partial class DraftYaml
 {
     private static readonly HashSet<string> NotText = new(StringComparer.OrdinalIgnoreCase)
@@ -24,7 +26,8 @@ internal sealed partial class DraftYaml
 
     private DraftYaml(bool withPoints) => _withPoints = withPoints;
 
-    /// <param name="withPoints">Whether the open points are in it; with them no loader takes it.</param>
+    /// <summary>Returns the draft as YAML.</summary>
+    /// <param name="withPoints">Whether to include the open points. The loader rejects a runbook that has any.</param>
     internal static string Write(RunbookDraft draft, bool withPoints)
     {
         var yaml = new DraftYaml(withPoints);
@@ -41,7 +44,7 @@ internal sealed partial class DraftYaml
         return yaml._text.ToString();
     }
 
-    /// <summary>What all steps have in common stands at the top.</summary>
+    /// <summary>Returns the hosts and rollout if all steps share them, so that they can be written once at the top level.</summary>
     private static (string? Hosts, DraftRollout? Rollout) Shared(RunbookDraft draft)
     {
         if (draft.Steps.Exists(s => s.Group is not null)) return default;
@@ -179,7 +182,7 @@ internal sealed partial class DraftYaml
     private void Field(string indent, string name, string value) =>
         _text.Append(indent).Append(name).Append(": ").Append(Value(value, new string(' ', indent.Length + 2))).Append('\n');
 
-    /// <summary>A value that a line break at its end would change.</summary>
+    /// <summary>Formats a value so that YAML neither adds nor removes a trailing line break.</summary>
     private static string Exact(string text, string indent)
     {
         if (text.EndsWith("\n\n", StringComparison.Ordinal) || text.Contains('\r', StringComparison.Ordinal)) return Word(text);
@@ -187,7 +190,7 @@ internal sealed partial class DraftYaml
         return value.StartsWith("|\n", StringComparison.Ordinal) && !text.EndsWith('\n') ? "|-" + value[1..] : value;
     }
 
-    /// <summary>A text of several lines as a block, any other as a word.</summary>
+    /// <summary>Formats multi-line text as a block scalar and other text as an inline scalar.</summary>
     private static string Value(string text, string indent)
     {
         var lines = text.ReplaceLineEndings("\n").TrimEnd('\n').Split('\n');
@@ -196,7 +199,7 @@ internal sealed partial class DraftYaml
         return "|\n" + string.Join('\n', lines.Select(l => l.Length == 0 ? l : indent + l));
     }
 
-    /// <summary>One line; quoted unless everybody reads it as text.</summary>
+    /// <summary>Formats text on one line, quoted unless every YAML parser reads it as a string.</summary>
     private static string Word(string text)
     {
         if (PlainWords().IsMatch(text) && !NotText.Contains(text)) return text;
@@ -218,7 +221,7 @@ internal sealed partial class DraftYaml
 
     private static bool IsSpecial(char c) => char.IsControl(c) || c is '\u2028' or '\u2029' or '\uFEFF';
 
-    /// <summary>One line of at most so many characters.</summary>
+    /// <summary>Collapses text to a single line and truncates it to the maximum length.</summary>
     private static string Line(string text, int most)
     {
         var line = string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));

@@ -15,7 +15,7 @@ internal static class ImportDialect
     // JSON has no aliases, so the file size limits the number of nodes. An AWX export can have hundreds of thousands.
     private static readonly JsonTreeOptions JsonOptions = new(new JsonReaderOptions { MaxDepth = MaxDepth });
 
-    /// <summary>Whether the text starts like a JSON object. YAML files rarely start with a brace and a quoted key.</summary>
+    /// <summary>Returns whether the text starts like a JSON object. YAML files rarely start with a brace and a quoted key.</summary>
     internal static bool IsJson(string text) =>
         text.AsSpan().TrimStart() is ['{', .. var rest] && rest.TrimStart() is ['"' or '}', ..];
 
@@ -56,7 +56,7 @@ internal static class ImportDialect
 
     private static ImportException ConvertSyntaxError(string text, Exception cause)
     {
-        // The runbook loader explains how to fix the error.
+        // Prefer the runbook loader's message, which explains how to fix the error.
         if (Encoding.UTF8.GetByteCount(text) <= RunbookLoader.MaxBytes && RunbookLoader.OwnProblems(text) is [{ Path: "" } problem])
             return new ImportException(ImportException.Malformed, problem.Line, $"invalid YAML: {problem.Message}");
         var line = cause is YamlException yamlError ? (int)yamlError.Start.Line : 0;

@@ -1,10 +1,10 @@
 namespace Cavra.Actors.Importers;
 
-/// <summary>What is made of a file that holds many jobs.</summary>
-/// <param name="Files">Runbooks, and what belongs to them.</param>
-/// <param name="Missing">The parts that they do not have, in the order of the file.</param>
-/// <param name="Next">Commands that a person runs in the folder before the runbooks can be stored.</param>
+/// <summary>The result of importing a file that contains several jobs.</summary>
+/// <param name="Files">The runbooks and their supporting files.</param>
+/// <param name="Missing">The parts that were not imported, in source order.</param>
+/// <param name="Next">The commands that the user must run in the folder before the runbooks can be saved.</param>
 internal sealed record ImportedFolder(IReadOnlyList<ImportedFile> Files, IReadOnlyList<MissingPart> Missing, IReadOnlyList<string> Next);
 
-/// <summary>A file to write.</summary>
+/// <summary>A generated file to write to the output folder.</summary>
 internal sealed record ImportedFile(string Name, string Text);

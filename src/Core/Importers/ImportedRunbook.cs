@@ -5,20 +5,19 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers;
 
-/// <summary>A runbook that is made of another tool's file, and the parts of that file which it does not have.</summary>
-/// <param name="Text">The runbook, good for the loader.</param>
-/// <param name="Missing">The parts, in the order of the file.</param>
-/// <param name="Uses">Runbooks that it uses. Nobody has looked whether they exist.</param>
+/// <summary>A runbook converted from another tool's file, with the parts that could not be converted.</summary>
+/// <param name="Text">The runbook's YAML, validated by the loader.</param>
+/// <param name="Missing">The parts that were not imported, in source order.</param>
+/// <param name="Uses">The IDs of the runbooks that it uses. Their existence is not checked.</param>
 internal sealed record ImportedRunbook(string Text, IReadOnlyList<MissingPart> Missing, IReadOnlyList<string> Uses)
 {
-    /// <summary>Largest file, in bytes.</summary>
+    /// <summary>The maximum size of a file to import, in bytes.</summary>
     internal const int MaxBytes = 8 << 20;
 
-    /// <summary>Reads a file; its format is found by the content.</summary>
-    /// <param name="file">Its name, for titles and comments.</param>
-    /// <param name="text">Its text.</param>
-    /// <param name="id">The runbook's id, or null for one made of the title.</param>
-    /// <exception cref="ImportException">It can become no runbook.</exception>
+    /// <summary>Converts a file to a runbook, detecting its format from the content.</summary>
+    /// <param name="file">The file name, used in titles and comments.</param>
+    /// <param name="id">The runbook ID, or null to derive it from the title.</param>
+    /// <exception cref="ImportException">The file cannot be converted to a runbook.</exception>
     internal static ImportedRunbook Of(string file, string text, string? id = null)
     {
         try
@@ -42,7 +41,7 @@ internal sealed record ImportedRunbook(string Text, IReadOnlyList<MissingPart> M
         if (text.AsSpan().TrimStart().StartsWith("<")) return RundeckJob.Read(RundeckXml.Read(text), file);
         if (AdHocCommands.IsOne(text)) return AdHocCommands.Read(text, file);
         var root = ImportDialect.Read(text);
-        // One job or play without its list.
+        // Accept a single job or play that is not wrapped in a list.
         var list = root is RawMap ? new RawList(root.Line, [root]) : root as RawList;
         if (list is not null && RundeckJob.IsOne(list)) return RundeckJob.Read(list, file);
         if (list is not null && AnsiblePlaybook.IsOne(list)) return AnsiblePlaybook.Read(list, file);
@@ -50,7 +49,7 @@ internal sealed record ImportedRunbook(string Text, IReadOnlyList<MissingPart> M
             "unrecognized file format; expected a Rundeck job (YAML or XML), an Ansible playbook, a list of ansible commands or an AWX export");
     }
 
-    /// <summary>The id of the runbook that is made of something with this title.</summary>
+    /// <summary>Derives a runbook ID from a title.</summary>
     internal static string IdOf(string title)
     {
         var words = string.Concat(title.Where(c => char.GetUnicodeCategory(c) != UnicodeCategory.NonSpacingMark).Select(Letter))
@@ -59,7 +58,7 @@ internal sealed record ImportedRunbook(string Text, IReadOnlyList<MissingPart> M
         return id.Length > 64 ? id[..64].TrimEnd('-') : id;
     }
 
-    // Letters with marks, as the languages of Europe have them, without their marks. The runtime knows no culture that could do it.
+    // Strips diacritics from European letters. A lookup table is needed because the runtime has no culture data.
     private static char Letter(char c)
     {
         const string marked = "àáâãäåāăąçćčďđèéêëēėęěğģìíîïīįıķłļľñńņňòóôõöøōőřśşšșťţțùúûüūůűųýÿźżž";

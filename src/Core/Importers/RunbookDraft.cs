@@ -2,17 +2,17 @@ using Cavra.Actors.Hosts;
 
 namespace Cavra.Actors.Importers;
 
-/// <summary>A part of the file that the runbook does not have.</summary>
-/// <param name="Line">Where it stands.</param>
-/// <param name="What">What it is.</param>
-/// <param name="Instead">What to write instead.</param>
-/// <param name="IsOpen">Whether it decides what runs, so that the runbook waits for a person (<see cref="Runbooks.Model.OpenPoint"/>).</param>
+/// <summary>A part of the source file that was not imported into the runbook.</summary>
+/// <param name="Line">The part's line in the source file.</param>
+/// <param name="Instead">What the user can do to get the same effect.</param>
+/// <param name="IsOpen">
+/// Whether the part affects what runs, so that the user must resolve it before saving (see <see cref="Runbooks.Model.OpenPoint"/>).
+/// </param>
 internal sealed record MissingPart(int Line, string What, string Instead, bool IsOpen = false);
 
-/// <summary>A runbook while it is made from another tool's file.</summary>
-/// <param name="source">What it is made from, for the comment at its top.</param>
-/// <param name="file">Its file's name.</param>
-/// <param name="title">One line for people.</param>
+/// <summary>A mutable runbook that an importer builds from another tool's file.</summary>
+/// <param name="source">A description of the origin, written as the runbook's header comment.</param>
+/// <param name="file">The name of the source file.</param>
 internal sealed class RunbookDraft(string source, string file, string title)
 {
     internal string Source { get; } = source;
@@ -29,29 +29,34 @@ internal sealed class RunbookDraft(string source, string file, string title)
 
     internal List<MissingPart> Missing { get; } = [];
 
-    /// <summary>Open points that belong to no step.</summary>
+    /// <summary>The open points that are not attached to a step.</summary>
     internal List<string> OpenPoints { get; } = [];
 
-    /// <summary>Names a part that changes nothing about what runs, or that nobody can overlook: an input that must be given, a credential.</summary>
+    /// <summary>
+    /// Reports a missing part that either does not affect what runs or cannot be overlooked, such as a required input or a credential.
+    /// </summary>
     internal void Miss(int line, string what, string instead) => Add(new MissingPart(line, what, instead));
 
-    /// <summary>Names a part that decides what runs: the order, the hosts, a condition, a command.</summary>
+    /// <summary>Reports a missing part that affects what runs, such as the order, the hosts, a condition or a command.</summary>
     internal void Open(int line, string what, string instead)
     {
         if (Add(new MissingPart(line, what, instead, IsOpen: true))) OpenPoints.Add(PointOf(line, what, instead));
     }
 
-    /// <summary>Names a step that is not taken, and keeps its place in the order.</summary>
+    /// <summary>Reports a step that cannot be imported and adds a placeholder at its position.</summary>
     internal void MissStep(int line, string name, string what, string instead) => Steps.Add(ToWrite(line, name, what, instead));
 
-    /// <summary>A step that a person has to write.</summary>
+    /// <summary>Reports an open point and returns a placeholder for a step that the user must write.</summary>
     internal DraftStep ToWrite(int line, string name, string what, string instead)
     {
         Add(new MissingPart(line, what, instead, IsOpen: true));
         return new DraftStep(line, name) { ToDo = PointOf(line, what, instead) };
     }
 
-    /// <summary>An input by which the operator names the hosts that the file's own words cannot.</summary>
+    /// <summary>
+    /// Adds an input for the operator to select hosts when the source's host pattern cannot be translated. Returns a reference to the
+    /// input.
+    /// </summary>
     internal string HostsInput(int line)
     {
         const string name = "target_hosts";
@@ -61,8 +66,8 @@ internal sealed class RunbookDraft(string source, string file, string title)
     }
 
     /// <summary>
-    /// Makes the steps from one on a group that is done for one host after the other; false when a runbook cannot have them so: they act on different
-    /// hosts, or use other runbooks.
+    /// Combines the steps from an index onward into a group that runs host by host. Returns false if the steps target different hosts or
+    /// use other runbooks.
     /// </summary>
     internal bool Group(int from)
     {
@@ -75,7 +80,7 @@ internal sealed class RunbookDraft(string source, string file, string title)
         return true;
     }
 
-    /// <summary>The steps as the runbook lists them: those of a group together, every other one alone.</summary>
+    /// <summary>Returns the runbook's top-level entries: one list for each step group and a single-item list for each ungrouped step.</summary>
     internal IEnumerable<List<DraftStep>> Together()
     {
         for (var i = 0; i < Steps.Count;)
@@ -87,7 +92,6 @@ internal sealed class RunbookDraft(string source, string file, string title)
         }
     }
 
-    // As it stands in the runbook.
     private string PointOf(int line, string what, string instead) => $"{what} ({file}:{line}): {instead}";
 
     private bool Add(MissingPart part)
@@ -98,7 +102,7 @@ internal sealed class RunbookDraft(string source, string file, string title)
     }
 }
 
-/// <summary>An input to be.</summary>
+/// <summary>An input of a runbook draft.</summary>
 internal sealed class DraftInput(int line, string name)
 {
     internal int Line { get; } = line;
@@ -111,7 +115,7 @@ internal sealed class DraftInput(int line, string name)
 
     internal string? Default { get; set; }
 
-    /// <summary>The default of a list.</summary>
+    /// <summary>The default values of a list input.</summary>
     internal IReadOnlyList<string> Defaults { get; set; } = [];
 
     internal string? Pattern { get; set; }
@@ -120,19 +124,19 @@ internal sealed class DraftInput(int line, string name)
 
     internal string? Description { get; set; }
 
-    /// <summary>Most characters of a value, or null.</summary>
+    /// <summary>The maximum length of a value, or null for no limit.</summary>
     internal int? MaxLength { get; init; }
 
-    /// <summary>Whether it stands in a script where a shell takes its value apart: outside quotes.</summary>
+    /// <summary>Whether a script uses the input outside quotes, where a shell would split and expand its value.</summary>
     internal bool IsBare { get; private set; }
 
-    /// <summary>Whether it stands where a shell fills in variables, but leaves quotes alone: in double quotes.</summary>
+    /// <summary>Whether a script uses the input inside double quotes, where a shell would expand variables but not remove quotes.</summary>
     internal bool IsInText { get; private set; }
 
-    /// <summary>Whether it stands where its value is taken as it is: in single quotes, or as the argument of a module.</summary>
+    /// <summary>Whether the input is used literally, either inside single quotes or as a module argument.</summary>
     internal bool IsAsItIs { get; private set; }
 
-    /// <summary>Notes a place in a script, by the quote or bracket that is open there.</summary>
+    /// <summary>Records a use of the input in a script, given the quote or bracket that encloses it.</summary>
     internal void StandsAt(char open)
     {
         IsBare |= open is ' ' or '(';
@@ -140,7 +144,7 @@ internal sealed class DraftInput(int line, string name)
         IsAsItIs |= open == '\'';
     }
 
-    /// <summary>The same input for a runbook that uses this one.</summary>
+    /// <summary>Returns a copy of the input's definition for a runbook that uses this runbook.</summary>
     internal DraftInput Copy() => new(Line, Name)
     {
         Type = Type,
@@ -153,7 +157,7 @@ internal sealed class DraftInput(int line, string name)
         MaxLength = MaxLength,
     };
 
-    /// <summary>A name as runbooks allow it.</summary>
+    /// <summary>Converts a name to a valid runbook input name.</summary>
     internal static string NameOf(string name)
     {
         var safe = string.Concat(name.Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_'));
@@ -162,57 +166,59 @@ internal sealed class DraftInput(int line, string name)
     }
 }
 
-/// <summary>How a step goes from host to host; null where the file says nothing.</summary>
+/// <summary>The rollout settings of a draft step. A property is null if the source file does not specify it.</summary>
 internal sealed record DraftRollout(string? AtOnce = null, string? StopAfter = null, string? Canary = null);
 
-/// <summary>What steps have in common that are done for one host after the other.</summary>
+/// <summary>The hosts and rollout shared by a group of steps that run host by host.</summary>
 internal sealed record DraftGroup(string Hosts, DraftRollout? Rollout);
 
-/// <summary>A step to be.</summary>
+/// <summary>A step of a runbook draft.</summary>
 internal sealed class DraftStep(int line, string name)
 {
     internal int Line { get; } = line;
 
     internal string Name { get; } = name;
 
-    /// <summary>The runbook whose steps belong here, or null.</summary>
+    /// <summary>The ID of the runbook whose steps this step includes, or null.</summary>
     internal string? Use { get; init; }
 
-    /// <summary>What that runbook is given.</summary>
+    /// <summary>The input values passed to the included runbook.</summary>
     internal SortedDictionary<string, string> With { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>For a playbook: the folder in which it lies. Then the words are those of the connector for Ansible.</summary>
+    /// <summary>
+    /// The playbook folder of an Ansible step. When it is set, <see cref="Words"/> holds the arguments for the Ansible connector.
+    /// </summary>
     internal string? Playbooks { get; init; }
 
-    /// <summary>What a person is asked here, in place of a command; or null.</summary>
+    /// <summary>The question that a manual step asks instead of running a command, or null.</summary>
     internal string? Ask { get; init; }
 
-    /// <summary>A script for /bin/sh, or empty.</summary>
+    /// <summary>The script for <c>/bin/sh</c>, or empty if the step has none.</summary>
     internal string Script { get; set; } = "";
 
-    /// <summary>A list of words, for what needs no shell; empty for a script.</summary>
+    /// <summary>The argument list of a command that needs no shell. Empty if the step has a script.</summary>
     internal IReadOnlyList<string> Words { get; set; } = [];
 
-    /// <summary>When it runs; null for always.</summary>
+    /// <summary>The condition under which the step runs, or null to always run it.</summary>
     internal string? When { get; set; }
 
-    /// <summary>What a person has to write here, or null when the step is whole.</summary>
+    /// <summary>A description of what the user must write for a placeholder step, or null if the step is complete.</summary>
     internal string? ToDo { get; set; }
 
-    /// <summary>Where it acts; null where the file says no hosts.</summary>
+    /// <summary>The step's host selector, or null if the source file specifies no hosts.</summary>
     internal string? Hosts { get; set; }
 
-    /// <summary>Whether it may act on several hosts, so that their order counts.</summary>
+    /// <summary>Whether the step can target more than one host, in which case host order matters.</summary>
     internal bool HasSeveralHosts => AreSeveral(Hosts);
 
     internal static bool AreSeveral(string? hosts) => hosts is not null && (hosts == "all" || !InventoryHost.IsName(hosts));
 
     internal DraftRollout? Rollout { get; set; }
 
-    /// <summary>The account that it becomes there, or null.</summary>
+    /// <summary>The user that the step switches to on the host, or null.</summary>
     internal string? Become { get; init; }
 
-    /// <summary>The group in which it stands, or null.</summary>
+    /// <summary>The step group that contains this step, or null.</summary>
     internal DraftGroup? Group { get; set; }
 
     internal string? Timeout { get; set; }

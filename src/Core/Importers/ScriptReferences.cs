@@ -2,47 +2,45 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Importers;
 
-/// <summary>What a reference in another tool's script stands for.</summary>
+/// <summary>The resolved target of a variable reference in an imported script.</summary>
 internal abstract record ScriptReference;
 
-/// <summary>The value of an input.</summary>
+/// <summary>A reference to the value of a runbook input.</summary>
 internal sealed record InputReference(DraftInput Input) : ScriptReference
 {
-    /// <summary>Whether the other tool hands the value over as it is, so that no shell takes it apart.</summary>
+    /// <summary>Whether the source tool passes the value literally, without shell splitting or expansion.</summary>
     internal bool IsData { get; init; }
 
     internal string Name => Input.Name;
 }
 
-/// <summary>A secret: a credential that the step has in a variable, or as a file when that is empty.</summary>
+/// <summary>A reference to a credential. The step receives it in an environment variable, or as a file if the variable name is empty.</summary>
 internal sealed record SecretReference(string Credential, string Variable) : ScriptReference;
 
-/// <summary>Nothing that a runbook has.</summary>
+/// <summary>A reference or construct that has no runbook equivalent.</summary>
 internal sealed record UnknownReference(string What, string Instead) : ScriptReference;
 
-/// <summary>How the values of inputs come into a script.</summary>
+/// <summary>How input values are passed into a script.</summary>
 internal enum InputStyle
 {
-    /// <summary>As templates that the worker turns into quoted variables.</summary>
+    /// <summary>As templates that the worker replaces with quoted variables.</summary>
     Quoted,
 
-    /// <summary>As variables of the environment, for a shell that gets the script as an argument.</summary>
+    /// <summary>As environment variables, for a shell that receives the script as an argument.</summary>
     Variables,
 
-    /// <summary>As templates in the text of another language; only restricted inputs may stand there.</summary>
+    /// <summary>As templates embedded in non-shell code. Only inputs with restricted values are allowed there.</summary>
     Code,
 }
 
-/// <summary>A script with references of our own.</summary>
-/// <param name="Text">The script.</param>
-/// <param name="Inputs">Inputs that it reads from variables of the same name.</param>
-/// <param name="Secrets">Secrets that it uses.</param>
-/// <param name="Unknown">The first reference that could not be taken; the script is of no use then.</param>
+/// <summary>A script whose references have been rewritten to Cavra's syntax.</summary>
+/// <param name="Inputs">The inputs that the script reads from environment variables.</param>
+/// <param name="Unknown">The first reference that could not be converted. If it is set, the script is unusable.</param>
 internal sealed record ReferencedScript(string Text, IReadOnlyList<string> Inputs, IReadOnlyList<SecretReference> Secrets, UnknownReference? Unknown);
 
 /// <summary>
-/// Writes the references of a script anew. Other tools put values into the text wherever it stands; here a value stays one word of data, so a
-/// reference inside single quotes is taken out of them.
+/// Rewrites the variable references in an imported script. Other tools substitute values anywhere in the text. Cavra passes each value as a
+/// single word of data, so a reference inside single quotes is moved out of the quotes.
 /// </summary>
 internal sealed class ScriptReferences(Regex references, Func<Match, ScriptReference> resolve, InputStyle style)
 {
@@ -50,11 +48,11 @@ internal sealed class ScriptReferences(Regex references, Func<Match, ScriptRefer
     private readonly List<SecretReference> _secrets = [];
     private readonly StringBuilder _text = new();
 
-    // Open quotes and parentheses: a command substitution has quotes of its own.
+    // The open quotes and parentheses. A stack is needed because a command substitution starts a new quoting context.
     private readonly Stack<char> _open = new();
     private UnknownReference? _unknown;
 
-    /// <summary>The variable in which a script of the style <see cref="InputStyle.Variables"/> has an input.</summary>
+    /// <summary>Returns the environment variable that carries an input when the style is <see cref="InputStyle.Variables"/>.</summary>
     internal static string VariableOf(string input) => "input_" + input;
 
     internal static ReferencedScript Write(string script, Regex references, Func<Match, ScriptReference> resolve, InputStyle style) =>
@@ -75,7 +73,8 @@ internal sealed class ScriptReferences(Regex references, Func<Match, ScriptRefer
             _text.Append(script[i++]);
         }
 
-        // There quotes are part of the text, and in another language a variable is read in another way.
+        // Variable references cannot be inserted here: quotes are literal in a here-document, and other languages read variables
+        // differently.
         if (_secrets.Count + _inputs.Count > 0 && (style == InputStyle.Code || script.Contains("<<", StringComparison.Ordinal)))
             _unknown ??= new(
                 "a value in a here-document, or a secret in a non-shell script",
@@ -84,11 +83,11 @@ internal sealed class ScriptReferences(Regex references, Func<Match, ScriptRefer
         return new ReferencedScript(_text.ToString(), [.. _inputs.Distinct()], [.. _secrets.Distinct()], _unknown);
     }
 
-    /// <summary>Writes a reference and answers where the script goes on.</summary>
+    /// <summary>Writes the replacement for a reference and returns the index at which to continue scanning.</summary>
     private int Replace(string script, Match match, int next)
     {
         var isQuoted = _open.Count > 0 && _open.Peek() == '\'';
-        // The quotes around it end in front of it and begin again behind it; empty ones are left out.
+        // Close the single quotes before the reference and reopen them after it, omitting empty pairs.
         if (isQuoted && _text[^1] == '\'') _text.Length--;
         else if (isQuoted) _text.Append('\'');
         Add(resolve(match));
@@ -149,7 +148,7 @@ internal sealed class ScriptReferences(Regex references, Func<Match, ScriptRefer
         if (reference is InputReference used) used.Input.StandsAt(used.IsData ? '\'' : place);
         switch (reference)
         {
-            // In a comment.
+            // The reference is inside a shell comment, so write only its name.
             case InputReference input when place == '\n':
                 _text.Append(input.Name);
                 break;

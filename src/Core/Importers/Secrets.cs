@@ -1,13 +1,13 @@
 namespace Cavra.Actors.Importers;
 
-/// <summary>Secrets of a file become credentials that a person stores; their values are never copied.</summary>
+/// <summary>Converts secrets in an imported file to credentials that the user must save. Secret values are never copied.</summary>
 internal static class Secrets
 {
-    /// <summary>The reference for a secret of that name, which is named as missing.</summary>
+    /// <summary>Returns a credential reference for a secret and reports that the credential must be saved.</summary>
     internal static SecretReference Reference(string name, int line, RunbookDraft draft)
     {
         var safe = DraftInput.NameOf(name);
-        // A variable such as PATH may not be set by a credential.
+        // Prefix the variable name, because a credential may not set variables such as `PATH`.
         var secret = new SecretReference("cred-" + safe.Trim('_').Replace('_', '-').ToLowerInvariant(), "SECRET_" + safe.ToUpperInvariant());
         draft.Miss(line, $"the secret {name}", $"save it as the credential {secret.Credential}; steps read it from ${secret.Variable}");
         return secret;

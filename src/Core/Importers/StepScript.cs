@@ -4,16 +4,17 @@ using Cavra.Actors.CommandAnalysis;
 namespace Cavra.Actors.Importers;
 
 /// <summary>
-/// Gives a step its command: as a list of words, as a script for /bin/sh, or as an argument of the interpreter that the script names.
+/// Sets a step's command from a script: as an argument list, as a <c>/bin/sh</c> script, or as an argument to the interpreter named in the
+/// shebang.
 /// </summary>
 internal static class StepScript
 {
-    /// <summary>Answers what could not be taken, or null when the step has its command.</summary>
+    /// <summary>Sets the step's command. Returns the part that could not be converted, or null on success.</summary>
     internal static UnknownReference? Write(DraftStep step, string script, Regex references, Func<Match, ScriptReference> resolve)
     {
         var text = script.ReplaceLineEndings("\n").TrimEnd();
         if (text.Length == 0) return new UnknownReference("an empty command", "add the command manually");
-        // Scripts of a runbook are for /bin/sh, whatever their first line says.
+        // Runbook scripts always run in `/bin/sh` regardless of the shebang, so any other interpreter must be invoked explicitly.
         if (ScriptInterpreter.Of(text) is { } named && !IsPlain(named))
         {
             return CodeOption(named) is { } option

@@ -2,17 +2,20 @@ using System.Text.Json.Nodes;
 
 namespace Cavra.Actors.Redaction;
 
-/// <summary>Masks the texts of a JSON value, which stays one. The words of a list are read as one command.</summary>
+/// <summary>
+/// Masks secrets in the strings of a JSON value while keeping it valid JSON. The strings of an array are treated as the arguments of one
+/// command.
+/// </summary>
 public static class RedactedJson
 {
-    /// <summary>The value; the same where nothing is masked.</summary>
+    /// <summary>Returns a copy of the value with secrets masked, or the original value if it contains none.</summary>
     public static JsonElement Json(this Redactor redactor, JsonElement value)
     {
         var node = JsonNode.Parse(value.GetRawText());
         return node is not null && redactor.Mask(node) ? JsonElement.Parse(node.ToJsonString()) : value;
     }
 
-    /// <summary>Masks in place.</summary>
+    /// <summary>Masks secrets in a JSON node in place.</summary>
     /// <returns>Whether anything was masked.</returns>
     public static bool Mask(this Redactor redactor, JsonNode value)
     {

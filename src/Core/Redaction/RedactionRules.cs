@@ -2,30 +2,32 @@ using Cavra.Actors.Redaction.Rules;
 
 namespace Cavra.Actors.Redaction;
 
-/// <summary>What is masked beside registered values: keywords, shapes of well-known tokens, private keys, and patterns of the installation.</summary>
+/// <summary>
+/// The rules that detect secrets other than registered values: keywords, well-known token formats, private keys and custom patterns.
+/// </summary>
 public sealed class RedactionRules
 {
-    /// <summary>Most patterns of an installation.</summary>
+    /// <summary>The maximum number of custom patterns.</summary>
     public const int MostPatterns = 200;
 
     private const int MaxId = 64;
 
     private RedactionRules(ImmutableArray<RedactionRule> rules) => Table = new RuleTable(rules);
 
-    /// <summary>The built-in rules alone.</summary>
+    /// <summary>The built-in rules, without any custom patterns.</summary>
     public static RedactionRules BuiltIn { get; } = new(BuiltInRules.All);
 
     internal RuleTable Table { get; }
 
-    /// <summary>These, but for the ones with such ids, and others.</summary>
+    /// <summary>Returns a copy with the rules that have the given IDs removed and other rules added.</summary>
     internal RedactionRules With(IEnumerable<RedactionRule> others, IReadOnlyCollection<string> without) =>
         new([.. Table.Rules.Where(r => !without.Contains(r.Id)), .. others]);
 
     /// <summary>
-    /// The built-in rules and those of a text: a line each, <c>id: pattern</c>, in the language of docs/reference/redaction.md; empty lines and lines
-    /// that begin with <c>#</c> do not count.
+    /// Parses custom patterns and combines them with the built-in rules. Each line has the form <c>id: pattern</c>, in the syntax described
+    /// in docs/reference/redaction.md. Blank lines and lines that start with <c>#</c> are ignored.
     /// </summary>
-    /// <exception cref="RedactionRulesException">Lines are wrong; it names each of them.</exception>
+    /// <exception cref="RedactionRulesException">One or more lines are invalid. The exception lists each of them.</exception>
     public static RedactionRules Parse(string text)
     {
         var rules = ImmutableArray.CreateBuilder<RedactionRule>();
@@ -51,8 +53,8 @@ public sealed class RedactionRules
         return problems.Count == 0 ? new RedactionRules([.. BuiltInRules.All, .. rules]) : throw new RedactionRulesException(problems.ToImmutable());
     }
 
-    /// <summary>As <see cref="Parse"/>, of a file.</summary>
-    /// <exception cref="RedactionRulesException">It cannot be read, or lines are wrong.</exception>
+    /// <summary>Loads custom patterns from a file in the format accepted by <see cref="Parse"/>.</summary>
+    /// <exception cref="RedactionRulesException">The file cannot be read or has invalid lines.</exception>
     public static RedactionRules Load(string path)
     {
         try
@@ -75,10 +77,9 @@ public sealed class RedactionRules
     }
 }
 
-/// <summary>Patterns of an installation cannot be used.</summary>
-/// <param name="problems">One a line.</param>
+/// <summary>Thrown when the custom redaction patterns are invalid.</summary>
 public sealed class RedactionRulesException(ImmutableArray<string> problems) : Exception("redaction patterns: " + string.Join("; ", problems))
 {
-    /// <summary>One a line.</summary>
+    /// <summary>The error messages, one per invalid line.</summary>
     public ImmutableArray<string> Problems { get; } = problems;
 }

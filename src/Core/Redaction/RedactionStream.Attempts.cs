@@ -5,16 +5,16 @@ namespace Cavra.Actors.Redaction;
 
 public sealed partial class RedactionStream
 {
-    /// <summary>A PEM block without an end is masked this far.</summary>
+    /// <summary>The maximum number of bytes masked for a PEM block that has no END line.</summary>
     private const long LongestBlock = 64 * 1024;
 
     private const int LongestHeading = 80;
     private const int LikelyAnchor = 4;
 
-    /// <summary>While matches are collected, repeated attempts are kept apart up to this number.</summary>
+    /// <summary>When individual matches are being collected, up to this many duplicate attempts are tracked separately.</summary>
     private const int MaxSeparateAttempts = 32;
 
-    /// <summary>A rule whose anchor was found.</summary>
+    /// <summary>An in-progress match of a rule whose anchor was found.</summary>
     [StructLayout(LayoutKind.Auto)]
     private struct Attempt
     {
@@ -22,16 +22,16 @@ public sealed partial class RedactionStream
         internal int Part;
         internal int Count;
 
-        /// <summary>Where the anchor begins, and where it has ended.</summary>
+        /// <summary>The stream position at which the anchor starts. <see cref="Body"/> is the position at which it ends.</summary>
         internal long Start;
         internal long Body;
 
-        /// <summary>What is to be masked so far.</summary>
+        /// <summary>The start of the range to mask so far.</summary>
         internal long MaskStart;
         internal long MaskEnd;
         internal bool IsMatch;
 
-        /// <summary>Matched bytes of the end of a block, then those of its last line.</summary>
+        /// <summary>The number of bytes of a PEM block's END marker matched so far, and then of its whole END line.</summary>
         internal int EndMatched;
     }
 
@@ -40,7 +40,7 @@ public sealed partial class RedactionStream
         var definition = _rules.Rules[rule];
         var start = end - length;
         var text = _text.Span;
-        // The automaton reads letters without their case.
+        // The automaton ignores case, so verify the anchor of a case-sensitive rule.
         if (!definition.IgnoreCase && !IsAnchor(definition, text[start..end]))
             return;
         if (definition.Names != 0)
@@ -61,7 +61,7 @@ public sealed partial class RedactionStream
             return;
         if (definition.AtWordStart && start > 0 && IsWord(text[start - 1]))
             return;
-        // The tag of sudoers by which no password is asked for; what follows it is a command.
+        // `NOPASSWD` is a sudoers tag that is followed by a command, not a password.
         if (text[..end].EndsWith("NOPASSWD"u8))
             return;
         var attempt = new Attempt
@@ -110,7 +110,8 @@ public sealed partial class RedactionStream
         _attempts.RemoveRange(kept, _attempts.Count - kept);
     }
 
-    /// <returns>False when the attempt is over, matched or not.</returns>
+    /// <summary>Advances an attempt by one byte.</summary>
+    /// <returns>False if the attempt has ended, whether or not it matched.</returns>
     private bool Advance(ref Attempt attempt, RedactionRule rule, byte b, long position)
     {
         while (attempt.Part < 0 || attempt.Count >= rule.Parts[attempt.Part].Max || !rule.Parts[attempt.Part].Bytes[b])
@@ -151,7 +152,7 @@ public sealed partial class RedactionStream
         return rule.IsBlock || rule.MaskTo == rule.Parts.Length;
     }
 
-    /// <summary>Whether a value has begun that is not yet known to be a secret.</summary>
+    /// <summary>Returns whether the attempt has started reading a value that is not yet known to be a secret.</summary>
     private static bool IsUndecided(in Attempt attempt, RedactionRule rule) =>
         (rule.MayBeMessage || rule.CheckValue is not null) && !attempt.IsMatch && attempt.MaskStart < long.MaxValue;
 
@@ -165,7 +166,7 @@ public sealed partial class RedactionStream
 
     private ReadOnlySpan<byte> Value(in Attempt attempt) => _text.Span[(int)(attempt.MaskStart - _origin)..(int)(attempt.MaskEnd - _origin)];
 
-    /// <summary>No more is known of values that may be words of a message.</summary>
+    /// <summary>Resolves attempts whose value might be an ordinary word in a message, as if the line ended here.</summary>
     private void Decide()
     {
         foreach (ref var attempt in CollectionsMarshal.AsSpan(_attempts))
@@ -175,7 +176,7 @@ public sealed partial class RedactionStream
         }
     }
 
-    /// <summary>Takes tokens that have begun, behind an opening that is hardly anything else, as matched.</summary>
+    /// <summary>Treats a partial token as a match if it follows a distinctive prefix.</summary>
     private void MatchLikely()
     {
         foreach (ref var attempt in CollectionsMarshal.AsSpan(_attempts))
@@ -196,12 +197,13 @@ public sealed partial class RedactionStream
     }
 
     /// <summary>
-    /// Attempts of one rule in the same part and with the same count, or both with all that an open-ended part needs, go the same way from here: the
-    /// older one stands for both. So their number is bounded by the rules, not by the text.
+    /// Returns whether an older attempt makes this one redundant. Two attempts of a rule behave identically if they are in the same part
+    /// with the same count, or if both have met the minimum of an open-ended part. Dropping duplicates bounds the number of attempts by the
+    /// rules rather than by the text.
     /// </summary>
     private static bool IsRepeat(ReadOnlySpan<Attempt> older, in Attempt attempt, RedactionRule rule)
     {
-        // An older attempt does not stand for one whose own value is still to be checked.
+        // An older attempt cannot replace one whose value still has to be checked.
         if (attempt.Part < 0 || (attempt.IsMatch && rule.IsBlock) || (rule.CheckValue is not null && !attempt.IsMatch))
             return false;
         var part = rule.Parts[attempt.Part];
@@ -220,7 +222,7 @@ public sealed partial class RedactionStream
         return false;
     }
 
-    /// <summary>Masks up to the end line of a PEM block.</summary>
+    /// <summary>Masks the next byte of a PEM block. Returns false when the block has ended.</summary>
     private bool InBlock(ref Attempt attempt, byte b, long position)
     {
         AddMask(position, position + 1);
@@ -233,7 +235,7 @@ public sealed partial class RedactionStream
             return position - attempt.Start < LongestBlock;
         }
 
-        // The heading, then five hyphens.
+        // Consume the rest of the END line: the label followed by five hyphens.
         attempt.EndMatched++;
         attempt.Count = b == '-' ? attempt.Count + 1 : 0;
         return attempt.Count < 5 && b is not ((byte)'\n' or (byte)'\r') && attempt.EndMatched < LongestHeading;

@@ -2,19 +2,22 @@ namespace Cavra.Actors.Redaction;
 
 public sealed partial class RedactionStream
 {
-    /// <summary>A command is over after so many bytes, whatever stands there.</summary>
+    /// <summary>A command is considered ended after this many bytes, even without a terminator.</summary>
     private const int LongestCommand = 8 * 1024;
 
-    /// <summary>The groups of programs that the command names which is printed now; 0 outside of any.</summary>
+    /// <summary>A bit mask of the program groups named by the command currently being printed, or 0 outside a command.</summary>
     private int _programs;
 
-    /// <summary>Where the command was begun, and up to where its end was looked for: each byte once.</summary>
+    /// <summary>
+    /// The position at which the current command starts. <see cref="_commandRead"/> is how far the search for its end has progressed, so
+    /// each byte is scanned once.
+    /// </summary>
     private long _commandStart;
     private long _commandRead;
     private byte _quote;
     private Break _break;
 
-    /// <summary>How far a line break has been read: the command goes on in the next item of a list.</summary>
+    /// <summary>Tracks progress through a line break and list dash, because a command can continue in the next item of a list.</summary>
     private enum Break
     {
         None,
@@ -22,11 +25,11 @@ public sealed partial class RedactionStream
         Dash,
     }
 
-    /// <summary>A program was named; the word ends with the byte before <paramref name="end"/>.</summary>
+    /// <summary>Starts tracking a command after a program name was found. The name ends just before <paramref name="end"/>.</summary>
     private void BeginCommand(int programs, int start, int end)
     {
         var before = _text.Span[..start];
-        // Part of another name, or the name of something else, such as a container.
+        // Ignore a match that is part of a longer name or that names something else, such as a container.
         if (before.Length > 0 && (IsWord(before[^1]) || before[^1] is (byte)'-' or (byte)'.' or (byte)'=')) return;
         if (before.EndsWith("name "u8)) return;
         FollowCommand(end);
@@ -39,7 +42,7 @@ public sealed partial class RedactionStream
         _programs |= programs;
     }
 
-    /// <summary>Looks for the end of the command: one that is not in quotes.</summary>
+    /// <summary>Scans for the unquoted terminator that ends the current command.</summary>
     private void FollowCommand(int end)
     {
         if (_programs == 0) return;
@@ -80,7 +83,7 @@ public sealed partial class RedactionStream
         switch (b)
         {
             case (byte)'"':
-            // Not that of "doesn't".
+            // An apostrophe after a letter, as in "doesn't", does not open a quote.
             case (byte)'\'' when !char.IsAsciiLetter((char)before):
                 _quote = b;
                 return false;

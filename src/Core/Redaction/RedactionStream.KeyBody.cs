@@ -3,8 +3,8 @@ using System.Buffers;
 namespace Cavra.Actors.Redaction;
 
 /// <summary>
-/// Masks the body of a private key whose BEGIN line is missing, as in the output of <c>tail</c>. Only the END line identifies it, so trailing base64
-/// lines are held back. The search runs backwards from the end of each piece and costs nothing per byte.
+/// Masks the body of a private key whose BEGIN line is missing, as in the output of <c>tail</c>. Only the END line identifies the key, so
+/// trailing base64 lines are held back. The search runs backward from the end of each chunk and has no per-byte cost.
 /// </summary>
 public sealed partial class RedactionStream
 {
@@ -16,27 +16,27 @@ public sealed partial class RedactionStream
     private const int MinEncodedLine = 8;
     private const int MaxEndLine = 32;
 
-    /// <summary>The last line of the data, and PGP's checksum.</summary>
+    /// <summary>A key can end with two short lines: the last line of data and a PGP checksum.</summary>
     private const int MaxShortLines = 2;
 
     private static readonly SearchValues<byte> Base64Bytes =
         SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/="u8);
 
-    /// <summary>Masks the base64 lines before the END line whose text begins at <paramref name="endLine"/>.</summary>
+    /// <summary>Masks the base64 lines before the END line whose text starts at <paramref name="endLine"/>.</summary>
     private void MaskKeyBody(int endLine, string rule)
     {
         var lineStart = FindLineStart(endLine);
         if (lineStart <= 0 || _text.Span[lineStart..endLine].ContainsAnyExcept(" \t"u8)) return;
         var start = FindKeyBody(lineStart, out _);
         if (start == lineStart) return;
-        // The indentation may have been shown already.
+        // Skip the indentation, which may already have been emitted.
         start += _text.Span[start..].IndexOfAnyExcept(" \t"u8);
         if (_isCounted) _redactor.Count(rule);
         AddMask(_origin + start, _origin + lineStart - 1);
         _matches?.TryAdd((-1, _origin + start), new(rule, start, lineStart - 1));
     }
 
-    /// <summary>Returns where the bytes begin that may still turn out to be a key's body.</summary>
+    /// <summary>Returns the position of the first byte that could still be part of a key body and must be held back.</summary>
     private long GetHeldKeyBody(bool isPatient)
     {
         var lineStart = FindLineStart(_text.Length);
@@ -46,11 +46,13 @@ public sealed partial class RedactionStream
         var isEndLine = !line.IsEmpty && (marker.StartsWith(line) || (line.StartsWith(marker) && line.Length <= MaxEndLine));
         if (!isEndLine && (line.Length > MaxFullLine || line.ContainsAnyExcept(Base64Bytes))) return Length;
         var start = FindKeyBody(lineStart, out var hasKeyWidth);
-        // After a silence, only lines as wide as those of OpenSSL and OpenSSH stay held.
+        // When the stream is idle, hold back only lines with the width that OpenSSL or OpenSSH uses.
         return (!isPatient && !hasKeyWidth) || (start == lineStart && (isEndLine || line.IsEmpty)) ? Length : _origin + start;
     }
 
-    /// <summary>Returns the start of the base64 lines before <paramref name="end"/>, which it returns if there are none.</summary>
+    /// <summary>
+    /// Returns the start of the base64 lines before <paramref name="end"/>, or <paramref name="end"/> itself if there are none.
+    /// </summary>
     private int FindKeyBody(int end, out bool hasKeyWidth)
     {
         var (start, at, shortLines, hasFullLine) = (end, end, 0, false);
@@ -61,7 +63,7 @@ public sealed partial class RedactionStream
             if (line.IsEmpty || line.Length > MaxFullLine || line.ContainsAnyExcept(Base64Bytes)) break;
             var isEncoded = line.Length >= MinEncodedLine && line[1..].ContainsAnyInRange((byte)'A', (byte)'Z')
                 && line.ContainsAnyInRange((byte)'a', (byte)'z');
-            // Long runs of zero bytes are all A.
+            // Long runs of zero bytes are encoded as all `A`.
             if (line.Length >= MinFullLine && (isEncoded || line.StartsWith("AAAA"u8)))
                 (start, hasFullLine, hasKeyWidth) = (lineStart, true, hasKeyWidth || line.Length is 64 or 70);
             else if (hasFullLine || ++shortLines > MaxShortLines) break;

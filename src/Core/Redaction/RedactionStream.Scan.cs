@@ -15,12 +15,15 @@ public sealed partial class RedactionStream
                 Follow(at++);
         }
 
-        // What is shown is forgotten before the next piece.
+        // Catch up on the current command now, because emitted bytes are discarded before the next chunk.
         FollowCommand(_text.Length);
     }
 
-    /// <summary>Passes over plain text: both automata side by side, one table look-up each, until one of them has something to say.</summary>
-    /// <returns>Bytes passed.</returns>
+    /// <summary>
+    /// Fast path for plain text. Advances the secret and rule automata together, with one table lookup each per byte, until either needs
+    /// the slow path.
+    /// </summary>
+    /// <returns>The number of bytes skipped.</returns>
     private int Run(ReadOnlySpan<byte> text)
     {
         var secretRow = _secrets!.Row(_node);
@@ -36,7 +39,7 @@ public sealed partial class RedactionStream
         for (nint length = text.Length; at < length; at++)
         {
             nint b = Unsafe.Add(ref bytes, at);
-            // Unsigned, so that no sign extension stands in the chain from one state to the next.
+            // Use unsigned offsets to keep sign extension out of the dependency chain between states.
             var nextSecret = Unsafe.Add(ref secretTable, (nuint)(uint)(secretRow + Unsafe.Add(ref secretClasses, b)));
             var nextRule = Unsafe.Add(ref ruleTable, (nuint)(uint)(ruleRow + Unsafe.Add(ref ruleClasses, b)));
             if ((nextSecret | nextRule) < 0)
@@ -48,7 +51,7 @@ public sealed partial class RedactionStream
         return (int)at;
     }
 
-    /// <summary>One byte, with everything that may come of it.</summary>
+    /// <summary>Slow path. Feeds one byte to the active attempts and both automata, and starts any rule whose anchor ends there.</summary>
     private void Follow(int at)
     {
         var b = _text.Span[at];
@@ -59,7 +62,7 @@ public sealed partial class RedactionStream
         if (row >= 0)
             return;
         var begun = _rules.Begun(_row).AsSpan();
-        // Those that hold only for some programs stand last.
+        // Program-specific rules are sorted last, so the loop can stop at the first one when no command is active.
         if (_programs != 0)
             FollowCommand(at + 1);
         foreach (ref readonly var rule in begun)
@@ -81,7 +84,7 @@ public sealed partial class RedactionStream
         var isPassedOver = isBreak && next == _node;
         if (isPassedOver || _unwrapped >= 0)
             _unwrapped = _secrets.Step(_unwrapped >= 0 ? _unwrapped : _node, b, isWrapped: false);
-        // At the root, or where both ways meet, the other state sees all that this one would.
+        // Drop the second state when it is at the root or equals the main state, because it can no longer find anything extra.
         if (_unwrapped == 0 || _unwrapped == next)
             _unwrapped = -1;
         _node = next;
@@ -103,7 +106,7 @@ public sealed partial class RedactionStream
     private void MaskFound(int found, long start, long end)
     {
         FoundValue ??= _redactor.IdOf(_secrets!.Owner(found));
-        // Pieces of one long value, and its forms within each other, are one hit.
+        // Count adjacent fragments of a long value, and its overlapping encoded forms, as one hit.
         if (start > _lastValueEnd && _isCounted)
             _redactor.CountValue(_secrets!.Owner(found));
         _lastValueEnd = end;
@@ -111,11 +114,11 @@ public sealed partial class RedactionStream
     }
 
     /// <summary>
-    /// Whether a line break may have been put into a value: enough of one stands before it, or the line is as long as those of base64, openssl, xxd,
-    /// mail and terminals.
+    /// Returns whether a line break may have been inserted into a secret by wrapping. This is assumed if enough of the secret precedes the
+    /// break, or if the line has a width used by base64, openssl, xxd, mail or terminals.
     /// </summary>
-    /// <param name="seen">How much of a value stands before it.</param>
-    /// <param name="at">Where it stands.</param>
+    /// <param name="seen">The number of bytes of the secret matched before the break.</param>
+    /// <param name="at">The index of the line break.</param>
     private bool IsWrapped(int seen, int at)
     {
         if (seen >= SurePrefix)

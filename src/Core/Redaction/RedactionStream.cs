@@ -5,15 +5,15 @@ using Cavra.Actors.Redaction.Secrets;
 namespace Cavra.Actors.Redaction;
 
 /// <summary>
-/// One stream of bytes on its way out. What could still become a secret is held back, so the pieces in which it comes make no difference to what is
-/// shown.
+/// Masks secrets in a stream of output bytes. Bytes that could still become part of a secret are held back, so the result does not depend
+/// on how the input is split into chunks.
 /// </summary>
 public sealed partial class RedactionStream : IDisposable
 {
-    /// <summary>Shown bytes that are kept: to see what stands before a word, and how long a line was.</summary>
+    /// <summary>The number of emitted bytes that are retained, to check the text before a word and the length of a line.</summary>
     internal const int Context = 96;
 
-    /// <summary>This much of a value's beginning is masked when the stream ends with it.</summary>
+    /// <summary>If the stream ends with at least this many leading bytes of a secret, they are masked.</summary>
     private const int SurePrefix = 8;
 
     private readonly Redactor _redactor;
@@ -28,8 +28,8 @@ public sealed partial class RedactionStream : IDisposable
     private int _node;
 
     /// <summary>
-    /// Where the registered values stand when no line break is passed over; -1 where that is <see cref="_node"/>. A break that stands in one value by
-    /// wrapping may be another value's own.
+    /// The secret automaton's state if line breaks are not skipped, or -1 if it equals <see cref="_node"/>. A break that wraps one secret
+    /// may be a literal part of another.
     /// </summary>
     private int _unwrapped = -1;
     private int _row;
@@ -40,21 +40,21 @@ public sealed partial class RedactionStream : IDisposable
 
     private readonly bool _isCounted;
 
-    /// <summary>Only during <see cref="FindMatches"/>.</summary>
+    /// <summary>The individual rule matches. Non-null only during <see cref="FindMatches"/>.</summary>
     private Dictionary<(int Rule, long Start), RuleMatch>? _matches;
 
     internal RedactionStream(Redactor redactor, bool isCounted = true) =>
         (_redactor, _rules, _mask, _isCounted) = (redactor, redactor.Rules.Table, MaskFound, isCounted);
 
-    /// <summary>Rules that may still match.</summary>
+    /// <summary>The number of rule matches in progress.</summary>
     internal int Attempts => _attempts.Count;
 
     internal long HeldBytes => Length - _emitted;
 
-    /// <summary>Whether bytes are held back.</summary>
+    /// <summary>Whether any bytes are being held back.</summary>
     public bool IsHolding => HeldBytes > 0;
 
-    /// <summary>The credential whose value was found first; null when none was.</summary>
+    /// <summary>The ID of the first credential whose value was found, or null if none was found.</summary>
     public string? FoundValue { get; private set; }
 
     /// <summary>Whether anything was masked.</summary>
@@ -62,8 +62,8 @@ public sealed partial class RedactionStream : IDisposable
 
     private long Length => _origin + _text.Length;
 
-    /// <summary>Takes more bytes.</summary>
-    /// <returns>What may be shown now; good until the next call.</returns>
+    /// <summary>Appends bytes to the stream.</summary>
+    /// <returns>The masked output that is safe to emit now, valid until the next call.</returns>
     public ReadOnlySpan<byte> Push(ReadOnlySpan<byte> bytes)
     {
         lock (_redactor.Gate)
@@ -77,10 +77,10 @@ public sealed partial class RedactionStream : IDisposable
     }
 
     /// <summary>
-    /// Nothing has come for a while: shows what was held back only because a token might begin so (<c>gh</c>, <c>eyJ</c>). The beginning of a
-    /// registered value and the inside of a token stay held, however long it takes.
+    /// Call when the input is idle. Releases bytes that were held only because they could start a token (<c>gh</c>, <c>eyJ</c>). The prefix
+    /// of a registered secret and the body of a token stay held indefinitely.
     /// </summary>
-    /// <returns>What may be shown now; good until the next call.</returns>
+    /// <returns>The masked output that is safe to emit now, valid until the next call.</returns>
     public ReadOnlySpan<byte> Idle()
     {
         lock (_redactor.Gate)
@@ -91,10 +91,10 @@ public sealed partial class RedactionStream : IDisposable
     }
 
     /// <summary>
-    /// All that came must be shown now, and more may follow: what is likely the inside of a token is masked as if it were whole. For pieces that are
-    /// stored one by one, and were redacted before.
+    /// Releases all held bytes without ending the stream. A likely partial token is masked as if it were complete. Use this for chunks that
+    /// are stored separately and were already redacted once.
     /// </summary>
-    /// <returns>The rest; good until the next call.</returns>
+    /// <returns>The remaining masked output, valid until the next call.</returns>
     public ReadOnlySpan<byte> Cut()
     {
         lock (_redactor.Gate)
@@ -106,8 +106,8 @@ public sealed partial class RedactionStream : IDisposable
         }
     }
 
-    /// <summary>The stream has ended. A value that was cut off is masked if enough of it is there to know it.</summary>
-    /// <returns>The rest; good until the next call.</returns>
+    /// <summary>Ends the stream. A truncated secret is masked if enough of it is present to recognize it.</summary>
+    /// <returns>The remaining masked output, valid until the next call.</returns>
     public ReadOnlySpan<byte> End()
     {
         lock (_redactor.Gate)
@@ -118,7 +118,7 @@ public sealed partial class RedactionStream : IDisposable
         }
     }
 
-    /// <summary>Where secrets stand in a whole text, in bytes; nothing is shown.</summary>
+    /// <summary>Returns the byte ranges of the secrets in a complete text without producing output.</summary>
     internal ImmutableArray<(int Start, int End)> Find(ReadOnlySpan<byte> text)
     {
         lock (_redactor.Gate)
@@ -147,7 +147,7 @@ public sealed partial class RedactionStream : IDisposable
         return matches.Values;
     }
 
-    /// <summary>Zeroes what is kept.</summary>
+    /// <summary>Zeroes the buffered bytes.</summary>
     public void Dispose()
     {
         Reset();
@@ -189,14 +189,14 @@ public sealed partial class RedactionStream : IDisposable
         var secrets = _redactor.Automaton();
         if (ReferenceEquals(secrets, _secrets))
             return;
-        // Values came or went: what is held is looked through with the new ones.
+        // The registered secrets changed, so rescan the held bytes with the new automaton.
         (_secrets, _node, _unwrapped) = (secrets, 0, -1);
         _decoded.Close();
         for (var at = (int)(_emitted - _origin); at < _text.Length; at++)
             FollowSecrets(at);
     }
 
-    /// <summary>From where on bytes must wait.</summary>
+    /// <summary>Returns the stream position from which bytes must be held back.</summary>
     private long Held(bool isPatient)
     {
         var held = Math.Min(_decoded.Start(Length, isPatient), GetHeldKeyBody(isPatient));
@@ -248,7 +248,7 @@ public sealed partial class RedactionStream : IDisposable
             }
 
             var (start, end) = _masks[0];
-            // Masks that touch are one.
+            // Adjacent ranges share a single mask.
             if (start > _maskedTo)
                 _shown.Write(Redactor.Mask);
             _maskedTo = Math.Max(_maskedTo, end);

@@ -3,25 +3,28 @@ using Cavra.Actors.Redaction.Secrets;
 namespace Cavra.Actors.Redaction;
 
 /// <summary>
-/// Masks secrets in the output of one step: the values registered with it, in every form of docs/reference/redaction.md, and whatever
-/// the rules find. Its streams share what is registered and counted; each may be used from a thread of its own.
+/// Masks secrets in the output of one step: the registered values in every form listed in docs/reference/redaction.md, and anything that
+/// the rules match. The redactor's streams share its registered values and counts, and each stream may be used from a different thread.
 /// </summary>
-/// <param name="rules">What to find beside registered values.</param>
+/// <param name="rules">The rules that detect secrets other than registered values.</param>
 public sealed class Redactor(RedactionRules rules) : IDisposable
 {
-    /// <summary>What stands in place of a secret.</summary>
+    /// <summary>The text that replaces a secret.</summary>
     internal static ReadOnlySpan<byte> Mask => "***"u8;
 
-    /// <summary>Values of fewer characters are refused: masking them would hide half of every output.</summary>
+    /// <summary>
+    /// The minimum length of a secret, in characters. Shorter values are rejected because masking them would hide much of the ordinary
+    /// output.
+    /// </summary>
     public const int ShortestSecret = SecretForms.Shortest;
 
-    /// <summary>Longest value in bytes.</summary>
+    /// <summary>The maximum size of a secret, in bytes.</summary>
     public const int LongestSecret = 64 * 1024;
 
-    /// <summary>Most values registered at once.</summary>
+    /// <summary>The maximum number of secrets that can be registered at the same time.</summary>
     public const int MostSecrets = 64;
 
-    // Never disposed: it holds nothing.
+    // The empty automaton holds no secrets, so it never needs to be disposed.
     private static readonly SecretAutomaton None = SecretAutomaton.Of([]);
     private readonly List<Registration> _registered = [];
     private readonly SortedDictionary<string, long> _counts = new(StringComparer.Ordinal);
@@ -32,7 +35,7 @@ public sealed class Redactor(RedactionRules rules) : IDisposable
 
     internal Lock Gate { get; } = new();
 
-    /// <summary>Whether any value is registered.</summary>
+    /// <summary>Whether any secret is registered.</summary>
     public bool HasValues
     {
         get
@@ -42,7 +45,7 @@ public sealed class Redactor(RedactionRules rules) : IDisposable
         }
     }
 
-    /// <summary>How often each rule masked something: ids of rules, <c>value:ID</c> for registered values. In the order of their ids.</summary>
+    /// <summary>The number of matches per rule, ordered by rule ID. Registered values use the ID <c>value:ID</c>.</summary>
     public ImmutableArray<RedactionCount> Counts
     {
         get
@@ -53,16 +56,18 @@ public sealed class Redactor(RedactionRules rules) : IDisposable
     }
 
     /// <summary>
-    /// Masks a value from now on, also in what streams hold back at this moment. The bytes are copied into memory that is not moved and is zeroed
-    /// when the answer is disposed, which is to be after the step's output has ended. Line breaks at the value's ends do not count.
+    /// Registers a secret to mask from now on, including in bytes that streams are currently holding back. Leading and trailing line breaks
+    /// are ignored. The value is copied into pinned memory that is zeroed when the returned registration is disposed. Dispose it only after
+    /// the step's output has ended.
     /// </summary>
-    /// <param name="id">The credential's id; it appears in counts and is no secret.</param>
-    /// <param name="value">The secret.</param>
-    /// <exception cref="SecretRefusedException">Too short, too long, or one too many; the step must not run with it.</exception>
+    /// <param name="id">The credential's ID, which appears in counts and is not secret.</param>
+    /// <exception cref="SecretRefusedException">
+    /// The value is too short or too long, or too many are registered. The step must not run with it.
+    /// </exception>
     public IDisposable Register(string id, ReadOnlySpan<byte> value)
     {
         var trimmed = value.Trim("\r\n"u8);
-        // Continuation bytes of UTF-8 are no characters.
+        // UTF-8 continuation bytes are not counted as characters.
         var characters = trimmed.Length;
         foreach (var b in trimmed)
             characters -= (b & 0xC0) == 0x80 ? 1 : 0;
@@ -84,23 +89,23 @@ public sealed class Redactor(RedactionRules rules) : IDisposable
         }
     }
 
-    /// <summary>Opens a stream: one for standard output, one for standard error.</summary>
+    /// <summary>Opens a redaction stream. Use separate streams for standard output and standard error.</summary>
     public RedactionStream Open() => new(this);
 
     /// <summary>
-    /// Opens a stream that only looks: <see cref="RedactionStream.FoundValue"/> says whether a registered value went by, in any of its forms. What it
-    /// finds is not counted, since nothing is shown.
+    /// Opens a stream for detection only. <see cref="RedactionStream.FoundValue"/> reports whether a registered secret appeared in any
+    /// form. Matches are not counted because the stream's output is not displayed.
     /// </summary>
     public RedactionStream Look() => new(this, isCounted: false);
 
-    /// <summary>Masks a whole text.</summary>
+    /// <summary>Masks the secrets in a complete text.</summary>
     public string Text(string text)
     {
         var stream = Interlocked.Exchange(ref _idle, null) ?? Open();
         try
         {
             var shown = Encoding.UTF8.GetString(stream.Push(Encoding.UTF8.GetBytes(text))) + Encoding.UTF8.GetString(stream.End());
-            // Lone surrogates are not changed where nothing was masked.
+            // Return the original text if nothing was masked, so that lone surrogates are preserved.
             return stream.HasMasked ? shown : text;
         }
         finally
@@ -110,7 +115,9 @@ public sealed class Redactor(RedactionRules rules) : IDisposable
         }
     }
 
-    /// <summary>Masks the words of one command: which program it is decides what is a password.</summary>
+    /// <summary>
+    /// Masks the secrets in a command's arguments. They are scanned together because the program determines which argument is a password.
+    /// </summary>
     public IReadOnlyList<string> Words(IReadOnlyList<string> words)
     {
         const string Between = "\", \"";
@@ -133,7 +140,7 @@ public sealed class Redactor(RedactionRules rules) : IDisposable
         return shown;
     }
 
-    /// <summary>Where secrets stand in a text.</summary>
+    /// <summary>Returns the character ranges of the secrets in a text.</summary>
     internal ImmutableArray<(int Start, int End)> Find(string text)
     {
         using var stream = Look();
@@ -149,7 +156,7 @@ public sealed class Redactor(RedactionRules rules) : IDisposable
         }
     }
 
-    /// <summary>Zeroes everything that was registered.</summary>
+    /// <summary>Zeroes all registered secrets.</summary>
     public void Dispose()
     {
         lock (Gate)
@@ -163,17 +170,17 @@ public sealed class Redactor(RedactionRules rules) : IDisposable
         Interlocked.Exchange(ref _idle, null)?.Dispose();
     }
 
-    /// <summary>The automaton of what is registered now. Under the gate.</summary>
+    /// <summary>Returns the automaton for the currently registered secrets. The caller must hold the lock.</summary>
     internal SecretAutomaton Automaton() =>
         _registered.Count == 0 ? None : _automaton ??= SecretAutomaton.Of([.. _registered.Select(r => r.Value)]);
 
-    /// <summary>The credential whose value it is. Under the gate.</summary>
+    /// <summary>Returns the credential ID of a registered secret. The caller must hold the lock.</summary>
     internal string IdOf(int owner) => _registered[owner].Id;
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Counts a match of a registered secret. The caller must hold the lock.</summary>
     internal void CountValue(int owner) => Count(_registered[owner].Rule);
 
-    /// <summary>Under the gate.</summary>
+    /// <summary>Counts a match of a rule. The caller must hold the lock.</summary>
     internal void Count(string rule) => _counts[rule] = _counts.GetValueOrDefault(rule) + 1;
 
     private void Forget()
@@ -204,16 +211,18 @@ public sealed class Redactor(RedactionRules rules) : IDisposable
     }
 }
 
-/// <summary>How often a rule masked something: evidence that a secret was printed, without it.</summary>
-/// <param name="Rule">Its id.</param>
-/// <param name="Count">At least 1.</param>
+/// <summary>
+/// The number of times that a rule masked something. This is evidence that a secret was printed, without revealing the secret.
+/// </summary>
+/// <param name="Rule">The rule ID.</param>
+/// <param name="Count">The number of matches, at least 1.</param>
 public sealed record RedactionCount(string Rule, long Count);
 
-/// <summary>A value cannot be masked, so nothing may run with it.</summary>
-/// <param name="code">Stable: <c>secret_too_short</c>, <c>secret_too_long</c>, <c>too_many_secrets</c>.</param>
-/// <param name="message">Names the credential, never the value.</param>
+/// <summary>Thrown when a secret cannot be masked, in which case no step may run with it.</summary>
+/// <param name="code">The stable error code: <c>secret_too_short</c>, <c>secret_too_long</c> or <c>too_many_secrets</c>.</param>
+/// <param name="message">A message that names the credential but never its value.</param>
 public sealed class SecretRefusedException(string code, string message) : Exception(message)
 {
-    /// <summary>Stable code.</summary>
+    /// <summary>The stable error code.</summary>
     public string Code { get; } = code;
 }

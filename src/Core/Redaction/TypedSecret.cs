@@ -3,19 +3,20 @@ using Cavra.Actors.Redaction.Rules;
 namespace Cavra.Actors.Redaction;
 
 /// <summary>
-/// The position of a literal secret in a shell command that somebody typed. Commands are stored and signed as they run, so they cannot be masked.
-/// Unlike <see cref="WrittenSecret"/>, every redaction rule applies; only what the shell context shows to be harmless is excluded.
+/// The location of a literal secret in a shell command that a user typed. Commands are stored and signed exactly as they run, so they
+/// cannot be masked. Unlike <see cref="WrittenSecret"/>, detection uses every redaction rule and excludes only matches that the shell
+/// context shows to be harmless.
 /// </summary>
-/// <param name="Line">From 1.</param>
-/// <param name="Column">From 1.</param>
-/// <param name="Rule">The id of the redaction rule that matched.</param>
+/// <param name="Line">The one-based line number.</param>
+/// <param name="Column">The one-based column number.</param>
+/// <param name="Rule">The ID of the redaction rule that matched.</param>
 public sealed record TypedSecret(int Line, int Column, string Rule)
 {
     /// <summary>Returns the first secret in a command, or null.</summary>
     public static TypedSecret? Find(string command, RedactionRules rules)
     {
         var bytes = Encoding.UTF8.GetBytes(command);
-        // One character per byte, so that the offsets of the matches apply.
+        // Decode as Latin-1, one character per byte, so that the byte offsets of the matches are valid string indexes.
         var text = Encoding.Latin1.GetString(bytes);
         using var redactor = new Redactor(rules);
         using var stream = redactor.Look();
@@ -32,7 +33,10 @@ public sealed record TypedSecret(int Line, int Column, string Rule)
         return null;
     }
 
-    /// <summary>Finds <c>echo PASSWORD | sudo -S ...</c> and similar commands. Streaming rules cannot: the password precedes the program.</summary>
+    /// <summary>
+    /// Finds <c>echo PASSWORD | sudo -S ...</c> and similar commands. Streaming rules cannot detect these because the password precedes the
+    /// program.
+    /// </summary>
     private static IEnumerable<RuleMatch> FindPipedPasswords(string text)
     {
         var offset = 0;

@@ -4,31 +4,31 @@ using Cavra.Actors.Redaction.Rules;
 namespace Cavra.Actors.Redaction;
 
 /// <summary>
-/// A secret that somebody wrote into a text which others will read, and which is kept. Only what is hardly anything else counts: private keys,
-/// tokens of a known shape, passwords in addresses and among the arguments and variables of commands.
+/// A hard-coded secret in a text that is stored and visible to others. Only high-confidence matches are reported: private keys, well-known
+/// token formats, and passwords in URLs, command arguments and variables.
 /// </summary>
-/// <param name="Line">From 1.</param>
-/// <param name="Column">From 1.</param>
-/// <param name="Kind">What it is, for people: <c>a private key</c>.</param>
+/// <param name="Line">The one-based line number.</param>
+/// <param name="Column">The one-based column number.</param>
+/// <param name="Kind">A description for display, such as <c>a private key</c>.</param>
 public sealed record WrittenSecret(int Line, int Column, string Kind)
 {
-    // Words before names: a password behind a keyword is as often a placeholder, a name or a path.
+    // These rules are disabled because their matches are as often a placeholder, a name or a path as a secret.
     private static readonly string[] Doubtful = ["keyword", "authorization", "cookie", "jwt", "password_hash", "pgpass"];
 
     private static readonly RedactionRules Rules = RedactionRules.BuiltIn.With(WrittenRules.All(), Doubtful);
 
-    // What gitleaks and detect-secrets take for the same word: whoever uses one of them has marked such lines already.
+    // Accept the suppression comments of gitleaks and detect-secrets, because users of those tools have already marked such lines.
     private static readonly string[] Allowing = ["gitleaks:allow", "pragma: allowlist secret"];
 
     private static readonly SearchValues<char> Filled = SearchValues.Create("{}<>$*`");
     private static readonly string[] Placeholders = ["example", "xxxx", "changeme", "your", "0123456789", "1234567890"];
     private static readonly string[] NoPasswords = ["password", "passwd", "pass", "secret", "token", "pw", "none", "null", "true", "false", "%s"];
 
-    /// <summary>What to do about it.</summary>
+    /// <summary>The remediation advice shown with every finding.</summary>
     public const string Advice = "Save it as a credential, list it under 'credentials', and rotate it, because anyone who can read this text has "
         + "seen it. If it is not a secret, add 'gitleaks:allow' at the end of the line or on the line above";
 
-    /// <summary>Finds those of a text, one a line.</summary>
+    /// <summary>Finds the secrets in a text, at most one per line.</summary>
     public static IEnumerable<WrittenSecret> Find(string text)
     {
         using var redactor = new Redactor(Rules);
@@ -42,7 +42,7 @@ public sealed record WrittenSecret(int Line, int Column, string Kind)
         }
     }
 
-    /// <summary>What stands there, and what to do about it.</summary>
+    /// <summary>A description of the finding and how to fix it.</summary>
     public string Message => $"Found {Kind}. {Advice}.";
 
     /// <inheritdoc/>
@@ -56,13 +56,13 @@ public sealed record WrittenSecret(int Line, int Column, string Kind)
 
     private static bool IsPlaceholder(string text, int start, int end)
     {
-        // A call, or a path.
+        // Ignore function calls, index expressions and paths.
         if (end < text.Length && text[end] is '(' or '[' || text[start] is '/') return true;
-        // What closes a list or a sentence behind it is none of it.
+        // Trailing brackets and punctuation are not part of the value.
         var value = text[start..end].TrimEnd([.. "]}),.;"]);
         return value.Length < Redactor.ShortestSecret
             || !value.Any(char.IsLetterOrDigit)
-            // As in a program's usage: --token VARIABLE.
+            // Ignore uppercase placeholders in usage text, such as `--token VARIABLE`.
             || value.All(c => char.IsAsciiLetterUpper(c) || c == '_')
             || value.AsSpan().ContainsAny(Filled)
             || NoPasswords.Contains(value, StringComparer.OrdinalIgnoreCase)
@@ -70,7 +70,7 @@ public sealed record WrittenSecret(int Line, int Column, string Kind)
             || IsHeadingAlone(text, start);
     }
 
-    /// <summary>What somebody searches for, in quotes.</summary>
+    /// <summary>Returns whether the match is only a quoted PEM header without a key, as in a search pattern.</summary>
     internal static bool IsHeadingAlone(string text, int start)
     {
         const string Dashes = "-----";

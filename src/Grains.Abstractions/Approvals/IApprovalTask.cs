@@ -2,25 +2,25 @@
 namespace Cavra.Actors.Approvals;
 
 /// <summary>
-/// One prompt for a human decision; the key is its id. Durable by its own row with a version. It never waits for the session:
-/// it nudges it, and the session reads the task.
+/// A request for human approval, keyed by approval ID and persisted as a versioned row. The grain never awaits the session: it sends a
+/// one-way notification, and the session then reads the task.
 /// </summary>
 [Alias("cavra.IApprovalTask")]
 public interface IApprovalTask : IGrainWithStringKey
 {
-    /// <summary>Opens the task; the same again is a no-op. Answers the task.</summary>
+    /// <summary>Opens the task and returns it. Repeating the same request has no effect.</summary>
     [Alias("Open")]
     Task<Approval> Open(ApprovalRequest request);
 
-    /// <summary>A vote, judged by the quorum; decided once.</summary>
+    /// <summary>Records a vote and evaluates the quorum. A task is decided only once.</summary>
     [Alias("Vote")]
     Task<ApprovalReply> Vote(ApprovalBallot ballot);
 
-    /// <summary>Ends an undecided task: its session ended, or what it covers changed. Repeats do no harm.</summary>
+    /// <summary>Voids an undecided task because its session ended or the covered steps changed. Idempotent.</summary>
     [Alias("Void")]
     Task<Approval?> Void(string reason);
 
-    /// <summary>The task; null when it was never opened.</summary>
+    /// <summary>Returns the task, or null if it was never opened.</summary>
     [Alias("View"), AlwaysInterleave]
     Task<Approval?> View();
 }

@@ -3,94 +3,97 @@ using Orleans.CodeGeneration;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>A drill schedule; the key is from <see cref="AssuranceKey"/>. Notifies by itself when a drill comes near or is overdue.</summary>
+/// <summary>
+/// A drill schedule, keyed by <see cref="AssuranceKey"/>. It sends notifications automatically when a drill is due soon or overdue.
+/// </summary>
 [Alias("cavra.IDrillSchedule")]
 public interface IDrillSchedule : IGrainWithStringKey
 {
-    /// <summary>Stores it.</summary>
+    /// <summary>Creates or replaces the schedule.</summary>
     [Alias("Put")]
     Task<AssuranceReply> Put(Actor actor, DrillSchedule schedule, string? traceId);
 
-    /// <summary>Plans the notification, sends it and keeps both as evidence.</summary>
+    /// <summary>Plans and sends the notification, and stores both the plan and the delivery as evidence.</summary>
     [Alias("Notify"), ResponseTimeout(AssurancePatience.Text)]
     Task<AssuranceReply> Notify(NotifyDrill command);
 }
 
 /// <summary>
-/// One audit package on its way to its providers; the key is from <see cref="AssuranceKey"/>. A retry keeps the delivery's identity.
+/// The delivery of one audit package to its providers, keyed by <see cref="AssuranceKey"/>. Retries keep the same delivery ID.
 /// </summary>
 [Alias("cavra.IAuditDelivery"), Version(1)]
 public interface IAuditDelivery : IGrainWithStringKey
 {
-    /// <summary>Exports the package and sends it for the first time.</summary>
+    /// <summary>Exports the package and makes the first delivery attempt.</summary>
     [Alias("Deliver"), ResponseTimeout(AssurancePatience.Text)]
     Task<AssuranceReply> Deliver(DeliverAudit command);
 
-    /// <summary>Notes what was decided about the retry that follows a provider's n-th failure; without effect when that has passed.</summary>
-    /// <param name="state">One of <c>accepted</c>, <c>deferred</c>, <c>escalated</c>, <c>resolved</c>, <c>dismissed</c>.</param>
-    /// <param name="acknowledgementId">The acknowledgement that said so; hosts of earlier releases do not name it.</param>
+    /// <summary>
+    /// Records a user's decision about the retry after the given failure count. Has no effect if that retry is no longer current.
+    /// </summary>
+    /// <param name="state"><c>accepted</c>, <c>deferred</c>, <c>escalated</c>, <c>resolved</c> or <c>dismissed</c>.</param>
+    /// <param name="acknowledgementId">The acknowledgement that holds the decision. Servers of earlier releases do not send it.</param>
     [Alias("Review")]
     Task<AssuranceReply> Review(Actor actor, string provider, int failures, string state, string? traceId, string? acknowledgementId);
 
     /// <summary>
-    /// Sends to one provider again, at most once after its n-th failure, and only when that was accepted. Answers the contract's retry result.
+    /// Resends the package to one provider and returns the contract's retry result. Each failure is retried at most once, and only if a
+    /// user accepted that retry.
     /// </summary>
     [Alias("Retry"), ResponseTimeout(AssurancePatience.Text)]
     Task<AssuranceReply> Retry(AssuranceRequest request, string provider, int failures, DeliveryOrder order);
 }
 
-/// <summary>A tenant's retry worker; the key is the tenant. Runs by itself on the interval of its last run by hand.</summary>
+/// <summary>A tenant's audit retry worker, keyed by tenant. It runs automatically at the interval set by its last manual run.</summary>
 [Alias("cavra.IAuditWorker")]
 public interface IAuditWorker : IGrainWithStringKey
 {
-    /// <summary>Decides about every failed delivery and keeps the plan.</summary>
+    /// <summary>Creates and stores a retry plan for all failed deliveries.</summary>
     [Alias("PlanRetries")]
     Task<AssuranceReply> PlanRetries(AssuranceRequest request, RetryPolicy policy);
 
-    /// <summary>Runs once; the same run of the same window answers the first.</summary>
+    /// <summary>Runs the worker once. An identical run in the same window returns the first run's result.</summary>
     [Alias("Run"), ResponseTimeout(AssurancePatience.Text)]
     Task<AssuranceReply> Run(RunAuditWorker command);
 
-    /// <summary>Tells providers of the worker's health, unless they know.</summary>
+    /// <summary>Sends a health alert to the providers that have not already received it.</summary>
     [Alias("DeliverHealthAlert"), ResponseTimeout(AssurancePatience.Text)]
     Task<AssuranceReply> DeliverHealthAlert(DeliverHealthAlert command);
 
-    /// <summary>The worker's health, derived from what is stored.</summary>
+    /// <summary>Returns the worker's health, computed from stored evidence.</summary>
     [Alias("Health"), AlwaysInterleave]
     Task<AssuranceReply> Health(HealthThresholds thresholds);
 
-    /// <summary>Exports an audit package and keeps it.</summary>
+    /// <summary>Exports an audit package and stores it as evidence.</summary>
     [Alias("ExportAudit"), AlwaysInterleave, ResponseTimeout(AssurancePatience.Text)]
     Task<AssuranceReply> ExportAudit(AssuranceRequest request, string auditId, AuditFilter filter);
 
-    /// <summary>Keeps acknowledgements of notifications: all of them, or none when one is about something unknown.</summary>
-    /// <param name="bulk">Answer with the list of them, also of one.</param>
+    /// <summary>Stores notification acknowledgements atomically. Stores none if any of them refers to something unknown.</summary>
+    /// <param name="bulk">Whether to respond with a list even if there is only one acknowledgement.</param>
     [Alias("AcknowledgeRoutes"), AlwaysInterleave]
     Task<AssuranceReply> AcknowledgeRoutes(Actor actor, ImmutableArray<Acknowledge> acknowledgements, bool bulk, string? traceId);
 
-    /// <summary>Keeps the acknowledgement of a health alert.</summary>
+    /// <summary>Stores the acknowledgement of a health alert.</summary>
     [Alias("AcknowledgeHealth"), AlwaysInterleave]
     Task<AssuranceReply> AcknowledgeHealth(Actor actor, Acknowledge acknowledgement, string? traceId);
 
-    /// <summary>Keeps what was decided about retries of a plan. Carries out nothing.</summary>
+    /// <summary>Stores a user's decision about a plan's retries. Does not perform the retries.</summary>
     [Alias("AcknowledgeRetry"), AlwaysInterleave]
     Task<AssuranceReply> AcknowledgeRetry(Actor actor, Acknowledge acknowledgement, string? traceId);
 }
 
-/// <summary>How long callers wait for what sends to other systems or reads all evidence.</summary>
+/// <summary>The response timeout for grain calls that contact external systems or read all evidence.</summary>
 internal static class AssurancePatience
 {
-    /// <summary>As Orleans reads it.</summary>
+    /// <summary>The timeout in the string format that Orleans attributes require.</summary>
     public const string Text = "00:01:00";
 }
 
-/// <summary>Keys of grains that belong to a tenant and have a name there.</summary>
+/// <summary>Formats and parses the keys of assurance grains, which consist of a tenant and a name.</summary>
 public static class AssuranceKey
 {
-    /// <summary>The key.</summary>
     public static string Of(TenantId tenant, string name) => $"{tenant.Value.Length}:{tenant.Value}/{name}";
 
-    /// <summary>Its parts.</summary>
     public static (TenantId Tenant, string Name) Read(string key)
     {
         var colon = key.IndexOf(':', StringComparison.Ordinal);

@@ -3,21 +3,21 @@ using Cavra.Actors.Identity;
 namespace Cavra.Actors.Assurance;
 
 /// <summary>
-/// An accepted handoff of operating checks; the key is from <see cref="AssuranceKey"/>. Runs each check on its interval, as a session of the check's
-/// runbook.
+/// An accepted handoff of operating checks, keyed by <see cref="AssuranceKey"/>. It runs each check on its interval as a session of the
+/// check's runbook.
 /// </summary>
 [Alias("cavra.IHandoff")]
 public interface IHandoff : IGrainWithStringKey
 {
-    /// <summary>Begins it: the first checks run at once. A repeat changes nothing.</summary>
+    /// <summary>Accepts the handoff and runs the first checks immediately. Idempotent.</summary>
     [Alias("Accept")]
     Task<AssuranceReply> Accept(Actor actor, AcceptHandoff handoff, string? traceId);
 
-    /// <summary>The handoff with the state of its checks; without JSON when there is none.</summary>
+    /// <summary>Returns the handoff and the status of its checks. The reply has no JSON if the handoff does not exist.</summary>
     [Alias("View")]
     Task<AssuranceReply> View();
 
-    /// <summary>Ends it: no check runs any more. Sessions that run go on.</summary>
+    /// <summary>Ends the handoff so that no more checks start. Sessions that are already running continue.</summary>
     [Alias("End")]
     Task<AssuranceReply> End(Actor actor, string? traceId);
 }

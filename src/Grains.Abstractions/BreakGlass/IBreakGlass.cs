@@ -4,34 +4,44 @@ using Orleans.CodeGeneration;
 namespace Cavra.Actors.BreakGlass;
 
 /// <summary>
-/// A tenant's emergency accesses; the key is the tenant. Two admins open one for a ticket and at most four hours. While it is in force, an admin's
-/// vote stands in for a quorum that cannot be had on that ticket's gates; it never helps against a policy <c>deny</c>, and never the one who started
-/// the session. Whatever it was used for, an auditor closes it with a review; until then there is no next one.
+/// Manages a tenant's break-glass grants, keyed by tenant. Two admins activate a grant for one ticket and at most four hours. While it is
+/// active, an admin's vote replaces an unreachable quorum on that ticket's approvals.
 /// </summary>
+/// <remarks>
+/// A grant never overrides a policy <c>deny</c> and never lets the requester approve their own session. An auditor must review each grant
+/// before the next one can be opened.
+/// </remarks>
 [Alias("cavra.IBreakGlass"), Version(1)]
 public interface IBreakGlass : IGrainWithStringKey
 {
-    /// <summary>An admin asks. One of this id that exists already answers for it.</summary>
+    /// <summary>Requests a grant as the first admin. If a grant with this ID already exists, returns that grant.</summary>
     [Alias("Ask")]
     Task<BreakGlassReply> Ask(Actor actor, string id, string ticketId, string reason, int hours, string? traceId);
 
-    /// <summary>Another admin confirms: it is in force. The same admin's repeat changes nothing.</summary>
+    /// <summary>Activates a grant with a second admin's confirmation. Repeating the call as the same admin has no effect.</summary>
     [Alias("Confirm")]
     Task<BreakGlassReply> Confirm(Actor actor, string id, string? traceId);
 
-    /// <summary>An auditor who is neither of the two closes it. The same auditor's repeat in the same words changes nothing.</summary>
+    /// <summary>
+    /// Closes a grant with a review by an auditor, who must not be one of the two admins. Repeating the same review has no effect.
+    /// </summary>
     [Alias("Review")]
     Task<BreakGlassReply> Review(Actor actor, string id, string notes, string? traceId);
 
-    /// <summary>Notes that a person on call makes a change alone. Those who were not asked are told, and an auditor reviews it.</summary>
+    /// <summary>
+    /// Records an emergency change that an on-call engineer makes without approval. The bypassed approvers are notified, and an auditor
+    /// must review the change.
+    /// </summary>
     [Alias("Declare")]
     Task<BreakGlassReply> Declare(Actor actor, SessionId session, string ticketId, string reason, ImmutableArray<string> notAsked, string? traceId);
 
-    /// <summary>Closes what was noted of a run that did not start.</summary>
+    /// <summary>Closes the emergency change record of a session that did not start.</summary>
     [Alias("Withdraw")]
     Task<BreakGlassReply> Withdraw(Actor actor, SessionId session, string? traceId);
 
-    /// <summary>The id of the one in force for a ticket, or for whatever ticket when none is named; null when none is.</summary>
+    /// <summary>
+    /// Returns the ID of the active grant for the ticket, or for any ticket if none is specified. Returns null if no grant is active.
+    /// </summary>
     [Alias("ActiveFor"), AlwaysInterleave]
     Task<string?> ActiveFor(string? ticketId);
 }

@@ -3,26 +3,26 @@ using Cavra.Actors.Identity;
 namespace Cavra.Actors.Changes;
 
 /// <summary>
-/// Passes changes to API hosts that observe it, while the cluster has servers without streams (<see cref="Streams.EventStreams.UsesStreams"/>).
-/// The key is the tenant. It stores nothing: readers find lost changes in the database.
+/// Forwards changes to the API servers that observe this grain, keyed by tenant. Used only while some servers do not support streams
+/// (<see cref="Streams.EventStreams.UsesStreams"/>). The grain stores nothing; readers recover lost changes from the database.
 /// </summary>
 [Alias("cavra.IChangeFeed")]
 public interface IChangeFeed : IGrainWithStringKey
 {
-    /// <summary>Follows the tenant's changes for a minute; who still reads asks again before.</summary>
+    /// <summary>Subscribes to the tenant's changes for one minute. Subscribers must renew before the subscription expires.</summary>
     [Alias("Follow")]
     Task Follow(IChangeFollower follower);
 
-    /// <summary>Passes hints on.</summary>
+    /// <summary>Forwards change notifications to all subscribers.</summary>
     [Alias("Tell"), OneWay]
     Task Tell(ImmutableArray<Change> changes);
 }
 
-/// <summary>An API host with readers.</summary>
+/// <summary>An observer on an API server that has clients reading the change feed.</summary>
 [Alias("cavra.IChangeFollower")]
 public interface IChangeFollower : IGrainObserver
 {
-    /// <summary>Something of the tenant changed.</summary>
+    /// <summary>Called when some of the tenant's resources have changed.</summary>
     [Alias("Changed"), OneWay]
     Task Changed(TenantId tenant, ImmutableArray<Change> changes);
 }

@@ -5,35 +5,39 @@ using Cavra.Actors.Workers;
 namespace Cavra.Actors.Dispatch;
 
 /// <summary>
-/// The queue of one (tenant, environment) and its view of workers; the key is <c>tenant/environment</c>. Holds nothing durable: sessions ask again
-/// when they are activated.
+/// The session queue and worker view for one tenant and environment, keyed by <c>tenant/environment</c>. Nothing is persisted: sessions
+/// repeat their request when they activate.
 /// </summary>
 [Alias("cavra.IDispatch")]
 public interface IDispatch : IGrainWithStringKey
 {
     /// <summary>
-    /// Asks for a worker. Answers an offer (reserved at the worker), or the place in the queue; then <see cref="IExecutionSession.Nudge"/> follows.
+    /// Requests a worker. Returns either an offer, with a slot already reserved, or the queue position. A queued session is later notified
+    /// through <see cref="IExecutionSession.Nudge"/>.
     /// </summary>
     [Alias("Request")]
     Task<DispatchReply> Request(DispatchRequest request);
 
-    /// <summary>Takes a session out of the queue and gives back an offer that it did not use.</summary>
+    /// <summary>Removes a session from the queue and releases any offer that it did not use.</summary>
     [Alias("Withdraw")]
     Task Withdraw(SessionId session);
 
-    /// <summary>Why a session waits: each worker with the first rule it failed.</summary>
+    /// <summary>Explains why a session is waiting by listing the first rule that each worker failed.</summary>
     [Alias("Explain")]
     Task<DispatchExplanation> Explain(DispatchRequest request);
 
-    /// <summary>A worker came, left, changed or has room again.</summary>
+    /// <summary>Called when a worker registers, leaves, changes or has a free slot again.</summary>
     [Alias("WorkerChanged"), OneWay]
     Task WorkerChanged(WorkerId worker);
 
-    /// <summary>What the directory knows of a worker now.</summary>
+    /// <summary>Called with the worker directory's latest view of a worker.</summary>
     [Alias("WorkerUpdated"), OneWay]
     Task WorkerUpdated(WorkerView worker);
 
-    /// <summary>A place that this dispatcher gave is free again, or one that it was refused may be had; with the worker's load now.</summary>
+    /// <summary>
+    /// Called with a worker's current load when a slot that this dispatcher reserved is released, or when a slot that it was refused may be
+    /// available.
+    /// </summary>
     [Alias("WorkerLoad"), OneWay]
     Task WorkerLoad(WorkerId worker, int currentLoad);
 }

@@ -3,22 +3,22 @@ using Orleans.CodeGeneration;
 
 namespace Cavra.Actors.Hooks;
 
-/// <summary>Takes the deliveries of one hook, one after the other, and starts their runs; the key is the hook's id.</summary>
+/// <summary>Processes one webhook's deliveries sequentially and starts their sessions. Keyed by webhook ID.</summary>
 [Alias("cavra.IHookReceiver"), Version(1)]
 public interface IHookReceiver : IGrainWithStringKey
 {
-    /// <summary>Handles a delivery and keeps its record. A repeated one is answered with the first record.</summary>
+    /// <summary>Processes a delivery and stores its record. A duplicate delivery returns the original record.</summary>
     [Alias("Receive")]
     Task<HookDelivery> Receive(ReceivedAlerts received);
 
     /// <summary>
-    /// Does what is due without a delivery: starts waiting alerts in their order, as far as the hook's limits allow, and cancels waiting runs whose
-    /// alert fell silent. True when there is more to do at once.
+    /// Starts queued alerts in order, within the webhook's limits, and cancels waiting sessions whose alert is no longer reported. Returns
+    /// true if more work is ready immediately.
     /// </summary>
     [Alias("Wake")]
     Task<bool> Wake();
 
-    /// <summary>Gives up all alerts that wait; answers how many.</summary>
+    /// <summary>Drops all queued alerts and returns how many were dropped.</summary>
     [Alias("DropWaiting")]
     Task<int> DropWaiting(Actor actor, string? traceId);
 }

@@ -1,13 +1,14 @@
 namespace Cavra.Actors.Operations;
 
 /// <summary>
-/// Wakes what must not sleep: after a start, every live session, open approval and registered worker; later, by its one durable reminder, sessions
-/// whose deadline passed without a turn. One grain, key <c>all</c>. Repeats do no harm.
+/// Reactivates grains that have pending work. After startup, it activates every active session, open approval and registered worker.
+/// Afterward, a durable reminder activates sessions that missed a deadline. There is a single grain with the key <c>all</c>, and sweeps are
+/// idempotent.
 /// </summary>
 [Alias("cavra.IRecovery")]
 public interface IRecovery : IGrainWithStringKey
 {
-    /// <summary>Sweeps once; answers how many sessions were nudged.</summary>
+    /// <summary>Runs one sweep and returns the number of sessions that were notified.</summary>
     [Alias("Sweep")]
     Task<int> Sweep();
 }

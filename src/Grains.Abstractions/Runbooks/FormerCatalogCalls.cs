@@ -1,14 +1,14 @@
 namespace Cavra.Actors.Runbooks;
 
 /// <summary>
-/// Calls to a runbook catalog which may live on a silo of the release before, while hosts are replaced one by one. That silo answers a call that
-/// it does not know with a <see cref="TypeLoadException"/>.
+/// Calls a runbook catalog that may be active on a silo of the previous release during a rolling upgrade. That silo throws
+/// <see cref="TypeLoadException"/> for methods that it does not know.
 /// </summary>
 public static class FormerCatalogCalls
 {
     /// <summary>
-    /// Makes a call that the release before does not know. Any call names the version of the interface, and Orleans moves a grain that is too old to
-    /// a silo that has this version; so a call that every release knows is made first, and then this one again.
+    /// Invokes a method that the previous release does not have. If the call fails, this first calls a method that every release has and
+    /// then retries. Every call carries the interface version, so Orleans moves the outdated grain to a silo that supports that version.
     /// </summary>
     public static async Task<T> OnThisRelease<T>(this IRunbookCatalog catalog, Func<IRunbookCatalog, Task<T>> call)
     {

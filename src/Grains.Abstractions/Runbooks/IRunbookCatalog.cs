@@ -2,47 +2,50 @@ using Orleans.CodeGeneration;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>A tenant's runbooks and the plans made from them; the key is the tenant.</summary>
+/// <summary>Stores a tenant's runbooks and builds plans from them. Keyed by tenant.</summary>
 [Alias("cavra.IRunbookCatalog"), Version(3)]
 public interface IRunbookCatalog : IGrainWithStringKey
 {
-    /// <summary>Every runbook's newest version, by id.</summary>
+    /// <summary>Returns the newest version of every runbook, ordered by ID.</summary>
     [Alias("List")]
     Task<ImmutableArray<RunbookSummary>> List();
 
-    /// <summary>Newest versions by id, as many as are asked for.</summary>
+    /// <summary>Returns the newest versions of the runbooks that match the query, up to its limit.</summary>
     [Alias("Find")]
     Task<ImmutableArray<RunbookSummary>> Find(RunbookQuery query);
 
-    /// <summary>Retires a runbook, restores it, or removes one that never ran.</summary>
+    /// <summary>Archives or restores a runbook, or deletes one that has never run.</summary>
     [Alias("Change")]
     Task<RunbookLifeReply> Change(ChangeRunbookLife command);
 
-    /// <summary>Who retired the runbook; null when nobody did.</summary>
+    /// <summary>Returns who archived the runbook and why, or null if it is not archived.</summary>
     [Alias("Retirement")]
     Task<RunbookRetirement?> Retirement(string runbookId);
 
-    /// <summary>A version (the newest when null); null when there is none.</summary>
+    /// <summary>Returns the given version of a runbook, or the newest if the version is null. Returns null if it does not exist.</summary>
     [Alias("Get")]
     Task<RunbookDocument?> Get(string runbookId, int? version);
 
-    /// <summary>Stores a new version unless it is identical.</summary>
+    /// <summary>Saves a new version unless it is identical to the current one.</summary>
     [Alias("Put")]
     Task<PutRunbookReply> Put(PutRunbook command);
 
-    /// <summary>Stores the runbooks of a commit and retires those whose files are gone: all of it, or nothing.</summary>
+    /// <summary>Atomically saves the runbooks of a commit and archives those whose files were deleted.</summary>
     [Alias("Take")]
     Task<TakenRunbooks> Take(TakeRunbooks command);
 
-    /// <summary>The problems of a document; empty when it is good.</summary>
+    /// <summary>Returns a document's validation errors, or an empty array if it is valid.</summary>
     [Alias("Validate")]
     Task<ImmutableArray<RunbookProblem>> Validate(string text, string contentType);
 
-    /// <summary>The problems of a document, and what a worker must offer for it.</summary>
+    /// <summary>Returns a document's validation errors and the worker capabilities that it requires.</summary>
     [Alias("Check")]
     Task<RunbookCheck> Check(string text, string contentType);
 
-    /// <summary>What would run, or why it cannot start. Pure but for the reading; the answer may be shared between sessions.</summary>
+    /// <summary>
+    /// Builds the plan for a request, or returns the reasons it cannot start. The call has no side effects, and the result can be shared
+    /// between sessions.
+    /// </summary>
     /// <remarks>Interleaves, because a large plan can take seconds and must not delay the tenant's other requests.</remarks>
     [Alias("Plan"), AlwaysInterleave]
     Task<PlanReply> Plan(PlanRequest request);

@@ -2,14 +2,14 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Schedules;
 
-/// <summary>Calls to a schedule which may live on a silo of the release before, while hosts are replaced one by one.</summary>
+/// <summary>Calls a schedule grain that may be active on a silo of the previous release during a rolling upgrade.</summary>
 public static class FormerScheduleCalls
 {
     private const long NoVersion = -1;
 
     /// <summary>
-    /// <see cref="ISchedule.Wake"/>, on any release. One that does not know it is asked to replace a version that no schedule has: it looks at the
-    /// clock, sets its reminder, and then refuses.
+    /// Calls <see cref="ISchedule.Wake"/> on any release. If the silo lacks that method, this sends an update for a nonexistent version
+    /// instead, which makes the grain check the time and set its reminder before refusing the update.
     /// </summary>
     public static async Task WakeOnAnyRelease(this ISchedule schedule, TenantId tenant, string name)
     {

@@ -3,45 +3,44 @@ using Orleans.CodeGeneration;
 
 namespace Cavra.Actors.Schedules;
 
-/// <summary>A schedule; the key is from <see cref="ScheduleKey"/>. Starts its runs by itself, each date at most once.</summary>
+/// <summary>A schedule, keyed by <see cref="ScheduleKey"/>. It starts sessions automatically, at most once for each scheduled time.</summary>
 [Alias("cavra.ISchedule"), Version(3)]
 public interface ISchedule : IGrainWithStringKey
 {
-    /// <summary>Adds or replaces it. What it starts was checked by the caller.</summary>
-    /// <param name="version">The version that is replaced, 0 for none; any when null.</param>
+    /// <summary>Creates or replaces the schedule. The caller must already have validated the runbook and its inputs.</summary>
+    /// <param name="version">The expected version: 0 for a new schedule, or null for any version.</param>
     [Alias("Put")]
     Task<ScheduleReply> Put(Actor actor, Schedule schedule, long? version, string? traceId);
 
-    /// <summary>Removes it with its history; its runs go on.</summary>
-    /// <param name="version">The version that is removed; any when null. A silo of a release before does not read it.</param>
+    /// <summary>Deletes the schedule and its history. Sessions that it started continue.</summary>
+    /// <param name="version">The expected version, or null for any version. Silos of earlier releases ignore it.</param>
     [Alias("Remove")]
     Task<ScheduleReply> Remove(Actor actor, string? traceId, long? version = null);
 
-    /// <summary>Starts a run now, in the name of who asks, also while it is paused or in its quiet hours.</summary>
-    /// <param name="key">Names the request: a second call with the same key answers the first run.</param>
+    /// <summary>Starts a session immediately on behalf of the caller, even if the schedule is paused or in its quiet hours.</summary>
+    /// <param name="key">The idempotency key. A second call with the same key returns the first session.</param>
     [Alias("Run")]
     Task<ScheduleReply> Run(Actor actor, string key, string? traceId);
 
-    /// <summary>Starts nothing more until it is resumed.</summary>
+    /// <summary>Stops starting sessions until the schedule is resumed.</summary>
     [Alias("Pause")]
     Task<ScheduleReply> Pause(Actor actor, string reason, string? traceId, long? version = null);
 
-    /// <summary>Starts again, from the next date on.</summary>
+    /// <summary>Resumes the schedule from its next run time.</summary>
     [Alias("Resume")]
     Task<ScheduleReply> Resume(Actor actor, string? traceId, long? version = null);
 
-    /// <summary>Looks at the clock, and sets its reminder anew.</summary>
+    /// <summary>Checks whether a run is due and resets the reminder.</summary>
     [Alias("Wake")]
     Task Wake();
 }
 
-/// <summary>Keys of schedules' grains.</summary>
+/// <summary>Formats and parses the keys of schedule grains.</summary>
 public static class ScheduleKey
 {
-    /// <summary>The key; a name holds no slash.</summary>
+    /// <summary>Returns the key <c>tenant/name</c>. Schedule names never contain a slash.</summary>
     public static string Of(TenantId tenant, string name) => $"{tenant.Value}/{name}";
 
-    /// <summary>Its parts.</summary>
     public static (TenantId Tenant, string Name) Read(string key)
     {
         var slash = key.LastIndexOf('/');

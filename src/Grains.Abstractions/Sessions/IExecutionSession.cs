@@ -7,99 +7,108 @@ using Orleans.CodeGeneration;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>One run of a runbook against a ticket; the key is its session number.</summary>
+/// <summary>One execution of a runbook for a ticket. Keyed by session ID.</summary>
 [Alias("cavra.IExecutionSession"), Version(2)]
 public interface IExecutionSession : IGrainWithIntegerKey
 {
-    /// <summary>Carries out what a person asks; answers with the session afterwards or a refusal.</summary>
+    /// <summary>Executes a user's command and returns the updated session or a refusal.</summary>
     [Alias("Execute")]
     Task<SessionReply> Execute(SessionCommand command);
 
     /// <summary>
-    /// Takes what a worker reports, in order, in one turn and one commit. Stale or repeated frames change nothing and are answered as such.
+    /// Applies a worker's frames in order, in one turn and one commit. Stale or duplicate frames have no effect and are marked as such in
+    /// their receipts.
     /// </summary>
-    /// <param name="worker">The channel's worker, by certificate.</param>
-    /// <param name="frames">At most 256 frames of this session.</param>
+    /// <param name="worker">The worker, as identified by the channel's certificate.</param>
+    /// <param name="frames">Up to 256 frames for this session.</param>
     [Alias("Report")]
     Task<ImmutableArray<FrameReceipt>> Report(WorkerId worker, ImmutableArray<SessionFrame> frames);
 
     /// <summary>
-    /// Which credentials a run may have: those of the plan, as long as exactly that command is out at that worker and has not started. Changes
-    /// nothing.
+    /// Returns the credentials that the plan grants to a step attempt. Succeeds only while that exact command is dispatched to this worker
+    /// and has not started. Does not modify the session.
     /// </summary>
     [Alias("Credentials")]
     Task<CredentialPermit> Credentials(WorkerId worker, CredentialRun run);
 
-    /// <summary>What a run does on a host, as long as exactly that command is out at that worker and is not being stopped. Changes nothing.</summary>
-    /// <param name="host">A host of its step.</param>
+    /// <summary>
+    /// Returns the details needed to issue an SSH certificate for a step attempt on a host. Succeeds only while that exact command is
+    /// dispatched to this worker and is not being stopped. Does not modify the session.
+    /// </summary>
+    /// <param name="host">One of the step's hosts.</param>
     [Alias("Login")]
     Task<LoginPermit> Login(WorkerId worker, CredentialRun run, string host);
 
-    /// <summary>The session as it is now; null when there is none.</summary>
+    /// <summary>Returns the session's current state, or null if the session does not exist.</summary>
     [Alias("View"), AlwaysInterleave]
     Task<SessionView?> View();
 
     /// <summary>
-    /// The session once it has ended or the wait is over, whichever is first; null when there is none. Earlier, and not ended, when the activation
-    /// that was asked goes: ask again.
+    /// Waits until the session finishes or the timeout elapses, then returns its state. Returns null if the session does not exist. If the
+    /// grain deactivates, the call returns an unfinished session early and the caller should retry.
     /// </summary>
-    /// <param name="wait">At most 25 s, below the limit of a call.</param>
+    /// <param name="wait">The timeout: at most 25 seconds, which is below the grain call timeout.</param>
     [Alias("AwaitEnd"), AlwaysInterleave]
     Task<SessionView?> AwaitEnd(TimeSpan wait);
 
-    /// <summary>Why it does not run; null when there is no such session.</summary>
+    /// <summary>Explains what the session is waiting for. Returns null if the session does not exist.</summary>
     [Alias("Why")]
     Task<WhyView?> Why();
 
-    /// <summary>Whether the session may still act on the targets that it has taken: it lives, or a run of it may not have ended yet.</summary>
+    /// <summary>
+    /// Returns true if the session may still act on its locked targets, because it is active or one of its steps may still be running.
+    /// </summary>
     [Alias("HoldsTargets"), AlwaysInterleave]
     Task<bool> HoldsTargets();
 
     /// <summary>
-    /// Tells the follower of every commit from now on, until it cannot be told, leaves, or this activation ends: followers ask again now
-    /// and then. Repeats do no harm. Used only while the cluster has servers without <see cref="Streams.IRunPublisher"/>.
+    /// Notifies the observer of every commit until a notification fails, the observer unsubscribes or this activation ends. Observers must
+    /// resubscribe periodically; the call is idempotent. Used only while some servers lack <see cref="Streams.IRunPublisher"/>.
     /// </summary>
     [Alias("Follow"), AlwaysInterleave]
     Task Follow(ISessionFollower follower);
 
-    /// <summary>The follower reads no more.</summary>
+    /// <summary>Stops notifying the observer.</summary>
     [Alias("Unfollow"), AlwaysInterleave, OneWay]
     Task Unfollow(ISessionFollower follower);
 
-    /// <summary>Something that the session waits for may have changed: look again and make the world match the state. Repeats do no harm.</summary>
+    /// <summary>
+    /// Signals that something the session is waiting for may have changed. The session rechecks and reapplies the side effects that its
+    /// state requires. Idempotent.
+    /// </summary>
     [Alias("Nudge"), OneWay]
     Task Nudge();
 
     /// <summary>
-    /// By the store a deadline of the session passed without a turn. What is remembered here may then be older than the store (another activation
-    /// wrote); if it is, it is read anew.
+    /// Called when the database shows that a session deadline passed without a turn. If another activation has written since, the in-memory
+    /// state is stale and is reloaded.
     /// </summary>
     [Alias("Overdue"), OneWay]
     Task Overdue();
 
     /// <summary>
-    /// The worker's channel or the worker itself was lost (<paramref name="lost"/>), or is back. Only the current assignment is touched.
+    /// Called when the worker or its channel is lost (<paramref name="lost"/>) or recovers. Affects only the current assignment.
     /// </summary>
     [Alias("WorkerChanged"), OneWay]
     Task WorkerChanged(WorkerId worker, AssignmentId assignment, bool lost);
 
     /// <summary>
-    /// The worker keeps a place for the session under an assignment. The session, as the store knows it, says that it counts on it, or gives the
-    /// place back and tells the worker. Asked now and then, which heals what was lost on the way. Repeats do no harm.
+    /// Called periodically while a worker holds a slot for this session, to repair lost messages. Based on its stored state, the session
+    /// either confirms the assignment or releases the slot and notifies the worker. Idempotent.
     /// </summary>
     [Alias("PlaceKept"), OneWay]
     Task PlaceKept(WorkerId worker, AssignmentId assignment);
 
     /// <summary>
-    /// Another session needs the place at the worker, or the worker does not have this session any more: one that waits for people gives its worker
-    /// up, and looks for one when it goes on. Others change nothing. Repeats do no harm.
+    /// Called when another session needs the worker's slot, or when the worker no longer has this session. A session that is waiting for a
+    /// person releases the worker and requests a new one when it continues. Other sessions ignore the call. Idempotent.
     /// </summary>
     [Alias("PlaceNeeded"), OneWay]
     Task PlaceNeeded(WorkerId worker, AssignmentId assignment);
 
     /// <summary>
-    /// The worker wants to stop. True when it may, as far as this session is concerned: the session waits for people, and goes on elsewhere unless
-    /// the worker is back by then.
+    /// Called when the worker wants to shut down. Returns true if this session allows it: the session is waiting for a person and will
+    /// continue on another worker unless this one is back by then.
     /// </summary>
     [Alias("WorkerStops")]
     Task<bool> WorkerStops(WorkerId worker, AssignmentId assignment);

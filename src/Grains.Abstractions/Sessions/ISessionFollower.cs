@@ -2,12 +2,13 @@
 namespace Cavra.Actors.Sessions;
 
 /// <summary>
-/// Somebody who reads a session's events as they happen, in whatever process. It is told so that it need not ask; what it missed is in the table.
+/// An observer, in any process, that receives a session's events as they are committed instead of polling. Missed events can be read from
+/// the database.
 /// </summary>
 [Alias("cavra.ISessionFollower")]
 public interface ISessionFollower : IGrainObserver
 {
-    /// <summary>The session has committed events. The next call comes when this one has been answered.</summary>
+    /// <summary>Called after the session commits events. The next call is not made until this one completes.</summary>
     [Alias("Committed")]
     Task Committed(SessionNews news);
 }

@@ -1,27 +1,29 @@
 namespace Cavra.Actors.Sources;
 
-/// <summary>Follows one source: of all hosts, one looks at its repository at a time. The key is that of <see cref="SourceKey"/>.</summary>
+/// <summary>Syncs one Git repository, keyed by <see cref="SourceKey"/>. Only one server polls the repository at a time.</summary>
 [Alias("cavra.ISourceFollower")]
 public interface ISourceFollower : IGrainWithStringKey
 {
-    /// <summary>Looks for a new commit, and takes it.</summary>
-    /// <param name="rest">Unless it looked within this time; null when somebody waits for it, or says that there is one.</param>
-    /// <returns>Whether the look has ended; a long one goes on.</returns>
+    /// <summary>Checks the repository for a new commit and imports it.</summary>
+    /// <param name="rest">
+    /// Skips the check if the last one was within this interval. Null forces a check, for example when a user is waiting or a push was
+    /// reported.
+    /// </param>
+    /// <returns>True if the sync finished; false if a long sync is still running in the background.</returns>
     [AlwaysInterleave, Alias("Look")]
     Task<bool> Look(TimeSpan? rest);
 
-    /// <summary>There may be a new commit. Nobody waits for what becomes of it.</summary>
+    /// <summary>Signals that the repository may have a new commit. The caller does not wait for the sync.</summary>
     [OneWay, AlwaysInterleave, Alias("Pushed")]
     Task Pushed();
 }
 
-/// <summary>Keys of the grains that follow sources.</summary>
+/// <summary>Formats and parses the keys of the grains that sync Git repositories.</summary>
 public static class SourceKey
 {
-    /// <summary>The key; a name holds no slash.</summary>
+    /// <summary>Returns the key <c>tenant/name</c>. Source names never contain a slash.</summary>
     public static string Of(Identity.TenantId tenant, string name) => $"{tenant.Value}/{name}";
 
-    /// <summary>Its parts.</summary>
     public static (Identity.TenantId Tenant, string Name) Read(string key)
     {
         var slash = key.LastIndexOf('/');

@@ -3,11 +3,12 @@ using Cavra.Actors.Operations;
 
 namespace Cavra.Actors.Streams;
 
-/// <summary>Rules that the publishers and subscribers of event streams share.</summary>
+/// <summary>Rules shared by the publishers and subscribers of event streams.</summary>
 public static class EventStreams
 {
     /// <summary>
-    /// An API host stops using an inbox at this age. Silos rely on it when they delete the stored subscriptions of much older inboxes.
+    /// The age at which an API server stops using an inbox. Silos rely on this limit when they delete the stored subscriptions of much
+    /// older inboxes.
     /// </summary>
     public static readonly TimeSpan MaxInboxAge = TimeSpan.FromDays(7);
 

@@ -12,7 +12,7 @@ public interface IEventSubscriber
     /// <summary>Subscribes to a tenant's change stream.</summary>
     IEventSubscription SubscribeToChanges(TenantId tenant, Action<ImmutableArray<Change>> handler);
 
-    /// <summary>Subscribes to an inbox. Runs publish to it after a call to <see cref="IRunPublisher.FollowAsync"/>.</summary>
+    /// <summary>Subscribes to an inbox stream. Sessions publish to the inbox after a call to <see cref="IRunPublisher.FollowAsync"/>.</summary>
     IEventSubscription SubscribeToInbox(string inbox, Action<RunUpdate> handler);
 }
 

@@ -4,8 +4,8 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Streams;
 
 /// <summary>
-/// A run as a source of events; the key is its session number. It is separate from <see cref="IExecutionSession"/> so that this interface keeps the
-/// version that silos of the last release accept.
+/// Publishes a session's events. The grain key is the session ID. This interface is separate from <see cref="IExecutionSession"/> so that
+/// the latter keeps the version that silos of the previous release accept.
 /// </summary>
 [Alias("cavra.IRunPublisher")]
 public interface IRunPublisher : IGrainWithIntegerKey
@@ -19,9 +19,9 @@ public interface IRunPublisher : IGrainWithIntegerKey
     Task UnfollowAsync(RunFollower follower);
 }
 
-/// <summary>An API host that has readers of a run.</summary>
-/// <param name="Inbox">The host's inbox stream.</param>
-/// <param name="Feed">Distinguishes successive feeds of one host, so that a delayed unfollow cannot remove a newer feed.</param>
+/// <summary>An API server with clients that follow a session.</summary>
+/// <param name="Inbox">The server's inbox stream.</param>
+/// <param name="Feed">Distinguishes successive feeds of one server, so that a delayed unfollow cannot remove a newer feed.</param>
 [GenerateSerializer, Alias("cavra.run-follower"), Immutable]
 public sealed record RunFollower(string Inbox, long Feed);
 

@@ -4,21 +4,21 @@ using Cavra.Actors.Identity;
 namespace Cavra.Actors.Targets;
 
 /// <summary>
-/// Who acts on which declared target of one tenant; the key is the tenant. A session takes all its targets at once or none, so no two sessions can
-/// wait for each other. The table behind it is the truth; the queue is rebuilt by those who wait (docs/guides/targets.md).
+/// Manages the locks on one tenant's declared targets. The grain key is the tenant. A session acquires all of its targets atomically, which
+/// prevents deadlocks. The database table is authoritative; waiting sessions rebuild the in-memory queue (docs/guides/targets.md).
 /// </summary>
 [Alias("cavra.ITargetLocks")]
 public interface ITargetLocks : IGrainWithStringKey
 {
-    /// <summary>Takes targets, or joins the queue; then a nudge follows once they are taken. The same question again gets the same answer.</summary>
+    /// <summary>Acquires the targets, or queues the session and notifies it when they have been acquired. Idempotent.</summary>
     [Alias("Take")]
     Task<TargetReply> Take(TargetRequest request);
 
-    /// <summary>A session does not act on its targets any more, or does not want them any more. Repeats do no harm.</summary>
+    /// <summary>Releases the session's target locks and removes it from the queue. Idempotent.</summary>
     [Alias("Release"), OneWay]
     Task Release(SessionId session);
 
-    /// <summary>Which other sessions hold some targets, or come first.</summary>
+    /// <summary>Returns the other sessions that hold any of the targets or are ahead in the queue for them.</summary>
     [Alias("Explain")]
     Task<ImmutableArray<TargetLockView>> Explain(SessionId session, ImmutableArray<string> targets);
 }

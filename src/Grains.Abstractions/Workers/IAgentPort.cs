@@ -5,8 +5,8 @@ using Orleans.CodeGeneration;
 namespace Cavra.Actors.Workers;
 
 /// <summary>
-/// All that a worker's machine may ask of its grain; the key is the id in its certificate. A new method here is something that every worker, also one
-/// that was taken over, can do: decide it as such (docs/adr/0013-workers-as-grain-clients.md).
+/// The worker grain methods that a worker machine is allowed to call. The grain key is the ID in the worker's certificate. Review new
+/// methods for security: every worker, even a compromised one, can call them (docs/adr/0013-workers-as-grain-clients.md).
 /// </summary>
 [Alias("cavra.IAgentPort"), Version(1)]
 public interface IAgentPort : IGrainWithStringKey

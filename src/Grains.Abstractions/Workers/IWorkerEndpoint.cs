@@ -54,11 +54,11 @@ public interface IWorkerEndpoint : IGrainWithStringKey
     [Alias("LoadFile"), ResponseTimeout("00:02:00")]
     Task<EndpointReply<byte[]>> LoadFileAsync(SessionId session, string sha256);
 
-    /// <summary>Returns the largest size of the run's next kept file, and the setting that limits it.</summary>
+    /// <summary>Returns the maximum size of the run's next artifact and the name of the setting that limits it.</summary>
     [Alias("GetKeptFileRoom")]
     Task<EndpointReply<(long Bytes, string Limit)>> GetKeptFileRoomAsync(SessionId session);
 
-    /// <summary>Stores a part of a kept file. The last call reads the whole file again to verify its digest. Idempotent.</summary>
+    /// <summary>Stores a chunk of an artifact. The last call reads the whole file again to verify its digest. Idempotent.</summary>
     [Alias("KeepFile"), ResponseTimeout("02:00:00")]
     Task<EndpointReply<(long Stored, bool IsWhole)>> KeepFileAsync(SessionId session, KeptFileChunk chunk);
 

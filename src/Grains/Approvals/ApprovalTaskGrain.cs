@@ -11,8 +11,9 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Grains.Approvals;
 
 /// <summary>
-/// The shell around <see cref="ApprovalMachine"/>: decide, store row with audit and outbox in one transaction, apply, answer, then nudge the session.
-/// Not reentrant: of two votes that race, the second is judged by what the first left.
+/// Hosts <see cref="ApprovalMachine"/> for one approval. It evaluates a command, saves the row with its audit and outbox rows in one
+/// transaction, updates its state, replies and notifies the session. The grain is not reentrant, so concurrent votes are evaluated one
+/// after another.
 /// </summary>
 [GrainType("approvaltask")]
 [CollectionAgeLimit(Minutes = 2)]
@@ -22,12 +23,15 @@ internal sealed partial class ApprovalTaskGrain(IApprovalStore store, IAuditLog 
     private const string ReminderName = "sla";
 
     /// <summary>
-    /// A task that is still open after this gets a durable reminder; most are decided sooner, and recovery wakes open ones after a start.
+    /// An approval that is still open after this delay gets a durable reminder. Most are decided sooner, and startup recovery reactivates
+    /// the open ones.
     /// </summary>
     private static readonly TimeSpan ReminderAfter = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ReminderPeriod = TimeSpan.FromMinutes(1);
 
-    /// <summary>An open task stays in memory so long after it was last looked at; one that is decided goes by the age of its class.</summary>
+    /// <summary>
+    /// How long an open approval stays in memory after its last use. A closed approval uses the grain class's collection age.
+    /// </summary>
     private static readonly TimeSpan OpenStays = TimeSpan.FromMinutes(15);
 
     private Approval? _task;
@@ -92,12 +96,12 @@ internal sealed partial class ApprovalTaskGrain(IApprovalStore store, IAuditLog 
     private async Task<Refusal?> Execute(Func<DateTimeOffset, ApprovalCommand> command, Actor actor, string? traceId)
     {
         var (outcome, refusal) = await TryCarry(command, actor, traceId);
-        // Another activation wrote first: what it left judges this command.
+        // Another activation saved first. Reload and evaluate the command against its state.
         if (outcome == AppendOutcome.Conflict && await Reload()) (outcome, refusal) = await TryCarry(command, actor, traceId);
 
         if (outcome == AppendOutcome.Committed) return refusal;
 
-        // What the row says now is not known here: the next activation reads it.
+        // The stored state is unknown, so deactivate; the next activation reloads it.
         LogSaveFailed(_id, outcome);
         DeactivateOnIdle();
         return Refusal.Of(ApiError.Unavailable, "Could not save the approval. Try again.");
@@ -153,7 +157,7 @@ internal sealed partial class ApprovalTaskGrain(IApprovalStore store, IAuditLog 
     {
         if (!ApprovalMachine.IsOpen(_task))
         {
-            // With a reminder set, one more turn ends it.
+            // If a reminder is registered, fire the timer once more to unregister it.
             _timer!.Change(_reminded ? TimeSpan.Zero : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             DelayDeactivation(TimeSpan.Zero);
             return;

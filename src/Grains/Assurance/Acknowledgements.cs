@@ -7,7 +7,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grains.Assurance;
 
-/// <summary>Keeps what people say of notifications, alerts and retries. An id that nobody knows is refused.</summary>
+/// <summary>Records users' acknowledgements of notification routes, health alerts and retry plans. Unknown IDs are refused.</summary>
 internal static class Acknowledgements
 {
     public static async Task<AssuranceReply> Routes(
@@ -60,7 +60,7 @@ internal static class Acknowledgements
             return AssuranceReply.No(ApiError.RetryPlanOutdated,
                 "These deliveries were retried after the plan was created. Create a new retry plan.");
 
-        // What was said first, then what follows from it: an acceptance without its evidence must not be.
+        // Save the acknowledgement before applying it, so that no acceptance exists without evidence.
         var reply = await Keep(assurance, actor, AssuranceNames.RetryAck, [said], bulk: false, traceId);
         if (reply.Refusal is not null) return reply;
         foreach (var decision in named)
@@ -73,7 +73,9 @@ internal static class Acknowledgements
         return reply;
     }
 
-    /// <summary>Whether an acceptance would still allow a retry: a delivery that has been tried again since needs a new plan.</summary>
+    /// <summary>
+    /// Returns whether accepting the plan would still allow a retry. A delivery that has been retried since then needs a new plan.
+    /// </summary>
     private static async Task<bool> AnyRetryIsDue(AssuranceService assurance, TenantId tenant, IEnumerable<RetryDecision> decisions)
     {
         foreach (var decision in decisions)

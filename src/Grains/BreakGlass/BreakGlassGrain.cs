@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Grains.BreakGlass;
 
 /// <summary>
-/// The shell around <see cref="BreakGlassMachine"/>: decide, store the row with audit and outbox in one transaction, apply, answer. Ends by a durable
-/// reminder.
+/// Hosts a tenant's break-glass requests. For each command, <see cref="BreakGlassMachine"/> decides, and the row, audit entry and outbox
+/// messages are stored in one transaction before the grain updates its state and replies. A durable reminder expires requests.
 /// </summary>
 [GrainType("breakglass")]
 internal sealed partial class BreakGlassGrain(IBreakGlassStore store, IAuditLog audit, TimeProvider time, ILogger<BreakGlassGrain> log)
@@ -79,7 +79,10 @@ internal sealed partial class BreakGlassGrain(IBreakGlassStore store, IAuditLog 
         await KeepReminder();
     }
 
-    /// <summary>A closed one is not in memory; what is said about it still has to be answered rightly.</summary>
+    /// <summary>
+    /// Loads a request from the store if it is not in memory. Closed requests are not loaded on activation, but commands for them still
+    /// need the correct response.
+    /// </summary>
     private async Task Fetch(string id)
     {
         if (!_items.ContainsKey(id) && await store.Load(Tenant, id) is { } row) Keep(row.Item, row.Version);
@@ -120,7 +123,7 @@ internal sealed partial class BreakGlassGrain(IBreakGlassStore store, IAuditLog 
         var outcome = await store.Save(new(after, version), [row], BreakGlassNotices.Outbox(after, change));
         if (outcome != AppendOutcome.Committed)
         {
-            // What the row says now is not known here: the next activation reads it.
+            // The write may or may not have committed. Deactivate so that the next activation reloads the row.
             LogNotSaved(id, outcome);
             DeactivateOnIdle();
             return new(null, Refusal.Of(ApiError.Unavailable, "Could not save the break-glass request. Try again."));
@@ -137,7 +140,10 @@ internal sealed partial class BreakGlassGrain(IBreakGlassStore store, IAuditLog 
         _versions = _versions.SetItem(item.BreakGlassId, version);
     }
 
-    /// <summary>One reminder, at the earliest deadline; late or lost ones do no harm, because every question is answered by the clock.</summary>
+    /// <summary>
+    /// Sets the single reminder to the earliest deadline. A late or lost tick is harmless because every query checks deadlines against the
+    /// current time.
+    /// </summary>
     private async Task KeepReminder()
     {
         try

@@ -5,7 +5,10 @@ using Orleans.Utilities;
 
 namespace Cavra.Actors.Grains.Changes;
 
-/// <summary>The followers of one tenant's changes, in memory: they come back by themselves after this activation ended.</summary>
+/// <summary>
+/// Broadcasts one tenant's changes to subscribers. Subscriptions are held only in memory; subscribers resubscribe after the grain is
+/// deactivated.
+/// </summary>
 [GrainType("changefeed")]
 internal sealed class ChangeFeedGrain(TimeProvider time, ILogger<ChangeFeedGrain> log) : Grain, IChangeFeed
 {

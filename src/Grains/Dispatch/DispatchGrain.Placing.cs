@@ -5,13 +5,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Grains.Dispatch;
 
-/// <summary>Reserving places: at once for a session that asks, later for those that wait, the oldest that fits first.</summary>
+/// <summary>Reserves worker slots: immediately for a new request, or later for queued sessions, oldest matching session first.</summary>
 internal sealed partial class DispatchGrain
 {
-    /// <summary>Workers asked for one session in one go.</summary>
+    /// <summary>The maximum number of reservation attempts each time a session is placed.</summary>
     private const int AskLimit = 1_000;
 
-    /// <summary>A session that never fetches its offers is offered a place this often, then left to ask by itself.</summary>
+    /// <summary>After this many offers expire unfetched, the session is dropped from the queue and must request a worker again.</summary>
     private const int UnfetchedLimit = 3;
 
     private static readonly TimeSpan HousekeepingPeriod = TimeSpan.FromSeconds(5);
@@ -23,7 +23,7 @@ internal sealed partial class DispatchGrain
     private bool _pumping;
     private bool _pumpAgain;
 
-    /// <summary>Asks workers until one gives a place; null when none does now.</summary>
+    /// <summary>Tries matching workers until one reserves a slot. Returns null if none can right now.</summary>
     private async ValueTask<Offer?> Place(SessionNeeds needs)
     {
         needs.Placing = true;
@@ -59,7 +59,7 @@ internal sealed partial class DispatchGrain
                 .GetGrain<IAgentWorker>(slot.Id.Value)
                 .Reserve(new Reservation(request.Session, request.Tenant, request.Assignment, _key, Returns: slot.Id == request.ApprovedFor));
 
-            // What was heard of the worker meanwhile is newer than this answer.
+            // Ignore the load in this reply if a newer update from the worker arrived during the call.
             if (slot.Epoch == epoch)
             {
                 slot.Load = reply.CurrentLoad;
@@ -95,7 +95,8 @@ internal sealed partial class DispatchGrain
                 {
                     if (await Place(needs) is not { } offer)
                     {
-                        // Nobody fits this kind or all that do are full, so the younger ones of the kind need not ask.
+                        // No worker matches this kind of session, or all matching workers are full, so skip newer sessions of the same
+                        // kind.
                         if (!needs.Withdrawn) _blocked.Add(needs.Kind);
                         continue;
                     }
@@ -131,12 +132,14 @@ internal sealed partial class DispatchGrain
         metrics?.Put(_key, QueueSnapshot.Of(_queue, _roster, now));
         if (_queue.Count == 0) return;
 
-        // The queue lives here only: who waits must not be forgotten because nobody calls.
+        // The queue exists only in memory, so an idle activation must stay alive while sessions are waiting.
         DelayDeactivation(KeepAlive);
         await Pump();
     }
 
-    /// <summary>The directory is asked anew now and then: messages may be lost, and it may have begun anew.</summary>
+    /// <summary>
+    /// Reloads the worker list from the directory. This runs periodically because updates can be lost and the directory may have restarted.
+    /// </summary>
     private async Task Refresh()
     {
         try

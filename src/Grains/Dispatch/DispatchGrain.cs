@@ -10,8 +10,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Grains.Dispatch;
 
 /// <summary>
-/// The shell around queue, roster and matching. Reentrant: a place is asked of a worker while others ask here. Holds nothing durable; a place that
-/// was reserved for nobody is given back by the worker itself.
+/// Matches queued sessions to workers for one tenant and environment. The grain is reentrant, so it accepts requests while a reservation
+/// call to a worker is pending. It has no durable state; a worker releases an unclaimed reservation itself.
 /// </summary>
 [Reentrant]
 [GrainType("dispatch")]
@@ -47,7 +47,7 @@ internal sealed partial class DispatchGrain(TimeProvider time, WorkerTiming timi
         var now = time.GetUtcNow();
         if (_offers.Find(request.Session, now) is { } offer)
         {
-            // Not when the worker is known to have gone since: asking it would cost the session an attempt.
+            // Skip the offer if its worker has since disconnected: trying that worker would cost the session an attempt.
             var reachable = _roster.Find(offer.Worker)?.View is { Transport: not null, State: not WorkerState.Offline };
             if (reachable && offer.Needs.Request.Assignment == request.Assignment) return Given(offer);
             Withdrawn(offer);
@@ -55,7 +55,7 @@ internal sealed partial class DispatchGrain(TimeProvider time, WorkerTiming timi
 
         if (_placing.TryGetValue(request.Session, out var running))
         {
-            // The same question again while its answer is on the way: the nudge follows.
+            // This is a duplicate of a request that is still being placed. The session is notified when an offer is ready.
             if (running.Request.Assignment == request.Assignment) return Waiting(request.Session);
             running.Withdrawn = true;
         }
@@ -66,7 +66,7 @@ internal sealed partial class DispatchGrain(TimeProvider time, WorkerTiming timi
         var needs = new SessionNeeds(request);
         if (_queue.Count > 0)
         {
-            // Those that wait come first, where they fit.
+            // Sessions that are already queued get the first chance at the workers they match.
             _queue.Add(needs);
             await Pump();
             return _offers.Find(request.Session, now) is { } pumped && ReferenceEquals(pumped.Needs, needs)
@@ -78,7 +78,7 @@ internal sealed partial class DispatchGrain(TimeProvider time, WorkerTiming timi
         if (needs.Withdrawn) return Waiting(request.Session);
         _queue.Add(needs);
 
-        // A place may have become free between the last refusal and now, when nobody waited who could be told.
+        // A slot may have been freed since the last refusal. The queue was empty then, so that update placed no session.
         if (_roster.Choose(needs, time.GetUtcNow()) is not null) _ = Pump();
         return Waiting(request.Session);
     }
@@ -108,7 +108,7 @@ internal sealed partial class DispatchGrain(TimeProvider time, WorkerTiming timi
         var fits = workers
             .Select(w => (Worker: w, Unmet: WorkerMatching.FirstUnmetOrFull(w, request, now)))
 
-            // Another tenant's workers do not exist here, nor does the host's own engine for who waits for a worker.
+            // Hide other tenants' workers. Also hide the in-process engine unless the session runs in process.
             .Where(f => f.Unmet?.Rule != "tenant" && (request.InProcess || !f.Worker.InProcess))
             .OrderBy(f => f.Unmet is not null).ThenBy(f => f.Worker.WorkerId.Value, StringComparer.Ordinal)
             .Select(f => new WorkerFit(f.Worker.WorkerId, f.Worker.State, f.Unmet is null, f.Unmet?.Rule, f.Unmet?.Detail));

@@ -4,9 +4,7 @@ using Cavra.Actors.Domain.Dispatch;
 
 namespace Cavra.Actors.Grains.Dispatch;
 
-/// <summary>
-/// How the dispatchers of this host stand, as gauges: how many sessions wait, for how long, and what keeps workers from taking them.
-/// </summary>
+/// <summary>Gauges for this server's dispatchers: how many sessions are queued, for how long, and why no worker accepts them.</summary>
 internal sealed class DispatchMetrics
 {
     private readonly ConcurrentDictionary<string, QueueSnapshot> _stands = new(StringComparer.Ordinal);
@@ -33,13 +31,15 @@ internal sealed class DispatchMetrics
         );
     }
 
-    /// <summary>How a dispatcher (tenant/environment) stands; it says so every few seconds while it lives.</summary>
+    /// <summary>
+    /// Stores the latest queue snapshot of a dispatcher (keyed by tenant/environment). An active dispatcher reports every few seconds.
+    /// </summary>
     public void Put(string key, QueueSnapshot stand) => _stands[key] = stand;
 
-    /// <summary>A dispatcher ended; one with a queue does not.</summary>
+    /// <summary>Removes the snapshot of a deactivated dispatcher. A dispatcher with queued sessions stays active.</summary>
     public void Remove(string key) => _stands.TryRemove(key, out _);
 
-    // By environment only: tenants are too many for labels, and nobody's business on an open page.
+    // Label by environment only. Tenant labels would have high cardinality and would expose tenant names on an unauthenticated endpoint.
     private static string Environment(string key) => key[(key.LastIndexOf('/') + 1)..];
 
     private IEnumerable<Measurement<double>> ByEnvironment(Func<IEnumerable<QueueSnapshot>, double> value) =>
@@ -54,12 +54,13 @@ internal sealed class DispatchMetrics
         select new Measurement<int>(same.Sum(), new("environment", same.Key.Environment), new("reason", same.Key.Reason));
 }
 
-/// <summary>One dispatcher.</summary>
-/// <param name="Oldest">Since when its oldest session waits.</param>
-/// <param name="Unmatched">Sessions by the rule that the nearest worker does not meet.</param>
+/// <summary>The state of one dispatcher's queue at a point in time.</summary>
+/// <param name="Waiting">The number of queued sessions.</param>
+/// <param name="Oldest">When the oldest session was queued.</param>
+/// <param name="Unmatched">Session counts, keyed by the rule that the closest matching worker fails.</param>
 internal sealed record QueueSnapshot(int Waiting, DateTimeOffset? Oldest, ImmutableDictionary<string, int> Unmatched)
 {
-    // From what makes a worker useless for a session to what will pass by itself: the later the rule, the nearer the worker.
+    // Ordered from permanent mismatches to transient ones. The later the first rule that a worker fails, the closer the match.
     private static readonly string[] Rules =
     [
         "tenant",
@@ -77,7 +78,9 @@ internal sealed record QueueSnapshot(int Waiting, DateTimeOffset? Oldest, Immuta
         "full",
     ];
 
-    /// <summary>Looks at the oldest session of each kind: all of a kind fit the same workers.</summary>
+    /// <summary>
+    /// Builds a snapshot. Checks only the oldest session of each kind, because all sessions of a kind match the same workers.
+    /// </summary>
     public static QueueSnapshot Of(SessionQueue queue, WorkerRoster roster, DateTimeOffset now)
     {
         var reasons = ImmutableDictionary.CreateBuilder<string, int>(StringComparer.Ordinal);

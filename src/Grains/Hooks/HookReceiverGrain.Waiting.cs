@@ -6,10 +6,12 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Grains.Hooks;
 
-/// <content>What a hook does without a delivery: alerts that waited start in their order, and runs whose alert fell silent end.</content>
+/// <summary>
+/// Background work that needs no delivery: starts queued alerts in order, and cancels sessions whose alert is no longer being sent.
+/// </summary>
 internal sealed partial class HookReceiverGrain
 {
-    /// <summary>Waiting alerts that are looked at in one call: deliveries wait meanwhile.</summary>
+    /// <summary>The maximum number of queued alerts processed in one call. Incoming deliveries are blocked during the call.</summary>
     private const int MostAtOnce = 20;
 
     public async Task<bool> Wake()
@@ -47,7 +49,7 @@ internal sealed partial class HookReceiverGrain
         return dropped;
     }
 
-    /// <summary>What becomes of a waiting alert now; null when it goes on waiting.</summary>
+    /// <summary>Tries to start a session for a queued alert. Returns the outcome, or null if the alert stays queued.</summary>
     private async Task<DeliveredAlert?> Turn(ReceivedAlerts received, WaitingAlert waiting, AlertRuns runs, DateTimeOffset now)
     {
         var (alert, known) = (waiting.Alert, runs.Of(waiting.Alert));
@@ -66,7 +68,7 @@ internal sealed partial class HookReceiverGrain
         var reason =
             $"the alert has not been resent for {HookTimes.LongestSilence.TotalHours} hours: either it was silenced or its resolution was not delivered";
         if (await Cancel(received, run.SessionId, reason)) runs.Resolve(run, now);
-        // A run that executes is looked at again after the same time.
+        // A session that is already executing cannot be cancelled here. Check it again after another silence period.
         else runs.Hear(run, now);
     }
 

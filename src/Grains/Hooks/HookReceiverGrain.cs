@@ -11,8 +11,9 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Grains.Hooks;
 
 /// <summary>
-/// Handles the deliveries of a hook in turn, so that its limits hold. Runs are started first and recorded after: a source that got no answer delivers
-/// again, and the idempotency mark of an alert makes its start happen once. What the limits hold back waits in the database.
+/// Processes a webhook's deliveries one at a time so that its limits are enforced. Sessions are started before they are recorded: a sender
+/// that gets no response redelivers, and the alert's idempotency key prevents a second start. Alerts that exceed the limits are queued in
+/// the database.
 /// </summary>
 [GrainType("hookreceiver")]
 internal sealed partial class HookReceiverGrain(
@@ -68,7 +69,10 @@ internal sealed partial class HookReceiverGrain(
         return MayPass(started) ? HoldBack(alert, record, started.Detail!, queue, now) : started;
     }
 
-    /// <summary>Takes an alert's end: nothing of it waits any longer, and its firing starts nothing when it comes later.</summary>
+    /// <summary>
+    /// Handles a resolved alert: removes it from the queue and records the resolution, so that a firing notification that arrives late
+    /// starts no session.
+    /// </summary>
     private async Task<DeliveredAlert> End(
         ReceivedAlerts received, RoutedAlert alert, DeliveredAlert record, AlertRuns runs, AlertQueue queue, DateTimeOffset now)
     {
@@ -97,7 +101,9 @@ internal sealed partial class HookReceiverGrain(
         return record with { Outcome = AlertOutcome.HeldBack, Detail = reason, WaitsUntil = now + WaitingAlert.MaxWait };
     }
 
-    /// <summary>Whether a refusal says nothing about the run: the cluster has no room for it now.</summary>
+    /// <summary>
+    /// Returns whether the start was refused only because the cluster is unavailable or overloaded, so that a retry may succeed.
+    /// </summary>
     private static bool MayPass(DeliveredAlert alert) =>
         alert.Outcome == AlertOutcome.Refused && ApiError.IsAnyOf(alert.Code, ApiError.Unavailable, ApiError.Overloaded);
 
@@ -123,7 +129,7 @@ internal sealed partial class HookReceiverGrain(
             TraceId = received.TraceId,
             Traceparent = received.Traceparent,
         });
-        // A refusal may come from what the first start of the same alert changed: then the first start counts.
+        // An earlier start for the same alert can itself cause a refusal. In that case, use the session from the earlier start.
         var session = start.View?.SessionId ?? start.Earlier ?? (await marks.Find(received.Actor.Tenant, mark.Key, CancellationToken.None))?.Session;
         if (session is not { } started) return Refused(record, start.Refusal!);
         runs.Add(new(alert.Fingerprint, alert.StartsAt, started, now)

@@ -8,7 +8,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grains.Operations;
 
-/// <summary>The installation's switches: rows in the store, all of them in memory.</summary>
+/// <summary>Holds the installation's feature flags. The flags are stored in the database and all are cached in memory.</summary>
 [GrainType("featureflags")]
 internal sealed class FeatureFlagsGrain(IFeatureFlagStore store, FeatureFlagDefaults defaults, TimeProvider time) : Grain, IFeatureFlags
 {
@@ -40,7 +40,7 @@ internal sealed class FeatureFlagsGrain(IFeatureFlagStore store, FeatureFlagDefa
             now, actor.Subject, actor.Tenant, "feature_flag.set", name, "ok", actor.Ip, traceId, $"{Word(enabled)} ({scope}): {why}");
         if (await store.Save(row, audit) != AppendOutcome.Committed)
         {
-            // It may have been stored: the next activation reads the database.
+            // The write may have committed. Deactivate so that the next activation reloads the flags from the database.
             DeactivateOnIdle();
             return new FeatureFlagReply(
                 null,
@@ -50,7 +50,7 @@ internal sealed class FeatureFlagsGrain(IFeatureFlagStore store, FeatureFlagDefa
 
         _rows = _rows.SetItem((name, row.Tenant), row);
 
-        // What was set, also where the tenant's own setting stands before one for all.
+        // Return the value that was set, with a note if a tenant setting still overrides the new global value.
         return new FeatureFlagReply(new(name, enabled, scope, row.UpdatedBy, row.UpdatedAt)
         {
             Note = View(name, actor.Tenant)!.Enabled == enabled ? null

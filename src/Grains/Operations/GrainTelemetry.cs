@@ -7,17 +7,15 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cavra.Actors.Grains.Operations;
 
 /// <summary>
-/// What grains tell operators. Needs a <see cref="System.Diagnostics.Metrics.Meter"/> and loggers; grains run without any of it too.
+/// Registers grain metrics and logging. Requires a <see cref="System.Diagnostics.Metrics.Meter"/> and loggers. Grains also work without
+/// this telemetry.
 /// </summary>
 public static class GrainTelemetry
 {
-    /// <summary>Adds it.</summary>
     public static IServiceCollection AddGrainTelemetry(this IServiceCollection services) =>
         services.AddSingleton<SessionTelemetry>().AddSingleton<DispatchMetrics>().AddSingleton<ScheduleMetrics>().AddSingleton<WaitMetrics>();
 
-    /// <summary>
-    /// Makes the instruments, so that a host that has just started shows every metric and not only those of what has happened since.
-    /// </summary>
+    /// <summary>Creates the instruments eagerly, so that a newly started server exposes every metric before any activity occurs.</summary>
     public static void Begin(IServiceProvider services)
     {
         _ = services.GetRequiredService<SessionTelemetry>();

@@ -9,8 +9,9 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Grains.Operations;
 
 /// <summary>
-/// Wakes what must not sleep. The first sweep after a start nudges everything that lives, since no activation is left to do it; each minute a durable
-/// reminder wakes sessions whose deadline passed without a turn, which can only be those of a host that died.
+/// Reactivates grains that have pending work. The first sweep after startup activates every active session and open approval, because no
+/// activations survive a restart. After that, a durable reminder runs each minute and activates sessions that missed a deadline, which
+/// happens only when their server died.
 /// </summary>
 [GrainType("recovery")]
 internal sealed partial class RecoveryGrain(IRecoveryReader reader, IWorkerStore workers, TimeProvider time, ILogger<RecoveryGrain> log)
@@ -20,7 +21,7 @@ internal sealed partial class RecoveryGrain(IRecoveryReader reader, IWorkerStore
 {
     private const int PageSize = 500;
 
-    // A session wakes itself at its deadline; one that is this late has nobody.
+    // An active session handles its own deadline with a timer. A session that is this late has no activation.
     private static readonly TimeSpan Late = TimeSpan.FromSeconds(30);
 
     public async Task<int> Sweep()
@@ -54,7 +55,7 @@ internal sealed partial class RecoveryGrain(IRecoveryReader reader, IWorkerStore
                 await (dueBefore is null ? grain.Nudge() : grain.Overdue());
             }
 
-            // Activation reads the store: one page at a time keeps the load bounded, and the view waits for the page's last activation.
+            // Each activation reads the store. Wait for the last session of the page to activate before continuing, to limit database load.
             await GrainFactory.GetGrain<IExecutionSession>(page[^1].Value).View();
             (count, after) = (count + page.Count, page[^1]);
         }
@@ -69,7 +70,7 @@ internal sealed partial class RecoveryGrain(IRecoveryReader reader, IWorkerStore
         {
             foreach (var approval in page)
             {
-                // Its session is told too: one that ended just before the host did has yet to void it.
+                // Activate the approval's session too: a session that ended just before its server stopped has not voided the approval yet.
                 if (await GrainFactory.GetGrain<IApprovalTask>(approval.Value).View() is { } task)
                     await GrainFactory.GetGrain<IExecutionSession>(task.Request.Session.Value).Nudge();
             }

@@ -3,7 +3,7 @@ using Cavra.Actors.Runbooks.Uses;
 
 namespace Cavra.Actors.Grains.Runbooks;
 
-/// <summary>A catalog as it will be when a commit is stored: its runbooks may use each other.</summary>
+/// <summary>The state that a catalog will have once a commit is stored. Runbooks in the same commit can use each other.</summary>
 internal sealed class CatalogAfter(
     ImmutableSortedDictionary<string, CatalogEntry> newest,
     ImmutableDictionary<string, RunbookRetirement> retired,
@@ -12,19 +12,18 @@ internal sealed class CatalogAfter(
     /// <summary>New versions, in the order in which they were added.</summary>
     public List<RunbookDocument> Stored { get; } = [];
 
-    /// <summary>Newest versions by id.</summary>
+    /// <summary>The latest version of each runbook, by ID.</summary>
     public ImmutableSortedDictionary<string, CatalogEntry> Newest { get; private set; } = newest;
 
-    /// <summary>Who retired which.</summary>
+    /// <summary>The retirement record of each retired runbook, by ID.</summary>
     public ImmutableDictionary<string, RunbookRetirement> Retired { get; } = retired;
 
-    /// <summary>Those that today's rules cannot read.</summary>
+    /// <summary>Stored runbooks that fail the current release's validation, by ID.</summary>
     public ImmutableDictionary<string, (RunbookDocument Document, string Problems)> Outdated { get; private set; } = outdated;
 
-    /// <summary>Those that others may use.</summary>
+    /// <summary>The runbooks that other runbooks may use.</summary>
     public IUsableRunbooks Usable => new UsableCatalog(Newest, Retired, Outdated.Keys);
 
-    /// <summary>Adds a new version.</summary>
     public void Add(CatalogEntry entry)
     {
         Stored.Add(entry.Document);

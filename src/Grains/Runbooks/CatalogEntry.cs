@@ -4,11 +4,12 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grains.Runbooks;
 
-/// <summary>A stored version together with what its text means.</summary>
+/// <summary>A stored runbook version together with its parsed model.</summary>
 internal sealed record CatalogEntry(RunbookDocument Document, Runbook Runbook)
 {
     /// <summary>
-    /// Reads the canonical form, which was checked when it was stored: by the rules of that release. Null when today's say no, and why.
+    /// Parses the stored canonical JSON, which was validated by the release that stored it. Returns null and sets
+    /// <paramref name="problems"/> if the current release rejects it.
     /// </summary>
     internal static CatalogEntry? Read(RunbookDocument document, out string problems)
     {
@@ -17,7 +18,7 @@ internal sealed record CatalogEntry(RunbookDocument Document, Runbook Runbook)
         return loaded.Runbook is { } runbook ? new(document, runbook) : null;
     }
 
-    /// <summary>A runbook that is not stored.</summary>
+    /// <summary>Creates an entry for a runbook that is not stored, such as a draft or an ad hoc command.</summary>
     internal static CatalogEntry? Of(Runbook? runbook, string text, DateTimeOffset now) => runbook is null ? null : new(
         new(runbook.RunbookId, 1, RunbookCanonical.Digest(runbook), text, "application/yaml", RunbookCanonical.ToJson(runbook), now, ""), runbook);
 

@@ -6,8 +6,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Grains.Runbooks;
 
 /// <summary>
-/// A runbook as it stands in an editor. Nobody has given its inputs yet: each that has no default stands in the plan by its name, so that there is
-/// one to look at. It is never started.
+/// Loads an unsaved runbook from an editor so that its plan can be previewed. Inputs without a default get a placeholder value. A draft is
+/// never started.
 /// </summary>
 internal static class DraftRunbook
 {
@@ -30,7 +30,10 @@ internal static class DraftRunbook
         };
     }
 
-    /// <summary>What a used runbook is given of such an input is that name too; it need not be a value that it takes.</summary>
+    /// <summary>
+    /// Relaxes validation of the arguments that pass a placeholder input to a used runbook, because the placeholder may not be a valid
+    /// value there.
+    /// </summary>
     private static IEnumerable<InputDeclaration> Arguments(Runbook runbook)
     {
         var named = runbook.Inputs.Where(i => i.Default is null).Select(i => i.Name).ToHashSet(StringComparer.Ordinal);

@@ -7,7 +7,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grains.Runbooks;
 
-/// <summary>Lists by pages; runbooks that are retired, restored and removed.</summary>
+/// <summary>Paged listing of runbooks, and retiring, restoring and removing them.</summary>
 internal sealed partial class RunbookCatalogGrain
 {
     private ImmutableDictionary<string, RunbookRetirement> _retired = ImmutableDictionary.Create<string, RunbookRetirement>(StringComparer.Ordinal);
@@ -47,7 +47,7 @@ internal sealed partial class RunbookCatalogGrain
             );
         if (outcome != AppendOutcome.Committed)
         {
-            // What is stored is read again.
+            // The write may or may not have committed. Deactivate so that the next activation reloads the catalog.
             DeactivateOnIdle();
             return new(
                 [], Refusal.Of(ApiError.Unavailable,

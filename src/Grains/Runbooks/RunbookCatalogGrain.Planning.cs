@@ -25,8 +25,10 @@ internal sealed partial class RunbookCatalogGrain
         return await threads.RunAsync(Tenant, () => (DraftRunbook.Read(draft, usable, now, out var refusal), refusal));
     }
 
-    /// <summary>Compiles a plan with the second judge's opinions, the requirements and the emergency.</summary>
-    /// <param name="cache">Null when the plan must not be cached.</param>
+    /// <summary>
+    /// Compiles a plan, then applies the external evaluator's second opinions, the policy's requirements and any declared emergency.
+    /// </summary>
+    /// <param name="cache">The plan cache, or null if the plan must not be cached.</param>
     private async Task<CompiledPlan> CompileAsync(CompileRequest wanted, PlanRequest request, PlanCache? cache)
     {
         var compiled = await (cache?.GetOrCompileAsync(wanted, RunCompilerAsync) ?? RunCompilerAsync(wanted));

@@ -8,13 +8,13 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grains.Runbooks;
 
-/// <summary>Runbooks that follow a repository: a commit is stored whole, or not at all.</summary>
+/// <summary>Runbooks synced from a repository. Each commit is stored atomically.</summary>
 internal sealed partial class RunbookCatalogGrain
 {
     public async Task<TakenRunbooks> Take(TakeRunbooks command)
     {
         var (now, subject) = (time.GetUtcNow(), SourceNews.Subject(command.Source));
-        // A file whose runbook got another id has had two.
+        // A path can map to several runbooks, because the runbook ID in a file may have changed.
         var stored = _newest.Values.Where(e => e.Document.Origin?.Source == command.Source)
             .ToLookup(e => e.Document.Origin!.Path, StringComparer.Ordinal);
         var given = command.Files.Select(f => CommitFile.Of(
@@ -23,7 +23,7 @@ internal sealed partial class RunbookCatalogGrain
         var gone = _newest.Values.Select(e => e.Document).Concat(_outdated.Values.Select(o => o.Document))
             .Where(d => d.Origin?.Source == command.Source && !ids.Contains(d.RunbookId) && !_retired.ContainsKey(d.RunbookId))
             .Select(d => d.RunbookId).Order(StringComparer.Ordinal).ToImmutableArray();
-        // Whoever else retired a runbook had a reason that a commit does not know.
+        // Restore only runbooks that this source retired. A commit must not override a retirement made by someone else.
         var back = _retired.Where(r => r.Value.By == subject && ids.Contains(r.Key)).Select(r => r.Key).ToImmutableArray();
         var retirement = new RunbookRetirement(subject, now, $"its file was removed in commit {command.Commit[..RunbookOrigin.ShortHash]}");
         var after = new CatalogAfter(_newest, _retired.RemoveRange(back).AddRange(gone.Select(id => KeyValuePair.Create(id, retirement))), _outdated);
@@ -55,7 +55,7 @@ internal sealed partial class RunbookCatalogGrain
         }
     }
 
-    /// <summary>Why a person may not store this runbook; null when he may.</summary>
+    /// <summary>Returns a refusal if the runbook is synced from a repository and so cannot be edited directly; otherwise null.</summary>
     private Refusal? Follows(RunbookDocument? current) =>
         current?.Origin is { } origin && sources?.Of(Tenant).ContainsKey(origin.Source) == true
             ? Refusal.Of(
@@ -63,7 +63,10 @@ internal sealed partial class RunbookCatalogGrain
                 $"{current.RunbookId} is synced from {origin.Path} in repository {origin.Source}. Edit it there and commit the change.")
             : null;
 
-    /// <summary>Reads a file as the catalog will be with the commit, and adds it; what is wrong with it otherwise.</summary>
+    /// <summary>
+    /// Loads a file against the pending catalog and adds it if it has changed. Returns the file's problems, or an empty array if it is
+    /// valid.
+    /// </summary>
     private async Task<FileProblem[]> Read(TakeRunbooks command, CommitFile named, CatalogAfter after, DateTimeOffset now)
     {
         if (named.IsStored) return [];
@@ -91,7 +94,10 @@ internal sealed partial class RunbookCatalogGrain
         return [];
     }
 
-    /// <summary>When a source gets new signers, an unchanged runbook is stored again to record that they signed its commit.</summary>
+    /// <summary>
+    /// Returns whether the stored version already records the commit's signature status. When a source's signers change, an unchanged
+    /// runbook is stored again to record that the new signers signed its commit.
+    /// </summary>
     private static bool IsAsSigned(RunbookDocument document, TakeRunbooks command) =>
         !command.Signed || (document.Origin!.Signed && document.Origin.SignersDigest == command.SignersDigest);
 
@@ -103,14 +109,15 @@ internal sealed partial class RunbookCatalogGrain
         return origin with { Signed = current is not null && current == origin.SignersDigest, SignersDigest = null };
     }
 
-    /// <param name="IsStored">It has not changed, so that a commit of hundreds need not be read whole.</param>
+    /// <summary>A runbook file in a commit, with its runbook ID and the IDs of the runbooks that it uses.</summary>
+    /// <param name="IsStored">Whether the file is unchanged and can be skipped, which avoids parsing every file of a large repository.</param>
     private sealed record CommitFile(RepositoryRunbook File, string? Id, IReadOnlyList<string> Uses, bool IsStored)
     {
         public static CommitFile Of(RepositoryRunbook file, CatalogEntry? stored)
         {
             var isSame = stored is not null
                 && file.Folders.Values.All(digest => stored.Document.CanonicalJson.Contains(digest, StringComparison.Ordinal));
-            // Those that it uses may have changed.
+            // A runbook that uses other runbooks is always reloaded, because those may have changed.
             if (isSame && stored!.Runbook.Uses.IsEmpty) return new(file, stored.Document.RunbookId, [], IsStored: true);
             var format = RunbookLoader.FormatOf(file.ContentType);
             return new(file, RunbookLoader.IdOf(file.Text, format), RunbookLoader.UsesOf(file.Text, format), IsStored: false);

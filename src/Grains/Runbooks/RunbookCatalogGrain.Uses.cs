@@ -1,11 +1,11 @@
 namespace Cavra.Actors.Grains.Runbooks;
 
-/// <summary>Runbooks that use others.</summary>
+/// <summary>Tracks which runbooks use other runbooks.</summary>
 internal sealed partial class RunbookCatalogGrain
 {
     private UsableCatalog Usable => new(_newest, _retired, _outdated.Keys);
 
-    /// <summary>The runbooks that may start and use this one directly, but for those that hold the steps of the given version.</summary>
+    /// <summary>Lists the active runbooks that directly use this runbook, excluding those that already embed the given version.</summary>
     private ImmutableArray<string> UsersOf(string runbookId, int? version) =>
     [
         .. _newest.Values

@@ -25,7 +25,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Grains.Runbooks;
 
-/// <summary>A tenant's runbooks: newest versions in memory, plans made from them cached.</summary>
+/// <summary>A tenant's runbook catalog. Keeps the latest versions in memory and caches the plans compiled from them.</summary>
 [GrainType("runbookcatalog")]
 internal sealed partial class RunbookCatalogGrain(
     IRunbookStore store,
@@ -47,7 +47,7 @@ internal sealed partial class RunbookCatalogGrain(
 {
     private static readonly ImmutableArray<string> Named = [ApiError.UnknownCredential, ApiError.CredentialScope, ApiError.HostsInvalid];
 
-    // Replaced, never cleared: a request that is still running must not add a plan of the old hosts or credentials.
+    // Replace this cache instead of clearing it, so that an in-flight request cannot add a plan built from outdated hosts or credentials.
     private PlanCache _plans = new();
     private ImmutableDictionary<string, KnownCredential> _credentials = ImmutableDictionary<string, KnownCredential>.Empty;
     private long _credentialsVersion = -1;
@@ -55,7 +55,8 @@ internal sealed partial class RunbookCatalogGrain(
     private long _hostsVersion = -1;
     private ImmutableSortedDictionary<string, CatalogEntry> _newest = ImmutableSortedDictionary.Create<string, CatalogEntry>(StringComparer.Ordinal);
 
-    // Stored by a release with other rules: nobody starts them until they are stored anew, and nobody else's runbook suffers.
+    // Runbooks stored by another release that fail this release's validation. They cannot start until they are saved again. Other runbooks
+    // are unaffected.
     private ImmutableDictionary<string, (RunbookDocument Document, string Problems)> _outdated = ImmutableDictionary.Create<
         string,
         (RunbookDocument, string)
@@ -164,7 +165,8 @@ internal sealed partial class RunbookCatalogGrain(
     {
         var reply = await Judge(request);
         if (reply.Problems.Any(p => Named.Contains(p.Code)) && await HasNews()) reply = await Judge(request);
-        // Nobody is asked to prove that approvers exist who have not called yet; who may decide is judged at the vote.
+        // If the subject directory is incomplete, approvers who have not called the API yet are unknown, so the quorum is not checked here.
+        // Eligibility is checked when an approver votes.
         return subjects.IsComplete
             ? reply
             : reply with
@@ -173,7 +175,10 @@ internal sealed partial class RunbookCatalogGrain(
             };
     }
 
-    /// <summary>Whether hosts or credentials were changed through another API host a moment ago: what a runbook names may be there by now.</summary>
+    /// <summary>
+    /// Refreshes the host and credential registries and returns whether either changed. A host or credential that the runbook needs may
+    /// have just been added through another server.
+    /// </summary>
     private async Task<bool> HasNews()
     {
         var before = (credentials.Version, hosts?.Version);
@@ -220,9 +225,9 @@ internal sealed partial class RunbookCatalogGrain(
             subjects.Version,
             GetPlanOrigin(entry.Document) is { Signed: true }
         );
-        // A draft or a command is another one with every key that is pressed: its plans are not worth keeping.
+        // Drafts and ad hoc commands change with every keystroke, so their plans are not cached.
         var isKept = judge is null && request is { Shadow: false, Draft: null, Command: null, Emergency: null, OnlyReads: false };
-        // Requirements look at the clock and at who asks.
+        // Policy requirements depend on the current time and the requester, so those replies are not cached.
         var isReplyKept = isKept && request.InputsJson.IsEmpty && !data.HasRequirements;
         if (isReplyKept && plans.Find(key) is { } known) return known;
         var wanted = new CompileRequest
@@ -248,8 +253,8 @@ internal sealed partial class RunbookCatalogGrain(
     }
 
     /// <summary>
-    /// The runbook with the folders that its steps name: those that came with it, else those that the newest version has, which an editor of text
-    /// does not send again.
+    /// Resolves the folders that the runbook's steps reference. Uses the folders uploaded with the runbook, and falls back to those of the
+    /// latest version, because a text editor does not upload them again.
     /// </summary>
     private async Task<(Runbook Runbook, Refusal? Lacking)> WithFolders(Runbook runbook, ImmutableSortedDictionary<string, string>? given)
     {
@@ -298,7 +303,7 @@ internal sealed partial class RunbookCatalogGrain(
         _plans = new();
     }
 
-    // With several environments a guess could act in the wrong one.
+    // Derive a profile only if the runbook has exactly one environment. A guess could run it in the wrong environment.
     private static EnvironmentProfile? ProfileOf(Runbook runbook) => runbook.Environments is not [var only] ? null : only switch
     {
         TargetEnvironment.Prod => EnvironmentProfile.ProdCritical,

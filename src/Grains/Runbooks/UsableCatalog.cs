@@ -3,7 +3,7 @@ using Cavra.Actors.Runbooks.Uses;
 
 namespace Cavra.Actors.Grains.Runbooks;
 
-/// <summary>The newest versions of those runbooks that may start.</summary>
+/// <summary>The latest versions of the runbooks that can be started or used by others, which excludes retired and outdated ones.</summary>
 internal sealed class UsableCatalog(
     ImmutableSortedDictionary<string, CatalogEntry> newest,
     ImmutableDictionary<string, RunbookRetirement> retired,

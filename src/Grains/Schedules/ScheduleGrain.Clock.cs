@@ -10,19 +10,21 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Grains.Schedules;
 
-/// <content>What a schedule does by itself: a start is stored as begun, carried out under a key of its own, and stored as ended.</content>
+/// <summary>
+/// Automatic starts. A start is first stored as pending, then performed with its own idempotency key, then stored as finished.
+/// </summary>
 internal sealed partial class ScheduleGrain
 {
     private const string ReminderName = "schedule";
 
-    // The reminder goes on ticking until it is set anew, so whatever fails is tried again.
+    // The reminder repeats at this interval until it is rescheduled, so any failure is retried.
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMinutes(1);
 
-    // A wall clock that was set, or a machine that slept, is noticed by then.
+    // Caps the reminder delay so that a wall-clock change or a system suspend is detected within this time.
     private static readonly TimeSpan LongestWait = TimeSpan.FromHours(1);
     private static readonly TimeSpan ShortestWait = TimeSpan.FromSeconds(1);
 
-    // Timers and the wall clock differ by a little: a tick just before the date would cost another one.
+    // Allows for drift between timers and the wall clock. A tick that fires just before the due time would need a second tick.
     private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(20);
 
     public async Task ReceiveReminder(string reminderName, TickStatus status)
@@ -31,7 +33,7 @@ internal sealed partial class ScheduleGrain
         else await Look();
     }
 
-    /// <summary>Decides about the dates that have passed, and starts the run that is due.</summary>
+    /// <summary>Processes the scheduled times that have passed, and starts the run that is due.</summary>
     private async Task Look()
     {
         if (!await EndStart() || !await PauseWithoutOwner()) return;
@@ -58,7 +60,10 @@ internal sealed partial class ScheduleGrain
         await ArmForNext();
     }
 
-    /// <summary>Pauses an active schedule whose owner may start nothing any more, and tells people. False when that could not be stored.</summary>
+    /// <summary>
+    /// Pauses an active schedule and sends a notification if its owner is no longer allowed to start runs. Returns false if the pause could
+    /// not be stored.
+    /// </summary>
     private async Task<bool> PauseWithoutOwner()
     {
         if (_stored is not { Schedule: { Paused: null } schedule } stored) return true;
@@ -72,8 +77,8 @@ internal sealed partial class ScheduleGrain
     }
 
     /// <summary>
-    /// Carries out the start that was stored as begun: by this turn, or by a host that died since. False when it is not known how it went; the
-    /// reminder goes on ticking then.
+    /// Completes the pending start, which was stored either by this turn or by a server that has since died. Returns false if the outcome
+    /// is unknown; the next reminder tick then retries.
     /// </summary>
     private async Task<bool> EndStart()
     {
@@ -92,7 +97,7 @@ internal sealed partial class ScheduleGrain
             ScheduleOutcome.Refused => schedule with { LastRun = line, RefusedInARow = schedule.RefusedInARow + 1 },
             _ => schedule,
         };
-        // A check exists to say what no longer fits.
+        // A read-only schedule exists to detect problems, so it notifies on the first refusal.
         var isTold = line.Outcome == ScheduleOutcome.Refused && after.RefusedInARow == (schedule.OnlyReads ? 1 : ScheduleLines.NotifiedRefusals);
         OutboxRow[] notices = isTold ? [ScheduleLines.Notice(stored.Tenant, after, line)] : [];
         return await Keep(stored with { Starting = null, Schedule = after }, [line], [Audited(line)], notices);
@@ -111,7 +116,7 @@ internal sealed partial class ScheduleGrain
         }
         catch (Exception e)
         {
-            // The run may exist although the answer was lost: the next tick looks for it first.
+            // The run may have started even though the response was lost. The next tick looks for it before retrying.
             LogNotStarted(e, schedule.Name, "could not determine whether the run was started");
             return null;
         }
@@ -133,7 +138,7 @@ internal sealed partial class ScheduleGrain
 
     private AuditEntry Audited(ScheduleRun line) => ScheduleLines.Audit(Key.Tenant, Key.Name, line);
 
-    // People's keys hold no blanks, so none of theirs is one of these.
+    // User-supplied idempotency keys cannot contain spaces, so they never collide with this key.
     private string KeyOf(DateTimeOffset due) => $"schedule {Key.Name} {due.UtcDateTime:O}";
 
     private DateTimeOffset StartOf(DateTimeOffset due) => ScheduleTimes.Of(Key.Tenant, _stored!.Schedule)?.StartOf(due) ?? due;
@@ -141,7 +146,7 @@ internal sealed partial class ScheduleGrain
     private static ScheduleRun Held(DateTimeOffset due, string reason, DateTimeOffset now) =>
         ScheduleLines.Held([new(reason, due, due, 1)], now).Single();
 
-    /// <summary>Sets the reminder to the next start; a schedule that is paused or has no more dates needs none.</summary>
+    /// <summary>Sets the reminder for the next start. Removes it if the schedule is paused or has no more run times.</summary>
     private async Task ArmForNext()
     {
         if (_stored is { Starting: not null })
@@ -176,7 +181,7 @@ internal sealed partial class ScheduleGrain
         }
     }
 
-    // One that stays does no harm: its next tick comes here again.
+    // Failing to remove the reminder is harmless: its next tick tries to remove it again.
     private async Task Disarm()
     {
         try

@@ -13,8 +13,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Grains.Schedules;
 
 /// <summary>
-/// The shell around <see cref="ScheduleLook"/>: what people change is stored here, and a durable reminder wakes it at its next date. By the
-/// wall clock, for a date is what people's clocks show.
+/// Hosts one schedule: stores user changes and uses a durable reminder to activate at the next run time. <see cref="ScheduleLook"/> decides
+/// what is due. Run times follow the wall clock.
 /// </summary>
 [GrainType("schedule")]
 internal sealed partial class ScheduleGrain(
@@ -35,7 +35,7 @@ internal sealed partial class ScheduleGrain(
 
     public async Task<ScheduleReply> Put(Actor actor, Schedule schedule, long? version, string? traceId)
     {
-        // What is due by the former rule starts before the rule is gone.
+        // Start any run that is due under the old definition before replacing it.
         if (_stored is not null) await Look();
         var (now, before) = (Now(), _stored);
         if (Conflict(before, version) is { } conflict) return conflict;
@@ -113,7 +113,7 @@ internal sealed partial class ScheduleGrain(
                 null, Refusal.Of(ApiError.ScheduleRunning,
                     $"Run {running} from this schedule is still active.").With("session_id", running.ToString()));
 
-        // In the name of the caller, not of the schedule's owner: nobody approves a run that they started.
+        // Start as the caller, not as the schedule's owner, so that the caller cannot approve a run that they started.
         var start = await starter.Start(new(ScheduleLines.Request(schedule, actor))
         {
             Origin = new(SessionSource.Schedule, schedule.Name, schedule.Reason),
@@ -123,13 +123,14 @@ internal sealed partial class ScheduleGrain(
         if ((start.View?.SessionId ?? start.Earlier) is not { } session) return new(null, start.Refusal);
         line = line with { SessionId = session };
         var next = stored.With(line) with { Schedule = schedule with { LastRun = line, RefusedInARow = 0 } };
-        // Not stored, the run is missing in the history only: it has started.
+        // The run has already started. If this save fails, the run is only missing from the schedule's history.
         if (await Save(next, [Audit(actor, "schedule.run", $"run {session}", traceId, now)])) metrics?.Count(line);
         return new(schedule, Run: line);
     }
 
     /// <summary>
-    /// Stores what somebody changed; null when it is stored. The reminder comes first: whatever becomes of the writing, the dates are looked at.
+    /// Saves a user's change. Returns null on success, or the failure reply. The reminder is set first, so that run times are evaluated
+    /// even if the outcome of the write is unknown.
     /// </summary>
     private async Task<ScheduleReply?> Change(StoredSchedule next, AuditEntry audit)
     {
@@ -150,7 +151,7 @@ internal sealed partial class ScheduleGrain(
             return true;
         }
 
-        // What the row says now is not known here: the next activation reads it.
+        // The write may or may not have committed. Deactivate so that the next activation reloads the row.
         LogNotSaved(Key.Name, outcome);
         DeactivateOnIdle();
         return false;

@@ -3,7 +3,7 @@ using Cavra.Actors.Schedules;
 
 namespace Cavra.Actors.Grains.Schedules;
 
-/// <summary>What became of schedules' dates.</summary>
+/// <summary>Counts the outcomes of scheduled run times.</summary>
 internal sealed class ScheduleMetrics
 {
     private static readonly string[] Outcomes =
@@ -17,7 +17,7 @@ internal sealed class ScheduleMetrics
         foreach (var outcome in Outcomes) _starts.Add(0, new KeyValuePair<string, object?>("outcome", outcome));
     }
 
-    /// <summary>Counts a line of history once it is stored.</summary>
+    /// <summary>Counts a schedule history entry. Call this after the entry has been stored.</summary>
     public void Count(ScheduleRun line) => _starts.Add(line.Count, new KeyValuePair<string, object?>("outcome", line.Outcome switch
     {
         ScheduleOutcome.Started => "started",

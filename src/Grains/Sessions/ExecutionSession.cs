@@ -25,8 +25,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
-/// One session: decides by <see cref="SessionMachine"/>, commits by <see cref="StoredSession"/>, answers, and lets <see cref="SessionEffects"/> make
-/// the world match. What an activation holds besides the stored session can be lost at any time.
+/// The grain for one session. <see cref="SessionMachine"/> decides each turn, <see cref="StoredSession"/> commits it, and
+/// <see cref="SessionEffects"/> applies its side effects. Any state other than the stored session can be lost at any time.
 /// </summary>
 [GrainType("executionsession")]
 [CollectionAgeLimit(Minutes = 2)]
@@ -94,7 +94,7 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
             return reply;
         }
 
-        // Before a no: another activation may have written what would allow it.
+        // Reload before refusing: another activation may have committed events that make the command valid.
         var asked = new SessionInput.Asked(command);
         if (SessionMachine.Decide(_stored.Current, asked, _stored.Now(command.Actor.Subject)) is Decision.Refused && !await _stored.CatchUp())
             return _commands.Unavailable();
@@ -105,7 +105,7 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
     {
         if (!await _stored.Refresh()) return Resend(frames);
 
-        // A worker drops what is refused for good, so a refusal is the store's and not that of an activation which has missed something.
+        // A worker permanently drops refused frames, so refuse only on the basis of the latest stored state, never a stale activation.
         if (frames.Any(f => _stored.Current?.IsCurrent(worker, f.AssignmentId) != true) && !await _stored.CatchUp()) return Resend(frames);
         if (_stored.Current is not { } session) return [.. frames.Select(_ => new FrameReceipt(false, false, ApiError.NotFound))];
         _targets.NoteResults(frames);
@@ -127,7 +127,7 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
     {
         if (!await _stored.Refresh()) return new() { Refusal = SessionCommandHandler.StoreRefusal };
         if (_stored.Current is not { } session) return new() { Refusal = Refusal.Of(ApiError.NotFound, "run not found") };
-        // The command is out only after policy and approvals, so a run that is out has both behind it.
+        // A step is sent to a worker only after policy checks and approvals, so the current attempt has passed both.
         var key = new RunKey(run.AssignmentId, run.StepNumber, run.Attempt, run.IsRollback);
         if (!session.IsCurrent(worker, run.AssignmentId) || session.Run is not { Started: false, Stop: null } now || now.Key != key)
             return new() { Refusal = Refusal.Of(ApiError.StaleAssignment, "this step attempt is not waiting to start on this worker") };
@@ -139,7 +139,8 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
         if (!await _stored.Refresh()) return new() { Refusal = SessionCommandHandler.StoreRefusal };
         if (_stored.Current is not { } session) return new() { Refusal = Refusal.Of(ApiError.NotFound, "run not found") };
         var key = new RunKey(run.AssignmentId, run.StepNumber, run.Attempt, run.IsRollback);
-        // As for credentials; but a step on many hosts logs in long after it has started.
+        // This is the same check as for credentials, except that the attempt may have started: a step on many hosts logs in long after it
+        // starts.
         if (!session.IsCurrent(worker, run.AssignmentId) || session.Run is not { Stop: null } now || now.Key != key)
             return new() { Refusal = Refusal.Of(ApiError.StaleAssignment, "this step attempt is not assigned to this worker") };
         var step = session.Plan.Steps[run.StepNumber - 1];
@@ -162,7 +163,7 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
 
     public async Task<SessionView?> AwaitEnd(TimeSpan wait)
     {
-        // While the database is away this waits; the end is reported as soon as it can be read again.
+        // If the database is unavailable, keep waiting. The end is reported as soon as the session can be loaded again.
         await _stored.Refresh();
         if (_stored.Current is { Ended: false } && !_context.IsLeaving)
         {
@@ -173,7 +174,7 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
             }
             catch (TimeoutException)
             {
-                // The session goes on; its state is the answer.
+                // The session is still active. Return its current state.
             }
         }
 
@@ -189,7 +190,7 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
         return Waiting.Why(session, _context.UtcNow, explanation, locks, holders, isQueued, await Silence(session));
     }
 
-    /// <summary>What to say of the worker of a running command that is not heard any more.</summary>
+    /// <summary>Returns a message if the worker that is running a command has stopped responding; otherwise null.</summary>
     private async Task<string?> Silence(Session session)
     {
         if (session is not { Run: not null, Placement.Worker: { } holder }) return null;
@@ -233,7 +234,8 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
 
     public async Task Overdue()
     {
-        // Loaded again only when another activation has written: a loaded session gives its worker the whole time again, and this comes every minute.
+        // Reload only if another activation has written. A reload restarts the worker's grace period, and this method is called every
+        // minute.
         if (await _stored.CatchUp()) await CheckDeadlines();
         else _deadlines.Arm();
     }
@@ -297,7 +299,7 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
     {
         _targets.StopTaking();
         Leave();
-        // The other activation may have ended with its host already, so the next one here looks after the session.
+        // The other activation's server may already be gone, so trigger a new activation to take over the session.
         if (isStored) _ = _context.Attempt(() => GrainFactory.GetGrain<IExecutionSession>(_context.Id.Value).Nudge()).AsTask();
     }
 
@@ -308,7 +310,7 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
         await _effects.Apply();
     }
 
-    /// <summary>The timer fired: a hint to compare now with the deadlines in the state.</summary>
+    /// <summary>Handles the timer. A tick is only a hint to compare the current time with the session's deadlines.</summary>
     private async Task Tick()
     {
         _deadlines.Fired();
@@ -334,17 +336,22 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
         await _deadlines.KeepReminder();
     }
 
-    /// <summary>The session; null when there is none. While the store cannot be read, what was last known of it.</summary>
+    /// <summary>Returns the session, or null if it does not exist. Falls back to the last known state while the store is unavailable.</summary>
     private async ValueTask<Session?> Known() =>
         await _stored.Refresh() || _stored.Current is not null ? _stored.Current : throw new StoreUnavailableException();
 
-    /// <summary>The end may come with a commit of this activation, or be loaded after one whose outcome was not known.</summary>
+    /// <summary>
+    /// Releases callers that wait for the session to end. The end is seen either in a commit or in a reload after a commit with an unknown
+    /// outcome.
+    /// </summary>
     private void AnswerWaiters()
     {
         if (_stored.Current is { Ended: true }) _end?.TrySetResult();
     }
 
-    /// <summary>Releases all waiters: the next activation cannot start until every call here has returned.</summary>
+    /// <summary>
+    /// Deactivates the grain and releases all waiters, because the next activation cannot start until every pending call has returned.
+    /// </summary>
     private void Leave()
     {
         _context.IsLeaving = true;

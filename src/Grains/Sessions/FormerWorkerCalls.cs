@@ -4,12 +4,12 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
-/// Calls to a worker's grain which may live on a silo of the release before, while hosts are replaced one by one. That silo answers a call that
-/// it does not know with a <see cref="TypeLoadException"/>, and is asked by the calls that it knows.
+/// Worker grain calls that also work against a silo of the previous release during a rolling upgrade. That silo throws
+/// <see cref="TypeLoadException"/> for an unknown method, and these calls then fall back to the older methods.
 /// </summary>
 internal static class FormerWorkerCalls
 {
-    /// <summary><see cref="IAgentWorker.Update"/>, on any release.</summary>
+    /// <summary>Calls <see cref="IAgentWorker.Update"/>, or the equivalent methods of the previous release.</summary>
     public static async Task<bool> UpdateAssignment(this IAgentWorker worker, AssignmentUpdate update)
     {
         try
@@ -26,7 +26,7 @@ internal static class FormerWorkerCalls
         }
     }
 
-    /// <summary><see cref="IAgentWorker.End"/>, on any release.</summary>
+    /// <summary>Calls <see cref="IAgentWorker.End"/>, or the equivalent methods of the previous release.</summary>
     public static async Task EndAssignment(this IAgentWorker worker, CancelFrame last)
     {
         try

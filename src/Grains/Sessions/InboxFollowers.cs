@@ -5,8 +5,8 @@ using Cavra.Actors.Streams;
 namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
-/// The API hosts that follow a run through their inbox streams. Publishing succeeds even if a host is dead, so a follower expires unless its host
-/// renews it.
+/// Tracks the API servers that follow a session through their inbox streams. Publishing succeeds even if a server is dead, so a follower
+/// expires unless its server renews it.
 /// </summary>
 internal sealed class InboxFollowers(SessionId session, SessionFollowers followers, IEventPublisher publisher, TimeProvider time)
 {

@@ -9,7 +9,9 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>A batch of frames, decided one after the other on top of each other, to be made durable together.</summary>
+/// <summary>
+/// Applies a worker's frames to the session in order and collects the resulting events, so that they can be committed together.
+/// </summary>
 internal sealed class ReportedFrames(Session session, WorkerId worker, DecisionContext decisionContext, string? traceId)
 {
     private readonly ImmutableArray<FrameReceipt>.Builder _receipts = ImmutableArray.CreateBuilder<FrameReceipt>();
@@ -17,10 +19,13 @@ internal sealed class ReportedFrames(Session session, WorkerId worker, DecisionC
     public Session Session { get; private set; } = session;
     public List<SessionEvent> Events { get; } = [];
 
-    /// <summary>Refusals worth a row: results and answers under an old fence. Output is not, or a zombie would flood the audit.</summary>
+    /// <summary>
+    /// Audit entries for results, acknowledgements and preflight reports that were refused because of a stale fence. Output frames are not
+    /// audited, because a stale worker could flood the log.
+    /// </summary>
     public ImmutableArray<AuditEntry> Audit { get; private set; } = [];
 
-    /// <summary>The fence that was acknowledged, if one was.</summary>
+    /// <summary>The fence that the worker acknowledged in this batch, or null if there was no acknowledgement.</summary>
     public int? AckedFence { get; private set; }
     public ImmutableArray<FrameReceipt> Receipts => _receipts.ToImmutable();
 

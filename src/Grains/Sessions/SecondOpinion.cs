@@ -7,11 +7,12 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
-/// The second judge saw a step with names where earlier steps' values belong. It is asked again when the values are there, before any person is.
+/// Consults the external policy evaluator again once the values from earlier steps are known, because at planning time it saw only
+/// placeholders. This happens before any approval is requested.
 /// </summary>
 internal sealed class SecondOpinion(StoredSession stored, IPolicyJudge? judge)
 {
-    /// <summary>Asks about the step that awaits an opinion; true when the answer became part of the session.</summary>
+    /// <summary>Evaluates the step that is waiting for a second opinion. Returns true if the result was committed to the session.</summary>
     public async ValueTask<bool> Ask(Session session)
     {
         if (session.Steps.FirstOrDefault(s => s is { AwaitsOpinion: true, IsAhead: true }) is not { } progress) return false;
@@ -21,8 +22,8 @@ internal sealed class SecondOpinion(StoredSession stored, IPolicyJudge? judge)
     }
 
     /// <summary>
-    /// The strictest decision on its command and on its rollback, on whichever host. A rollback that needs a person's approval is denied: nobody
-    /// could approve it later.
+    /// Returns the strictest decision for the step's command and rollback across all hosts. A rollback that needs approval is denied,
+    /// because no one could approve it later.
     /// </summary>
     private static async Task<PolicyDecision> Judged(IPolicyJudge judge, Session session, PlannedStep step)
     {

@@ -5,20 +5,23 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>Opens the approval task of the session's open gate, takes over what it says, and voids tasks that the session left undecided.</summary>
+/// <summary>
+/// Keeps a session and its approval tasks in sync: opens the task for the current gate, applies its result, and voids tasks that the
+/// session no longer needs.
+/// </summary>
 internal sealed class SessionApprovals(SessionContext context, StoredSession stored, SessionTargetLocks targets)
 {
     private readonly HashSet<ApprovalId> _voided = [];
     private ApprovalId? _opened;
 
-    /// <summary>The session was loaded: which tasks are open or voided is not known.</summary>
+    /// <summary>Clears the record of opened and voided tasks after the session is loaded.</summary>
     public void Restart()
     {
         _opened = null;
         _voided.Clear();
     }
 
-    /// <summary>Tasks that the session left undecided decide nothing any more.</summary>
+    /// <summary>Voids the undecided approval tasks that the session no longer waits for.</summary>
     public async ValueTask VoidLeftTasks(Session session)
     {
         foreach (var approval in session.Approvals)
@@ -28,7 +31,10 @@ internal sealed class SessionApprovals(SessionContext context, StoredSession sto
         }
     }
 
-    /// <summary>Opens the task of the open gate, or reads it, and commits what follows from it. False when it cannot be asked.</summary>
+    /// <summary>
+    /// Opens or reads the current gate's approval task and commits the result. Returns false if the task cannot be reached or the commit
+    /// fails.
+    /// </summary>
     public async Task<bool> Synchronize()
     {
         if (stored.Current is not { State: SessionState.WaitingForApproval, OpenApproval: { } open } session) return true;
@@ -45,6 +51,5 @@ internal sealed class SessionApprovals(SessionContext context, StoredSession sto
         return decision is not Decision.Accepted { Events.Count: > 0 } || await stored.Commit(decision);
     }
 
-    /// <summary>The task of an approval.</summary>
     public IApprovalTask Task(ApprovalId approval) => context.Grains.GetGrain<IApprovalTask>(approval.Value);
 }

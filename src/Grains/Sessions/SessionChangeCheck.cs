@@ -9,11 +9,16 @@ using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>Reads the ticket's change record right before a run's first change, and gives it to the state machine.</summary>
+/// <summary>
+/// Looks up the ticket's change record immediately before a session's first mutating step, and passes it to the state machine.
+/// </summary>
 internal sealed class SessionChangeCheck(
     SessionContext context, StoredSession stored, SessionTargetLocks targets, IChangeRecords? records, IRegistryDirectory<InventoryHost>? hosts)
 {
-    /// <summary>Whether the session waits for a lookup, or waited for one under a policy that has been replaced since.</summary>
+    /// <summary>
+    /// Returns whether the session is waiting for a change record lookup, or was waiting for one under a policy that has since been
+    /// replaced.
+    /// </summary>
     public bool IsDue(Session session)
     {
         var now = stored.Now("system");
@@ -21,10 +26,10 @@ internal sealed class SessionChangeCheck(
             && (session.TargetsWaitSince is null || SessionMachine.NeedsChangeLookup(session, now));
     }
 
-    /// <summary>Lets the session continue; true when that changed its state.</summary>
+    /// <summary>Performs the lookup if needed and lets the session continue. Returns true if the session's state changed.</summary>
     public async ValueTask<bool> ContinueAsync(Session session)
     {
-        // The wait for targets can be long, so the record is read after it.
+        // Acquire the target locks first. That wait can be long, and the change record must be fresh.
         TargetReply? taken = null;
         if (session.TargetsWaitSince is not null && (taken = await targets.Ask(session)) is not { Taken: true }) return false;
         ChangeLookup? lookup = null;
@@ -32,7 +37,7 @@ internal sealed class SessionChangeCheck(
         if (isNeeded && !await context.Attempt(async () => lookup = await LookUpAsync(session))) return false;
         SessionInput input = taken is null ? new SessionInput.TimePassed(null) : new SessionInput.TargetsSeen();
         if (await stored.Commit(await targets.Decide(input, stored.Now("system") with { Targets = taken, ChangeLookup = lookup }))) return true;
-        // The policy may have changed during the lookup, and no deadline wakes a session in this state.
+        // Schedule a retry: the policy may have changed during the lookup, and a session in this state has no deadline to trigger one.
         context.RetryDue = true;
         return false;
     }

@@ -9,7 +9,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>Carries out what a person asks: decides, commits, and answers with the session afterwards or a refusal.</summary>
+/// <summary>Executes user commands on a session: decides, commits, and replies with the updated session or a refusal.</summary>
 internal sealed class SessionCommandHandler(
     SessionContext context,
     StoredSession stored,
@@ -20,8 +20,8 @@ internal sealed class SessionCommandHandler(
 )
 {
     /// <summary>
-    /// Starts the session. The dispatcher is asked first, so that creation, queue and assignment are one append; an offer that comes to nothing is
-    /// given back.
+    /// Creates the session. A worker is requested first, so that creation, queueing and assignment are committed in one append. An unused
+    /// worker offer is withdrawn.
     /// </summary>
     public async Task<SessionReply> Create(CreateSession create)
     {
@@ -40,17 +40,17 @@ internal sealed class SessionCommandHandler(
         var reply = await Commit(create, new Decision.Accepted(session, events));
         if (reply.Refusal is null && !reply.Replayed) return reply;
 
-        // Once it is known whether it was stored: if it was, the worker's slot is its own.
+        // Withdraw only once the outcome of the commit is known. If the session was stored, it owns the worker slot.
         dispatch.WithdrawLater(session);
         await dispatch.WithdrawUncreated();
         return reply;
     }
 
-    /// <summary>Carries out any other command.</summary>
+    /// <summary>Executes any command other than creating the session.</summary>
     public async Task<SessionReply> Execute(SessionCommand command) =>
         await Commit(command, await targets.Decide(new SessionInput.Asked(command), stored.Now(command.Actor.Subject)));
 
-    /// <summary>Makes a decision durable and answers the one who asked.</summary>
+    /// <summary>Commits a decision and returns the reply for the caller.</summary>
     public async Task<SessionReply> Commit(SessionCommand command, Decision decision)
     {
         switch (decision)
@@ -64,14 +64,14 @@ internal sealed class SessionCommandHandler(
                 var outcome = await stored.Commit(accepted.Session, accepted.Events, extras);
                 if (outcome != AppendOutcome.Committed) return await NotCommitted(command, outcome, extras.Result);
                 await effects.Apply();
-                // What the command made, so that a repeat under its key can be given the very same answer.
+                // Reply with the state that this command produced, so that a retry with the same idempotency key gets an identical reply.
                 return Reply(of: accepted.Session);
             default:
                 throw new InvalidOperationException($"{command.GetType().Name} cannot be answered with {decision.GetType().Name}");
         }
     }
 
-    /// <summary>Writes audit rows that belong to no commit; false when the store cannot take them.</summary>
+    /// <summary>Writes audit entries that are not part of a commit. Returns false if the store is unavailable.</summary>
     public async Task<bool> Audit(ImmutableArray<AuditEntry> entries)
     {
         try
@@ -86,7 +86,7 @@ internal sealed class SessionCommandHandler(
         }
     }
 
-    /// <summary>The session as it is, or as <paramref name="of"/> says, with or without a refusal.</summary>
+    /// <summary>Creates a reply from <paramref name="of"/>, or from the current session if that is null.</summary>
     public SessionReply Reply(Refusal? refusal = null, bool replayed = false, Session? of = null) =>
         new()
         {
@@ -96,10 +96,9 @@ internal sealed class SessionCommandHandler(
             Traceparent = (of ?? stored.Current)?.Traceparent,
         };
 
-    /// <summary>The store cannot be reached.</summary>
     public SessionReply Unavailable() => Reply(StoreRefusal);
 
-    /// <summary>What is answered while the store cannot be reached.</summary>
+    /// <summary>The refusal that is returned while the store is unavailable.</summary>
     public static Refusal StoreRefusal => Refusal.Of(ApiError.Unavailable, "the database is temporarily unavailable; try again");
 
     private async Task<SessionReply> NotCommitted(SessionCommand command, AppendOutcome outcome, AppendResult result)
@@ -121,7 +120,7 @@ internal sealed class SessionCommandHandler(
         }
     }
 
-    /// <summary>A refused command leaves its row too.</summary>
+    /// <summary>Writes an audit entry for the refused command and returns the refusal.</summary>
     private async Task<SessionReply> Refuse(SessionCommand command, Refusal refusal)
     {
         var entry = SessionNotices.Refused(

@@ -6,7 +6,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>What the parts of one activation share: its id, the clock, other grains, and what the timer has to try again.</summary>
+/// <summary>
+/// State shared by the components of one session activation: the session ID, the clock, the grain factory and pending retries.
+/// </summary>
 internal sealed class SessionContext(
     SessionId id, IGrainFactory grains, TimeProvider time, SessionOptions options, ILogger log, WallClock? wall = null)
 {
@@ -18,16 +20,22 @@ internal sealed class SessionContext(
     public DateTimeOffset UtcNow => time.GetUtcNow();
     public DateTimeOffset? Wall => wall?.Time.GetUtcNow();
 
-    /// <summary>An effect failed or is still due: the timer applies the effects again.</summary>
+    /// <summary>Whether a side effect failed or is still pending. If so, the timer applies the effects again.</summary>
     public bool RetryDue { get; set; }
 
-    /// <summary>When a session that waits for a worker or for targets asks again: those queues are held in memory only.</summary>
+    /// <summary>
+    /// When a session that is waiting for a worker or target locks repeats its request. The repeat is needed because those queues exist
+    /// only in memory.
+    /// </summary>
     public DateTimeOffset AskAgainAt { get; set; }
 
-    /// <summary>This activation is about to end; the next one takes over.</summary>
+    /// <summary>Whether this activation is deactivating and the next activation will take over.</summary>
     public bool IsLeaving { get; set; }
 
-    /// <summary>Applies an effect. One that fails is tried again by the timer: the session's state says that it is still due.</summary>
+    /// <summary>
+    /// Runs a side effect and returns whether it succeeded. The timer retries a failed effect, because the session's state still shows it
+    /// as pending.
+    /// </summary>
     public async ValueTask<bool> Attempt(Func<Task> effect)
     {
         try

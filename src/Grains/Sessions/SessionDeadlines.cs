@@ -2,9 +2,11 @@ using Cavra.Actors.Domain.Sessions.Machine;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>The activation's timer and its durable reminder: set to the next moment at which time alone may change something.</summary>
-/// <param name="tick">Compares now with the deadlines in the session's state.</param>
-/// <param name="stay">Keeps the activation in memory so long.</param>
+/// <summary>
+/// Manages the activation's timer and durable reminder, which are set to the next time at which the session may change without any input.
+/// </summary>
+/// <param name="tick">Compares the current time with the session's deadlines.</param>
+/// <param name="stay">Keeps the activation in memory for the given duration.</param>
 internal sealed class SessionDeadlines(
     SessionContext context,
     StoredSession stored,
@@ -18,8 +20,8 @@ internal sealed class SessionDeadlines(
     private static readonly TimeSpan ReminderTolerance = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// A session for which something is left to do stays in memory so long after that was last looked at. Any other goes by the age of its class:
-    /// thousands end in a minute on a busy host.
+    /// How long a session with pending work stays in memory after its timer was last updated. Other sessions use the grain's shorter
+    /// collection age, because a busy server finishes thousands per minute.
     /// </summary>
     private static readonly TimeSpan BusyStays = TimeSpan.FromMinutes(15);
 
@@ -31,42 +33,47 @@ internal sealed class SessionDeadlines(
     private IGrainReminder? _reminder;
     private DateTimeOffset _reminderDue;
 
-    /// <summary>Not before this is the reminder written again: a table that cannot be reached is not asked in a loop.</summary>
+    /// <summary>
+    /// The earliest time at which the reminder may be written again. Prevents a tight retry loop when the reminder table is unavailable.
+    /// </summary>
     private DateTimeOffset _reminderTryAt;
 
-    /// <summary>A turn became durable.</summary>
+    /// <summary>Records the time of the latest commit.</summary>
     public void NoteCommit() => _lastCommitAt = context.UtcNow;
 
-    /// <summary>The present assignment was acknowledged. The first ACK counts: a repeated one buys the worker no time.</summary>
+    /// <summary>
+    /// Records that the current assignment was acknowledged. Only the first ACK counts, so a repeated ACK does not extend the worker's
+    /// deadline.
+    /// </summary>
     public void NoteAck(int fence)
     {
         if (_acked?.Fence != fence) _acked = (fence, context.UtcNow);
     }
 
-    /// <summary>When the assignment's ACK came; null when it did not, or before a restart: an ACK is not an event.</summary>
+    /// <summary>
+    /// Returns when the current assignment was acknowledged, or null if it was not. ACKs are not stored as events, so this is also null
+    /// after a reload.
+    /// </summary>
     public DateTimeOffset? AckedAt(Session session) => _acked is { } ack && ack.Fence == session.Placement.Fence ? ack.At : null;
 
-    /// <summary>The session was loaded: what its worker has to meet is put off.</summary>
+    /// <summary>Clears the recorded ACK and starts the worker's grace period after the session is loaded.</summary>
     public void Restart()
     {
         _acked = null;
         if (stored.Current is not null) GiveGrace();
     }
 
-    /// <summary>Puts off what a worker has to meet, after a restart or an outage, when it could reach nobody.</summary>
+    /// <summary>Postpones the worker's deadlines after a restart or an outage, during which the worker could not report.</summary>
     public void GiveGrace() => _graceUntil = context.UtcNow + context.Options.RestartGrace;
 
-    /// <summary>Whether a deadline of the session has passed.</summary>
     public bool IsDue(Session session) => DueAt(session) <= context.UtcNow;
 
-    /// <summary>Lets the timer fire at once.</summary>
     public void ArmAtOnce() => Set(context.UtcNow);
 
-    /// <summary>The timer has fired.</summary>
     public void Fired() => _timerDue = DateTimeOffset.MaxValue;
 
     /// <summary>
-    /// Sets the timer to the earliest of: a deadline, another try of what failed, the moment from which a wait gets a durable reminder.
+    /// Sets the timer to the earliest of the next deadline, the next retry, and the time at which a long wait needs a durable reminder.
     /// </summary>
     public void Arm()
     {
@@ -83,7 +90,7 @@ internal sealed class SessionDeadlines(
         var now = context.UtcNow;
         if (stored.IsStale)
         {
-            // The store is read again first; no deadline of a state that may be old makes that more urgent.
+            // The state is stale and must be reloaded first, so ignore its deadlines and use the retry delay.
             if (now + context.Options.EffectRetry < _timerDue) Set(now + context.Options.EffectRetry);
             return;
         }
@@ -92,8 +99,8 @@ internal sealed class SessionDeadlines(
     }
 
     /// <summary>
-    /// Only a wait that lasts gets a durable reminder (docs/adr/0003): a session of milliseconds never writes one. A late or lost write does no harm,
-    /// the recovery sweep finds sessions that slept past their deadline.
+    /// Registers a durable reminder only for a long wait (docs/adr/0003), so that short sessions never write one. A late or lost write is
+    /// harmless: the recovery sweep finds sessions that missed their deadline.
     /// </summary>
     public async Task KeepReminder()
     {
@@ -117,10 +124,9 @@ internal sealed class SessionDeadlines(
         Arm();
     }
 
-    /// <summary>Ends the durable reminder.</summary>
     public async Task DropReminder()
     {
-        // Forgotten first: one that is gone already, or was set anew, is looked up by the next try.
+        // Clear the cached handle first. If the reminder was already removed or replaced, the next attempt looks it up by name.
         var known = _reminder;
         _reminder = null;
         var dropped = await context.Attempt(async () =>
@@ -137,7 +143,8 @@ internal sealed class SessionDeadlines(
         if (asks && context.AskAgainAt > now && context.AskAgainAt < due) due = context.AskAgainAt;
         if (DueAt(session) is not { } deadline) return due;
 
-        // One that has passed and changed nothing (a task that has not expired yet) is looked at again, not at once.
+        // A deadline can pass without effect, for example when an approval task has not expired yet. Check it again after the retry delay
+        // instead of immediately.
         if (deadline <= now) deadline = now + context.Options.EffectRetry;
         if (deadline < due) due = deadline;
         var reminder = _lastCommitAt + context.Options.ReminderAfter;
@@ -146,7 +153,7 @@ internal sealed class SessionDeadlines(
     }
 
     /// <summary>
-    /// When time may next change something. What a worker has to meet is put off after a restart or an outage, when nobody could have met it.
+    /// Returns the session's next deadline. Worker deadlines are postponed until the grace period after a restart or an outage has ended.
     /// </summary>
     private DateTimeOffset? DueAt(Session session)
     {

@@ -4,17 +4,17 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>Finds a worker for the session, and takes the request back when none is wanted any more.</summary>
+/// <summary>Requests a worker for the session from the dispatcher, and withdraws the request when no worker is needed any more.</summary>
 internal sealed class SessionDispatch(SessionContext context, StoredSession stored, SessionTargetLocks targets)
 {
     private string? _withdrawFrom;
 
-    /// <summary>Asks for a worker and commits the assignment; true when the session has one.</summary>
+    /// <summary>Requests a worker and commits the assignment. Returns true if a worker was assigned.</summary>
     public async ValueTask<bool> Seek(Session session)
     {
         if (session.Placement.NextTryAt > context.UtcNow) return false;
 
-        // A session that waits for targets waits without a worker.
+        // Do not hold a worker while the session waits for target locks.
         if (session is { TargetsWaitSince: not null, State: SessionState.Queued } && await targets.Ask(session) is not { Taken: true }) return false;
         if (await Request(session) is not { } offer) return false;
         if (await stored.Commit(SessionMachine.Decide(session, offer, stored.Now("system")))) return true;
@@ -23,7 +23,9 @@ internal sealed class SessionDispatch(SessionContext context, StoredSession stor
         return false;
     }
 
-    /// <summary>The dispatcher's offer; null when the session has to wait: it is nudged when a worker is free.</summary>
+    /// <summary>
+    /// Returns the dispatcher's offer, or null if the session must wait. The dispatcher notifies the session when a worker becomes free.
+    /// </summary>
     public async ValueTask<SessionInput.Offered?> Request(Session session)
     {
         DispatchReply? reply = null;
@@ -33,7 +35,7 @@ internal sealed class SessionDispatch(SessionContext context, StoredSession stor
         return null;
     }
 
-    /// <summary>How it stands with the session's request.</summary>
+    /// <summary>Returns the request's queue position and how each worker matches it, or null if the dispatcher cannot be reached.</summary>
     public async ValueTask<DispatchExplanation?> Explain(Session session)
     {
         DispatchExplanation? explanation = null;
@@ -41,21 +43,21 @@ internal sealed class SessionDispatch(SessionContext context, StoredSession stor
         return explanation;
     }
 
-    /// <summary>Notes that the session's request is to be taken back with the next effects.</summary>
+    /// <summary>Marks the worker request to be withdrawn the next time effects are applied.</summary>
     public void WithdrawLater(Session session) => _withdrawFrom = SessionFrames.DispatchKey(session);
 
-    /// <summary>Takes the request back, if that is due.</summary>
+    /// <summary>Withdraws the worker request if a withdrawal is pending.</summary>
     public async ValueTask Withdraw()
     {
         if (_withdrawFrom is { } queue && await context.Attempt(() => Queue(queue).Withdraw(context.Id))) _withdrawFrom = null;
     }
 
-    /// <summary>A session that was not created wants no worker.</summary>
+    /// <summary>Withdraws the worker request of a session whose creation was not committed.</summary>
     public ValueTask WithdrawUncreated() => stored.Current is null && (!stored.IsStale || context.IsLeaving) ? Withdraw() : default;
 
     /// <summary>
-    /// The session was loaded: the dispatcher may still look for a worker that is not wanted, as the commit that ended the search may have had no
-    /// answer.
+    /// Updates the pending withdrawal after the session is loaded. The dispatcher may still hold an obsolete request if the commit that
+    /// ended the search had an unknown outcome.
     /// </summary>
     public void Restart(bool isRecent)
     {
@@ -63,7 +65,7 @@ internal sealed class SessionDispatch(SessionContext context, StoredSession stor
         else if (isRecent && stored.Current!.Placement.Kind == PlacementKind.None) WithdrawLater(stored.Current);
     }
 
-    /// <summary>Notes that a commit ended the search for a worker.</summary>
+    /// <summary>Schedules a withdrawal if the commit ended the search for a worker without an assignment.</summary>
     public void NoteCommit(Session? before, Session after)
     {
         if (before?.Placement.Kind == PlacementKind.Seeking && after.Placement.Kind == PlacementKind.None) WithdrawLater(after);

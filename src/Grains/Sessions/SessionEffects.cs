@@ -5,8 +5,8 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
-/// Makes the world match the session's state: workers, dispatcher, approval tasks, target locks. Every effect is idempotent by a key from the state,
-/// so it may be repeated. One that fails is tried again by the timer.
+/// Applies the side effects that the session's state requires to workers, the dispatcher, approval tasks and target locks. Every effect is
+/// idempotent, keyed by the state, so the timer can safely retry one that fails.
 /// </summary>
 internal sealed class SessionEffects(
     StoredSession stored,
@@ -20,20 +20,21 @@ internal sealed class SessionEffects(
     SessionChangeCheck changeCheck
 )
 {
-    /// <summary>Effects may lead to events and these to effects; more rounds than this in one turn would be a bug, and the timer goes on.</summary>
+    /// <summary>
+    /// Limits the rounds per turn, because effects can produce events that need more effects. Reaching the limit indicates a bug; the timer
+    /// continues the work.
+    /// </summary>
     private const int MostRounds = 16;
 
-    /// <summary>
-    /// A session that ended longer ago has given back what it held: what is loaded of it later is only read.
-    /// </summary>
+    /// <summary>A session that ended longer ago than this has released its resources, so loading it triggers no effects.</summary>
     private static readonly TimeSpan RecentEnd = TimeSpan.FromHours(1);
 
     private SessionInput? _workerUpdate;
 
-    /// <summary>Whether the worker's grain reported a change that the session has not taken over yet.</summary>
+    /// <summary>Whether the worker grain reported a change that the session has not applied yet.</summary>
     public bool HasWorkerUpdate => _workerUpdate is not null;
 
-    /// <summary>Applies every effect that is due, and sets the timer.</summary>
+    /// <summary>Applies all pending effects and sets the timer.</summary>
     public async Task Apply()
     {
         context.RetryDue = HasWorkerUpdate;
@@ -44,7 +45,7 @@ internal sealed class SessionEffects(
         deadlines.Arm();
     }
 
-    /// <summary>The session was loaded: which effects were applied is not known, so all of them are due again.</summary>
+    /// <summary>Marks all effects as pending after the session is loaded, because it is unknown which ones were applied.</summary>
     public void Restart()
     {
         var isRecent = stored.Current is { } session && (!session.Ended || session.CompletedAt > context.UtcNow - RecentEnd);
@@ -55,7 +56,7 @@ internal sealed class SessionEffects(
         deadlines.Restart();
     }
 
-    /// <summary>Notes what a commit took from a worker, the dispatcher or the target locks, so that they are told.</summary>
+    /// <summary>Records which worker, dispatcher request or target locks a commit gave up, so that they are released.</summary>
     public void NoteCommit(Session? before, Session after)
     {
         deadlines.NoteCommit();
@@ -65,8 +66,8 @@ internal sealed class SessionEffects(
     }
 
     /// <summary>
-    /// Takes over that the worker was lost or is back. Its grain reports a change once, so it is kept until it is committed, over an outage of the
-    /// store too.
+    /// Applies a report that the worker was lost or has reconnected. The worker grain reports each change only once, so the update is
+    /// retained until it is committed, even across a store outage.
     /// </summary>
     public Task TakeWorkerUpdate(SessionInput update)
     {
@@ -74,10 +75,11 @@ internal sealed class SessionEffects(
         return TakeWorkerUpdate();
     }
 
-    /// <summary>Takes over the change that was kept.</summary>
+    /// <summary>Applies the retained worker update, if there is one.</summary>
     public async Task TakeWorkerUpdate()
     {
-        // Back: what is sent again must still be wanted, also when another activation wrote meanwhile. Lost: the append is the fence.
+        // On reconnect, check for writes by another activation so that no obsolete frame is resent. On loss no check is needed, because a
+        // stale append conflicts.
         if (_workerUpdate is { } update && await (update is SessionInput.WorkerBack ? stored.CatchUp() : stored.Refresh()))
         {
             if (
@@ -94,7 +96,10 @@ internal sealed class SessionEffects(
         await Apply();
     }
 
-    /// <summary>A channel opened: what was sent down the old one may be lost, and a worker that lost the session has to hear it.</summary>
+    /// <summary>
+    /// Handles a new worker channel. Frames sent on the old channel may have been lost and are resent. A worker whose assignment has ended
+    /// is told so.
+    /// </summary>
     private void HandleReconnect(SessionInput.WorkerBack back)
     {
         if (stored.Current is not { } session) return;
@@ -102,7 +107,7 @@ internal sealed class SessionEffects(
         else worker.Dismiss(back.Worker, back.Assignment);
     }
 
-    /// <summary>One round; true when an effect led to a new state and there may be more to do.</summary>
+    /// <summary>Applies one round of effects. Returns true if the state changed, in which case more effects may be pending.</summary>
     private async ValueTask<bool> Apply(Session session)
     {
         await worker.ReleaseWorkers(session);

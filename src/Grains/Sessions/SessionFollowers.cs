@@ -4,10 +4,10 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
-/// Who is told what a session commits. One message to a follower is under way at a time, and what happens meanwhile waits for the next one, up to a
-/// bound: a slow follower costs its session neither time nor memory.
+/// Sends a session's committed events to its followers. Each follower has at most one message in flight and a bounded buffer for later
+/// events, so a slow follower cannot delay the session or exhaust memory.
 /// </summary>
-/// <param name="left">Told why a follower was given up; it asks again when it still reads.</param>
+/// <param name="left">Called with the error when a follower is dropped. A follower that is still reading resubscribes.</param>
 internal sealed class SessionFollowers(Action<Exception> left)
 {
     private const int MostEvents = 256;
@@ -15,13 +15,12 @@ internal sealed class SessionFollowers(Action<Exception> left)
 
     private readonly Dictionary<ISessionFollower, Waiting> _all = [];
 
-    /// <summary>Takes a follower; one that is known stays as it is.</summary>
+    /// <summary>Adds a follower. Does nothing if the follower is already subscribed.</summary>
     public void Add(ISessionFollower follower) => _all.TryAdd(follower, new());
 
-    /// <summary>Lets a follower go.</summary>
     public void Remove(ISessionFollower follower) => _all.Remove(follower);
 
-    /// <summary>Passes on the events of one commit.</summary>
+    /// <summary>Sends the events of one commit to all followers.</summary>
     public void Tell(ImmutableArray<StoredEvent> events)
     {
         if (_all.Count == 0) return;
@@ -42,20 +41,20 @@ internal sealed class SessionFollowers(Action<Exception> left)
         }
         catch (Exception e)
         {
-            // A follower that subscribed again meanwhile has a queue of its own, which stays.
+            // If the follower resubscribed in the meantime, it has a new buffer that must not be removed.
             if (_all.TryGetValue(follower, out var now) && ReferenceEquals(now, waiting)) _all.Remove(follower);
             left(e);
         }
     }
 
-    /// <summary>What a follower has not been told yet.</summary>
+    /// <summary>Buffers the events that have not been sent to one follower yet.</summary>
     private sealed class Waiting
     {
         private readonly List<StoredEvent> _events = [];
         private long _last;
         private long _characters;
 
-        /// <summary>Whether a message to it is under way.</summary>
+        /// <summary>Whether a message to the follower is in flight.</summary>
         public bool IsTold { get; set; }
 
         public void Add(ImmutableArray<StoredEvent> events)
@@ -63,7 +62,8 @@ internal sealed class SessionFollowers(Action<Exception> left)
             _last = events[^1].EventId;
             _characters += events.Sum(e => (long)e.Payload.Length);
             _events.AddRange(events);
-            // Only what is newest is of use: with a gap before it the follower reads the table anyway.
+            // On overflow, drop the events and keep only the last event ID. The follower detects the gap and reads the events from the
+            // database.
             if (_events.Count > MostEvents || _characters > MostCharacters) _events.Clear();
         }
 

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>What a session's grain logs.</summary>
+/// <summary>Log messages of the session grain.</summary>
 internal static partial class SessionLog
 {
     [LoggerMessage(2041, LogLevel.Warning, "Run {SessionId}: could not read from the database; retrying shortly")]

@@ -9,12 +9,12 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
-/// Takes the session's targets and gives them back. A decision that needs them is made twice: once to see that it does, once with the answer; so a
-/// session that finds its targets free writes nothing more than any other.
+/// Acquires and releases the session's target locks. A decision that needs locks is evaluated twice, before and after they are requested,
+/// so a session whose targets are free commits no extra events.
 /// </summary>
 internal sealed class SessionTargetLocks(SessionContext context, StoredSession stored, ITargetStore targets)
 {
-    /// <summary>Clocks of hosts may differ by this much. A release that comes late must not free what was taken again after it.</summary>
+    /// <summary>The maximum clock skew between servers. A late release must not free a lock that was acquired again after it.</summary>
     private static readonly TimeSpan ClockDifference = TimeSpan.FromSeconds(3);
 
     private const int MostHolders = 3;
@@ -23,12 +23,12 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
     private bool _releaseDue;
 
     /// <summary>
-    /// The targets are asked for, or taken and the decision that stands on them is on its way to the store: other sessions must not be told that
-    /// they are free.
+    /// True from the lock request until the decision that relies on the locks is committed. During that time the targets must not be
+    /// reported as free.
     /// </summary>
     private bool _isTaking;
 
-    /// <summary>Whether the session may still act on the targets that it has taken.</summary>
+    /// <summary>Returns whether the session may still act on the targets that it has locked.</summary>
     public async Task<bool> AreHeld()
     {
         if (stored.Current is not { } session) return false;
@@ -36,21 +36,21 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
         return await AnyOrphan(session);
     }
 
-    /// <summary>Decides; when the answer is to wait for targets, asks for them and decides again.</summary>
+    /// <summary>Evaluates an input. If the result is to wait for targets, requests the locks and evaluates the input again.</summary>
     public async ValueTask<Decision> Decide(SessionInput input, DecisionContext decisionContext)
     {
         var decision = SessionMachine.Decide(stored.Current, input, decisionContext);
         if (decision is Decision.Accepted accepted && AreNeeded(accepted.Session) && await Ask(accepted.Session) is { } reply)
             decision = SessionMachine.Decide(stored.Current, input, decisionContext with { Targets = reply });
-        // A commit ends it, and here none follows.
+        // A commit normally clears this flag, but no commit follows this decision.
         if (decision is not Decision.Accepted { Events.Count: > 0 }) _isTaking = false;
         return decision;
     }
 
-    /// <summary>Whether a state waits for targets although its worker is ready.</summary>
+    /// <summary>Returns whether the session has a ready worker but is still waiting for target locks.</summary>
     public static bool AreNeeded(Session after) => after is { TargetsWaitSince: not null, Placement.Ready: true };
 
-    /// <summary>Asks for all targets at once; null when the locks cannot be asked now.</summary>
+    /// <summary>Requests all target locks atomically. Returns null if the lock grain cannot be reached.</summary>
     public async ValueTask<TargetReply?> Ask(Session session)
     {
         TargetReply? reply = null;
@@ -63,7 +63,7 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
         return reply;
     }
 
-    /// <summary>Who has the session's targets, and how it stands with the first few of these sessions.</summary>
+    /// <summary>Returns the locks that other sessions hold on this session's targets, and the state of the first few holders.</summary>
     public async ValueTask<(ImmutableArray<TargetLockView> Locks, ImmutableArray<SessionView> Holders)> Explain(Session session)
     {
         ImmutableArray<TargetLockView> locks = [];
@@ -77,12 +77,16 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
         return (locks, holders.DrainToImmutable());
     }
 
-    /// <summary>Goes on when the targets that the session waits for are free; true when the wait is over.</summary>
+    /// <summary>
+    /// Requests the locks that the session is waiting for and commits the result if they are granted. Returns true if the wait is over.
+    /// </summary>
     public async ValueTask<bool> Fetch(Session session) =>
         await Ask(session) is { Taken: true } reply
         && await stored.Commit(SessionMachine.Decide(session, new SessionInput.TargetsSeen(), stored.Now("system") with { Targets = reply }));
 
-    /// <summary>Counts the attempt before its command leaves; false when that is not durable yet.</summary>
+    /// <summary>
+    /// Records the attempt against the targets' action budget before its command is sent. Returns false if it could not be stored.
+    /// </summary>
     public async ValueTask<bool> Count(Session session, Run run)
     {
         var step = session.Plan.Steps[run.Key.Step - 1];
@@ -95,24 +99,26 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
         return true;
     }
 
-    /// <summary>The session was loaded: what was counted and given back is looked at again.</summary>
+    /// <summary>After the session is loaded, forgets which attempt was recorded and rechecks whether locks must be released.</summary>
     public void Restart(bool isRecent)
     {
         _counted = null;
         if (isRecent) NoteRelease(stored.Current!);
     }
 
-    /// <summary>No decision that stands on targets is under way any more.</summary>
+    /// <summary>Records that no decision that relies on the locks is in progress any more.</summary>
     public void StopTaking() => _isTaking = false;
 
-    /// <summary>A turn became durable.</summary>
+    /// <summary>Ends the lock acquisition after a commit and schedules a release if the locks are no longer needed.</summary>
     public void NoteCommit(Session after)
     {
         _isTaking = false;
         NoteRelease(after);
     }
 
-    /// <summary>A worker that tells a run's result, whatever else becomes of it, has ended the run's process tree.</summary>
+    /// <summary>
+    /// Marks orphaned attempts as finished. A result frame proves that the attempt's process tree has exited, even if the frame is refused.
+    /// </summary>
     public void NoteResults(IEnumerable<SessionFrame> frames)
     {
         if (stored.Current is not { Ended: true, Orphans.IsEmpty: false } session) return;
@@ -121,31 +127,32 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
                 _releaseDue = SessionTargets.Any(session.Plan);
     }
 
-    /// <summary>Gives the targets back, if that is due.</summary>
+    /// <summary>Releases the target locks if a release is pending.</summary>
     public async ValueTask Release(Session session)
     {
         if (!_releaseDue) return;
 
         if (SessionTargets.ArePartlyOver(session))
         {
-            // Those who wait are looked at every few seconds.
+            // Waiting sessions need no notification: the lock grain rechecks them every few seconds.
             _releaseDue = !await context.Attempt(() =>
                 targets.FreeOthers(session.Tenant, session.Id, [.. session.ActedOn], context.UtcNow + ClockDifference));
             return;
         }
 
-        // Keep the targets locked while an orphaned run may still act; waiting sessions ask again until it is gone.
+        // Keep the targets locked while an orphaned attempt may still act. Waiting sessions retry until it has ended.
         if (!SessionTargets.AreOver(session) || await AnyOrphan(session) || await context.Attempt(() => Locks(session).Release(session.Id)))
             _releaseDue = false;
     }
 
-    /// <summary>The locks of the session's tenant.</summary>
     public ITargetLocks Locks(Session session) => context.Grains.GetGrain<ITargetLocks>(session.Tenant.Value);
 
-    /// <summary>Notes that targets have to be given back: after the end, or while people decide those to which nothing was done.</summary>
+    /// <summary>
+    /// Schedules a release of all targets when the session has ended, or of its untouched targets while it waits for a person.
+    /// </summary>
     private void NoteRelease(Session after)
     {
-        // Asked before its first command, it has taken none.
+        // A session that waits for approval before its first command holds no locks yet.
         if (after.State == SessionState.WaitingForApproval && !after.Steps.Any(s => s.Dispatched)) return;
         if (SessionTargets.Any(after.Plan) && (SessionTargets.AreOver(after) || SessionTargets.ArePartlyOver(after))) _releaseDue = true;
     }

@@ -8,8 +8,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
-/// A vote: the approval task judges it, the session takes over what the task then says. The session reads the task first, so that a decision or an
-/// expiry that it has not heard of does not surprise anyone.
+/// Handles approval votes. The approval task evaluates the vote, and the session then commits the task's new state. The session reads the
+/// task first to pick up any decision or expiry that it missed.
 /// </summary>
 internal sealed class SessionVoting(
     SessionContext context,
@@ -21,7 +21,7 @@ internal sealed class SessionVoting(
     SessionCommandHandler commands
 )
 {
-    /// <summary>Passes a vote on to the task of the open gate and commits what the task says.</summary>
+    /// <summary>Forwards a vote to the open gate's approval task and commits the result.</summary>
     public async Task<SessionReply> Vote(DecideStep vote)
     {
         var decisionContext = stored.Now(vote.Actor.Subject);
@@ -30,7 +30,7 @@ internal sealed class SessionVoting(
         var before = stored.Current;
         if (!await approvals.Synchronize()) return commands.Unavailable();
 
-        // What the task said has its effects, whatever becomes of this vote.
+        // Apply the effects of the task's state now, whatever the outcome of this vote.
         if (!ReferenceEquals(before, stored.Current))
         {
             await effects.Apply();
@@ -63,12 +63,13 @@ internal sealed class SessionVoting(
             await effects.Apply();
         }
 
-        // The task has written the audit row of the refused vote.
+        // The approval task has already written the audit entry for the refused vote.
         return refusal.Code == ApiError.Unavailable ? Uncounted() : commands.Reply(refusal);
     }
 
     /// <summary>
-    /// Whether the vote counted is not known, or another activation decided the task: it is read again soon, whether or not anybody asks.
+    /// Schedules a reread of the approval task and returns an unavailable reply. Used when the vote's outcome is unknown or another
+    /// activation decided the task.
     /// </summary>
     private SessionReply Uncounted()
     {
@@ -78,8 +79,8 @@ internal sealed class SessionVoting(
     }
 
     /// <summary>
-    /// Whether this very request was counted before: the task had it, and the host ended before the session had it too. Its repeat is answered with
-    /// what came of it and not with <c>already_decided</c>.
+    /// Returns whether the approval task already counted this exact request. That happens when the server stops after the task stores the
+    /// vote but before the session does. The retry then gets the vote's result instead of <c>already_decided</c>.
     /// </summary>
     private async Task<bool> WasCounted(DecideStep vote)
     {

@@ -8,8 +8,8 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
-/// Keeps the workers' grains informed: what the present worker has to do, and that a former one is free. What is remembered here only saves repeats;
-/// every message is idempotent by a key from the session's state.
+/// Sends updates to worker grains: work for the current worker, and releases for previous workers. The fields only suppress duplicates;
+/// every message is idempotent, keyed by the session's state.
 /// </summary>
 internal sealed class SessionWorkerLink(SessionContext context, StoredSession stored, SessionTargetLocks targets)
 {
@@ -20,10 +20,12 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
     private AssignmentUpdate? _told;
     private (WorkerId Id, IAgentWorker Grain)? _called;
 
-    /// <summary>When the command that is out was sent.</summary>
+    /// <summary>When the current command was sent.</summary>
     public DateTimeOffset CommandSentAt { get; private set; }
 
-    /// <summary>A channel opened: what was sent down the old one may be lost.</summary>
+    /// <summary>
+    /// Marks all frames as unsent. Call this when the worker reconnects, because frames sent on the old channel may have been lost.
+    /// </summary>
     public void ForgetSent()
     {
         _assignSent = 0;
@@ -31,10 +33,10 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
         _stopSent = null;
     }
 
-    /// <summary>The worker's grain may have begun anew: it does not know what the assignment is doing.</summary>
+    /// <summary>Forces the assignment's status to be sent again, because a reactivated worker grain does not know it.</summary>
     public void ForgetActivity() => _told = null;
 
-    /// <summary>The session was loaded: which messages were sent is not known, so all of them are due again.</summary>
+    /// <summary>Marks all messages as unsent after the session is loaded, because it is unknown which ones were sent.</summary>
     public void Restart(bool isRecent)
     {
         ForgetSent();
@@ -43,7 +45,7 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
             _releases.Enqueue((former.Worker!.Value, former.Assignment!.Value, "the run is no longer assigned to this worker"));
     }
 
-    /// <summary>Notes that a commit took the session from its worker.</summary>
+    /// <summary>Queues a release if the commit ended the session's worker assignment.</summary>
     public void NoteCommit(Session? before, Session after)
     {
         if (before?.Placement is not { HasWorker: true } was || was.Assignment == after.Placement.Assignment) return;
@@ -52,7 +54,8 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
     }
 
     /// <summary>
-    /// Tells a worker that an assignment is not the session's any more. One that the session is asking for at this moment is not over.
+    /// Queues a release for an assignment that no longer belongs to the session. Ignores the assignment that the session is currently
+    /// requesting.
     /// </summary>
     public void Dismiss(WorkerId worker, AssignmentId assignment)
     {
@@ -61,9 +64,7 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
         _releases.Enqueue((worker, assignment, "the run is no longer assigned to this worker"));
     }
 
-    /// <summary>
-    /// Ends the assignments that are over and frees their slots. A worker that cannot be told now hears it with its next heartbeat.
-    /// </summary>
+    /// <summary>Ends finished assignments and frees their slots. A worker that is unreachable now is informed on its next heartbeat.</summary>
     public async ValueTask ReleaseWorkers(Session session)
     {
         for (var left = _releases.Count; left > 0; left--)
@@ -76,8 +77,8 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
     }
 
     /// <summary>
-    /// Sends the present worker what is due, and tells its grain whether a step runs or a person is awaited (such a session takes no slot from
-    /// others): in one call, and only when something of it changed.
+    /// Sends pending frames and the assignment's status to the current worker in one call, and only if something changed. The status says
+    /// whether a step is running or the session is waiting for a person, in which case it does not occupy a slot.
     /// </summary>
     public async ValueTask Update(Session session)
     {
@@ -98,7 +99,7 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
         if (sent) NoteSent(session, frames);
     }
 
-    // Making a reference costs as much as a call by it.
+    // Cache the grain reference: creating one costs as much as a call through it.
     private IAgentWorker GrainOf(WorkerId worker) =>
         (_called = _called?.Id == worker ? _called : (worker, context.Grains.GetGrain<IAgentWorker>(worker.Value))).Value.Grain;
 

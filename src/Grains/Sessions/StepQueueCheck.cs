@@ -4,28 +4,32 @@ using Cavra.Actors.Workers;
 namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
-/// Whether a late step waits for its turn: a worker runs as many steps at once as it said, and lets others wait (docs/adr/0019). Asked for only when
-/// a step is late, or by who wants to know why.
+/// Checks whether a late step is queued on its worker, which runs a limited number of steps in parallel (docs/adr/0019). The worker is
+/// queried only when a step is late or a user asks why the session is waiting.
 /// </summary>
 internal sealed class StepQueueCheck(SessionContext context, SessionWorkerLink worker)
 {
     /// <summary>
-    /// As long as a step may run at most. Workers are not trusted: one that says for ever that a step waits keeps its session no longer than that.
+    /// Equal to the maximum step duration. Workers are not trusted, so one that keeps reporting a step as queued cannot hold the session
+    /// for longer.
     /// </summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromHours(24);
 
-    /// <summary>A heartbeat that came so soon after the command says nothing of it.</summary>
+    /// <summary>A heartbeat that arrives within this time after the command was sent may not reflect the command yet.</summary>
     private static readonly TimeSpan MostOnTheWay = TimeSpan.FromSeconds(5);
 
     /// <summary>
-    /// How often in a row a late step gets more time without its worker's word that it waits: the word that it began may be on its way.
+    /// How many consecutive extensions a late step gets without the worker confirming that it is queued. The step's start frame may still
+    /// be in transit.
     /// </summary>
     private const int MostDoubts = 2;
 
     private RunKey? _late;
     private int _doubts;
 
-    /// <summary>Whether a late step gets more time, because its turn has not come and its time has not begun.</summary>
+    /// <summary>
+    /// Returns whether a late step's deadline should be extended because the step is still queued and its timeout has not started.
+    /// </summary>
     public async ValueTask<bool> GivesTime(Session session)
     {
         if (session.Run is not { Started: false, Stop: null, Key.IsRollback: false } run || run.Since + LongestWait <= context.UtcNow) return false;
@@ -40,7 +44,7 @@ internal sealed class StepQueueCheck(SessionContext context, SessionWorkerLink w
         return _doubts <= MostDoubts;
     }
 
-    /// <summary>Whether the worker has the step's command and has not begun; null when that is not known now.</summary>
+    /// <summary>Returns whether the worker has received the step's command but not started it, or null if that is unknown.</summary>
     public async ValueTask<bool?> IsQueued(Session session)
     {
         bool? waits = null;

@@ -10,26 +10,26 @@ namespace Cavra.Actors.Grains.Sessions;
 
 internal sealed partial class StoredSession
 {
-    // Links of one span; larger quorums are not known.
+    // Limits the links on one span. No quorum is expected to be larger.
     private const int MostVotes = 32;
 
-    /// <summary>The requests that voted on the open gate, as spans; those before a restart are not remembered.</summary>
+    /// <summary>The traceparents of the requests that voted on the open gate. They are lost on restart.</summary>
     private readonly HashSet<string> _votes = new(StringComparer.Ordinal);
 
-    /// <summary>Links the span of a vote to the decision that it is part of.</summary>
+    /// <summary>Records a vote's traceparent so that the approval's span can link to it.</summary>
     public void NoteVote(string? traceparent)
     {
         if (traceparent is not null && _votes.Count < MostVotes) _votes.Add(traceparent);
     }
 
-    /// <summary>Commits a decision of the system; false when there is nothing to commit, or it did not become durable.</summary>
+    /// <summary>Commits a decision made by the system. Returns false if there is nothing to commit or the commit failed.</summary>
     public async ValueTask<bool> Commit(Decision decision) =>
         decision is Decision.Accepted { Events.Count: > 0 } accepted
         && await Commit(accepted.Session, accepted.Events, new()) == AppendOutcome.Committed;
 
     /// <summary>
-    /// The one way in which anything becomes true: all events of a turn with their rows in one append; then memory follows, then listeners are told.
-    /// When the outcome is not known, the session is loaded again before anything else happens.
+    /// Writes a turn's events and rows in one append, then updates the in-memory state, then notifies listeners. This is the only way to
+    /// change a session. If the outcome is unknown, the session is reloaded before its next use.
     /// </summary>
     public async ValueTask<AppendOutcome> Commit(Session after, IReadOnlyList<SessionEvent> events, CommitExtras extras)
     {
@@ -106,7 +106,7 @@ internal sealed partial class StoredSession
     }
 }
 
-/// <summary>What goes along with an append, and how it ended.</summary>
+/// <summary>The audit and idempotency data that accompanies a session commit, and the result of the append.</summary>
 internal sealed class CommitExtras
 {
     public string By { get; init; } = "system";
@@ -116,22 +116,22 @@ internal sealed class CommitExtras
     public AppendResult Result { get; set; }
 }
 
-/// <summary>Hears what became of loads and appends.</summary>
+/// <summary>Receives the outcomes of a session's loads and commits.</summary>
 internal interface ISessionListener
 {
-    /// <summary>The session was read from the store: which effects were applied already is not known.</summary>
-    /// <param name="first">Nothing was read or written by this activation before.</param>
+    /// <summary>Called after the session is loaded from the store. It is then unknown which effects were already applied.</summary>
+    /// <param name="first">Whether this is the activation's first access to the store.</param>
     void Loaded(bool first);
 
-    /// <summary>The store cannot be read now.</summary>
+    /// <summary>Called when the store cannot be read.</summary>
     void LoadFailed();
 
-    /// <summary>A turn is durable.</summary>
+    /// <summary>Called after a turn's events are durably stored.</summary>
     void Committed(Session? before, Session after, ImmutableArray<StoredEvent> events);
 
-    /// <summary>The store did not take a turn now, or did not say whether it has.</summary>
+    /// <summary>Called when the store rejected a commit as overloaded, or did not confirm it.</summary>
     void CommitFailed();
 
-    /// <summary>Another activation wrote first: the session is its own now.</summary>
+    /// <summary>Called when another activation wrote first and now owns the session.</summary>
     void Superseded(bool isStored);
 }

@@ -9,8 +9,8 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Grains.Sessions;
 
-/// <summary>The session as it stands in the store: loaded when it is not known, changed by its commits alone.</summary>
-/// <param name="policy">The policy data in force for decisions.</param>
+/// <summary>The in-memory copy of a stored session. It is reloaded when stale and changes only through commits.</summary>
+/// <param name="policy">The source of the active policy for decisions.</param>
 internal sealed partial class StoredSession(
     SessionContext context,
     ISessionJournal journal,
@@ -25,22 +25,26 @@ internal sealed partial class StoredSession(
     private ImmutableArray<byte> _lastHash;
     private Task<bool>? _loading;
 
-    /// <summary>True until the first call: nothing was read or written yet.</summary>
+    /// <summary>True until this activation first accesses the store.</summary>
     private bool _untouched = true;
 
-    /// <summary>The session; null when there is none.</summary>
+    /// <summary>The session, or null if it does not exist.</summary>
     public Session? Current { get; private set; }
 
-    /// <summary>True while memory may differ from the store: after an append of unknown outcome, or a load that failed.</summary>
+    /// <summary>
+    /// Whether the in-memory state may differ from the store, as it can after a failed load or an append with an unknown outcome.
+    /// </summary>
     public bool IsStale { get; private set; } = true;
 
-    /// <summary>The session is about to be created: there is nothing to read, and the append is the fence.</summary>
+    /// <summary>
+    /// Skips the initial load because the session is about to be created. If the session already exists, the append conflicts.
+    /// </summary>
     public void ExpectNone()
     {
         if (_untouched && _loading is null) IsStale = _untouched = false;
     }
 
-    /// <summary>Memory equals the store, or false: the store cannot be read now.</summary>
+    /// <summary>Loads the session if the in-memory state is stale. Returns false if the store cannot be read.</summary>
     public ValueTask<bool> Refresh()
     {
         if (!IsStale) return new(true);
@@ -50,7 +54,10 @@ internal sealed partial class StoredSession(
         return new(loading);
     }
 
-    /// <summary>The same when another activation may have written since: one row is read, and all of the session only if it has.</summary>
+    /// <summary>
+    /// Reads the last sequence number and reloads the session only if it is stale or another activation has written. Returns false if the
+    /// store cannot be read.
+    /// </summary>
     public async ValueTask<bool> CatchUp()
     {
         if (!IsStale)
@@ -69,8 +76,8 @@ internal sealed partial class StoredSession(
         return await Refresh();
     }
 
-    /// <summary>What a decision may use, now.</summary>
-    /// <param name="tenant">Whose session it becomes, when there is none yet.</param>
+    /// <summary>Creates the context for a decision at the current time.</summary>
+    /// <param name="tenant">The tenant to use if the session does not exist yet.</param>
     public DecisionContext Now(string by, TenantId? tenant = null)
     {
         var data = (Current?.Tenant ?? tenant) is { } whose ? policy?.Of(whose) : null;
@@ -83,15 +90,15 @@ internal sealed partial class StoredSession(
     }
 
     /// <summary>
-    /// Not before the last event, which another process may have stamped by a clock that was a little ahead. Beyond <see cref="MostAhead"/> that
-    /// clock was wrong, and deadlines counted from its time would not come.
+    /// Returns a time that is not earlier than the last event, which a server with a slightly fast clock may have stamped. A lead beyond
+    /// <see cref="MostAhead"/> is ignored, because deadlines based on a wrong clock would not be reached.
     /// </summary>
     private DateTimeOffset InOrder(DateTimeOffset now) =>
         Current is { } session && session.LastAt > now && session.LastAt - now < MostAhead ? session.LastAt : now;
 
     private static DateTimeOffset Milliseconds(DateTimeOffset at) => new(at.UtcTicks - (at.UtcTicks % TimeSpan.TicksPerMillisecond), TimeSpan.Zero);
 
-    // Reads may interleave with a turn, so there is one load at a time and everybody waits for it: a slow one must not overwrite what came after.
+    // Reads can interleave with a turn, so all callers share a single load. Otherwise a slow load could overwrite newer state.
     private async Task<bool> Load()
     {
         try

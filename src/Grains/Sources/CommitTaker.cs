@@ -14,21 +14,23 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Grains.Sources;
 
-/// <summary>What became of a commit.</summary>
-/// <param name="Runbooks">Of its runbooks.</param>
-/// <param name="Hosts">How many hosts its inventory has.</param>
-/// <param name="Proposal">The proposal that its policy waits in; null when it is in force, or there is none.</param>
+/// <summary>The result of importing a repository commit.</summary>
+/// <param name="Runbooks">The result of importing the commit's runbooks.</param>
+/// <param name="Hosts">The number of hosts in the commit's inventory.</param>
+/// <param name="Proposal">
+/// The ID of the open proposal for the commit's policy, or null if that policy is already active or the commit has none.
+/// </param>
 public sealed record TakenCommit(TakenRunbooks Runbooks, int Hosts = 0, string? Proposal = null);
 
 /// <summary>
-/// Brings what a commit has into the installation. All of it is checked before any of it is stored; each part is then stored whole, and what a crash
-/// leaves out comes with the next look.
+/// Imports a commit's runbooks, inventory and policy. Everything is validated before anything is stored. Each part is stored atomically,
+/// and the next sync imports any part that a crash left out.
 /// </summary>
 public sealed class CommitTaker(
     IGrainFactory grains, IInputFileStore files, HostEditor hosts, PolicyDataSource policy, PolicyProposer proposer)
 {
-    /// <summary>Takes it, or says what is wrong.</summary>
-    /// <exception cref="SourceException">There is no room for it.</exception>
+    /// <summary>Imports a commit, or returns its validation problems.</summary>
+    /// <exception cref="SourceException">A file quota or the proposal limit was reached, or the hosts could not be imported.</exception>
     public async Task<TakenCommit> Take(RunbookSource source, CommitContent content, CancellationToken cancellationToken)
     {
         var by = new Author(new Actor { Subject = SourceNews.Subject(source.Name), Tenant = source.Tenant }, TraceId: null);
@@ -79,7 +81,8 @@ public sealed class CommitTaker(
             return (
                 null, [new(source.Policy!, 1, 1, $"This instance reads its policy from the file {file}, so it cannot sync one from a repository.")]);
         }
-        // The policy in force may have conditions that this release refuses. That must not hold up the commit's runbooks.
+        // Skip validation if the policy is unchanged. The active policy may have conditions that this release rejects, and that must not
+        // block the commit's runbooks.
         if (text == policy.Of(source.Tenant).Text) return (null, []);
         var data = PolicyData.Load(text, out var problems, source.Policy);
         return (data, [.. problems.Select(p => FileProblem.Of(source.Policy!, p))]);

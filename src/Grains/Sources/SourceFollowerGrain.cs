@@ -7,18 +7,17 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Grains.Sources;
 
 /// <summary>
-/// Looks at a repository and brings its newest commit to the catalog, whole or not at all. What is stored says how far it came, so that whichever
-/// host goes on knows it.
+/// Polls a repository and imports its latest commit into the catalog atomically. Progress is stored, so any server can continue the sync.
 /// </summary>
 [GrainType("source")]
 internal sealed partial class SourceFollowerGrain(
     ISourceStore store, ISourceRepository repository, CommitTaker taker, IClusterFormat format, TimeProvider time, ILogger<SourceFollowerGrain> log)
     : Grain, ISourceFollower, IDisposable
 {
-    /// <summary>How long a caller waits for a look.</summary>
+    /// <summary>How long a caller waits for a sync to finish.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
-    /// <summary>A refused commit is read again after this time: what it lacked may have come.</summary>
+    /// <summary>A rejected commit is read again after this interval, because a missing dependency may have been added.</summary>
     private static readonly TimeSpan Again = TimeSpan.FromMinutes(10);
 
     private readonly CancellationTokenSource _end = new();
@@ -30,7 +29,7 @@ internal sealed partial class SourceFollowerGrain(
     public async Task<bool> Look(TimeSpan? rest)
     {
         var isAsked = rest is null;
-        // A push that comes during a look may be one that it does not see any more.
+        // A sync that is in progress may miss this push, so request another sync.
         if (_look is { IsCompleted: false }) _isAskedAgain |= isAsked;
         else if (isAsked || time.GetUtcNow() - _lookedAt >= rest) _look = Follow(isAsked);
         try
@@ -71,7 +70,7 @@ internal sealed partial class SourceFollowerGrain(
             }
             catch (Exception e)
             {
-                // The next look may succeed: the database or another silo is away.
+                // The database or another silo may be temporarily unavailable. The next sync retries.
                 LogFailed(e, name, tenant.Value);
             }
 
@@ -90,7 +89,8 @@ internal sealed partial class SourceFollowerGrain(
             if (IsTaken(source, newest)) return;
             _readAt = time.GetUtcNow();
             var content = await repository.Read(source, _end.Token);
-            // Fetching can take minutes. If an admin changed or removed the source meanwhile, its old address and signers no longer count.
+            // Fetching can take minutes. If an admin changed or removed the source in that time, discard the content: it was fetched with
+            // the old URL and signers.
             if ((await store.Load(source.Tenant, _end.Token)).Items.GetValueOrDefault(source.Name)?.Version == source.Version)
                 await Take(source, content);
             else _isAskedAgain = true;
@@ -101,7 +101,7 @@ internal sealed partial class SourceFollowerGrain(
         }
     }
 
-    /// <summary>Whether the commit was taken or refused, and nothing says that it would end otherwise now.</summary>
+    /// <summary>Returns whether the commit was already imported, or was rejected recently with the same source settings.</summary>
     private bool IsKnown(RunbookSource source, string newest) => IsTaken(source, newest)
         || (source.State is { Problem: { } problem } state && state.SourceVersion == source.Version
             && problem.Commit?.Id == newest && time.GetUtcNow() - _readAt < Again);

@@ -9,16 +9,17 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Grains.Targets;
 
 /// <summary>
-/// The shell around the queue. A lock's row says who took a target; whether that session still may act on it, the session itself is asked, and only
-/// when somebody else wants it. So a crash at any line leaves nothing locked for ever and nothing free too early.
+/// Manages a tenant's target locks and their wait queue. A lock row records which session acquired a target. When another session wants the
+/// target, this grain checks whether the holder still needs it. As a result, a crash never leaves a target locked forever or frees it too
+/// early.
 /// </summary>
 [GrainType("targetlocks")]
 internal sealed partial class TargetLocksGrain(ITargetStore store, TimeProvider time, ILogger<TargetLocksGrain> log) : Grain, ITargetLocks
 {
-    /// <summary>The longest window of a budget (<c>action_budget.per</c>), and so how far back actions count.</summary>
+    /// <summary>The maximum budget window (<c>action_budget.per</c>). Older actions are not counted.</summary>
     private static readonly TimeSpan LongestWindow = TimeSpan.FromDays(366);
 
-    /// <summary>How often those who wait are looked at without being told to: a release may be lost, a bound may pass.</summary>
+    /// <summary>How often waiting sessions are rechecked, in case a release message was lost or a time limit has passed.</summary>
     private static readonly TimeSpan Housekeeping = TimeSpan.FromSeconds(5);
 
     private readonly TargetQueue _queue = new();
@@ -28,7 +29,8 @@ internal sealed partial class TargetLocksGrain(ITargetStore store, TimeProvider 
 
     public async Task<TargetReply> Take(TargetRequest request)
     {
-        // Who waits for what this session has can only go on after it.
+        // A session that already holds one of these targets moves to the front of the queue, because the sessions ahead of it cannot
+        // continue until it finishes.
         if (_queue.Before(request) is not null && (await store.Holders(Tenant, request.Targets)).Any(held => held.HeldBySession == request.Session))
             request = request with { Since = DateTimeOffset.MinValue };
 
@@ -77,7 +79,7 @@ internal sealed partial class TargetLocksGrain(ITargetStore store, TimeProvider 
         );
     }
 
-    /// <summary>Tells the sessions in the queue whose targets are all free to lock them now.</summary>
+    /// <summary>Acquires the locks for each queued session whose targets are all free, and notifies that session.</summary>
     private async Task Serve()
     {
         foreach (var request in _queue.All)
@@ -89,7 +91,7 @@ internal sealed partial class TargetLocksGrain(ITargetStore store, TimeProvider 
             }
             catch (Exception e)
             {
-                // The store is away; the timer comes again.
+                // The store is unavailable. The timer retries.
                 LogNotServed(e, Tenant);
                 return;
             }
@@ -103,7 +105,10 @@ internal sealed partial class TargetLocksGrain(ITargetStore store, TimeProvider 
         _timer = null;
     }
 
-    /// <summary>Takes the targets; sessions that hold them without need lose them first. Answers who holds them still.</summary>
+    /// <summary>
+    /// Tries to lock the targets, first releasing locks that their holders no longer need. Returns the conflicting locks, or an empty array
+    /// on success.
+    /// </summary>
     private async Task<ImmutableArray<TargetLockView>> TryTake(TargetRequest request)
     {
         var holders = await store.Take(Tenant, request.Session, request.Targets, time.GetUtcNow());
@@ -127,7 +132,7 @@ internal sealed partial class TargetLocksGrain(ITargetStore store, TimeProvider 
         }
         catch (Exception e)
         {
-            // It asks again by itself.
+            // The session repeats its request on its own timer.
             LogNotServed(e, Tenant);
         }
     }

@@ -8,7 +8,10 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Grains.Workers;
 
-/// <summary>Writing: decisions before they count, observations after. One write at a time; the row's version is the fence.</summary>
+/// <summary>
+/// Persistence. Decisions are stored before they are applied; observations are stored afterward. Writes are serialized and fenced by the
+/// row version.
+/// </summary>
 internal sealed partial class AgentWorkerGrain
 {
     private readonly SemaphoreSlim _writing = new(1, 1);
@@ -17,13 +20,13 @@ internal sealed partial class AgentWorkerGrain
     private bool _unsaved;
     private bool _versionUnknown;
 
-    /// <summary>What was observed is not in the row yet.</summary>
+    /// <summary>Whether the in-memory status has observations that are not stored yet.</summary>
     private bool _rowBehind;
 
-    /// <summary>The last decision, while it is not known whether its row was written.</summary>
+    /// <summary>The last decision, retained while the outcome of its write is unknown.</summary>
     private (ImmutableArray<WorkerEvent> Events, WorkerRecord Row)? _undecided;
 
-    /// <summary>Decides, stores, applies; the answer is the refusal, or null.</summary>
+    /// <summary>Decides a command, stores the result and applies it. Returns the refusal, or null on success.</summary>
     private async Task<Refusal?> Execute(Func<DateTimeOffset, WorkerCommand> command, Actor actor, string action, string? detail = null)
     {
         await _writing.WaitAsync();
@@ -38,7 +41,7 @@ internal sealed partial class AgentWorkerGrain
                 return decision.Refusal;
             }
 
-            // No session gets a place while the worker's leave is being stored.
+            // Refuse new reservations while the unregistration is being stored.
             _leaving = decision.Events.Any(e => e is WorkerEvent.Unregistered);
             var next = WorkerMachine.Apply(_status, decision.Events);
             var audit = new AuditEntry(now, actor.Subject, actor.Tenant, action, _id.Value, "ok", actor.Ip, null, detail);
@@ -59,7 +62,7 @@ internal sealed partial class AgentWorkerGrain
     }
 
     /// <summary>
-    /// A leave or drain that the status does not have yet: it is being stored, or the store's answer was lost. No session gets a place meanwhile.
+    /// Returns the reason to refuse reservations while an unregistration or drain is being stored or is unconfirmed; otherwise null.
     /// </summary>
     private (string Rule, string Reason)? PendingLeave() => _leaving ? ("offline", "the worker is unregistering") : _undecided?.Row switch
     {
@@ -68,7 +71,7 @@ internal sealed partial class AgentWorkerGrain
         _ => null,
     };
 
-    /// <summary>The last session ended of a worker that asked to leave.</summary>
+    /// <summary>Unregisters a worker that asked to leave, once its last session has ended.</summary>
     private async Task Leave()
     {
         try
@@ -100,7 +103,7 @@ internal sealed partial class AgentWorkerGrain
         }
         catch (Exception e)
         {
-            // Written again with the next heartbeat.
+            // The write is retried on the next heartbeat.
             LogNotStored(e, _id);
         }
         finally
@@ -109,7 +112,7 @@ internal sealed partial class AgentWorkerGrain
         }
     }
 
-    /// <summary>After a write of unknown outcome: reads the row, and applies the decision if it was written.</summary>
+    /// <summary>Resolves a write whose outcome is unknown: reads the row and applies the decision if it was stored.</summary>
     private async ValueTask Settle()
     {
         if (!_versionUnknown) return;
@@ -127,7 +130,7 @@ internal sealed partial class AgentWorkerGrain
         Take(written);
     }
 
-    /// <summary>Settles in the background, and writes again what could not be written.</summary>
+    /// <summary>Retries a failed write or resolves an unconfirmed one. Runs in the background.</summary>
     private async Task SettleSoon()
     {
         if (_rowBehind)
@@ -163,14 +166,16 @@ internal sealed partial class AgentWorkerGrain
 
         LogSaveFailed(_id, outcome);
 
-        // Another activation was first: this one goes. Otherwise the channel and the places stay; only whether the row was written is not known.
+        // On a conflict another activation wrote first, so this one deactivates. Otherwise keep the channel and reservations; only the
+        // outcome of the write is unknown.
         _versionUnknown = true;
         if (outcome == AppendOutcome.Conflict) GiveWay();
         return Refusal.Of(ApiError.Unavailable, "Could not save the worker's state. Try again.");
     }
 
     /// <summary>
-    /// Ends this activation. While sessions are held, the next one is called at once, with a reminder behind it: it must notice the worker's silence.
+    /// Deactivates this activation. If the worker holds sessions, triggers the next activation immediately and sets a reminder as a
+    /// fallback, so that missed heartbeats are still detected.
     /// </summary>
     private void GiveWay()
     {

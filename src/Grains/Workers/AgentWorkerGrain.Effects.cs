@@ -7,20 +7,20 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Grains.Workers;
 
-/// <summary>What follows from events: channel, sessions, dispatchers and directory are told. One-way calls only.</summary>
+/// <summary>Side effects of worker events: notifies the channel, sessions, dispatchers and the directory. All calls are one-way.</summary>
 internal sealed partial class AgentWorkerGrain
 {
-    /// <summary>Most dispatchers remembered as waiting; one more is not told and finds out by asking again.</summary>
+    /// <summary>The maximum number of dispatchers to notify when a slot becomes free. Any others find out when they retry.</summary>
     private const int WaitingLimit = 10_000;
 
-    /// <summary>Every fourth heartbeat is reported to the directory, which makes up for lost one-way messages.</summary>
+    /// <summary>Every fourth heartbeat is reported to the directory, to compensate for lost one-way messages.</summary>
     private const int HeartbeatsPerReport = 4;
 
     private readonly HashSet<string> _waiting = new(StringComparer.Ordinal);
     private readonly Dictionary<AssignmentId, DateTimeOffset> _askedAfter = [];
     private int _heartbeats;
 
-    /// <summary>Decides and applies at once; decisions that need the store first are carried out in the background.</summary>
+    /// <summary>Decides a command and applies its events immediately. Events that must be stored first are handled in the background.</summary>
     private WorkerDecision Observe(WorkerCommand command)
     {
         var decision = WorkerMachine.Decide(_status, command, timing);
@@ -59,7 +59,7 @@ internal sealed partial class AgentWorkerGrain
         if (!ReferenceEquals(before, _status)) ArmFor(events);
     }
 
-    /// <summary>Carries out what one event asks for; true when the directory has to know.</summary>
+    /// <summary>Performs the side effects of one event. Returns true if the directory must be updated.</summary>
     private bool React(WorkerEvent e, SlotReservation? released)
     {
         switch (e)
@@ -80,7 +80,7 @@ internal sealed partial class AgentWorkerGrain
                 return true;
             case WorkerEvent.Unregistered:
                 CloseChannelSoon(ChannelEnds.Unregistered);
-                // They know, unless the worker was back for a moment while it left.
+                // The sessions were normally notified already, unless the worker briefly reconnected while unregistering.
                 TellAll(lost: true);
                 return true;
             case WorkerEvent.WentOffline:
@@ -100,15 +100,15 @@ internal sealed partial class AgentWorkerGrain
 
     private void TellAll(bool lost)
     {
-        // A place that no frame went to is only reserved: its session does not know of it yet, and would give it back. In the order of
-        // sessions, so that a replay has the same.
+        // Skip reservations that have not received a frame: their sessions do not know about them yet and would release them. Order by
+        // session ID so that replays are deterministic.
         foreach (var place in _status.Held.Values.Where(p => p.Used).OrderBy(p => p.Session.Value)) Tell(place.Session, place.Assignment, lost);
     }
 
     /// <summary>
-    /// Sessions are asked after their places now and then: that a session has left may have been lost on the way, or told to another activation
-    /// (B08), and the place would be kept for ever. Those that the worker itself does not name are asked after sooner, those that were told
-    /// that it is lost each time.
+    /// Periodically asks sessions whether they still need their slots. A release can be lost or delivered to another activation (B08),
+    /// which would leak the slot. Slots that the worker does not report are checked twice as often, and sessions that were told that the
+    /// worker is lost are checked every time.
     /// </summary>
     private void AskAfterPlaces()
     {
@@ -160,7 +160,7 @@ internal sealed partial class AgentWorkerGrain
         if (!sending.IsCompletedSuccessfully) _ = Watch(sending, _status.Channel?.ChannelId);
     }
 
-    /// <summary>A channel that cannot take a frame is gone; the session sends again when the worker is back.</summary>
+    /// <summary>Treats the channel as closed if the send fails. The session resends its frames when the worker reconnects.</summary>
     private async Task Watch(Task sending, string? channelId)
     {
         try
@@ -174,7 +174,7 @@ internal sealed partial class AgentWorkerGrain
         }
     }
 
-    /// <summary>For calls whose failure changes nothing here: the other side is gone, or is told again later.</summary>
+    /// <summary>Awaits a best-effort call and logs any failure. The recipient is either gone or will be notified again later.</summary>
     private async Task Quietly(Task call)
     {
         try

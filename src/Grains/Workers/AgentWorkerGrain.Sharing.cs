@@ -4,17 +4,19 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Grains.Workers;
 
-/// <summary>Sessions that wait for people need no worker: they are asked to let it go when it is wanted for something else.</summary>
+/// <summary>
+/// Slot reclamation. A session that is waiting for a person needs no worker, so it is asked to release its slot when other work needs it.
+/// </summary>
 internal sealed partial class AgentWorkerGrain
 {
-    /// <summary>A session that has not given its place up by then is passed over for the next one.</summary>
+    /// <summary>If a session has not released its slot within this time, the next session is asked.</summary>
     private static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(5);
 
     private (AssignmentId Assignment, DateTimeOffset At) _lastAsked;
 
     /// <summary>
-    /// Somebody was refused because the worker is full, also of sessions that wait for people: one of these is asked for its place. One at a time, so
-    /// that none loses its files for nothing.
+    /// Asks one session that is waiting for a person to release its slot, after a request was refused because the worker is full. Only one
+    /// is asked at a time, so that no session loses its files unnecessarily.
     /// </summary>
     private void AskForPlace()
     {
@@ -35,7 +37,10 @@ internal sealed partial class AgentWorkerGrain
             _ = Quietly(GrainFactory.GetGrain<IExecutionSession>(place.Session.Value).PlaceNeeded(_id, place.Assignment));
     }
 
-    /// <summary>The worker wants to stop: when all its sessions wait for people, they are asked to let it go. Answers those that do.</summary>
+    /// <summary>
+    /// Asks a stopping worker's sessions to release it, provided that all of them are waiting for a person. Returns the assignments that
+    /// were released.
+    /// </summary>
     private async Task<ImmutableHashSet<AssignmentId>> AskToLetGo()
     {
         if (_status.Registration is not { Resumes: true } || _status.Held.Values.Any(p => !p.Waiting)) return [];
@@ -51,7 +56,8 @@ internal sealed partial class AgentWorkerGrain
         }
         catch (Exception e)
         {
-            // Also a silo of the release before, which does not know the call: the worker waits, as it did then.
+            // This also happens when a silo of the previous release does not know the method. The worker then waits for the session, as it
+            // did in that release.
             LogTellFailed(e, _id);
             return null;
         }

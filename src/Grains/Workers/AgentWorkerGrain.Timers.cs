@@ -3,8 +3,8 @@ using Cavra.Actors.Domain.Workers;
 namespace Cavra.Actors.Grains.Workers;
 
 /// <summary>
-/// Deadlines: one grain timer set to the earliest. Paths that run thousands of times a second only compare with the time that it is set to. A durable
-/// reminder stands in while sessions are held, so that they fail over even when this process is lost.
+/// Deadlines. One grain timer is set to the earliest deadline, and hot paths only compare the current time with it. A durable reminder
+/// exists while sessions are held, so that they fail over even if this process dies.
 /// </summary>
 internal sealed partial class AgentWorkerGrain
 {
@@ -25,7 +25,7 @@ internal sealed partial class AgentWorkerGrain
         return Task.CompletedTask;
     }
 
-    /// <summary>The time; what is due by now happened.</summary>
+    /// <summary>Processes any deadline that has passed and returns the current time.</summary>
     private DateTimeOffset Now()
     {
         var now = time.GetUtcNow();
@@ -82,7 +82,7 @@ internal sealed partial class AgentWorkerGrain
         _timer!.Change(wait > TimeSpan.Zero ? wait : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Sets or ends the reminder in the background; called at heartbeats and by itself, never for every session.</summary>
+    /// <summary>Registers or removes the reminder in the background. Called on heartbeats and reminder ticks, never once per session.</summary>
     private void KeepReminder()
     {
         if (_reminderBusy || _reminderSet == (_status.Held.Count > 0)) return;

@@ -11,8 +11,9 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Grains.Workers;
 
 /// <summary>
-/// The shell around <see cref="WorkerMachine"/>. Reentrant: places and frames never wait for the store; decisions (registration, drain, leaving) are
-/// stored first, one at a time. What is observed (silence, faults) is true at once and stored after.
+/// The grain for one worker; <see cref="WorkerMachine"/> makes the decisions. The grain is reentrant, so reservations and frames never wait
+/// for the store. Registration, drain and unregistration are stored first, one at a time. Observations such as missed heartbeats and faults
+/// apply immediately and are stored afterward.
 /// </summary>
 [GrainType("agentworker")]
 [Reentrant]
@@ -24,7 +25,7 @@ internal sealed partial class AgentWorkerGrain(
     private WorkerId _id;
     private IAgentChannel? _channel;
 
-    /// <summary>The last reservation's number: rises also from one activation to the next.</summary>
+    /// <summary>The number of the last reservation. It increases monotonically, even across activations.</summary>
     private long _reservations;
 
     private DateTimeOffset _seenAt;
@@ -32,7 +33,7 @@ internal sealed partial class AgentWorkerGrain(
     /// <summary>Whether the last channel closed while the worker still answered pings, as it does when the worker's process dies.</summary>
     private bool _hasDisconnected;
 
-    /// <summary>What the last heartbeat said that the worker holds, and what of it waits for its turn.</summary>
+    /// <summary>The assignments that the worker reported in its last heartbeat, and which of them are queued.</summary>
     private (DateTimeOffset At, ImmutableHashSet<AssignmentId> Held, ImmutableHashSet<AssignmentId> Waiting) _reported = (
         DateTimeOffset.MinValue,
         [],
@@ -81,7 +82,7 @@ internal sealed partial class AgentWorkerGrain(
             [.. heartbeat.Sessions.Where(s => s.Waits).Select(s => s.AssignmentId)]
         );
         GiveUpPlaces(WorkerMachine.Forgotten(_status, heartbeat, Now() - timing.ReservationTimeout));
-        // The first one after a silence has asked already.
+        // The first heartbeat after a silence has already verified the reservations.
         if (!decision.Events.Any(e => e is WorkerEvent.SessionsBack)) AskAfterPlaces();
         if (++_heartbeats % HeartbeatsPerReport == 0) Report();
         KeepReminder();
@@ -126,7 +127,7 @@ internal sealed partial class AgentWorkerGrain(
         {
             _hasDisconnected = Now() - _status.Channel.AliveAt < timing.Ping * 2;
             LogChannelClosed(_id, reason, _status.Held.Count);
-            // The host that reports this has closed the connection already.
+            // The server that reports the close has already closed the connection.
             _channel = null;
         }
 

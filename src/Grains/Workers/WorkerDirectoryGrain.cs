@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Grains.Workers;
 
 /// <summary>
-/// Views of all workers in memory, rebuilt from the store on activation; dispatchers that watch get every change. A view here may lag in its load:
-/// lists for people ask the workers themselves.
+/// Holds a view of every worker in memory, rebuilt from the store on activation, and forwards changes to watching dispatchers. The cached
+/// load can be out of date, so user-facing lists query the workers directly.
 /// </summary>
 [Reentrant]
 [GrainType("workerdirectory")]
@@ -17,10 +17,10 @@ internal sealed partial class WorkerDirectoryGrain(IWorkerStore store, WorkerTim
     : Grain,
         IWorkerDirectory
 {
-    /// <summary>The one directory's key.</summary>
+    /// <summary>The grain key of the single directory.</summary>
     public const string Key = "all";
 
-    /// <summary>Workers asked at once for a list.</summary>
+    /// <summary>How many workers are queried in parallel when listing.</summary>
     private const int ListConcurrency = 256;
 
     private readonly Dictionary<WorkerId, WorkerView> _workers = [];

@@ -52,7 +52,7 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Storage;
 
 /// <summary>
-/// The installation's database, open: migrated, with the event store and everything that reads and writes beside it. One per process.
+/// The open, migrated database of a Cavra instance. Exposes the event journal and all other stores and readers. Create one per process.
 /// </summary>
 public sealed class PostgresStorage : IAsyncDisposable
 {
@@ -124,172 +124,161 @@ public sealed class PostgresStorage : IAsyncDisposable
         _housekeeping = new(Database, connections.Options, time);
     }
 
-    /// <summary>Sessions' events: the commit point.</summary>
+    /// <summary>The session event journal. A session change is committed once it is appended here.</summary>
     public ISessionJournal Journal { get; }
 
-    /// <summary>Reads of sessions for one tenant.</summary>
+    /// <summary>Reads sessions on behalf of one tenant.</summary>
     public ISessionReader Sessions { get; }
 
-    /// <summary>Session numbers.</summary>
+    /// <summary>Allocates session IDs.</summary>
     public ISessionIds SessionIds => _sessionIds;
 
-    /// <summary>What must be woken after a start.</summary>
+    /// <summary>Finds the sessions and approvals to reactivate after startup.</summary>
     public IRecoveryReader Recovery { get; }
 
-    /// <summary>The checker of hash chains.</summary>
+    /// <summary>Verifies the hash chains of session events.</summary>
     public ChainChecker Chains { get; }
 
-    /// <summary>Locks on targets and counted actions.</summary>
+    /// <summary>Stores target locks and the actions recorded against each target.</summary>
     public ITargetStore Targets { get; }
 
-    /// <summary>What evidence is made of.</summary>
+    /// <summary>Reads the data from which evidence is built.</summary>
     public IEvidenceReader Evidence { get; }
 
-    /// <summary>Heads of chains, for checkpoints.</summary>
+    /// <summary>Reads hash chain heads for checkpoints.</summary>
     public IChainHeads ChainHeads { get; }
 
-    /// <summary>Approval tasks, for their grains.</summary>
+    /// <summary>Stores approval tasks for the approval grains.</summary>
     public IApprovalStore Approvals { get; }
 
-    /// <summary>Approval tasks, for their readers.</summary>
     public IApprovalReader ApprovalReader { get; }
 
-    /// <summary>Registered workers.</summary>
     public IWorkerStore Workers { get; }
 
-    /// <summary>Runbook versions.</summary>
     public IRunbookStore Runbooks { get; }
 
-    /// <summary>Proposed runbooks.</summary>
     public IProposalStore<RunbookProposal> RunbookProposals { get; }
 
-    /// <summary>Proposed changes of policy.</summary>
     public IProposalStore<PolicyProposal> PolicyProposals { get; }
 
-    /// <summary>The policies that tenants accepted.</summary>
+    /// <summary>Reads each tenant's accepted policy.</summary>
     public IRegistryReader<AcceptedPolicy> Policies => (PolicyProposalStore)PolicyProposals;
 
-    /// <summary>What people wrote about runs.</summary>
+    /// <summary>Stores users' comments on runs.</summary>
     public IRunComments Comments { get; }
 
-    /// <summary>What people look into without a runbook.</summary>
+    /// <summary>Stores investigations, in which users run commands without a runbook.</summary>
     public IInvestigations Investigations { get; }
 
-    /// <summary>Feature flags.</summary>
     public IFeatureFlagStore FeatureFlags { get; }
 
-    /// <summary>The audit log.</summary>
     public IAuditLog Audit { get; }
 
-    /// <summary>The audit log, for its readers.</summary>
     public IAuditSearch AuditSearch { get; }
 
-    /// <summary>What changed lately.</summary>
+    /// <summary>Reads a tenant's recent changes.</summary>
     public IChangeReader Changes { get; }
 
-    /// <summary>Idempotency keys.</summary>
     public IIdempotencyStore Idempotency { get; }
 
-    /// <summary>Subjects seen.</summary>
+    /// <summary>Stores the subjects whose tokens have been seen.</summary>
     public SubjectStore Subjects { get; }
 
-    /// <summary>What every host and worker knows.</summary>
+    /// <summary>Tracks the format level that each server and worker supports.</summary>
     public FormatLevelStore FormatLevels { get; }
 
-    /// <summary>Keys of the console's cookies.</summary>
     public ConsoleKeyStore ConsoleKeys { get; }
 
-    /// <summary>Credentials' metadata.</summary>
+    /// <summary>Stores credential metadata, but not secret values.</summary>
     public ICredentialStore Credentials { get; }
 
-    /// <summary>Secrets that all hosts share, sealed.</summary>
+    /// <summary>Stores the encrypted secrets that all servers share.</summary>
     public ISealedRows SealedRows { get; }
 
-    /// <summary>The host inventory.</summary>
     public IRegistryStore<InventoryHost> Hosts { get; }
 
-    /// <summary>Repositories whose runbooks are followed.</summary>
+    /// <summary>Stores the repositories from which runbooks are synced.</summary>
     public ISourceStore Sources { get; }
 
-    /// <summary>Service accounts and their tokens' hashes.</summary>
+    /// <summary>Stores service accounts and their token hashes.</summary>
     public IAccountStore Accounts { get; }
 
-    /// <summary>Schedules.</summary>
     public ScheduleStore Schedules { get; }
 
-    /// <summary>Hooks and their deliveries.</summary>
+    /// <summary>Stores webhooks and their deliveries.</summary>
     public IHookStore Hooks { get; }
 
-    /// <summary>Files that runs are given as inputs.</summary>
+    /// <summary>Stores the files that are passed to runs as inputs.</summary>
     public IInputFileStore InputFiles { get; }
 
-    /// <summary>Files that steps left and that are stored with their run.</summary>
+    /// <summary>Stores the artifacts that steps produce.</summary>
     public IKeptFileStore KeptFiles { get; }
 
-    /// <summary>Old sessions: archives, holds, what is removed.</summary>
+    /// <summary>Manages archives, retention holds and deletion of old sessions.</summary>
     public IRetentionStore Retention { get; }
 
-    /// <summary>Break-glasses, for their grain.</summary>
+    /// <summary>Stores break-glass requests for the break-glass grain.</summary>
     public IBreakGlassStore BreakGlass { get; }
 
-    /// <summary>Break-glasses, for readers.</summary>
     public IBreakGlassReader BreakGlassReader { get; }
 
-    /// <summary>The outbox, for its sender.</summary>
+    /// <summary>The notification outbox, as used by the sender.</summary>
     public INotificationStore Notifications { get; }
 
-    /// <summary>The outbox, for its readers.</summary>
+    /// <summary>Lists and resends notifications for users.</summary>
     public INotificationLog NotificationLog { get; }
 
-    /// <summary>Who held which credential when.</summary>
+    /// <summary>Records which worker leased which credential, and when.</summary>
     public ICredentialLedger CredentialLeases { get; }
 
-    /// <summary>How much of everything there is.</summary>
+    /// <summary>Reads instance-wide counts for metrics.</summary>
     public IInstallationCounts Counts { get; }
 
-    /// <summary>Past runs, for trials of policy.</summary>
+    /// <summary>Reads past runs for policy trials.</summary>
     public IPastRuns PastRuns { get; }
 
-    /// <summary>How the runs of runbooks went.</summary>
+    /// <summary>Reads outcome and duration statistics per runbook.</summary>
     public IRunbookStatistics RunbookStatistics { get; }
 
-    /// <summary>How busy the workers were.</summary>
+    /// <summary>Stores samples of worker utilization.</summary>
     public ICapacityHistory CapacityHistory { get; }
 
-    /// <summary>What steps did on hosts.</summary>
+    /// <summary>Reads the step results for each target host.</summary>
     public IHostHistory HostHistory { get; }
 
-    /// <summary>What service accounts asked for.</summary>
+    /// <summary>Reads the requests made by service accounts and AI agents.</summary>
     public IAccountRequests AccountRequests { get; }
 
-    /// <summary>Reminders that the grain runtime has not taken over yet.</summary>
+    /// <summary>Reads reminders that have not yet been migrated to Orleans.</summary>
     public FormerReminders FormerReminders { get; }
 
-    /// <summary>Release assurance, for its grains.</summary>
+    /// <summary>Stores the state of the release assurance grains.</summary>
     public IAssuranceStore Assurance { get; }
 
-    /// <summary>Release assurance, for readers.</summary>
     public IAssuranceReader AssuranceReader { get; }
 
-    /// <summary>Connection string with the rights of the daily work, for what the grain runtime itself keeps in the database.</summary>
+    /// <summary>The connection string for the writer role, which Orleans uses for its own tables.</summary>
     public string WriterConnectionString => _connections.WriterConnectionString;
 
     internal DatabaseReads Database { get; }
 
-    /// <summary>Why the database answers and cannot write, in words for everybody; null when it can (for <c>/readyz</c>).</summary>
+    /// <summary>
+    /// Returns a user-facing reason why the database is reachable but cannot write, or null if it can write. Used by <c>/readyz</c>.
+    /// </summary>
     public Task<string?> FindWriteProblemAsync(CancellationToken cancellationToken) => Database.FindWriteProblemAsync(cancellationToken);
 
     /// <summary>
-    /// Opens a configured database (<c>CAVRA_DATABASE</c>): its login owns the schema, and takes on the lesser roles for the daily work.
+    /// Opens and migrates an external database (<c>CAVRA_DATABASE</c>). The login owns the schema and switches to less privileged roles for
+    /// normal operation.
     /// </summary>
-    /// <param name="replay">Rebuilds a session's view from its history, for <c>at=</c>: the grains' own machine.</param>
-    /// <exception cref="StorageStartException">The database is absent, unreachable, too old or newer than this program.</exception>
+    /// <param name="replay">Rebuilds a session view from its history with the session state machine. Used for <c>at=</c> queries.</param>
+    /// <exception cref="StorageStartException">The database is missing, unreachable, too old, or newer than this version of Cavra.</exception>
     public static async Task<PostgresStorage> OpenAsync(
         string connectionString, StorageOptions options, Func<SessionHistory, SessionView?> replay, TimeProvider time, ILoggerFactory loggers,
         CancellationToken cancellationToken = default)
     {
         await PoolerCheck.RequireOwnConnectionAsync(connectionString, cancellationToken);
-        // Before the migrations: a newer host must not change the tables under one that runs.
+        // Take the lock before migrating, so that a newer server cannot change the schema while another server is running.
         var hostLock = options.Cluster is { } cluster
             ? await HostLock.TakeAsync(connectionString, cluster, loggers.CreateLogger("Cavra.Actors.Storage.Connections"), time, cancellationToken)
             : null;
@@ -306,9 +295,9 @@ public sealed class PostgresStorage : IAsyncDisposable
         }
     }
 
-    /// <summary>Opens the database of a private cluster.</summary>
-    /// <param name="replay">Rebuilds a session's view from its history, for <c>at=</c>: the grains' own machine.</param>
-    /// <exception cref="StorageStartException">The database is newer than this program, or a migration failed.</exception>
+    /// <summary>Opens and migrates the database of a private PostgreSQL cluster.</summary>
+    /// <param name="replay">Rebuilds a session view from its history with the session state machine. Used for <c>at=</c> queries.</param>
+    /// <exception cref="StorageStartException">The database is newer than this version of Cavra, or a migration failed.</exception>
     public static Task<PostgresStorage> OpenAsync(
         PrivateCluster cluster,
         StorageOptions options,
@@ -318,7 +307,7 @@ public sealed class PostgresStorage : IAsyncDisposable
         CancellationToken cancellationToken = default
     ) => OpenAsync(cluster.OwnerConnectionString, role => (cluster.ConnectionString(role), false), options, replay, time, loggers, cancellationToken);
 
-    /// <summary>Ends the appends that were taken, then closes the connections.</summary>
+    /// <summary>Waits for queued appends to complete, then closes the connections.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_indexes is not null) await _indexes.DisposeAsync();

@@ -5,66 +5,68 @@ using Cavra.Actors.Storage.Notifications;
 
 namespace Cavra.Actors.Storage;
 
-/// <summary>Bounds of the storage. Every queue, wait and batch has one.</summary>
+/// <summary>Options for the storage layer, including the limits for every queue, wait and batch.</summary>
 public sealed record StorageOptions
 {
-    /// <summary>The host's name, which its connections have.</summary>
+    /// <summary>The name of this Cavra server, which appears in the application name of its connections.</summary>
     public string Host { get; init; } = "host";
 
-    /// <summary>Connections that commit appends, 1..4. One saturates two cores; more help where the disk is slow to sync.</summary>
+    /// <summary>
+    /// The number of connections that commit appends, from 1 to 4. One connection saturates two cores; more help if the disk syncs slowly.
+    /// </summary>
     public int AppendConnections { get; init; } = 1;
 
-    /// <summary>Appends that may wait or run at once, 1..100,000; one more is answered with <c>Overloaded</c>.</summary>
+    /// <summary>The maximum number of queued or in-flight appends, from 1 to 100,000. Further appends fail with <c>Overloaded</c>.</summary>
     public int AppendQueueLimit { get; init; } = 16_384;
 
-    /// <summary>Bytes of event payload that may wait or run at once; past it appends are answered with <c>Overloaded</c>.</summary>
+    /// <summary>The maximum total payload size of queued or in-flight appends. Further appends fail with <c>Overloaded</c>.</summary>
     public long AppendQueueLimitBytes { get; init; } = 128L << 20;
 
-    /// <summary>Most appends in one transaction, 1..4096.</summary>
+    /// <summary>The maximum number of appends per transaction, from 1 to 4,096.</summary>
     public int AppendBatchLimit { get; init; } = 512;
 
-    /// <summary>Most payload bytes in one transaction (a single larger append still goes, alone).</summary>
+    /// <summary>The maximum payload size per transaction. An append that exceeds it is committed on its own.</summary>
     public long AppendBatchLimitBytes { get; init; } = 8L << 20;
 
     /// <summary>
-    /// How long an append waits for a database that does not answer before it ends as <c>Unavailable</c>; at most this plus
-    /// <see cref="CommandTimeout"/>.
+    /// How long an append waits for an unresponsive database before it fails with <c>Unavailable</c>. The total wait can exceed this by up
+    /// to <see cref="CommandTimeout"/>.
     /// </summary>
     public TimeSpan AppendTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Longest single statement, 1..60 s.</summary>
+    /// <summary>The timeout for a single statement, from 1 to 60 seconds.</summary>
     public TimeSpan CommandTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Connections for reads, apart from those of the writers, so that readers never starve them.</summary>
+    /// <summary>The size of the read connection pool. It is separate from the write connections so that reads cannot starve writes.</summary>
     public int ReadConnections { get; init; } = 16;
 
-    /// <summary>Connections for everything else that grains write: approvals, workers, flags, reminders.</summary>
+    /// <summary>The size of the connection pool for all other writes by grains, such as approvals, workers, flags and reminders.</summary>
     public int StoreConnections { get; init; } = 8;
 
     /// <summary>
-    /// Which cluster's host it is. Those of others are kept away from the database: neither would know of the other's workers and runs. Empty for a
-    /// host that is alone; null when nobody else can reach the database.
+    /// The ID of this server's cluster. Servers of other clusters are locked out of the database, because they could not see each other's
+    /// workers and runs. Empty for a standalone server; null if no other server can reach the database.
     /// </summary>
     public string? Cluster { get; init; }
 
-    /// <summary>Whom notifications are written for; nobody by default.</summary>
+    /// <summary>Determines which providers receive notifications. Default: none.</summary>
     public NoticeRouting Notices { get; init; } = NoticeRouting.None;
 
-    /// <summary>Told of each change after it was stored; must return at once. Null: nobody is.</summary>
+    /// <summary>An optional callback that is invoked after each change is committed. It must not block.</summary>
     public Action<TenantId, Change>? Changed { get; init; }
 
-    /// <summary>How long a delivered notification can be looked up.</summary>
+    /// <summary>How long delivered notifications are retained.</summary>
     public TimeSpan DeliveredLifetime { get; init; } = TimeSpan.FromDays(7);
 
-    /// <summary>How long a dead one can be sent again.</summary>
+    /// <summary>How long dead-lettered notifications are retained and can be resent.</summary>
     public TimeSpan DeadLifetime { get; init; } = TimeSpan.FromDays(30);
 
-    /// <summary>How long files are stored that steps keep; null: as long as the output of their run.</summary>
+    /// <summary>How long artifacts are retained, or null to retain them as long as their run's output.</summary>
     public TimeSpan? KeptFileLifetime { get; init; }
 
-    /// <summary>How long an idempotency key is remembered.</summary>
+    /// <summary>How long idempotency keys are retained.</summary>
     public TimeSpan IdempotencyLifetime { get; init; } = TimeSpan.FromHours(24);
 
-    /// <summary>Where appends are measured; null measures nothing.</summary>
+    /// <summary>The meter for append metrics, or null to disable them.</summary>
     public Meter? Meter { get; init; }
 }

@@ -1,26 +1,27 @@
 namespace Cavra.Actors.Storage;
 
-/// <summary>The storage cannot start, and a person has to do something about it. The message says what.</summary>
+/// <summary>Thrown when storage cannot start without operator action. The message explains what to do.</summary>
 public sealed class StorageStartException : Exception
 {
-    /// <summary>Creates the error with its stable code.</summary>
+    /// <summary>Creates the exception with a stable error code.</summary>
     public StorageStartException(string code, string message, Exception? inner = null)
         : base(message, inner) => Code = code;
 
-    /// <summary>Creates an error without a more precise code.</summary>
+    /// <summary>Creates the exception with the generic code <c>storage_failed</c>.</summary>
     public StorageStartException(string message, Exception? inner = null)
         : this("storage_failed", message, inner) { }
 
-    /// <summary>Creates an error without a more precise code.</summary>
+    /// <summary>Creates the exception with the generic code <c>storage_failed</c>.</summary>
     public StorageStartException(string message)
         : this("storage_failed", message) { }
 
-    /// <summary>Creates an error without a message.</summary>
+    /// <summary>Creates the exception with a generic code and message.</summary>
     public StorageStartException()
         : this("storage_failed", "Storage failed to start.") { }
 
     /// <summary>
-    /// Stable snake_case code, such as <c>server_missing</c>, <c>server_too_old</c>, <c>database_newer</c>, <c>database_unreachable</c>.
+    /// A stable snake_case error code, such as <c>server_missing</c>, <c>server_too_old</c>, <c>database_newer</c> or
+    /// <c>database_unreachable</c>.
     /// </summary>
     public string Code { get; }
 }

@@ -12,10 +12,9 @@ namespace Cavra.Actors.VaultIntegration;
 /// </summary>
 public sealed class VaultSession(VaultClient client, VaultToken token, TimeProvider time)
 {
-    /// <summary>Makes the calls that do not use VaultSharp, such as reads into locked memory (ADR 22).</summary>
+    /// <summary>The client for calls that bypass VaultSharp, such as reads into locked memory (ADR 22).</summary>
     public VaultClient Client => client;
 
-    /// <summary>The token.</summary>
     public VaultToken Token => token;
 
     /// <summary>Renews a lease.</summary>
@@ -32,7 +31,7 @@ public sealed class VaultSession(VaultClient client, VaultToken token, TimeProvi
             async vault => (await vault.Auth.Token.RenewSelfAsync(seconds?.ToString(CultureInfo.InvariantCulture))).LeaseDurationSeconds,
             cancellationToken);
 
-    /// <summary>Revokes the token, and with it every lease that it obtained.</summary>
+    /// <summary>Revokes the token and every lease that was obtained with it.</summary>
     public Task RevokeTokenAsync(CancellationToken cancellationToken) =>
         CallAsync(
             "revoking the token",

@@ -16,10 +16,11 @@ internal sealed class VaultSharpCall(VaultHttpHandler handler, string operation,
     // Never contacted: the handler replaces it with the active node.
     private const string PlaceholderAddress = "https://vault.invalid";
 
-    /// <summary>The response's id in Vault's audit log. VaultSharp discards it for logins.</summary>
+    /// <summary>The request ID in Vault's audit log. Captured here because VaultSharp discards it for logins.</summary>
     internal string RequestId { get; private set; } = "";
 
-    /// <exception cref="VaultException">Vault refused the call, is unavailable, or sent an unexpected response.</exception>
+    /// <summary>Runs the call with a new VaultSharp client.</summary>
+    /// <exception cref="VaultException">Vault rejected the call, is unavailable, or sent an unexpected response.</exception>
     internal async Task<T> RunAsync<T>(IAuthMethodInfo authentication, Func<IVaultClientV1, Task<T>> call)
     {
         using var http = new HttpClient(this, disposeHandler: false) { Timeout = Timeout.InfiniteTimeSpan };

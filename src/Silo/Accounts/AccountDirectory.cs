@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.Accounts;
 
-/// <summary>The service accounts in memory, with their tokens, by which requests find them.</summary>
+/// <summary>An in-memory cache of service accounts, indexed by token hash for authenticating requests.</summary>
 internal sealed class AccountDirectory(SiloStorage storage, TimeProvider time, WallClock wall, ILogger<AccountDirectory> log)
     : RegistryDirectory<ServiceAccount>(storage, s => s.Accounts, time, log), IAccountDirectory
 {
@@ -19,7 +19,7 @@ internal sealed class AccountDirectory(SiloStorage storage, TimeProvider time, W
     private readonly SiloStorage _storage = storage;
     private readonly ConcurrentDictionary<object, Action> _watchers = new();
 
-    // By hash: when a use was noted last, and whether it is to be stored. As many as there are tokens.
+    // The last recorded use of each token and whether it has been stored, by token hash. Bounded by the number of tokens.
     private readonly ConcurrentDictionary<string, (DateTimeOffset At, bool IsStored)> _uses = new(StringComparer.Ordinal);
     private FrozenDictionary<string, TokenHolder> _tokens = FrozenDictionary<string, TokenHolder>.Empty;
     private FrozenDictionary<TenantId, AgentStop> _stops = FrozenDictionary<TenantId, AgentStop>.Empty;
@@ -34,7 +34,7 @@ internal sealed class AccountDirectory(SiloStorage storage, TimeProvider time, W
     public async ValueTask<TokenHolder?> Find(string hash, CancellationToken cancellationToken)
     {
         if (Known(hash) is { } known) return known;
-        // Anybody can make up a token of the right form: that costs a read a second, however many are sent.
+        // Anyone can send a well-formed but invalid token, so unknown tokens trigger at most one database read per second.
         if (Time.GetElapsedTime(Volatile.Read(ref _readAt)) < LookAgain) return null;
         await Refresh(cancellationToken);
         return Known(hash);

@@ -6,10 +6,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Silo.Accounts;
 
-/// <summary>What a silo needs for service accounts.</summary>
+/// <summary>Registers the services for service accounts.</summary>
 internal static class AccountServices
 {
-    /// <summary>Adds it, for silos and for their clients.</summary>
+    /// <summary>Registers the service account directory, authorizer and editor, on both silos and cluster clients.</summary>
     public static IServiceCollection AddAccounts(this IServiceCollection services, SiloSettings settings)
     {
         ArgumentNullException.ThrowIfNull(settings);

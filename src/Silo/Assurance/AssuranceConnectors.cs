@@ -8,7 +8,8 @@ using Cavra.Actors.Silo.Notifications;
 namespace Cavra.Actors.Silo.Assurance;
 
 /// <summary>
-/// Connectors with <c>assurance: true</c>, each under its type. Several of one type are one provider: it has taken an event when all of them have.
+/// Delivers assurance events through the notification connectors that have <c>assurance: true</c>. Connectors of the same type form one
+/// provider, whose delivery succeeds only if all of them succeed.
 /// </summary>
 internal sealed class AssuranceConnectors : IAssuranceConnectors
 {
@@ -22,7 +23,8 @@ internal sealed class AssuranceConnectors : IAssuranceConnectors
     private readonly TimeProvider _time;
     private readonly NoticeRedaction _redaction;
 
-    /// <param name="installation">By which receivers know the installation.</param>
+    /// <summary>Creates the sender.</summary>
+    /// <param name="installation">Returns the ID by which receivers identify this installation.</param>
     public AssuranceConnectors(
         NotificationSettings settings, PublicAddress address, Func<Task<string>> installation, TimeProvider time, ConnectorClient client,
         NoticeRedaction redaction)
@@ -43,7 +45,9 @@ internal sealed class AssuranceConnectors : IAssuranceConnectors
         return [.. await Task.WhenAll(providers.SelectMany(p => _connectors.Where(c => c.Type == p)).Select(c => Deliver(c, notice, order)))];
     }
 
-    /// <summary>Attempts until one succeeds. All of them share the bound: each has at most its part of what is left.</summary>
+    /// <summary>
+    /// Retries a delivery until it succeeds. All attempts share one time limit, and each gets at most an equal share of the remaining time.
+    /// </summary>
     private async Task<ProviderDelivery> Deliver(ConnectorSettings connector, Notice notice, DeliveryOrder order)
     {
         var (began, started) = (_time.GetTimestamp(), _time.GetUtcNow());
@@ -60,7 +64,8 @@ internal sealed class AssuranceConnectors : IAssuranceConnectors
             if (outcome.Success) break;
             if (outcome.Status == 429)
             {
-                // Asked to wait, which is no failed try; what does not fit into the time is for a retry that somebody accepts.
+                // Rate limiting is not a failed attempt. If the delay exceeds the remaining time, stop and leave the delivery to an
+                // approved retry.
                 var rest = outcome.RetryAfter is { } asked && asked > Rest ? asked : Rest;
                 if (rest >= IAssuranceConnectors.Bound - _time.GetElapsedTime(began)) break;
                 await Task.Delay(rest, _time);
@@ -74,7 +79,9 @@ internal sealed class AssuranceConnectors : IAssuranceConnectors
         return new(connector.Type, outcome.Success, outcome.Status, attempt, started, _time.GetUtcNow(), outcome.Error, Shown(connector, request));
     }
 
-    /// <summary>The request without its secrets: those of the settings, the URL's query, and the path where that is one.</summary>
+    /// <summary>
+    /// Returns the request with its secrets redacted: configured headers and credentials, the URL query, and the path if it is secret.
+    /// </summary>
     private static DeliveryRequest Shown(ConnectorSettings connector, ConnectorRequest request)
     {
         var url = connector.Url;

@@ -7,10 +7,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Silo.Assurance;
 
-/// <summary>Registers the delivery of assurance events.</summary>
+/// <summary>Registers the services that deliver assurance events.</summary>
 internal static class AssuranceServices
 {
-    /// <summary>Adds the assurance settings and connectors.</summary>
+    /// <summary>Adds the assurance settings and the notification clients that deliver assurance events.</summary>
     public static IServiceCollection AddAssurance(this IServiceCollection services, SiloSettings settings) => services
         .AddSingleton(settings.Assurance)
         .AddConnectorClient(nameof(AssuranceConnectors), settings.Notifications, IAssuranceConnectors.Bound)

@@ -9,7 +9,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cavra.Actors.Silo.ChangeRecords;
 
 /// <summary>
-/// Asks the connectors with <c>changes</c> for the record of a ticket. An answer is good for some seconds: a start looks several times.
+/// Looks up a ticket's change record through the connectors that have <c>changes</c> enabled. Results are cached for a few seconds, because
+/// starting a run looks the record up several times.
 /// </summary>
 internal sealed class ChangeRecordReader(
     SiloSettings settings, [FromKeyedServices(nameof(ChangeRecordReader))] ConnectorClient client, WallClock clock) : IChangeRecords
@@ -32,7 +33,7 @@ internal sealed class ChangeRecordReader(
         if (_systems.IsEmpty) return new(null, "no connector has `changes` enabled");
         var now = clock.Time.GetUtcNow();
         var answers = await Task.WhenAll(_systems.Select(s => client.Change(s, ticket, CancellationToken.None)));
-        // A record that is there counts, also while another system is silent.
+        // Prefer a record that was found, even if another system did not respond.
         var answer = answers.FirstOrDefault(a => a.Record is { Found: true }) ?? answers.FirstOrDefault(a => a.Record is null)
             ?? answers.FirstOrDefault(a => a.Record!.Obstacle is not null) ?? answers[0];
         if (_known.Count >= MostKept) _known.Clear();

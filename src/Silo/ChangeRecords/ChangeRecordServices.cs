@@ -5,12 +5,12 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Silo.ChangeRecords;
 
-/// <summary>Registers change record lookups.</summary>
+/// <summary>Registers the services that look up change records.</summary>
 internal static class ChangeRecordServices
 {
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Adds the reader and its connector client.</summary>
+    /// <summary>Adds the change record reader and its notification client.</summary>
     public static IServiceCollection AddChangeRecords(this IServiceCollection services, SiloSettings settings) => services
         .AddConnectorClient(nameof(ChangeRecordReader), settings.Notifications, LookupTimeout)
         .AddSingleton<IChangeRecords, ChangeRecordReader>();

@@ -9,9 +9,10 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo.Changes;
 
 /// <summary>
-/// Publishes the changes that this process has stored, at most four times a second. The first change goes out at once, and later ones are batched.
+/// Publishes the changes that this process has stored, at most four times a second. The first change is published immediately, and later
+/// ones are batched.
 /// </summary>
-/// <param name="publisher">Null in a process that is not a silo.</param>
+/// <param name="publisher">The stream publisher, or null in a process that is not a silo.</param>
 internal sealed partial class ChangePublisher(
     SiloStorage storage, IGrainFactory grains, IClusterFormat format, TimeProvider time, ILogger<ChangePublisher> log,
     IEventPublisher? publisher = null) : BackgroundService
@@ -40,7 +41,7 @@ internal sealed partial class ChangePublisher(
         }
         catch (Exception e)
         {
-            // The outbox is bounded, and readers ignore duplicates.
+            // Requeueing is safe: the outbox is bounded, and readers ignore duplicates.
             LogPublishFailed(tenant.Value, e.Message);
             foreach (var change in changes) storage.Changes.Add(tenant, change);
         }

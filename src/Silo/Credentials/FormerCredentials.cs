@@ -9,11 +9,15 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.Credentials;
 
-/// <summary>Credentials that earlier releases sealed in this host's data directory, where no other host could read them.</summary>
+/// <summary>
+/// Migrates credentials that earlier releases stored encrypted in this server's data directory, where other servers could not read them.
+/// </summary>
 internal sealed partial class FormerCredentials(PostgresStorage storage, SealedValues secrets, DataDirectory data, ILogger<FormerCredentials> log)
 {
-    /// <summary>Puts them into the database, for all hosts. What is there already stays as it is.</summary>
-    /// <exception cref="SealedValueException">This host lacks the installation's key, or that of its own credentials.</exception>
+    /// <summary>
+    /// Copies the credentials into the database so that all servers can use them. Values that are already there are not changed.
+    /// </summary>
+    /// <exception cref="SealedValueException">This server lacks the installation key or the key of its local credentials.</exception>
     public async Task Take(CancellationToken cancellationToken)
     {
         if (!Directory.Exists(data.Credentials)) return;

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo.Credentials;
 
 /// <summary>
-/// What all hosts of an installation share: secrets in the database, and the key in a file of each host that opens them. What earlier releases kept
-/// in this host's data directory is taken over before the host does anything.
+/// The secrets that all servers of an installation share. They are stored encrypted in the database, and each server has the key in a file.
+/// Secrets that earlier releases stored in this server's data directory are migrated before the server starts.
 /// </summary>
 public sealed partial class InstallationSecrets : IDisposable
 {
@@ -21,14 +21,14 @@ public sealed partial class InstallationSecrets : IDisposable
     private InstallationSecrets(SealedValues values, InstallationKey key, DataDirectory data, EvidenceKeys? evidence) =>
         (Values, _key, _data, _evidence) = (values, key, data, evidence);
 
-    /// <summary>Credentials' values and keys.</summary>
+    /// <summary>The encrypted store of credential values and keys.</summary>
     public SealedValues Values { get; }
 
-    /// <summary>The keys that sign evidence; a host with the role <c>worker</c> has none.</summary>
+    /// <summary>The evidence signing keys. A server with the <c>worker</c> role has none.</summary>
     public EvidenceKeys Evidence => _evidence ?? throw new InvalidOperationException("A worker has no evidence signing key.");
 
-    /// <summary>Checks this host's key and takes over what lies in its data directory.</summary>
-    /// <exception cref="SealedValueException">The key is missing or another installation's.</exception>
+    /// <summary>Validates this server's key and migrates legacy secrets from its data directory.</summary>
+    /// <exception cref="SealedValueException">The key is missing or belongs to another installation.</exception>
     internal static async Task<InstallationSecrets> Open(
         PostgresStorage storage, SiloSettings settings, DataDirectory data, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
@@ -38,7 +38,7 @@ public sealed partial class InstallationSecrets : IDisposable
             var values = new SealedValues(storage.SealedRows, key, isAlone: !settings.Cluster.IsShared);
             if (settings.LostKey is { } lost && await values.GiveUp(lost) is var count and > 0)
                 LogGivenUp(loggers.CreateLogger<InstallationSecrets>(), count, lost);
-            // A silo of its own hands out no credentials.
+            // A server with only the silo role does not lease credentials.
             var handsOut = settings.Cluster.Role != ClusterRole.Silo;
             await values.Check(handsOut ? [SealedKind.Credential] : [], cancellationToken);
             if (handsOut)
@@ -54,7 +54,7 @@ public sealed partial class InstallationSecrets : IDisposable
         }
     }
 
-    /// <summary>Learns the evidence keys that further hosts brought since.</summary>
+    /// <summary>Loads the evidence keys that other servers have added since the last load.</summary>
     public async Task Refresh(CancellationToken cancellationToken)
     {
         var known = Evidence.All.Length;

@@ -4,7 +4,7 @@ using Cavra.Actors.Storage.Demo;
 
 namespace Cavra.Actors.Silo.Demo;
 
-/// <summary>Removes made-up runs over the connection of the database's owner, which a development installation has.</summary>
+/// <summary>Deletes sample sessions through the database owner's connection, which a development installation has.</summary>
 internal sealed class MadeUpRunRemoval(SiloStorage storage) : IMadeUpRuns
 {
     public Task<int> Remove(CancellationToken cancellationToken) => MadeUpRuns.RemoveAsync(

@@ -4,7 +4,7 @@ using Cavra.Actors.Journal;
 
 namespace Cavra.Actors.Silo.Evidence;
 
-/// <summary>The journal, noting the head of each session that was appended to, so that it is anchored with the next checkpoint.</summary>
+/// <summary>Wraps the session journal and records each session's new chain head, so that the next checkpoint anchors it.</summary>
 internal sealed class CheckpointedJournal(ISessionJournal journal, Checkpoints checkpoints) : ISessionJournal
 {
     public async ValueTask<AppendResult> Append(SessionCommit commit)

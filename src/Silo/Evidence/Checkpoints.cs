@@ -13,8 +13,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo.Evidence;
 
 /// <summary>
-/// Anchors the heads of chains: those that changed, all together, once per interval, and single ones on demand. One write and one sync for whatever
-/// is ready, never one per event. Heads that an earlier process left unanchored are taken up after the start.
+/// Anchors the heads of event chains: all changed heads together once per interval, and single heads on demand. Each batch needs one write
+/// and one fsync, never one per event. Heads that a previous process left unanchored are picked up after startup.
 /// </summary>
 internal sealed partial class Checkpoints(
     SiloSettings settings,
@@ -30,13 +30,13 @@ internal sealed partial class Checkpoints(
 
     private readonly ConcurrentDictionary<SessionId, AnchoredHead> _changed = new();
 
-    // Bounded by the requests that the API serves at once.
+    // The size is limited by the number of concurrent API requests.
     private readonly Channel<Asked> _asked = Channel.CreateUnbounded<Asked>(new() { SingleReader = true });
     private readonly DataDirectory _data = new(place.DataDirectory);
     private AnchorFile? _file;
     private bool _isSigningDown;
 
-    /// <summary>A session's head has moved; the highest is kept.</summary>
+    /// <summary>Records a session's new chain head for the next checkpoint. Only the latest head is retained.</summary>
     public void Note(AnchoredHead head) =>
         _changed.AddOrUpdate(
             head.Session,
@@ -59,7 +59,7 @@ internal sealed partial class Checkpoints(
     /// <inheritdoc/>
     public override Task StartAsync(CancellationToken cancellationToken)
     {
-        // A file that cannot be opened stops the start: a host that cannot anchor must not run.
+        // Fail startup if the anchor file cannot be opened: a server that cannot anchor evidence must not run.
         _file = AnchorFile.Open(_data);
         return base.StartAsync(cancellationToken);
     }
@@ -101,7 +101,8 @@ internal sealed partial class Checkpoints(
                 if (!await asked) return;
                 List<Asked> now = [];
                 while (now.Count < PageSize && _asked.Reader.TryRead(out var next)) now.Add(next);
-                // A restart looks for unanchored heads only after the last line, so no line may overtake the heads that Vault failed to sign.
+                // After a restart, only heads newer than the last anchor line are recovered. A new line must therefore include the heads
+                // that Vault failed to sign.
                 await WriteAsync(now, includeChanged: _isSigningDown, stoppingToken);
                 asked = _asked.Reader.WaitToReadAsync(stoppingToken).AsTask();
             }
@@ -177,7 +178,7 @@ internal sealed partial class Checkpoints(
         }
         catch (Exception e) when (e is IOException or InvalidDataException)
         {
-            // A part may be written: the file is read anew before it is gone on with.
+            // The write may have been partial, so reopen and reread the file before the next append.
             LogNotWritten(e, heads.Count);
             _file?.Dispose();
             _file = null;

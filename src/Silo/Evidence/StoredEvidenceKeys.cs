@@ -6,14 +6,14 @@ using Cavra.Actors.Silo.Settings;
 
 namespace Cavra.Actors.Silo.Evidence;
 
-/// <summary>The keys that sign evidence, sealed in the database for all hosts. The first one signs.</summary>
+/// <summary>The evidence signing keys, stored encrypted in the database for all servers. The first key is the one that signs.</summary>
 internal static class StoredEvidenceKeys
 {
-    // An older list must not replace a newer one.
+    // Serializes writes so that an older key list cannot overwrite a newer one.
     private static readonly Lock PublishGate = new();
 
-    /// <summary>Reads them; makes one when there is none, and adds the one that an earlier release kept in the data directory.</summary>
-    /// <exception cref="SealedValueException">This host lacks the key that opens them.</exception>
+    /// <summary>Loads the keys. Creates one if none exists, and imports any key that an earlier release stored in the data directory.</summary>
+    /// <exception cref="SealedValueException">This server lacks the key that decrypts them.</exception>
     public static async Task<EvidenceKeys> Open(SealedValues values, SiloSettings settings, DataDirectory data, CancellationToken cancellationToken)
     {
         var keys = settings.EvidenceKey is { } given
@@ -24,18 +24,19 @@ internal static class StoredEvidenceKeys
         return keys;
     }
 
-    /// <summary>Writes the public halves for people and tools on this machine.</summary>
+    /// <summary>Writes the public keys to the data directory for users and tools on this machine.</summary>
     public static void Publish(EvidenceKeys keys, DataDirectory data)
     {
         data.Create();
         lock (PublishGate) PrivateFile.Write(data.EvidencePublicKeys, string.Concat(keys.PublicKeys.Select(k => k.Pem)));
     }
 
-    /// <summary>The stored ones, the first one first.</summary>
+    /// <summary>Returns the stored keys, oldest first.</summary>
     public static async Task<IReadOnlyList<EvidenceKey>> Read(SealedValues values, CancellationToken cancellationToken) =>
         [.. (await values.All(SealedKind.EvidenceKey, cancellationToken)).Select(row => Open(values, row))];
 
-    // An operator's own key signs. A host that has no other may have no installation's key either.
+    // An operator-supplied key takes precedence for signing. A server that uses one may have no installation key, and then no stored keys
+    // are loaded.
     private static async Task<EvidenceKeys> WithGiven(EvidenceKey given, SealedValues values, CancellationToken cancellationToken)
     {
         var keys = new EvidenceKeys([given]);
@@ -56,7 +57,7 @@ internal static class StoredEvidenceKeys
             using var made = former is null ? EvidenceKey.Create() : null;
             using var exported = SecretBuffer.Create(EvidenceKey.ExportLimit);
             exported.Shorten((former ?? made)!.Export(exported.GetSpan()));
-            // Of two hosts that store one at once, the second one looks again.
+            // If two servers append a key concurrently, only one succeeds; the other reads that key on the next iteration.
             await values.Append(SealedKind.EvidenceKey, exported.Memory, rows);
         }
     }

@@ -11,8 +11,8 @@ using Cavra.Actors.VaultIntegration.Servers;
 namespace Cavra.Actors.Silo.Evidence;
 
 /// <summary>
-/// Signs evidence with Vault's transit engine (<c>CAVRA_VAULT__TRANSIT_KEY</c>). It never falls back to the local key. It asks Vault for the latest
-/// key version each time, so a rotation takes effect at once on every server.
+/// Signs evidence with Vault's transit engine (<c>CAVRA_VAULT__TRANSIT_KEY</c>). It never falls back to the local key. It reads the latest
+/// key version from Vault each time, so a rotation takes effect immediately on every server.
 /// </summary>
 internal sealed class TransitEvidenceSigner(IVaultIdentity identity, string mount, string name, SiloStorage storage) : IEvidenceSigner
 {

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.Hooks;
 
-/// <summary>Hooks in memory, with their addresses.</summary>
+/// <summary>An in-memory cache of webhooks, indexed by the ID in their URL.</summary>
 internal sealed class HookDirectory(SiloStorage storage, TimeProvider time, ILogger<HookDirectory> log)
     : RegistryDirectory<StoredHook>(storage, s => s.Hooks, time, log), IHookDirectory
 {

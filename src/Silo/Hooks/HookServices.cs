@@ -5,15 +5,15 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Silo.Hooks;
 
-/// <summary>What a silo needs for hooks.</summary>
+/// <summary>Registers the services for webhooks.</summary>
 internal static class HookServices
 {
-    /// <summary>Adds it, for silos and for their clients.</summary>
+    /// <summary>Registers the webhook services that this server's role needs, on both silos and cluster clients.</summary>
     public static IServiceCollection AddHooks(this IServiceCollection services, SiloSettings settings)
     {
         ArgumentNullException.ThrowIfNull(settings);
         if (settings.Cluster.Role != ClusterRole.Client) services.AddHostedService<WaitingAlerts>();
-        // A silo of its own takes no deliveries.
+        // A server with only the silo role receives no webhook deliveries.
         if (settings.Cluster.Role == ClusterRole.Silo) return services;
         return services.AddHosted<IHookDirectory, HookDirectory>();
     }

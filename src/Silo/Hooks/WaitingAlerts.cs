@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo.Hooks;
 
 /// <summary>
-/// Wakes the hooks that have something to do without a delivery. The database says which: what waits there survives every host, and whichever silo
-/// looks first wakes them.
+/// Activates webhook grains that have pending work, such as queued alerts, without waiting for a delivery. The pending work is stored in
+/// the database, so it survives restarts and any silo can trigger it.
 /// </summary>
 internal sealed partial class WaitingAlerts(
     IGrainFactory grains, SiloStorage storage, HostListening listening, TimeProvider time, ILogger<WaitingAlerts> log)
@@ -34,7 +34,8 @@ internal sealed partial class WaitingAlerts(
         }
         catch (TypeLoadException)
         {
-            // It lives on a silo of the release before. A delivery through a host of this one moves it, and so does that silo's end.
+            // The grain is active on a silo of the previous release. It moves when a delivery arrives through an upgraded server, or when
+            // that silo stops.
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {

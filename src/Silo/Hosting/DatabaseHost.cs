@@ -6,10 +6,13 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cavra.Actors.Silo.Hosting;
 
-/// <summary>Holds the private PostgreSQL for the processes of a local cluster, any of which may be killed (<c>cavra cluster up</c>).</summary>
+/// <summary>
+/// Runs the private PostgreSQL for a local cluster (<c>cavra cluster up</c>) in its own process, so that any of the other processes can be
+/// killed.
+/// </summary>
 internal static class DatabaseHost
 {
-    /// <summary>Runs until the process is told to stop; <c>dev-NAME.json</c> says where the database is.</summary>
+    /// <summary>Runs until the process is stopped. Writes the database's connection details to <c>dev-NAME.json</c>.</summary>
     public static async Task RunAsync(ServerSettings settings, IConfiguration configuration)
     {
         settings.Data.Create();
@@ -17,7 +20,7 @@ internal static class DatabaseHost
         using var loggers = LogFiles.Open(settings, configuration);
         await using var storage = CavraSilo.OpenStorage(configuration, settings.Data.Root, settings.Host, TimeProvider.System, loggers);
         await storage.StartAsync(CancellationToken.None);
-        // No host has said where it is: whom the membership names was killed with the whole cluster.
+        // No server has written its dev file, so the whole cluster was killed and the membership entries are stale.
         if (!Directory.EnumerateFiles(settings.Data.Root, "dev*.json").Any()) await storage.ForgetSilos(CancellationToken.None);
         settings.CreateDevFile(address: "", storage.ConnectionString).Write(settings.DevFile);
         var builder = new HostApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });

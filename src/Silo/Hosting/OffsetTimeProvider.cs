@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Silo.Hosting;
 
-/// <summary>The system's clock, shifted (setting <c>CAVRA_CLOCK_OFFSET</c>); timers run at their usual pace.</summary>
+/// <summary>The system clock shifted by <c>CAVRA_CLOCK_OFFSET</c>. Timers are not affected by the offset.</summary>
 internal sealed class OffsetTimeProvider(TimeSpan offset) : TimeProvider
 {
     /// <inheritdoc/>

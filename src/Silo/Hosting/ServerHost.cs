@@ -105,7 +105,8 @@ public sealed partial class ServerHost : IAsyncDisposable
         }
 
         _needsStop = true;
-        // Clients must not find a server that is stopping. Register this only now, so that a failed start leaves another process's file alone.
+        // Delete the address file on shutdown so that clients do not find a stopping server. Register the callback only after a successful
+        // start, so that a failed start does not delete another process's file.
         App.Lifetime.ApplicationStopping.Register(() => File.Delete(_settings.DevFile));
     }
 

@@ -8,7 +8,7 @@ namespace Cavra.Actors.Silo.Hosts;
 /// <summary>Registers the host inventory.</summary>
 internal static class HostInventoryServices
 {
-    /// <summary>Adds the directory of hosts and its editor.</summary>
+    /// <summary>Adds the host directory and the host editor.</summary>
     public static IServiceCollection AddHostInventory(this IServiceCollection services) =>
         services.AddDirectory(s => s.Hosts).AddSingleton<HostEditor>();
 

@@ -7,7 +7,7 @@ using Cavra.Actors.Silo.Settings;
 
 namespace Cavra.Actors.Silo.Hosts;
 
-/// <summary>A source that is imported on a schedule: a URL, or a program that prints the file.</summary>
+/// <summary>A host inventory source that is imported on a schedule: a URL, or a program that prints the inventory file.</summary>
 public sealed record HostSource
 {
     private const int MaxSources = 100;
@@ -17,13 +17,12 @@ public sealed record HostSource
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
     };
 
-#pragma warning disable CS1591 // docs/guides/importing-hosts.md documents each field under the same name.
     public required string Name { get; init; }
     public required string Tenant { get; init; }
     public Uri? Url { get; init; }
     public ImmutableArray<string>? Program { get; init; }
 
-    /// <summary>A file whose text is sent as bearer token.</summary>
+    /// <summary>The path of a file that contains the bearer token for <see cref="Url"/>.</summary>
     public string? TokenFile { get; init; }
     public string Every { get; init; } = "15m";
     public HostFileFormat? Format { get; init; }
@@ -33,13 +32,12 @@ public sealed record HostSource
     public string? KeyCredential { get; init; }
     public bool Adopt { get; init; }
     public bool AllowMissing { get; init; }
-#pragma warning restore CS1591
 
-    /// <summary>The time between two imports.</summary>
+    /// <summary>The interval between imports, or zero if <see cref="Every"/> is invalid.</summary>
     internal TimeSpan Interval => DurationText.TryParse(Every, out var interval) ? interval : TimeSpan.Zero;
 
-    /// <summary>Reads the sources' file; none without one.</summary>
-    /// <exception cref="SettingException">It cannot be used.</exception>
+    /// <summary>Reads and validates the sources in a JSON file. Returns an empty array if <paramref name="path"/> is null.</summary>
+    /// <exception cref="SettingException">The file cannot be read or is invalid.</exception>
     internal static ImmutableArray<HostSource> Read(Setting setting, string? path)
     {
         if (path is null) return [];
@@ -73,7 +71,7 @@ public sealed record HostSource
         return Interval >= TimeSpan.FromSeconds(10) && Interval <= TimeSpan.FromDays(7) ? null : "must set 'every' to an interval from 10s to 7d";
     }
 
-    // An inventory decides where steps log in: nobody on the way may change it.
+    // The inventory determines which hosts steps log in to, so it must be protected from tampering in transit.
     private static bool IsPrivate(Uri url)
     {
         if (!url.IsAbsoluteUri) return false;

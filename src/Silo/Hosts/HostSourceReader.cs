@@ -6,8 +6,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Cavra.Actors.Silo.Hosts;
 
 /// <summary>
-/// Fetches a source's file, bounded in size and time. There is no shell and no redirect, and a program gets nothing of this process' environment but
-/// the search path.
+/// Fetches a source's inventory file, with a size limit and a timeout. Redirects are not followed. Programs run without a shell and inherit
+/// only <c>PATH</c> from the environment.
 /// </summary>
 internal sealed class HostSourceReader(HttpClient http)
 {
@@ -19,8 +19,8 @@ internal sealed class HostSourceReader(HttpClient http)
         .AddHttpClient<HostSourceReader>(client => (client.Timeout, client.MaxResponseContentBufferSize) = (Longest, HostFile.MaxBytes))
         .ConfigurePrimaryHttpMessageHandler(() => new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false });
 
-    /// <summary>The file's bytes.</summary>
-    /// <exception cref="HostSourceException">It could not be had.</exception>
+    /// <summary>Returns the contents of the source's inventory file.</summary>
+    /// <exception cref="HostSourceException">The download or the program failed.</exception>
     public async Task<byte[]> Read(HostSource source, CancellationToken cancellationToken)
     {
         try
@@ -42,7 +42,7 @@ internal sealed class HostSourceReader(HttpClient http)
     private async Task<byte[]> Fetch(Uri url, string? tokenFile, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, url);
-        // Read each time: tokens are rotated in place.
+        // Read the token file for every request, because tokens are rotated in place.
         var token = tokenFile is null ? null : await File.ReadAllTextAsync(tokenFile, Encoding.UTF8, cancellationToken);
         if (token is not null) request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", token.Trim());
         using var response = await http.SendAsync(request, cancellationToken);
@@ -95,5 +95,5 @@ internal sealed class HostSourceReader(HttpClient http)
     }
 }
 
-/// <summary>A source that could not be read; the message says why.</summary>
+/// <summary>Thrown when a host inventory source cannot be read.</summary>
 internal sealed class HostSourceException(string message) : Exception(message);

@@ -7,14 +7,14 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo.Hosts;
 
 /// <summary>
-/// Imports the configured sources on their schedule, one after the other. After a failure the inventory stays as it is until the next time. Several
-/// silos may import the same source: an import that changes nothing stores nothing.
+/// Imports the configured host sources on their schedules, one at a time. A failed import leaves the inventory unchanged until the next
+/// import. Several silos can safely import the same source, because an import without changes writes nothing.
 /// </summary>
 internal sealed partial class HostSources(
     ImmutableArray<HostSource> sources, HostSourceReader reader, HostEditor editor, TimeProvider time, ILogger<HostSources> log)
     : BackgroundService
 {
-    /// <summary>Imports a source; whether it was taken.</summary>
+    /// <summary>Imports the hosts of one source. Returns false if the import was rejected or failed.</summary>
     internal async Task<bool> Import(HostSource source, CancellationToken cancellationToken)
     {
         try

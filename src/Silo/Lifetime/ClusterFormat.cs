@@ -4,7 +4,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.Lifetime;
 
-/// <summary>The cluster's format level: looked after until it is the newest that this release knows, and read from memory from then on.</summary>
+/// <summary>
+/// Tracks the cluster's format level. Polls the database until the level is the newest that this release supports, then serves the level
+/// from memory.
+/// </summary>
 internal sealed partial class ClusterFormat(SiloStorage storage, SiloSettings settings, TimeProvider time, ILogger<ClusterFormat> log)
     : StoredDirectory(time, log), IClusterFormat
 {
@@ -20,10 +23,10 @@ internal sealed partial class ClusterFormat(SiloStorage storage, SiloSettings se
         if (_level >= FormatLevel.Newest) return false;
         var stored = await storage.Storage.FormatLevels.Read(cancellationToken);
         var isAlone = !settings.Cluster.IsShared;
-        // Connections of the host that this one replaces may still be closing.
+        // A single server ignores other server members: the connections of the server that it replaces may still be closing.
         var members = (await Members(cancellationToken)).Where(m => !isAlone || m.Kind != "host").ToList();
         var known = stored == 0 ? FormatLevel.Newest : members.Select(m => m.Format).Append(FormatLevel.Newest).Min();
-        // Hosts that lost their connections when the server ended come back soon.
+        // Servers that lost their connections when the database stopped will reconnect soon, so wait for them before raising the level.
         var settled = isAlone ? TimeSpan.Zero : settings.Cluster.DeadAfter * 3;
         if (known > stored) stored = await storage.Storage.FormatLevels.Rise(known, settled, cancellationToken);
         if (stored == _level) return false;

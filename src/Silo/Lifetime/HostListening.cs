@@ -1,13 +1,14 @@
 namespace Cavra.Actors.Silo.Lifetime;
 
-/// <summary>Says when workers can reach this host: only from then on does their silence mean anything.</summary>
+/// <summary>
+/// Signals that this server is listening. Until then workers cannot connect, so a missing heartbeat does not mean that a worker is lost.
+/// </summary>
 public sealed class HostListening
 {
     private readonly TaskCompletionSource _since = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Completes once the host listens.</summary>
+    /// <summary>Completes when the server starts listening.</summary>
     public Task Since => _since.Task;
 
-    /// <summary>The host listens.</summary>
     public void Begin() => _since.TrySetResult();
 }

@@ -6,8 +6,9 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo.Lifetime;
 
 /// <summary>
-/// Sweeps once, in the background, when the host listens: whatever lived when the last host ended is looked at again. A session that wakes gives its
-/// worker a grace to come back, and ten thousand of them take longer to wake than that grace lasts, so none is woken before workers can come.
+/// Runs one background recovery sweep after the server starts listening, to reactivate everything that was active when the previous server
+/// stopped. A reactivated session gives its worker a grace period to reconnect, and reactivating 10,000 sessions takes longer than that
+/// period. The sweep therefore waits until workers can connect.
 /// </summary>
 internal sealed partial class RecoveryStarter(
     IGrainFactory grains,
@@ -17,7 +18,7 @@ internal sealed partial class RecoveryStarter(
     ILogger<RecoveryStarter> log
 ) : BackgroundService
 {
-    // For a silo without an edge of its own, which nobody tells anything.
+    // Fallback for a silo that has no API listener and so never receives the listening signal.
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(5);
 
@@ -39,7 +40,7 @@ internal sealed partial class RecoveryStarter(
             }
             catch (TimeoutException)
             {
-                // A long sweep goes on by itself.
+                // The call timed out, but the sweep continues in the grain.
                 return;
             }
             catch (Exception e) when (!stoppingToken.IsCancellationRequested)

@@ -4,12 +4,13 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo.Lifetime;
 
 /// <summary>
-/// Gives Orleans the reminders that earlier releases kept in a table of their own, before the grains start. Each is written there first and then
-/// taken away here: an interrupted start goes on where it was, and one that comes twice does no harm.
+/// Migrates reminders from the legacy table of earlier releases to the Orleans reminder table, before the grains start. Each reminder is
+/// written to Orleans before it is deleted from the legacy table, so an interrupted migration resumes at the next start. Migrating a
+/// reminder twice is harmless.
 /// </summary>
 internal sealed partial class ReminderMove(SiloStorage storage, IReminderTable table, TimeProvider time, ILogger<ReminderMove> log) : IHostedService
 {
-    // The host listens only after the last one.
+    // Migrate in parallel, because the server starts listening only after the last reminder.
     private const int AtOnce = 8;
 
     public async Task StartAsync(CancellationToken cancellationToken)
@@ -35,7 +36,7 @@ internal sealed partial class ReminderMove(SiloStorage storage, IReminderTable t
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-    // Of a tick that was missed Orleans waits for the next one, which may be a day away.
+    // If a tick is in the past, Orleans waits for the next tick, which can be a day away. Schedule overdue reminders 10 seconds from now.
     private DateTime Soonest(DateTime due)
     {
         var soon = time.GetUtcNow().UtcDateTime.AddSeconds(10);

@@ -13,7 +13,8 @@ using Npgsql;
 namespace Cavra.Actors.Silo.Lifetime;
 
 /// <summary>
-/// Opens the database before the grains start and closes it after they ended: a configured one, or a private PostgreSQL under the data directory.
+/// Opens the database before the grains start and closes it after they stop. Uses the configured database, or else a private PostgreSQL
+/// server in the data directory.
 /// </summary>
 public sealed class SiloStorage(SiloSettings settings, SiloPlace place, TimeProvider time, ILoggerFactory loggers, Meter? meter = null)
     : IHostedService,
@@ -24,33 +25,37 @@ public sealed class SiloStorage(SiloSettings settings, SiloPlace place, TimeProv
     private InstallationSecrets? _secrets;
     private Task? _opening;
 
-    /// <summary>The open storage.</summary>
-    /// <exception cref="InvalidOperationException">The host has not started.</exception>
+    /// <summary>The open database. Blocks while the database is still opening.</summary>
+    /// <exception cref="InvalidOperationException">The server has not started.</exception>
     public PostgresStorage Storage =>
         _storage ?? Opened() ?? throw new InvalidOperationException("The database is not open yet because the server has not started.");
 
-    /// <summary>What was stored and readers are to be told.</summary>
+    /// <summary>The queue of committed changes that have not been published to readers yet.</summary>
     public ChangeOutbox Changes { get; } = new();
 
-    /// <summary>The secrets that all hosts of the installation share.</summary>
+    /// <summary>The secrets that all servers of the installation share.</summary>
     public InstallationSecrets Secrets => Storage is not null && _secrets is { } secrets ? secrets
         : throw new InvalidOperationException("This server runs only the database.");
 
-    /// <summary>Connection string for people and tools on this machine (dev.json).</summary>
+    /// <summary>The connection string for users and tools on this machine, as published in <c>dev.json</c>.</summary>
     public string ConnectionString => _cluster?.OwnerConnectionString ?? settings.Database ?? "";
 
-    /// <summary>Opens the database while the host is put together: the first service that needs it waits here.</summary>
+    /// <summary>
+    /// Starts opening the database in the background while the server is being built. The first service that needs the database waits for
+    /// it.
+    /// </summary>
     public void Begin() => _opening = Task.Run(() => Open(CancellationToken.None));
 
     /// <inheritdoc/>
     public Task StartAsync(CancellationToken cancellationToken) => _opening ??= Open(cancellationToken);
 
     /// <summary>
-    /// Empties the membership in a private database, when nobody whom it names can run: a silo that joins would wait for each of them.
+    /// Clears the Orleans membership table of a private database. Call this only when no listed silo can be running. Otherwise, a joining
+    /// silo would wait for each stale entry.
     /// </summary>
     public async Task ForgetSilos(CancellationToken cancellationToken)
     {
-        // Another may have silos of clusters that this machine knows nothing of.
+        // An external database may list silos of clusters that this machine does not know about.
         if (_cluster is null) return;
         await using var connection = new NpgsqlConnection(Storage.WriterConnectionString);
         await connection.OpenAsync(cancellationToken);
@@ -128,7 +133,7 @@ public sealed class SiloStorage(SiloSettings settings, SiloPlace place, TimeProv
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        // The caller that waited for it got its failure.
+        // Suppress a failure to open: the caller that awaited the task has already received it.
         if (_opening is { } opening) await opening.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (Interlocked.Exchange(ref _storage, null) is { } storage) await storage.DisposeAsync();
         if (Interlocked.Exchange(ref _cluster, null) is { } cluster) await cluster.DisposeAsync();
@@ -136,7 +141,5 @@ public sealed class SiloStorage(SiloSettings settings, SiloPlace place, TimeProv
     }
 }
 
-/// <summary>Where the silo keeps its files.</summary>
-/// <param name="DataDirectory">The installation's data directory.</param>
-/// <param name="Host">The name of this process.</param>
+/// <summary>The data directory and name of a silo process.</summary>
 public sealed record SiloPlace(string DataDirectory, string Host = "host");

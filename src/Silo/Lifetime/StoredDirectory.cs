@@ -4,20 +4,19 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo.Lifetime;
 
 /// <summary>
-/// Rows of the database in memory: read at the start, after every change made through this process, and every few seconds for those made through
-/// another. While they cannot be read, those read before stay in use.
+/// An in-memory cache of database rows. It refreshes at startup, after each change made through this process, and every few seconds to pick
+/// up changes from other processes. If a refresh fails, the previously loaded rows stay in use.
 /// </summary>
 internal abstract partial class StoredDirectory(TimeProvider time, ILogger log) : BackgroundService
 {
     private readonly SemaphoreSlim _reading = new(1, 1);
 
-    /// <summary>The process' clock.</summary>
     protected TimeProvider Time { get; } = time;
 
-    /// <summary>How soon a change that was made through another process is known here.</summary>
+    /// <summary>How often the cache polls for changes made through other processes.</summary>
     protected virtual TimeSpan Interval => TimeSpan.FromSeconds(5);
 
-    /// <summary>Reads what has changed. One reads at a time; a caller finds what was stored before its call.</summary>
+    /// <summary>Reloads changed rows. Refreshes run one at a time, and the caller sees everything that was stored before its call.</summary>
     public async Task Refresh(CancellationToken cancellationToken)
     {
         bool hasChanged;
@@ -48,13 +47,13 @@ internal abstract partial class StoredDirectory(TimeProvider time, ILogger log) 
         base.Dispose();
     }
 
-    /// <summary>Takes over what is stored; whether it differs from what was known.</summary>
+    /// <summary>Loads the stored rows into the cache. Returns true if the cached data changed.</summary>
     protected abstract Task<bool> Read(CancellationToken cancellationToken);
 
-    /// <summary>Tells others of a change.</summary>
+    /// <summary>Called after a refresh that changed the cached data.</summary>
     protected virtual void Changed() { }
 
-    /// <summary>Writes what was gathered since the last time.</summary>
+    /// <summary>Saves data that was buffered since the previous periodic refresh.</summary>
     protected virtual Task Write(CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <inheritdoc/>

@@ -8,10 +8,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Silo.Notifications;
 
-/// <summary>Looks up what an approval would let run, when the message about it is sent: the outbox holds no command.</summary>
+/// <summary>Loads the steps and commands of an approval when its notification is sent. The outbox does not store commands.</summary>
 internal static class ApprovalDetails
 {
-    /// <summary>The details; null for other events, and for an approval that was decided meanwhile.</summary>
+    /// <summary>Returns the approval's details, or null if the event is not about an approval or the approval is no longer open.</summary>
     public static async Task<NoticeDetails?> Of(IApprovalStore approvals, IApprovalReader reader, JsonElement payload, DateTimeOffset now)
     {
         if (!payload.TryGetProperty("approval_id", out var id) || id.GetString() is not { } approval) return null;

@@ -4,13 +4,14 @@ using Cavra.Actors.Redaction;
 namespace Cavra.Actors.Silo.Notifications;
 
 /// <summary>
-/// Masks secrets in all that connectors are told, as in output: a chat or a ticket has more readers than the run, and keeps what it was told.
+/// Masks secrets in outgoing notifications, with the same rules as for step output. A chat or ticket has more readers than the run and
+/// retains its messages.
 /// </summary>
 internal sealed class NoticeRedaction(RedactionRules rules) : IDisposable
 {
     private readonly Redactor _redactor = new(rules);
 
-    /// <summary>The notice without them.</summary>
+    /// <summary>Returns a copy of the notice with secrets masked.</summary>
     public Notice Of(Notice notice) =>
         notice with { Payload = _redactor.Json(notice.Payload), Details = notice.Details is { } shown ? Of(shown) : null };
 

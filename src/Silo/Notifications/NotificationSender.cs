@@ -10,8 +10,9 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo.Notifications;
 
 /// <summary>
-/// Sends the outbox. A loop per connector, so that an endpoint that is away delays nobody else; at least once: the row says
-/// delivered only after the endpoint took it, and a host that dies in between sends it again under the same id.
+/// Delivers notifications from the outbox, with one loop per provider so that an unavailable endpoint does not delay the others. Delivery
+/// is at least once: a row is marked delivered only after the endpoint accepts it. If the server dies in between, the notification is sent
+/// again with the same ID.
 /// </summary>
 internal sealed partial class NotificationSender(
     NotificationSettings settings,
@@ -30,10 +31,15 @@ internal sealed partial class NotificationSender(
     private static readonly TimeSpan Outage = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
 
-    // An endpoint that asks for rest again and again is told no older news than this.
+    // Rate-limited and deferred notifications are retried regardless of the attempt limit, but only until they are this old.
     private static readonly TimeSpan Stale = TimeSpan.FromDays(1);
 
-    /// <summary>The wait after the n-th failed attempt (1, 2, ...): doubled each time, between half and all of it by chance.</summary>
+    /// <summary>
+    /// Returns the delay after a failed attempt: exponential backoff with jitter (50% to 100%), but at least the delay that the endpoint
+    /// requested. The result never exceeds <see cref="LongestWait"/>.
+    /// </summary>
+    /// <param name="attempt">The number of the failed attempt, starting at 1.</param>
+    /// <param name="chance">A random number from 0 to 1.</param>
     internal static TimeSpan WaitAfter(int attempt, TimeSpan first, TimeSpan? asked, double chance)
     {
         var wait = RetryDelay.ApplyJitter(RetryDelay.Calculate(attempt, first, LongestWait), chance);
@@ -41,8 +47,8 @@ internal sealed partial class NotificationSender(
     }
 
     /// <summary>
-    /// The wait after the n-th attempt at a mail that the server wants to see again later: greylists let it pass after one to some minutes, and an
-    /// alert is no use after hours.
+    /// Returns the delay before retrying an email that the mail server deferred. Greylisting accepts a retry after a few minutes, and an
+    /// alert is useless after hours.
     /// </summary>
     internal static TimeSpan Deferral(int attempt) => TimeSpan.FromMinutes(attempt switch
     {
@@ -59,7 +65,7 @@ internal sealed partial class NotificationSender(
             var link = await address.Known.WaitAsync(stoppingToken);
             var installation = await Installation(stoppingToken);
             await DeadLetterOrphans();
-            // Connectors with the same address of a kind that has a pace tell the same channel.
+            // If a provider kind is rate-limited, providers with the same URL post to the same channel and share one limit.
             var paces = settings.Told.ToLookup(c => Interval(c) > TimeSpan.Zero ? c.Url.AbsoluteUri : c.Name, StringComparer.Ordinal);
             await Task.WhenAll(paces.SelectMany(channel =>
             {
@@ -69,7 +75,7 @@ internal sealed partial class NotificationSender(
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
         {
-            // What was on its way is due again at the next start.
+            // Notifications that were in flight become due again at the next start.
         }
     }
 
@@ -99,7 +105,7 @@ internal sealed partial class NotificationSender(
         }
         catch (StoreUnavailableException)
         {
-            // The next start will do.
+            // The next start will try again.
         }
     }
 
@@ -111,7 +117,8 @@ internal sealed partial class NotificationSender(
     )
     {
         var kind = connector.Kind;
-        // The claim outlives the attempt and the note of its end; a dead sender's claims are due again after it.
+        // The claim must outlast the attempt and the recording of its result. If this server dies, its notifications become due again when
+        // the claim expires.
         var claimFor = ConnectorClient.BoundOf(connector, settings.Timeout) + TimeSpan.FromSeconds(5);
         var under = new HashSet<Task>();
         while (true)
@@ -147,11 +154,11 @@ internal sealed partial class NotificationSender(
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // Due again when the claim ends.
+            // The notification becomes due again when its claim expires.
         }
         catch (Exception e)
         {
-            // Not noted: due again when the claim ends.
+            // The result was not recorded, so the notification becomes due again when its claim expires.
             LogNotNoted(e, due.Id, connector.Name);
         }
     }
@@ -212,7 +219,7 @@ internal sealed partial class NotificationSender(
         else LogAgain(due.Id, connector.Name, tries, outcome.Error);
     }
 
-    /// <summary>Who tells: where its console is, and which installation it is.</summary>
+    /// <summary>Identifies the sending installation in a notification: the console's base URL and the installation ID.</summary>
     private sealed record Teller(string Link, string Installation);
 
     [LoggerMessage(

@@ -10,7 +10,6 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.Notifications;
 
-/// <summary>Registers notifications.</summary>
 internal static class NotificationServices
 {
     /// <summary>Adds the services that render notifications.</summary>
@@ -20,7 +19,7 @@ internal static class NotificationServices
         return services.AddSingleton(new PublicAddress(settings.PublicUrl)).AddSingleton<NoticeRedaction>();
     }
 
-    /// <summary>Adds the background service that sends the outbox.</summary>
+    /// <summary>Adds the background service that delivers notifications from the outbox.</summary>
     public static IServiceCollection AddNotificationSender(this IServiceCollection services, NotificationSettings settings) => services
         .AddConnectorClient(nameof(NotificationSender), settings, settings.Timeout)
         .AddHostedService(s => new NotificationSender(

@@ -6,45 +6,45 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.Silo.Notifications;
 
-/// <summary>Whom notifications go to, and how hard they are tried (section <c>Connectors</c>).</summary>
+/// <summary>The notification providers and retry settings, from the <c>Connectors</c> configuration section.</summary>
 public sealed record NotificationSettings
 {
-    /// <summary>The connectors.</summary>
+    /// <summary>All configured notification providers, including disabled ones.</summary>
     public ImmutableArray<ConnectorSettings> Connectors { get; init; } = [];
 
-    /// <summary>Targets on inner networks that connectors may reach, <c>host:port</c>.</summary>
+    /// <summary>The <c>host:port</c> targets on private networks that providers may connect to.</summary>
     public ImmutableArray<string> AllowPrivate { get; init; } = [];
 
-    /// <summary>Bound of one attempt.</summary>
+    /// <summary>The timeout of one delivery attempt.</summary>
     public TimeSpan Timeout { get; init; }
 
-    /// <summary>Attempts before a notification is dead.</summary>
+    /// <summary>The number of delivery attempts before a notification becomes a dead letter.</summary>
     public int Attempts { get; init; }
 
-    /// <summary>Wait after the first failed attempt.</summary>
+    /// <summary>The delay after the first failed attempt.</summary>
     public TimeSpan Backoff { get; init; }
 
-    /// <summary>Notifications on their way at once, per connector.</summary>
+    /// <summary>The maximum number of concurrent deliveries per provider.</summary>
     public int Concurrency { get; init; }
 
-    /// <summary>Where links begin, if configured.</summary>
+    /// <summary>The base URL for links in notifications, or null if it is not configured.</summary>
     public Uri? PublicUrl { get; init; }
 
     /// <summary>
-    /// By which receivers tell this installation from others: the configured address, else an id that its hosts share. A copy of the database has the
-    /// same id, and should have an address of its own.
+    /// Returns the value that identifies this installation to receivers: the host and port of the public URL, or else an ID that all its
+    /// servers share. A copy of the database has the same ID, so configure a different public URL for the copy.
     /// </summary>
     public async Task<string> Installation(INotificationStore store) => PublicUrl?.Authority ?? await store.InstallationId();
 
-    /// <summary>Connectors that are told of events.</summary>
+    /// <summary>The enabled providers that subscribe to at least one event type.</summary>
     public IEnumerable<ConnectorSettings> Told => Connectors.Where(c => c.Enabled && !c.Events.IsEmpty);
 
-    /// <summary>Which of them take which event.</summary>
+    /// <summary>Builds the map from each event type to the providers that subscribe to it.</summary>
     public NoticeRouting Routing() =>
         new(NoticeTypes.All.ToImmutableDictionary(e => e, e => Told.Where(c => c.Events.Contains(e)).Select(c => c.Name).ToImmutableArray()));
 
-    /// <summary>Reads them.</summary>
-    /// <exception cref="SettingException">One of them is wrong.</exception>
+    /// <summary>Reads and validates the notification settings.</summary>
+    /// <exception cref="SettingException">A setting is invalid.</exception>
     public static NotificationSettings Read(IConfiguration configuration, Func<string, string?> variable)
     {
         try

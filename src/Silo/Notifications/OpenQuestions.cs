@@ -3,13 +3,16 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Silo.Notifications;
 
-/// <summary>Whether a manual step's question is still open when its reminder is due: reminders are written with the question.</summary>
+/// <summary>
+/// Checks whether a manual step's question is still open when its reminder is due. Reminders are queued together with the question, so the
+/// question may have been answered since.
+/// </summary>
 internal static class OpenQuestions
 {
-    // Beside an open question little else happens to a run; with more, one reminder too many is the smaller harm.
+    // A session records few events while a question is open. Beyond this limit, an unnecessary reminder is better than a missing one.
     private const int MostEvents = 200;
 
-    /// <summary>Whether the run has not moved since the pause with which it asked.</summary>
+    /// <summary>Returns true if the session has had no state transition since it paused for the question.</summary>
     public static async Task<bool> IsOpen(ISessionReader sessions, TenantId tenant, JsonElement payload, CancellationToken cancellationToken)
     {
         var session = new SessionId(payload.GetProperty("session_id").GetInt64());

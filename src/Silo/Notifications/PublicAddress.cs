@@ -1,21 +1,23 @@
 namespace Cavra.Actors.Silo.Notifications;
 
 /// <summary>
-/// Where people reach the console: configured, or known once the API listens. Nothing is sent before, or its link would lead nowhere.
+/// The console's public URL: the configured one, or else the API's address once it is listening. Notifications wait for this URL, because
+/// their links would otherwise be broken.
 /// </summary>
 public sealed class PublicAddress
 {
     private readonly TaskCompletionSource<string> _known = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <param name="configured">The configured one; it wins.</param>
+    /// <summary>Creates the provider.</summary>
+    /// <param name="configured">The configured URL, which takes precedence over the API's address.</param>
     public PublicAddress(Uri? configured)
     {
         if (configured is not null) Set(configured.ToString());
     }
 
-    /// <summary>Completes with the address, without a slash at its end.</summary>
+    /// <summary>Completes with the URL, without a trailing slash.</summary>
     public Task<string> Known => _known.Task;
 
-    /// <summary>Says where the API listens; the first word counts.</summary>
+    /// <summary>Sets the URL, unless it has already been set.</summary>
     public void Set(string address) => _known.TrySetResult(address.TrimEnd('/'));
 }

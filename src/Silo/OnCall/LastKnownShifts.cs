@@ -2,13 +2,15 @@ using Cavra.Actors.Domain.OnCall;
 
 namespace Cavra.Actors.Silo.OnCall;
 
-/// <summary>What a source answered last, for a host that starts while it is silent.</summary>
+/// <summary>The shifts from a source's last successful response. A server uses them if it starts while the source is unavailable.</summary>
 internal sealed record KnownShifts(DateTimeOffset ReadAt, ImmutableArray<OnCallShift> Shifts);
 
-/// <summary>Files with them in the data directory. Without one nobody is on call until the source answers.</summary>
+/// <summary>
+/// Stores the last known on-call shifts in files in the data directory. Without a file, no one is on call until the source responds.
+/// </summary>
 internal sealed class LastKnownShifts(string folder)
 {
-    /// <summary>What was stored; null when nothing can be read.</summary>
+    /// <summary>Returns the stored shifts, or null if the file is missing or unreadable.</summary>
     public KnownShifts? Load(OnCallSource source)
     {
         try
@@ -21,7 +23,7 @@ internal sealed class LastKnownShifts(string folder)
         }
     }
 
-    /// <summary>Stores it, whole or not at all. A full disk changes nothing for those who are on call now.</summary>
+    /// <summary>Saves the shifts atomically. Write errors are ignored, so a full disk does not affect who is on call now.</summary>
     public void Save(OnCallSource source, KnownShifts known)
     {
         try
@@ -33,11 +35,11 @@ internal sealed class LastKnownShifts(string folder)
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Read again in a minute, and stored then.
+            // The schedule is fetched and saved again in a minute.
         }
     }
 
-    // Tenants have free names.
+    // Escape the tenant name, because it can contain any character.
     private string FileOf(OnCallSource source) =>
         Path.Combine(folder, $"{Uri.EscapeDataString(source.Tenant)} {source.Name} {Uri.EscapeDataString(source.PagerDuty!.Id)}.json");
 }

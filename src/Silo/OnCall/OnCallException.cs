@@ -1,4 +1,4 @@
 namespace Cavra.Actors.Silo.OnCall;
 
-/// <summary>A schedule cannot be read; the message says why.</summary>
+/// <summary>Thrown when an on-call schedule cannot be read.</summary>
 internal sealed class OnCallException(string message) : Exception(message);

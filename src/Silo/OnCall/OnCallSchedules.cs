@@ -12,8 +12,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo.OnCall;
 
 /// <summary>
-/// Keeps the schedules in memory. The file is read again when it changes, PagerDuty each minute and for a week ahead. What cannot be read leaves the
-/// last known schedule in force, also over a restart, and says so.
+/// Caches the on-call schedules. Reloads the file when it changes, and fetches the next week of shifts from PagerDuty every minute. If a
+/// source cannot be read, the problem is reported and the last known schedule stays active, even across a restart.
 /// </summary>
 internal sealed partial class OnCallSchedules(
     SiloSettings settings, SiloPlace place, WallClock clock, HostListening listening, PagerDutySchedules pagerDuty, IServiceProvider services,
@@ -71,7 +71,7 @@ internal sealed partial class OnCallSchedules(
         await base.StartAsync(cancellationToken);
     }
 
-    /// <summary>Reads all that is due.</summary>
+    /// <summary>Reloads the on-call file if it has changed, and fetches all PagerDuty schedules.</summary>
     internal async Task Refresh(CancellationToken cancellationToken)
     {
         try
@@ -92,7 +92,7 @@ internal sealed partial class OnCallSchedules(
     public override async Task Look(CancellationToken cancellationToken)
     {
         await Refresh(cancellationToken);
-        // The directory is loaded by then.
+        // Wait until the server is listening, because the subject directory has been loaded by then.
         await listening.Since.WaitAsync(cancellationToken);
         foreach (var known in _known.Where(k => !k.IsTenantChecked))
         {
@@ -106,10 +106,13 @@ internal sealed partial class OnCallSchedules(
         if (isFirst) LogFile(settings.OnCall!, error.Message);
     }
 
-    // Resolved late because the directory depends on this service.
+    // Resolve the subject directory lazily, because it depends on this service.
     private bool HasPeople(string tenant) => !services.GetRequiredService<ISubjectDirectory>().Subjects(new(tenant)).IsEmpty;
 
-    /// <summary>Reports schedules whose tenant differs only in case, unless that tenant exists. They put nobody on call.</summary>
+    /// <summary>
+    /// Reports schedules whose tenant name differs from this tenant only in case, unless a tenant with that spelling exists. Such schedules
+    /// put no one on call.
+    /// </summary>
     private IEnumerable<OnCallNow> FindMisspelled(TenantId tenant) => _known.Select(k => k.Source)
         .Where(s => s.Tenant != tenant.Value && s.Tenant.Equals(tenant.Value, StringComparison.OrdinalIgnoreCase) && !HasPeople(s.Tenant))
         .Where(s => !_known.Any(k => (k.Source.Tenant, k.Source.Name) == (tenant.Value, s.Name)))
@@ -128,7 +131,7 @@ internal sealed partial class OnCallSchedules(
         }
         catch (OnCallException e)
         {
-            // PagerDuty has just said that nobody is on call, so older shifts must not stay in force.
+            // PagerDuty has just reported that no one is on call, so the older shifts must not stay active.
             (known.Shifts, known.ReadAt) = ([], now);
             _kept.Save(known.Source, new(now, []));
             throw new OnCallException(
@@ -174,7 +177,9 @@ internal sealed partial class OnCallSchedules(
         return _kept.Load(source) is { } last ? new(source) { Shifts = last.Shifts, ReadAt = last.ReadAt } : new(source);
     }
 
-    /// <summary>Plans name who may decide: they are made anew when others are on call.</summary>
+    /// <summary>
+    /// Increments the version when the on-call users change. Plans list the eligible approvers, so they must then be recompiled.
+    /// </summary>
     private void NotePeople()
     {
         var now = clock.Time.GetUtcNow();
@@ -204,7 +209,7 @@ internal sealed partial class OnCallSchedules(
     )]
     private partial void LogUnknownTenant(string schedule, string tenantId, string path);
 
-    /// <summary>A schedule as it was read last.</summary>
+    /// <summary>An on-call schedule with the result of its most recent read.</summary>
     private sealed class Known(OnCallSource source)
     {
         public OnCallSource Source { get; } = source;

@@ -6,10 +6,9 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Silo.OnCall;
 
-/// <summary>Registers on-call schedules.</summary>
 internal static class OnCallServices
 {
-    /// <summary>Adds the schedules and their PagerDuty client.</summary>
+    /// <summary>Adds the on-call schedule service and its PagerDuty client.</summary>
     public static IServiceCollection AddOnCall(this IServiceCollection services, SiloSettings settings)
     {
         PagerDutySchedules.AddHttpClient(services, new EgressGuard(settings.Notifications.AllowPrivate));

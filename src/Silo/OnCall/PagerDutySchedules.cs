@@ -6,7 +6,9 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Silo.OnCall;
 
-/// <summary>Reads shifts from PagerDuty's REST API, bounded in size, pages and time, without redirects.</summary>
+/// <summary>
+/// Reads shifts from PagerDuty's REST API. Response size, page count and request time are limited, and redirects are not followed.
+/// </summary>
 internal sealed class PagerDutySchedules(HttpClient http)
 {
     private const int PageSize = 100;
@@ -37,7 +39,7 @@ internal sealed class PagerDutySchedules(HttpClient http)
             var query = $"/oncalls?schedule_ids[]={Uri.EscapeDataString(source.Id)}&include[]=users"
                 + $"&limit={PageSize}&offset={page * PageSize}&{FormatRange(since, until)}";
             using var answer = await GetAsync(source, query, cancellationToken);
-            // A schedule in several escalation policies has each shift as often.
+            // PagerDuty repeats a shift for each escalation policy that uses the schedule. The set removes the duplicates.
             foreach (var item in answer.RootElement.GetProperty("oncalls").EnumerateArray())
                 shifts.Add(ReadShift(item, item.GetProperty("user"), source, since));
             var isLast = !answer.RootElement.TryGetProperty("more", out var more) || more.ValueKind != JsonValueKind.True;
@@ -89,7 +91,7 @@ internal sealed class PagerDutySchedules(HttpClient http)
 
     private async Task<JsonDocument> GetAsync(PagerDutySource source, string path, CancellationToken cancellationToken)
     {
-        // Read each time: keys are rotated in place.
+        // Read the token file for every request, because API keys are rotated in place.
         var token = (await File.ReadAllTextAsync(source.TokenFile, Encoding.UTF8, cancellationToken)).Trim();
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(source.Url, path));
         request.Headers.Accept.Add(MediaTypeWithQualityHeaderValue.Parse("application/vnd.pagerduty+json;version=2"));
@@ -100,7 +102,9 @@ internal sealed class PagerDutySchedules(HttpClient http)
             : throw new OnCallException($"PagerDuty returned HTTP {(int)response.StatusCode}");
     }
 
-    /// <summary>Without a start somebody is always on call, without an end until further notice.</summary>
+    /// <summary>
+    /// Parses a shift. An entry without a start time is permanently on call, and an entry without an end time lasts indefinitely.
+    /// </summary>
     private static OnCallShift ReadShift(JsonElement item, JsonElement user, PagerDutySource source, DateTimeOffset since)
     {
         var address = user.TryGetProperty("email", out var email) ? email.GetString() : null;

@@ -10,13 +10,13 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo.Policies;
 
 /// <summary>
-/// Brings what the tenants' admins accepted into force on this host, within seconds wherever it was accepted. One that cannot be read changes
-/// nothing; where no earlier one is known, nothing is allowed until it can be read.
+/// Activates each tenant's accepted policy on this server within seconds, regardless of which server accepted it. If a policy is invalid,
+/// the previous policy stays active. If there is no previous policy, all steps are denied until the policy is valid.
 /// </summary>
 internal sealed partial class AcceptedPolicies(SiloStorage storage, PolicyDataSource policy, TimeProvider time, ILogger<AcceptedPolicies> log)
     : RegistryDirectory<AcceptedPolicy>(storage, s => s.Policies, time, log)
 {
-    /// <summary>How denials name the text.</summary>
+    /// <summary>The name by which denial messages refer to the policy text.</summary>
     private const string Source = "the accepted policy";
 
     private readonly ILogger _log = log;

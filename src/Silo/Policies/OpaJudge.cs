@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo.Policies;
 
 /// <summary>
-/// Asks an Open Policy Agent over its REST API (<c>POST /v1/data/cavra/policy/decision</c>, setting <c>CAVRA_OPA__URL</c>). The path is a constant:
-/// nothing that a tenant or a runbook says comes into it. Whatever is not a clear answer in time is a denial.
+/// Queries Open Policy Agent over its REST API (<c>POST /v1/data/cavra/policy/decision</c> at <c>CAVRA_OPA__URL</c>). The path is constant,
+/// so it never contains tenant or runbook input. Fails closed: a missing, invalid or late response is a denial.
 /// </summary>
 internal sealed partial class OpaJudge : IPolicyJudge, IDisposable
 {
@@ -43,7 +43,7 @@ internal sealed partial class OpaJudge : IPolicyJudge, IDisposable
 
     public async Task<ImmutableArray<PolicyDecision>> Judge(ImmutableArray<PolicyQuestion> questions, CancellationToken cancellationToken)
     {
-        // One bound for all of them: the start of a session waits for it.
+        // All queries share one timeout, because starting a session waits for them.
         using var bound = new CancellationTokenSource(_timeout, _time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(bound.Token, cancellationToken);
         using var places = new SemaphoreSlim(AtOnce);
@@ -106,8 +106,8 @@ internal sealed partial class OpaJudge : IPolicyJudge, IDisposable
     }
 
     /// <summary>
-    /// <c>{"result": true | false | {"allow", "two_keys", "approval", "rules": [{"id", "reason"}]}}</c>. An absent result is OPA's way to say
-    /// undefined.
+    /// Parses OPA's response: <c>{"result": true | false | {"allow", "two_keys", "approval", "rules": [{"id", "reason"}]}}</c>. OPA omits
+    /// <c>result</c> if the decision is undefined.
     /// </summary>
     private PolicyDecision Read(byte[] body)
     {
@@ -150,7 +150,10 @@ internal sealed partial class OpaJudge : IPolicyJudge, IDisposable
         };
     }
 
-    /// <summary>Null when it is no boolean, or is missing and must not be.</summary>
+    /// <summary>
+    /// Returns a Boolean property, or false if an optional property is absent. Returns null if the value is not a Boolean or a required
+    /// property is absent.
+    /// </summary>
     private static bool? Flag(JsonElement result, string name, bool required) =>
         !result.TryGetProperty(name, out var value)
             ? (required ? null : false)
@@ -177,7 +180,7 @@ internal sealed partial class OpaJudge : IPolicyJudge, IDisposable
             ? new string([.. (text.Length > MaxText ? text[..MaxText] : text).Select(c => char.IsControl(c) ? '?' : c)])
             : null;
 
-    /// <summary>Revisions of the bundles in force, by their names; a policy that was put there without a bundle has none.</summary>
+    /// <summary>Returns the names and revisions of OPA's active bundles. A policy that was loaded without a bundle has no revision.</summary>
     private static string Revision(JsonElement root)
     {
         if (!root.TryGetProperty("provenance", out var provenance) || provenance.ValueKind != JsonValueKind.Object)
@@ -204,12 +207,12 @@ internal sealed partial class OpaJudge : IPolicyJudge, IDisposable
     private static partial void Failed(ILogger logger, string rule, string cause);
 }
 
-/// <summary>Where the OPA is.</summary>
-/// <param name="Url">Scheme, host and port.</param>
-/// <param name="Timeout">For all questions of one plan.</param>
-/// <param name="Token">Bearer token, if it wants one.</param>
+/// <summary>The connection settings for Open Policy Agent.</summary>
+/// <param name="Url">The scheme, host and port.</param>
+/// <param name="Timeout">The total timeout for all queries of one plan.</param>
+/// <param name="Token">The bearer token, or null if OPA requires none.</param>
 public sealed record OpaSettings(Uri Url, TimeSpan Timeout, string? Token)
 {
-    /// <summary>Leaves the token out.</summary>
+    /// <summary>Omits the token so that it cannot leak into logs.</summary>
     public override string ToString() => $"{nameof(OpaSettings)} {{ {Url} }}";
 }

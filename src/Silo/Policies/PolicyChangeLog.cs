@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.Policies;
 
-/// <summary>Logs that the policy data changed, or could not.</summary>
+/// <summary>Logs successful and failed reloads of the policy data.</summary>
 internal static partial class PolicyChangeLog
 {
     public static Action<string?> To(ILoggerFactory loggers)
@@ -16,7 +16,7 @@ internal static partial class PolicyChangeLog
         };
     }
 
-    /// <summary>Logs each condition of the policy in force that can never be true.</summary>
+    /// <summary>Logs each condition in the active policy that can never be true.</summary>
     public static void LogWarnings(ILogger logger, PolicyData data, string source)
     {
         foreach (var warning in data.Warnings) LogImpossibleCondition(logger, source, warning.Line, warning.Path, warning.Message);

@@ -6,7 +6,6 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.Policies;
 
-/// <summary>Registers policy evaluation.</summary>
 internal static class PolicyServices
 {
     /// <summary>Adds the policy data and, if it is configured, the Open Policy Agent client.</summary>

@@ -5,16 +5,16 @@ using Microsoft.Extensions.Hosting;
 
 namespace Cavra.Actors.Silo.Registries;
 
-/// <summary>Registers what is kept in memory while a host runs.</summary>
+/// <summary>Registers the in-memory caches that a server refreshes in the background.</summary>
 internal static class DirectoryServices
 {
-    /// <summary>One object that serves others and works in the background.</summary>
+    /// <summary>Registers one singleton instance as both the given service type and a hosted service.</summary>
     public static IServiceCollection AddHosted<TService, T>(this IServiceCollection services)
         where TService : class
         where T : class, TService, IHostedService =>
         services.AddSingleton<T>().AddSingleton<TService>(s => s.GetRequiredService<T>()).AddHostedService(s => s.GetRequiredService<T>());
 
-    /// <summary>The directory of things of one kind.</summary>
+    /// <summary>Adds the in-memory directory for one type of registry item.</summary>
     public static IServiceCollection AddDirectory<T>(this IServiceCollection services, Func<PostgresStorage, IRegistryReader<T>> store) =>
         services.AddSingleton(store).AddHosted<IRegistryDirectory<T>, RegistryDirectory<T>>();
 }

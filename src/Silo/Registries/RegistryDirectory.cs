@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.Registries;
 
-/// <summary>The tenants' things of one kind in memory. Only tenants whose revision has changed are read.</summary>
+/// <summary>Caches every tenant's registry items of one type. A refresh loads only the tenants whose revision has changed.</summary>
 internal class RegistryDirectory<T>(
     SiloStorage storage, Func<PostgresStorage, IRegistryReader<T>> store, TimeProvider time, ILogger<RegistryDirectory<T>> log)
     : StoredDirectory(time, log), IRegistryDirectory<T>
@@ -35,7 +35,7 @@ internal class RegistryDirectory<T>(
         return true;
     }
 
-    /// <summary>Prepares what else is looked up among all tenants' things.</summary>
+    /// <summary>Called with all tenants' registries after a change, so that a derived class can rebuild its own lookups.</summary>
     protected virtual Task Take(IReadOnlyCollection<Registry<T>> registries, CancellationToken cancellationToken) => Task.CompletedTask;
 
     private sealed record State(long Version, FrozenDictionary<TenantId, Registry<T>> Tenants);

@@ -4,7 +4,7 @@ using Cavra.Actors.Retention;
 
 namespace Cavra.Actors.Silo.Retention;
 
-/// <summary>Evidence in a folder. A bundle has its name only when all of it is on the disk.</summary>
+/// <summary>Archives evidence in a local folder. A bundle gets its final file name only after it has been completely written to disk.</summary>
 internal sealed class FolderArchive(string root) : IEvidenceArchive
 {
     private const string Draft = ".part";
@@ -29,7 +29,7 @@ internal sealed class FolderArchive(string root) : IEvidenceArchive
                 RandomAccess.FlushToDisk(to.SafeFileHandle);
             }
 
-            // What is read back is what will be there when the database has nothing left of it.
+            // Read the file back and verify its hash: it will be the only copy after the database rows are deleted.
             await using (var written = File.OpenRead(draft))
             {
                 if (Convert.ToHexStringLower(await SHA256.HashDataAsync(written, cancellationToken)) != sha256)
@@ -37,7 +37,8 @@ internal sealed class FolderArchive(string root) : IEvidenceArchive
             }
 
             File.Move(draft, location, overwrite: true);
-            // The database removes events next: the names of the file and of new folders have to outlive a loss of power as well.
+            // Sync the directories too. The events are deleted from the database next, so the entries for the file and any new folders must
+            // survive a power loss.
             var top = Path.TrimEndingDirectorySeparator(root).Length;
             for (var folder = Path.GetDirectoryName(location); folder?.Length >= top; folder = Path.GetDirectoryName(folder))
                 AppendOnly.SyncFolder(folder);
@@ -49,7 +50,8 @@ internal sealed class FolderArchive(string root) : IEvidenceArchive
     }
 
     /// <summary>
-    /// Nobody may write it any more. A copy of the database, made before the bundle was recorded, takes it for one that belongs to no run.
+    /// Makes the bundle read-only, which protects it from being discarded. A database copy made before the bundle was recorded would treat
+    /// the bundle as an orphan.
     /// </summary>
     public void Keep(string location)
     {
@@ -59,7 +61,7 @@ internal sealed class FolderArchive(string root) : IEvidenceArchive
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Some file systems have no modes.
+            // Some file systems do not support Unix file modes.
         }
     }
 
@@ -68,7 +70,7 @@ internal sealed class FolderArchive(string root) : IEvidenceArchive
         if (Inside(location) is not { } path || IsKept(path)) return Task.FromResult(false);
         try
         {
-            // A host that died before it had a folder for the bundle left nothing.
+            // If the server died before it created the bundle's folder, there is nothing to delete.
             if (!Directory.Exists(Path.GetDirectoryName(path))) return Task.FromResult(true);
             File.Delete(path + Draft);
             File.Delete(path);

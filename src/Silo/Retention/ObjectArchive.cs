@@ -5,7 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Silo.Retention;
 
-/// <summary>Evidence in an S3-compatible store. The store itself compares what it received with the signed hash.</summary>
+/// <summary>Archives evidence in an S3-compatible store. The store verifies each upload against the signed content hash.</summary>
 internal sealed class ObjectArchive(HttpClient http, ObjectStore store, TimeProvider time) : IEvidenceArchive, IDisposable
 {
     private const string NoContent = "e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855";
@@ -29,14 +29,14 @@ internal sealed class ObjectArchive(HttpClient http, ObjectStore store, TimeProv
 
     public void Keep(string location)
     {
-        // A store that must not lose evidence has locks for its objects.
+        // Nothing to do: a store that must not lose evidence uses object locks.
     }
 
     public async Task<bool> Discard(string location, CancellationToken cancellationToken)
     {
         if (!location.StartsWith(Root, StringComparison.Ordinal)) return false;
         using var answer = await Send(HttpMethod.Delete, location, NoContent, null, cancellationToken);
-        // Evidence is often kept where nobody may delete: such a store says so, and asking again changes nothing.
+        // Evidence buckets often forbid deletion. These statuses are permanent, so a retry would not help.
         if (answer.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.MethodNotAllowed or HttpStatusCode.Conflict) return false;
         return answer.IsSuccessStatusCode || answer.StatusCode == HttpStatusCode.NotFound ? true : throw Refused(answer, "could not delete");
     }
@@ -83,7 +83,7 @@ internal sealed class ObjectArchive(HttpClient http, ObjectStore store, TimeProv
         new($"the archive at {store.Endpoint} {what} the evidence: HTTP {(int)answer.StatusCode}");
 }
 
-/// <summary>For installations that remove nothing.</summary>
+/// <summary>The archive that is used when none is configured, which means that retention deletes nothing.</summary>
 internal sealed class NoArchive : IEvidenceArchive
 {
     public string Locate(string name) => name;
@@ -93,7 +93,7 @@ internal sealed class NoArchive : IEvidenceArchive
 
     public void Keep(string location)
     {
-        // There is none.
+        // There is no bundle to protect.
     }
 
     public Task<bool> Discard(string location, CancellationToken cancellationToken) => Task.FromResult(false);

@@ -5,16 +5,16 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Silo.Retention;
 
-/// <summary>What a silo or its client needs for retention.</summary>
+/// <summary>Registers the retention services for a silo or an Orleans client.</summary>
 public static class RetentionServices
 {
-    /// <summary>Adds what archives and removes old sessions in the background.</summary>
+    /// <summary>Adds the background service that archives and deletes old sessions.</summary>
     public static IServiceCollection AddRetentionSweeper(this IServiceCollection services) => services
         .AddSingleton<SessionArchiver>()
         .AddSingleton<RetentionSweeper>()
         .AddHostedService(s => s.GetRequiredService<RetentionSweeper>());
 
-    /// <summary>Adds the rules and the archive.</summary>
+    /// <summary>Adds the retention rules and the configured evidence archive.</summary>
     internal static IServiceCollection AddRetention(this IServiceCollection services, SiloSettings settings)
     {
         ObjectArchive.AddHttpClient(services);

@@ -5,22 +5,22 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.Silo.Retention;
 
-/// <summary>When old sessions are removed, and where their evidence goes before (docs/guides/retention.md).</summary>
+/// <summary>Specifies when old sessions are deleted and where their evidence is archived first (docs/guides/retention.md).</summary>
 public sealed record RetentionSettings
 {
     private const int LongestDays = 36_500;
 
-    /// <summary>What is removed when.</summary>
+    /// <summary>The retention periods for step output and events.</summary>
     public RetentionRules Rules { get; init; } = new();
 
-    /// <summary>The folder that evidence is archived in; null for none.</summary>
+    /// <summary>The folder that evidence is archived in, or null if no folder is used.</summary>
     public string? Folder { get; init; }
 
-    /// <summary>The S3-compatible store that evidence is archived in; null for none.</summary>
+    /// <summary>The S3-compatible store that evidence is archived in, or null if no store is used.</summary>
     public ObjectStore? Store { get; init; }
 
-    /// <summary>Reads the settings.</summary>
-    /// <exception cref="SettingException">One of them is wrong, or something would be removed without an archive.</exception>
+    /// <summary>Reads and validates the retention settings.</summary>
+    /// <exception cref="SettingException">A setting is invalid, or retention is enabled without an archive.</exception>
     public static RetentionSettings Read(IConfiguration configuration)
     {
         var settings = new RetentionSettings
@@ -68,7 +68,7 @@ public sealed record RetentionSettings
         _ => null,
     };
 
-    // Years too, which no other duration has: evidence is often kept for ten of them.
+    // Unlike other durations, a retention period can be given in years, because evidence is often retained for ten years.
     private static TimeSpan? Age(string text)
     {
         var days = text.Length > 0 ? text[^1] switch { 'd' => 1, 'y' => 365, _ => 0 } : 0;
@@ -79,13 +79,11 @@ public sealed record RetentionSettings
     }
 }
 
-/// <summary>An S3-compatible store.</summary>
-/// <param name="Endpoint">Its address.</param>
+/// <summary>The settings of an S3-compatible store.</summary>
 /// <param name="Region">The region that requests are signed for.</param>
-/// <param name="Bucket">The bucket.</param>
-/// <param name="Prefix">What names in it begin with; empty, or with a slash at the end.</param>
-/// <param name="KeyId">The access key's id.</param>
-/// <param name="SecretFile">File with its secret; read for each request, so that it can be renewed.</param>
+/// <param name="Prefix">The prefix of object keys. It is empty or ends with a slash.</param>
+/// <param name="KeyId">The access key ID.</param>
+/// <param name="SecretFile">The file that contains the secret key. It is read for each request so that the key can be rotated.</param>
 public sealed record ObjectStore(Uri Endpoint, string Region, string Bucket, string Prefix, string KeyId, string SecretFile)
 {
     internal static ObjectStore Read(IConfiguration configuration, string place)

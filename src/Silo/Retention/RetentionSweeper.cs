@@ -10,8 +10,9 @@ using Orleans.Core.Internal;
 namespace Cavra.Actors.Silo.Retention;
 
 /// <summary>
-/// Archives ended sessions and, when their retention times are over, removes first their output, then their events. One host of an installation
-/// sweeps, session by session, and pauses after each for as long as that took. A session that fails stays as it is for the next sweep.
+/// Archives finished sessions. When their retention periods expire, it deletes first their output and later their events. Only the leader
+/// among an installation's servers sweeps. It processes one session at a time and then pauses for as long as that session took. A session
+/// that fails is left for the next sweep.
 /// </summary>
 internal sealed partial class RetentionSweeper(
     RetentionRules rules,
@@ -26,7 +27,7 @@ internal sealed partial class RetentionSweeper(
     private const int PageSize = 50;
     private const int EventsAtOnce = 500;
 
-    // More in a row: the archive or the store is at fault, not the sessions.
+    // This many consecutive failures indicate a problem with the archive or the database, not with individual sessions.
     private const int MostFailures = 5;
     private static readonly TimeSpan LeadershipTerm = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
@@ -37,7 +38,7 @@ internal sealed partial class RetentionSweeper(
     private readonly Counter<long> _failures = meter.CreateCounter<long>(
         "retention_failures_total", description: "Number of runs that could not be archived; none of their data was deleted");
 
-    /// <summary>Looks for old sessions of all tenants once. False when another host does.</summary>
+    /// <summary>Runs one sweep over all tenants. Returns false if another server is the leader.</summary>
     public async Task<bool> Sweep(CancellationToken cancellationToken)
     {
         if (!await IsLeader()) return false;
@@ -56,7 +57,7 @@ internal sealed partial class RetentionSweeper(
     /// <inheritdoc/>
     protected override void Failed(Exception error, bool isFirst) => LogStopped(error);
 
-    /// <summary>An archive that is away is each tenant's problem, and said there.</summary>
+    /// <summary>Deletes orphaned bundles. An unreachable archive is only logged here, because each tenant's sweep reports it too.</summary>
     private async Task RemoveUnrecorded(CancellationToken cancellationToken)
     {
         try
@@ -111,7 +112,7 @@ internal sealed partial class RetentionSweeper(
         return true;
     }
 
-    /// <summary>Does something with every session that is due. False when another host has taken over.</summary>
+    /// <summary>Runs an action for each session that is due. Returns false if another server has become the leader.</summary>
     private async Task<bool> Each(
         Progress progress, TargetEnvironment environment, RetentionStage? stage, TimeSpan age, Func<Progress, DueSession, Task> act)
     {
@@ -169,7 +170,10 @@ internal sealed partial class RetentionSweeper(
         Count(events ? "events_removed" : "output_removed");
     }
 
-    /// <summary>Somebody may have read the session lately, and its grain would show for minutes what is gone.</summary>
+    /// <summary>
+    /// Deactivates the session's grain. If the session was read recently, the grain would otherwise serve the deleted events for several
+    /// minutes.
+    /// </summary>
     private async Task Forget(SessionId session)
     {
         try

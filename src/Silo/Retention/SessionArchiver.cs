@@ -10,7 +10,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.Retention;
 
-/// <summary>Archives the evidence of one session: written, checked as an auditor would, stored, and only then noted.</summary>
+/// <summary>
+/// Archives a session's evidence: writes the bundle, verifies it as an auditor would, stores it, and only then records it in the database.
+/// </summary>
 internal sealed partial class SessionArchiver(
     IRetentionStore store,
     IEvidenceArchive archive,
@@ -23,20 +25,24 @@ internal sealed partial class SessionArchiver(
     ILogger<SessionArchiver> log
 )
 {
-    /// <summary>Who the bundle says that it was made by.</summary>
+    /// <summary>The subject that is recorded as the creator of the bundle.</summary>
     public const string Name = "system:retention";
 
-    /// <summary>False when there is nothing to archive any more: a hold was placed, or another host was faster.</summary>
-    /// <exception cref="IOException">The archive did not take it, or the evidence does not hold.</exception>
+    /// <summary>
+    /// Archives a finished session. Returns false if the session can no longer be archived, because a legal hold was placed or another
+    /// server archived it first.
+    /// </summary>
+    /// <exception cref="IOException">The archive rejected the bundle, or the evidence failed verification.</exception>
     public async Task<bool> Archive(TenantId tenant, DueSession session, CancellationToken cancellationToken)
     {
         if (await evidence.Head(tenant, session.SessionId, cancellationToken) is not { Session.Ended: true } head) return false;
-        // Before the evidence is read: a comment that comes meanwhile is not in it, and must count as written afterwards.
+        // Take the timestamp before reading the evidence. A comment added in the meantime is not in the bundle, so its time must be later
+        // than the archive's.
         var at = time.GetUtcNow();
         await using var bundle = UnnamedFile.Open();
         var sha256 = await Write(bundle, head, cancellationToken);
-        // An id is text and not a path: what it may hold of slashes and dots leads nowhere. The hash gives each bundle a name of its own: a host
-        // that took too long, while another archived the session, replaces nothing.
+        // Escape the tenant ID to prevent path traversal. The hash makes each bundle's name unique, so a slow server cannot overwrite a
+        // bundle that another server has already archived.
         var location = archive.Locate(string.Create(
             CultureInfo.InvariantCulture,
             $"tenant-{Uri.EscapeDataString(tenant.Value)}/{session.EndedAt.UtcDateTime:yyyy/MM}/evidence-{session.SessionId}-{sha256[..16]}.zip"));
@@ -56,7 +62,7 @@ internal sealed partial class SessionArchiver(
         var tombstone = await Tombstone.SignAsync(archived, await signer.GetCurrentKeyAsync(cancellationToken), cancellationToken);
         if (!await store.BeginArchive(location, at)) return false;
         await archive.Save(location, bundle, sha256, cancellationToken);
-        // Not recorded now, but perhaps by a first try whose answer was lost.
+        // If the save returns false, an earlier attempt whose response was lost may already have recorded this bundle.
         if (
             await store.Save(archived with { Tombstone = tombstone })
             || (await store.Find(tenant, session.SessionId, cancellationToken))?.Location == location
@@ -70,8 +76,8 @@ internal sealed partial class SessionArchiver(
         return false;
     }
 
-    /// <summary>Removes what hosts wrote and did not live to record.</summary>
-    /// <exception cref="IOException">The archive cannot be reached; the next call goes on.</exception>
+    /// <summary>Deletes bundles that a server stored but did not record because it died.</summary>
+    /// <exception cref="IOException">The archive is unreachable. The next call continues the cleanup.</exception>
     public async Task RemoveUnrecorded(CancellationToken cancellationToken)
     {
         foreach (var location in await store.GiveUpArchives()) await Discard(location, cancellationToken);

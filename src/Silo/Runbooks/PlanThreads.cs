@@ -4,10 +4,12 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Silo.Runbooks;
 
-/// <summary>Gives each plan evaluation a thread of its own. On the thread pool, a few large plans would delay every grain and request.</summary>
+/// <summary>
+/// Runs each plan evaluation on a dedicated thread. On the thread pool, a few large plans would delay every grain and request.
+/// </summary>
 internal sealed class PlanThreads : IPlanThreads
 {
-    // Bounds the memory of concurrent large plans. Other tenants have their own threads.
+    // Limits the memory that concurrent large plans use. Each tenant has a separate limit.
     internal const int MaxThreadsPerTenant = 8;
 
     // Shorter than the response timeout of a grain call, so that no work starts for a caller that has given up.

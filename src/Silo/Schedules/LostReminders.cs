@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo.Schedules;
 
 /// <summary>
-/// Finds active schedules without a reminder, after the start and each hour: nothing else would wake them again. A restored database, or a hand in
-/// Orleans' tables, can lose reminders.
+/// Finds active schedules that have no Orleans reminder and reactivates them, at startup and every hour. Nothing else would reactivate
+/// them. A database restore or a manual edit of the Orleans tables can lose reminders.
 /// </summary>
 internal sealed partial class LostReminders(
     IGrainFactory grains, SiloStorage storage, HostListening listening, TimeProvider time, ILogger<LostReminders> log) : BackgroundService
@@ -26,7 +26,7 @@ internal sealed partial class LostReminders(
         }
     }
 
-    /// <summary>False when some are left.</summary>
+    /// <summary>Reactivates one batch of schedules that have no reminder. Returns false if more may remain.</summary>
     private async Task<bool> Wake(CancellationToken cancellationToken)
     {
         try

@@ -6,8 +6,8 @@ using Cavra.Actors.Silo.Settings;
 namespace Cavra.Actors.Silo.Schedules;
 
 /// <summary>
-/// Judges owners by the token that any host saw of them last, and by the configured directory, in which somebody can be disabled. The database is
-/// asked, for another host may have seen the token.
+/// Checks that a schedule's owner is not disabled in the configured directory and had the operator role in their most recent token. The
+/// roles are read from the database, because another server may have seen that token.
 /// </summary>
 internal sealed class ScheduleOwners(SiloSettings settings, SiloStorage storage) : IScheduleOwners
 {

@@ -7,14 +7,13 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Silo.Schedules;
 
-/// <summary>What a silo needs for schedules.</summary>
 internal static class ScheduleServices
 {
-    /// <summary>Adds it, for silos and for their clients.</summary>
+    /// <summary>Adds the schedule services for a silo or an Orleans client.</summary>
     public static IServiceCollection AddSchedules(this IServiceCollection services, SiloSettings settings)
     {
         ArgumentNullException.ThrowIfNull(settings);
-        // A client of other silos leaves to them what must happen once.
+        // Clients leave the reminder repair to the silos.
         if (settings.Cluster.Role != ClusterRole.Client) services.AddHostedService<LostReminders>();
         return services
             .AddSingleton<IScheduleOwners>(s => new ScheduleOwners(settings, s.GetRequiredService<SiloStorage>()))

@@ -5,55 +5,55 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.Silo.Settings;
 
-/// <summary>How a silo joins others (docs/guides/cluster.md). Its text leaves the connection string out.</summary>
+/// <summary>Specifies how this process joins a cluster (docs/guides/cluster.md).</summary>
 public sealed record ClusterSettings
 {
     private const int MaxId = 100;
 
-    /// <summary>Where silos find each other.</summary>
+    /// <summary>The store that silos use to discover each other.</summary>
     public Membership Membership { get; init; }
 
-    /// <summary>What of the cluster this process is.</summary>
+    /// <summary>The role of this process in the cluster.</summary>
     public ClusterRole Role { get; init; }
 
-    /// <summary>Whether silos find each other; a silo that does not look is alone.</summary>
+    /// <summary>Whether the cluster has a shared membership store. Without one, the silo runs alone.</summary>
     public bool IsShared => Membership != Membership.None;
 
-    /// <summary>Whether the grains are on other hosts, which this process calls.</summary>
+    /// <summary>Whether this process is an Orleans client that calls grains on other servers.</summary>
     public bool IsClient => Role is ClusterRole.Client or ClusterRole.Worker;
 
-    /// <summary>Connection string of the Redis that holds the membership; it may hold a password. Null with another membership.</summary>
+    /// <summary>The Redis connection string, which can contain a password. Null unless the membership store is Redis.</summary>
     public string? Redis { get; init; }
 
-    /// <summary>The cluster's name.</summary>
+    /// <summary>The name of the cluster.</summary>
     public string Id { get; init; } = "";
 
-    /// <summary>Where others reach this silo.</summary>
+    /// <summary>The address at which other silos and clients reach this silo.</summary>
     public IPAddress Address { get; init; } = IPAddress.Loopback;
 
-    /// <summary>Port for other silos; 0 takes a free one.</summary>
+    /// <summary>The port for connections from other silos; 0 selects a free port.</summary>
     public int SiloPort { get; init; }
 
-    /// <summary>Port for clients; 0 takes a free one.</summary>
+    /// <summary>The port for connections from clients; 0 selects a free port.</summary>
     public int GatewayPort { get; init; }
 
-    /// <summary>How long a silo may be silent before the others take its grains over, 3 s to 5 min.</summary>
+    /// <summary>How long a silo can be unresponsive before other silos take over its grains. The range is 3 seconds to 5 minutes.</summary>
     public TimeSpan DeadAfter { get; init; }
 
-    /// <summary>Certificates between the processes of the cluster; null for plain TCP.</summary>
+    /// <summary>The certificate files for mutual TLS within the cluster, or null for plain TCP.</summary>
     public ClusterTls? Tls { get; init; }
 
     /// <summary>How the gateway accepts worker agents, or null if it accepts only cluster members.</summary>
     public WorkerGatewaySettings? WorkerGateway { get; init; }
 
-    /// <summary>Whether the Orleans dashboard watches the grains.</summary>
+    /// <summary>Whether the Orleans dashboard is enabled.</summary>
     public bool HasDashboard { get; init; }
 
-    /// <summary>Leaves out what may hold a password.</summary>
+    /// <summary>Omits the Redis connection string, which can contain a password.</summary>
     public override string ToString() => $"{nameof(ClusterSettings)} {{ {Role}, {Id}, {Membership}, {Address}, {SiloPort}, {GatewayPort} }}";
 
-    /// <summary>Reads the settings.</summary>
-    /// <exception cref="SettingException">One of them is wrong; the message names it and says what would be right.</exception>
+    /// <summary>Reads and validates the cluster settings.</summary>
+    /// <exception cref="SettingException">A setting is invalid. The message names the setting and its allowed values.</exception>
     public static ClusterSettings Read(IConfiguration configuration)
     {
         var membership = ReadMembership(configuration);
@@ -86,7 +86,8 @@ public sealed record ClusterSettings
             );
     }
 
-    // What silos tell each other is as good as the database itself: it crosses a network only under certificates.
+    // Traffic between silos is as sensitive as the database, so it requires TLS on a non-loopback address unless plain TCP is explicitly
+    // allowed.
     private static ClusterTls? ReadTls(IConfiguration configuration, bool isLoopback, Membership membership)
     {
         Setting[] settings = [SettingTable.ClusterCertificate, SettingTable.ClusterKey, SettingTable.ClusterAuthority];
@@ -112,7 +113,8 @@ public sealed record ClusterSettings
         return new ClusterTls(files[0]!, files[1]!, files[2]!);
     }
 
-    // Hosts of one cluster share the database. A missing setting stops the start, not the first silo that cannot find another.
+    // The servers of a cluster must share a database. Fail at startup if a setting is missing, instead of later when a silo cannot find the
+    // others.
     private static Membership ReadMembership(IConfiguration configuration)
     {
         var membership = string.IsNullOrWhiteSpace(configuration[SettingTable.ClusterMembership.Key]) && IsPart(configuration)
@@ -134,45 +136,46 @@ public sealed record ClusterSettings
     private static bool IsPart(IConfiguration configuration) =>
         SettingTable.ClusterRole.Value(configuration) is ClusterRole.Silo or ClusterRole.Client or ClusterRole.Worker;
 
-    // An installation that names a Redis stays there: one half of its hosts would not find the other.
+    // Default to Redis if it is configured. Otherwise, an existing installation's servers could use different stores and not find each
+    // other.
     private static Membership WhereOthersAre(IConfiguration configuration) =>
         SettingTable.ClusterRedis.Text(configuration) is null ? Membership.Postgres : Membership.Redis;
 }
 
-/// <summary>What a process is to its cluster.</summary>
+/// <summary>The role of a process in its cluster.</summary>
 public enum ClusterRole
 {
-    /// <summary>Silo and API host.</summary>
+    /// <summary>Runs both a silo and the API.</summary>
     Both,
 
-    /// <summary>Silo; of the API only health and metrics.</summary>
+    /// <summary>Runs a silo. Its HTTP port serves only health checks and metrics.</summary>
     Silo,
 
-    /// <summary>API host whose grains are on the silos.</summary>
+    /// <summary>Runs the API as an Orleans client of the silos.</summary>
     Client,
 
-    /// <summary>Runs steps; of the API only health and metrics. Its grains are on the silos.</summary>
+    /// <summary>Runs steps as an Orleans client of the silos. Its HTTP port serves only health checks and metrics.</summary>
     Worker,
 
-    /// <summary>Only the private PostgreSQL of the data directory, for the others on this machine.</summary>
+    /// <summary>Runs only the private PostgreSQL server in the data directory, for the other processes on this machine.</summary>
     Database,
 }
 
-/// <summary>Files with which the processes of a cluster know each other.</summary>
-/// <param name="Certificate">PEM of this process' certificate, for server and client use.</param>
-/// <param name="Key">PEM of its private key.</param>
-/// <param name="Authority">PEM of the CA that signs the certificates of this cluster, and of nobody else.</param>
+/// <summary>The PEM files that the processes of a cluster use to authenticate each other.</summary>
+/// <param name="Certificate">This process's certificate, valid for server and client authentication.</param>
+/// <param name="Key">The certificate's private key.</param>
+/// <param name="Authority">The CA certificate. The CA must sign certificates for this cluster only.</param>
 public sealed record ClusterTls(string Certificate, string Key, string Authority);
 
-/// <summary>Where the silos of a cluster find each other.</summary>
+/// <summary>The store that the silos of a cluster use to discover each other.</summary>
 public enum Membership
 {
-    /// <summary>Nowhere: the silo is alone.</summary>
+    /// <summary>No store: the silo runs alone.</summary>
     None,
 
-    /// <summary>In tables of the database.</summary>
+    /// <summary>Tables in the shared PostgreSQL database.</summary>
     Postgres,
 
-    /// <summary>In a Redis.</summary>
+    /// <summary>A Redis server.</summary>
     Redis,
 }

@@ -6,7 +6,6 @@ namespace Cavra.Actors.Silo.Settings;
 /// <summary>The process settings that the silo and the API host share, in the order of the options page.</summary>
 public static class ServerSettingTable
 {
-#pragma warning disable CS1591 // Each setting contains its own description.
     public static readonly Setting Data = new("DATA", DataDirectory.DefaultName, "a path",
         "Data directory for the built-in PostgreSQL database, keys, journals and dev.json.");
     public static readonly Setting Host = new("HOST", "", "1 to 64 lowercase letters, digits and hyphens",
@@ -33,8 +32,7 @@ public static class ServerSettingTable
         "File with additional patterns to mask in output (docs/reference/redaction.md). Also applies to workers.");
     public static readonly Setting Jwks = new("JWKS", "", "a file or URL",
         "The identity provider's JWT signing keys. Set it on silos too. Default: the development identity provider in the data directory.");
-#pragma warning restore CS1591
 
-    /// <summary>All settings of this table.</summary>
+    /// <summary>All settings in this table, in declaration order.</summary>
     public static IReadOnlyList<Setting> All { get; } = Setting.In(typeof(ServerSettingTable));
 }

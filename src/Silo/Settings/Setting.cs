@@ -6,39 +6,37 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.Silo.Settings;
 
-/// <summary>
-/// One setting: where it is found, what it may be, what it means. The options table of the docs is made from these (docs/reference/options.md).
-/// </summary>
-/// <param name="Key">Its place in the configuration, e.g. <c>ASSIGNMENT:BACKOFF</c>.</param>
-/// <param name="Default">The default as text; empty for none.</param>
-/// <param name="Bounds">What is allowed, for people.</param>
-/// <param name="Meaning">What it does, for people.</param>
+/// <summary>Defines a configuration setting. The options reference (docs/reference/options.md) is generated from these definitions.</summary>
+/// <param name="Key">The configuration key, such as <c>ASSIGNMENT:BACKOFF</c>.</param>
+/// <param name="Default">The default value as text, or an empty string if there is none.</param>
+/// <param name="Bounds">A human-readable description of the allowed values.</param>
+/// <param name="Meaning">A human-readable description of what the setting does.</param>
 public record Setting(string Key, string Default, string Bounds, string Meaning)
 {
     private const string SmallestSize = "1MiB", LargestSize = "1TiB";
 
-    /// <summary>The environment variable.</summary>
+    /// <summary>The name of the environment variable, such as <c>CAVRA_ASSIGNMENT__BACKOFF</c>.</summary>
     public string Variable => "CAVRA_" + Key.Replace(":", "__", StringComparison.Ordinal);
 
-    /// <summary>The text in force; null when there is neither a value nor a default.</summary>
+    /// <summary>Returns the configured text, or else the default. Returns null if there is neither.</summary>
     public string? Text(IConfiguration configuration) =>
         configuration[Key] is { } given && !string.IsNullOrWhiteSpace(given) ? given.Trim() : Default.Length > 0 ? Default : null;
 
-    /// <summary>The error for a value outside the bounds.</summary>
+    /// <summary>Creates the exception for a value that this setting does not allow.</summary>
     public SettingException Wrong(string? text) => new(Variable, $"must be {Bounds}, not '{text}'");
 
-    /// <summary>The settings that a class has in its fields, in their order.</summary>
+    /// <summary>Returns the settings in a class's public static fields, in declaration order.</summary>
     public static IReadOnlyList<Setting> In(Type table) =>
     [
         .. table.GetFields(BindingFlags.Public | BindingFlags.Static).OrderBy(field => field.MetadataToken)
             .Select(field => field.GetValue(null)).OfType<Setting>(),
     ];
 
-    /// <summary>A duration.</summary>
+    /// <summary>Defines a setting whose value is a duration in an inclusive range.</summary>
     public static Setting<TimeSpan> Duration(string key, string absent, string min, string max, string meaning) =>
         new(key, absent, $"a duration from {min} to {max}", meaning, (setting, text) => Duration(setting, text, min, max));
 
-    /// <summary>Durations, separated by commas.</summary>
+    /// <summary>Defines a setting whose value is a comma-separated list of durations.</summary>
     public static Setting<IReadOnlyList<TimeSpan>> Durations(string key, string absent, string min, string max, string meaning) =>
         new(key, absent, $"durations from {min} to {max}, separated by commas", meaning, (setting, text) =>
         [
@@ -46,13 +44,8 @@ public record Setting(string Key, string Default, string Bounds, string Meaning)
                 .Select(part => Duration(setting, part, min, max)),
         ]);
 
-    /// <summary>A whole number.</summary>
-    /// <param name="key">Its place.</param>
-    /// <param name="absent">The default.</param>
-    /// <param name="min">The least.</param>
-    /// <param name="max">The most.</param>
-    /// <param name="meaning">What it does.</param>
-    /// <param name="bounds">What is allowed, where that is more than a number.</param>
+    /// <summary>Defines a setting whose value is an integer in an inclusive range.</summary>
+    /// <param name="bounds">Replaces the generated description of the allowed values.</param>
     public static Setting<int> Number(string key, int absent, int min, int max, string meaning, string? bounds = null) => new(
         key,
         absent.ToString(CultureInfo.InvariantCulture),
@@ -62,7 +55,7 @@ public record Setting(string Key, string Default, string Bounds, string Meaning)
             ? number
             : throw setting.Wrong(text));
 
-    /// <summary>A number of bytes.</summary>
+    /// <summary>Defines a setting whose value is a size in bytes, written like <c>500MiB</c>.</summary>
     public static Setting<long> Size(string key, string absent, string meaning) => new(
         key,
         absent,
@@ -70,11 +63,11 @@ public record Setting(string Key, string Default, string Bounds, string Meaning)
         meaning,
         (setting, text) => Bytes(text) is { } size && size >= Bytes(SmallestSize) && size <= Bytes(LargestSize) ? size : throw setting.Wrong(text));
 
-    /// <summary>A switch.</summary>
+    /// <summary>Defines a Boolean setting that defaults to false.</summary>
     public static Setting<bool> Flag(string key, string meaning) =>
         new(key, "false", "true or false", meaning, (setting, text) => bool.TryParse(text, out var flag) ? flag : throw setting.Wrong(text));
 
-    /// <summary>One of an enum's names, in small letters.</summary>
+    /// <summary>Defines a setting whose value is the lowercase name of an enum member.</summary>
     public static Setting<T> OneOf<T>(string key, T absent, string meaning)
         where T : struct, Enum
     {
@@ -87,7 +80,7 @@ public record Setting(string Key, string Default, string Bounds, string Meaning)
             (setting, text) => names.TryGetValue(text ?? "", out var value) ? value : throw setting.Wrong(text));
     }
 
-    /// <summary>An address of this machine; loopback unless said otherwise.</summary>
+    /// <summary>Defines a setting whose value is an IP address of this machine. The default is the loopback address.</summary>
     public static Setting<IPAddress> Address(string key, string bounds, string meaning) => new(
         key,
         IPAddress.Loopback.ToString(),
@@ -112,23 +105,19 @@ public record Setting(string Key, string Default, string Bounds, string Meaning)
     }
 }
 
-/// <summary>A setting that is more than text.</summary>
-/// <param name="Key">Its place in the configuration.</param>
-/// <param name="Default">The default as text; empty for none.</param>
-/// <param name="Bounds">What is allowed, for people.</param>
-/// <param name="Meaning">What it does, for people.</param>
-/// <param name="Read">Reads its text, or throws <see cref="Setting.Wrong"/>.</param>
+/// <summary>A setting whose text is parsed into a typed value.</summary>
+/// <param name="Read">Parses the setting's text, or throws the exception from <see cref="Setting.Wrong"/>.</param>
 public sealed record Setting<T>(string Key, string Default, string Bounds, string Meaning, Func<Setting, string?, T> Read)
     : Setting(Key, Default, Bounds, Meaning)
 {
-    /// <summary>The value in force.</summary>
-    /// <exception cref="SettingException">It is not within the bounds.</exception>
+    /// <summary>Returns the configured value, or else the default.</summary>
+    /// <exception cref="SettingException">The value is not allowed.</exception>
     public T Value(IConfiguration configuration) => Read(this, Text(configuration));
 }
 
-/// <summary>A setting that the host cannot start with; the message names it and says what would be right.</summary>
+/// <summary>Thrown when an invalid setting prevents the server from starting. The message names the setting and its allowed values.</summary>
 public sealed class SettingException(string setting, string problem) : Exception($"{setting} {problem}")
 {
-    /// <summary>The environment variable's name.</summary>
+    /// <summary>The name of the setting's environment variable.</summary>
     public string Setting { get; } = setting;
 }

@@ -5,16 +5,15 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Silo.Settings;
 
-/// <summary>Every setting of the silo, in the order of the docs.</summary>
+/// <summary>All settings of the silo, in the order of the options reference.</summary>
 public static class SettingTable
 {
-    // A default stands where the option is used, or here where nothing is used without being configured.
+    // Defaults come from the options classes that use them. A default is written in this table only if no options class defines one.
     private static readonly SessionOptions Sessions = new();
     private static readonly WorkerTiming Workers = new();
     private const string Ages = "an age such as 90d or 2y, or one per environment, such as dev=14d,prod=1y";
     private const string Port = "a port number, or 0 to select a free port";
 
-#pragma warning disable CS1591 // Each setting's meaning stands in it.
     public static readonly Setting Database = new("DATABASE", "", "a PostgreSQL connection string",
         "Database to connect to. Default: a built-in PostgreSQL database in the data directory.");
     public static readonly Setting<TimeSpan> SlaProd = Setting.Duration("APPROVALS:SLA:PROD", DurationText.Format(Sessions.ApprovalSlaProd),
@@ -125,8 +124,7 @@ public static class SettingTable
             + "workers: a compromised worker could approve steps.");
     public static readonly Setting<bool> Dashboard = Setting.Flag("CLUSTER:DASHBOARD",
         "Enables the Orleans dashboard at /orleans/ (docs/reference/observability.md). Must be the same on all servers.");
-#pragma warning restore CS1591
 
-    /// <summary>All of them.</summary>
+    /// <summary>All settings in this table, in declaration order.</summary>
     public static IReadOnlyList<Setting> All { get; } = Setting.In(typeof(SettingTable));
 }

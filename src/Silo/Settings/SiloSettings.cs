@@ -9,71 +9,69 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.Silo.Settings;
 
-/// <summary>The silo's settings, read and checked once at start.</summary>
+/// <summary>The silo's settings, read and validated once at startup.</summary>
 public sealed record SiloSettings
 {
-    /// <summary>Connection string of a database of one's own; null starts a private PostgreSQL.</summary>
+    /// <summary>The connection string of an external database, or null to start a private PostgreSQL server.</summary>
     public string? Database { get; init; }
 
-    /// <summary>The limits of sessions.</summary>
+    /// <summary>The timeouts and retry limits for sessions.</summary>
     public required SessionOptions Sessions { get; init; }
 
-    /// <summary>The durations by which workers are judged.</summary>
+    /// <summary>The heartbeat intervals and timeouts that determine whether a worker is online.</summary>
     public required WorkerTiming Workers { get; init; }
 
-    /// <summary>The feature flags' first values.</summary>
+    /// <summary>The initial values of the feature flags.</summary>
     public required FeatureFlagDefaults FeatureFlags { get; init; }
 
-    /// <summary>File of the policy data; null takes the shipped ones.</summary>
+    /// <summary>The path of the policy file, or null to use the built-in policy.</summary>
     public string? PolicyData { get; init; }
 
-    /// <summary>The OPA that judges beside the built-in rules; null when there is none.</summary>
+    /// <summary>The Open Policy Agent server that evaluates steps in addition to the built-in rules, or null if none is configured.</summary>
     public Policies.OpaSettings? Opa { get; init; }
 
-    /// <summary>How often heads of chains are anchored.</summary>
+    /// <summary>How often the heads of the evidence hash chains are anchored.</summary>
     public TimeSpan Checkpoint { get; init; }
 
-    /// <summary>File of the key that signs evidence; null takes the one in the database.</summary>
+    /// <summary>The path of the evidence signing key, or null to use the key in the database.</summary>
     public string? EvidenceKey { get; init; }
 
-    /// <summary>File of the installation's key; null takes the data directory's.</summary>
+    /// <summary>The path of the installation key, or null to use the key in the data directory.</summary>
     public string? KeyFile { get; init; }
 
-    /// <summary>Id of a key that is lost for good; null when there is none.</summary>
+    /// <summary>The ID of a permanently lost encryption key, or null if no key is lost.</summary>
     public string? LostKey { get; init; }
 
-    /// <summary>Whom notifications go to.</summary>
     public NotificationSettings Notifications { get; init; } = new();
 
-    /// <summary>The sources that hosts are imported from on a schedule.</summary>
+    /// <summary>The sources from which hosts are imported on a schedule.</summary>
     public ImmutableArray<Hosts.HostSource> HostSources { get; init; } = [];
 
-    /// <summary>File of the on-call schedules; null when there are none.</summary>
+    /// <summary>The path of the on-call schedule file, or null if there is none.</summary>
     public string? OnCall { get; init; }
 
-    /// <summary>How release assurance acts by itself.</summary>
     public AssuranceOptions Assurance { get; init; } = new();
 
-    /// <summary>When old sessions are removed.</summary>
     public Retention.RetentionSettings Retention { get; init; } = new();
 
-    /// <summary>How long files are stored that steps keep; null: as long as the output of their run.</summary>
+    /// <summary>How long artifacts are retained, or null to retain them as long as their session's output.</summary>
     public TimeSpan? KeptFileLifetime { get; init; }
 
-    /// <summary>Whether calls between grains are spans too.</summary>
+    /// <summary>Whether traces include a span for each call between grains.</summary>
     public bool TracesGrainCalls { get; init; }
 
-    /// <summary>How this silo joins others.</summary>
     public ClusterSettings Cluster { get; init; } = new();
 
-    /// <summary>Configured subjects of the directory (section <c>Directory:Subjects</c>).</summary>
+    /// <summary>The active subjects from the <c>Directory:Subjects</c> configuration section.</summary>
     public ImmutableArray<(TenantId Tenant, Subject Subject)> Subjects { get; init; } = [];
 
-    /// <summary>Those of them with <c>active: false</c>: they decide nothing, and their schedules pause.</summary>
+    /// <summary>
+    /// The configured subjects with <c>active: false</c>. They cannot approve or reject anything, and their schedules are paused.
+    /// </summary>
     public ImmutableHashSet<(TenantId Tenant, string Name)> DisabledSubjects { get; init; } = [];
 
-    /// <summary>Reads the settings.</summary>
-    /// <exception cref="SettingException">One of them is wrong.</exception>
+    /// <summary>Reads and validates the silo's settings.</summary>
+    /// <exception cref="SettingException">A setting is invalid.</exception>
     public static SiloSettings Read(IConfiguration configuration)
     {
         var settings = new SiloSettings
@@ -99,7 +97,7 @@ public sealed record SiloSettings
             Subjects = ReadSubjects(configuration, isActive: true),
             DisabledSubjects = [.. ReadSubjects(configuration, isActive: false).Select(s => (s.Tenant, s.Subject.Name))],
         };
-        // A silo of its own has no API whose address links could lead to.
+        // A standalone silo has no API address that notification links could default to.
         return settings is { Cluster.Role: ClusterRole.Silo, Notifications.PublicUrl: null } && settings.Notifications.Told.Any()
             ? throw new SettingException(
                 SettingTable.PublicUrl.Variable,
@@ -116,7 +114,7 @@ public sealed record SiloSettings
     private static Policies.OpaSettings? ReadOpa(IConfiguration configuration)
     {
         if (SettingTable.OpaUrl.Text(configuration) is not { } text) return null;
-        // The path to the decision is ours, so that nothing else can be asked for by configuration.
+        // Reject a URL with a path. The decision path is fixed, so that configuration cannot query another OPA endpoint.
         if (
             !Uri.TryCreate(text, UriKind.Absolute, out var url)
             || url.Scheme is not ("http" or "https")
@@ -145,8 +143,8 @@ public sealed record SiloSettings
         QuestionReminders = [.. SettingTable.RemindAfter.Value(configuration).Where(wait => wait > TimeSpan.Zero)],
     };
 
-    /// <summary>Reads the durations by which workers are judged; the host of their sockets needs them too.</summary>
-    /// <exception cref="SettingException">One of them is wrong.</exception>
+    /// <summary>Reads the heartbeat intervals and timeouts for workers. The API host also uses them for worker sockets.</summary>
+    /// <exception cref="SettingException">A setting is invalid.</exception>
     public static WorkerTiming ReadWorkers(IConfiguration configuration)
     {
         var timing = new WorkerTiming

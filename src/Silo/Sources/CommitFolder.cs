@@ -11,16 +11,16 @@ using Cavra.Actors.Sources;
 
 namespace Cavra.Actors.Silo.Sources;
 
-/// <summary>The files of a commit, checked out: which are runbooks, and what goes with them. Links are not followed.</summary>
-/// <param name="root">The checked out files.</param>
-/// <param name="source">What of them is wanted.</param>
+/// <summary>Reads the runbooks and their related files from a checked-out commit. Symbolic links are not followed.</summary>
+/// <param name="root">The directory that contains the checked-out files.</param>
+/// <param name="source">Specifies which paths to read.</param>
 internal sealed class CommitFolder(string root, RunbookSource source)
 {
     private const int MostLeftOut = 20;
     private const long MostText = 16 << 20;
     private const long MostArchives = 256 << 20;
 
-    // Larger files are data.
+    // Larger files are assumed to be data and are not scanned for secrets.
     private const long MostReadForSecrets = 1 << 20;
 
     private readonly List<RepositoryRunbook> _runbooks = [];
@@ -30,7 +30,7 @@ internal sealed class CommitFolder(string root, RunbookSource source)
     private readonly Dictionary<string, byte[]> _archives = new(StringComparer.Ordinal);
     private long _text;
 
-    /// <summary>Reads them.</summary>
+    /// <summary>Reads the commit's runbooks, folders, inventory and policy, and collects any problems with them.</summary>
     public CommitContent Read(RepositoryCommit commit)
     {
         var folder = new DirectoryInfo(Path.Combine(root, source.Path));
@@ -52,7 +52,10 @@ internal sealed class CommitFolder(string root, RunbookSource source)
         };
     }
 
-    /// <summary>A file that the source names; null when it names none, or the file cannot be taken.</summary>
+    /// <summary>
+    /// Reads a file that the source specifies. Returns null if the path is null, or records a problem and returns null if the file is not
+    /// acceptable.
+    /// </summary>
     private byte[]? Bytes(string? path, int most)
     {
         if (path is null) return null;
@@ -105,7 +108,7 @@ internal sealed class CommitFolder(string root, RunbookSource source)
         _runbooks.Add(new(path, text.TrimStart('\uFEFF'), type, Folders(text, format, path, file)));
     }
 
-    /// <summary>Packs the folders that its steps name.</summary>
+    /// <summary>Packs the folders that the runbook's steps refer to. Returns the SHA-256 hash of each folder's archive.</summary>
     private ImmutableSortedDictionary<string, string> Folders(string text, RunbookFormat format, string path, FileInfo file)
     {
         var packed = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
@@ -129,7 +132,9 @@ internal sealed class CommitFolder(string root, RunbookSource source)
         return packed.ToImmutable();
     }
 
-    /// <summary>All that is taken is shown to people, sent to workers and kept with the evidence.</summary>
+    /// <summary>
+    /// Records a problem for each secret in a file. Imported files are shown to users, sent to workers and retained as evidence.
+    /// </summary>
     private void FindSecrets(string path, byte[] bytes)
     {
         if (_problems.Count >= FileProblem.Most || bytes.Contains((byte)0)) return;

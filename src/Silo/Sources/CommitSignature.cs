@@ -4,13 +4,13 @@ using Cavra.Actors.Sources;
 
 namespace Cavra.Actors.Silo.Sources;
 
-/// <summary>Whether one of those whom a source names signed a commit, by SSH or PGP.</summary>
+/// <summary>Verifies that a commit has an SSH or PGP signature from one of a source's trusted signers.</summary>
 internal sealed class CommitSignature(string home, string signers)
 {
     private const string Pgp = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
 
-    /// <summary>Checks it.</summary>
-    /// <exception cref="SourceException">Nobody of them did.</exception>
+    /// <summary>Verifies the commit's signature.</summary>
+    /// <exception cref="SourceException">No trusted signer signed the commit.</exception>
     public async Task Check(GitCommand git, RepositoryCommit commit, CancellationToken cancellationToken)
     {
         var file = Path.Combine(home, "signers");

@@ -10,28 +10,31 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Silo.Sources;
 
-/// <summary>How a repository is reached: at addresses that were judged, with its credential, by SSH with a known host key.</summary>
+/// <summary>
+/// Holds the connection details for a git repository: IP addresses that passed the egress check, the credential and, for SSH, the known
+/// host keys.
+/// </summary>
 internal sealed class GitAccess : IDisposable
 {
     private const string HostAlias = "source";
 
     private GitAccess(RepositoryAddress address) => IsSsh = address.IsSsh;
 
-    /// <summary>Whether the secret is a private key.</summary>
+    /// <summary>Whether the repository is reached over SSH, in which case the secret is a private key.</summary>
     public bool IsSsh { get; }
 
-    /// <summary>The credential; null where everybody may read.</summary>
+    /// <summary>The credential, or null for a public repository.</summary>
     public SecretBuffer? Secret { get; private init; }
 
-    /// <summary>Settings for git.</summary>
+    /// <summary>Additional <c>-c</c> configuration arguments for git.</summary>
     public ImmutableArray<string> Settings { get; private init; } = [];
 
-    /// <summary>What git runs for SSH.</summary>
+    /// <summary>The value of <c>GIT_SSH_COMMAND</c>, or null for HTTPS.</summary>
     public string? SshCommand { get; private init; }
 
-    /// <summary>Opens the way to a repository.</summary>
-    /// <param name="home">A folder for the keys that the server may show.</param>
-    /// <exception cref="SourceException">There is none.</exception>
+    /// <summary>Resolves and validates the repository's address, and decrypts its credential.</summary>
+    /// <param name="home">The directory in which to write the <c>known_hosts</c> file.</param>
+    /// <exception cref="SourceException">The address is invalid or blocked, or the credential is unavailable.</exception>
     public static async Task<GitAccess> Open(
         RunbookSource source, string home, EgressGuard guard, ICredentialStore credentials, SealedValues values, CancellationToken cancellationToken)
     {
@@ -71,7 +74,9 @@ internal sealed class GitAccess : IDisposable
         }
     }
 
-    /// <summary>The value for production where there is one: runbooks of all environments lie in the repository.</summary>
+    /// <summary>
+    /// Decrypts the repository's credential. Prefers the production value, because the repository contains runbooks for all environments.
+    /// </summary>
     private static async Task<SecretBuffer> Open(
         RunbookSource source, string id, ICredentialStore credentials, SealedValues values, CancellationToken cancellationToken)
     {

@@ -6,23 +6,24 @@ using Cavra.Actors.Credentials.Memory;
 namespace Cavra.Actors.Silo.Sources;
 
 /// <summary>
-/// Runs git, bounded in time, output and the size of files. It sees no settings of this machine's users, asks nobody anything, runs no hooks, and
-/// speaks no protocol but HTTPS and SSH.
+/// Runs git with limits on time, output size and file size. Git ignores the machine's system and user configuration, never prompts, runs no
+/// hooks, and uses only HTTPS and SSH.
 /// </summary>
-/// <param name="home">A folder that is its own.</param>
+/// <param name="home">A directory that is dedicated to this git process.</param>
 internal sealed class GitCommand(string home)
 {
     private const int MaxOutput = 4 << 20;
     private const int MaxError = 4096;
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(2);
 
-    // In the shell, so that a secret stands in no argument and in no file: it comes through the standard input. Files may have 1 GiB.
+    // Git runs through a shell that reads the secret from standard input, so the secret never appears in an argument or a file. `ulimit`
+    // limits files to 1 GiB.
     private const string Bounded = "ulimit -f 2097152 && ";
     private const string Plain = Bounded + "exec \"$@\" </dev/null";
     private const string WithToken = Bounded + "IFS= read -r CAVRA_GIT_SECRET; export CAVRA_GIT_SECRET; exec \"$@\" </dev/null";
 
-    // The agent is a child of this shell and would outlive it. A host that also runs a worker inherits what its children leave behind, and does not
-    // know of it. While the shell waits for any command it takes up the end of every child, so that the agent's number is free afterwards.
+    // Kill and reap ssh-agent, which is a child of this shell and would outlive it. A server that also runs a worker inherits orphaned
+    // processes but does not track them. The shell reaps any exited child while it waits for `sleep`, so the PID of ssh-agent is released.
     private const string WithKey = Bounded + "ssh-add -q - && \"$@\" </dev/null; code=$?; kill \"$SSH_AGENT_PID\"; "
         + "n=0; while [ $n -lt 100 ] && kill -0 \"$SSH_AGENT_PID\" 2>/dev/null; do sleep 0.05; n=$((n + 1)); done; exit $code";
 
@@ -34,18 +35,15 @@ internal sealed class GitCommand(string home)
         "-c", "credential.helper=", "-c", $"credential.helper={Helper}",
     ];
 
-    // A token alone needs some user's name; servers take any.
+    // If the secret is only a token, use `git` as the user name. Git servers require a name but accept any.
     private const string Helper =
         "!f() { test \"$1\" = get && test -n \"$CAVRA_GIT_SECRET\" || exit 0; "
         + "case \"$CAVRA_GIT_SECRET\" in *:*) ;; *) CAVRA_GIT_SECRET=\"git:$CAVRA_GIT_SECRET\";; esac; "
         + "printf 'username=%s\\npassword=%s\\n' \"${CAVRA_GIT_SECRET%%:*}\" \"${CAVRA_GIT_SECRET#*:}\"; }; f";
 
-    /// <summary>Runs it with a repository.</summary>
-    /// <param name="access">How the repository is reached; null for what needs no network.</param>
-    /// <param name="arguments">Its arguments.</param>
-    /// <param name="cancellationToken">Ends it.</param>
-    /// <returns>Its output.</returns>
-    /// <exception cref="SourceException">It failed, was too slow or wrote too much.</exception>
+    /// <summary>Runs git and returns its standard output.</summary>
+    /// <param name="access">How to reach the repository, or null for a command that needs no network.</param>
+    /// <exception cref="SourceException">Git failed, timed out or produced too much output.</exception>
     public async Task<string> Run(GitAccess? access, IEnumerable<string> arguments, CancellationToken cancellationToken)
     {
         var script = access?.Secret is null ? Plain : access.IsSsh ? WithKey : WithToken;
@@ -95,7 +93,7 @@ internal sealed class GitCommand(string home)
 
     private void SetEnvironment(ProcessStartInfo start, GitAccess? access)
     {
-        // Certificates are this machine's; all else of the environment is nothing to git.
+        // Git inherits only the search path and this machine's CA certificate locations.
         string[] kept = ["PATH", "SSL_CERT_FILE", "SSL_CERT_DIR", "GIT_SSL_CAINFO"];
         var own = kept.Select(name => (name, Value: start.Environment.TryGetValue(name, out var value) ? value : null)).ToList();
         start.Environment.Clear();
@@ -128,7 +126,7 @@ internal sealed class GitCommand(string home)
         }
         catch (IOException)
         {
-            // It ended before it read; its error says why.
+            // The process exited before reading its input. Its error output explains why.
         }
     }
 
@@ -161,7 +159,7 @@ internal sealed class GitCommand(string home)
         const int MostLetters = 300;
         if (errors.Contains("Host key verification failed", StringComparison.Ordinal))
             return "The Git server's host key does not match any of the host keys configured for this repository.";
-        // What follows it is no more than advice.
+        // Drop the generic advice that git prints after the error.
         var told = errors.Split("\nPlease make sure you have the correct access rights")[0];
         var lines = told.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             .Where(l => !l.StartsWith("warning:", StringComparison.Ordinal)).TakeLast(MostLines);

@@ -12,7 +12,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Silo.Sources;
 
 /// <summary>
-/// Repositories as git has them. What was fetched stays below the data directory, so that the next commit is little; without it all is fetched anew.
+/// Reads runbook repositories with git. Clones are cached under the data directory so that later fetches are incremental. A missing clone
+/// is fetched again.
 /// </summary>
 internal sealed class GitRepository(SiloSettings settings, SiloPlace place, ICredentialStore credentials, SealedValues values) : ISourceRepository
 {
@@ -96,7 +97,9 @@ internal sealed class GitRepository(SiloSettings settings, SiloPlace place, ICre
         throw new SourceException("ref_missing", $"The repository has no branch or tag named {source.Ref}.");
     }
 
-    /// <summary>Fetches what is new since the last time; all of the newest commit where that is not possible.</summary>
+    /// <summary>
+    /// Fetches the commits added since the last fetch. If that is not possible, makes a new shallow clone of the latest commit.
+    /// </summary>
     private static async Task Fetch(
         RunbookSource source, string home, string name, GitCommand git, GitAccess access, CancellationToken cancellationToken)
     {
@@ -113,7 +116,7 @@ internal sealed class GitRepository(SiloSettings settings, SiloPlace place, ICre
             }
             catch (SourceException)
             {
-                // What lies here may be damaged, or too much came since: once more from nothing.
+                // The clone may be corrupt, or the fetch may be too large. Start again with an empty repository.
             }
         }
 
@@ -124,7 +127,7 @@ internal sealed class GitRepository(SiloSettings settings, SiloPlace place, ICre
         await File.WriteAllTextAsync(known, source.Url, cancellationToken);
     }
 
-    /// <summary>Whether the commit before is known here and not a part of the new one's history.</summary>
+    /// <summary>Returns true if the previous commit exists locally and is not an ancestor of the new commit.</summary>
     private static async Task<bool> IsRewritten(RepositoryCommit? before, Func<string[], Task<string>> run)
     {
         if (before is null) return false;

@@ -7,15 +7,16 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo.Sources;
 
 /// <summary>
-/// Has each source looked at when its time has come. Every host does so, and the source's one grain looks once: whichever hosts end, the next look
-/// comes.
+/// Polls each source repository at its configured interval. Every silo runs this service and the source's grain drops duplicate polls, so
+/// polling continues if any silo stops.
 /// </summary>
 internal sealed partial class SourceClock(
     IGrainFactory grains, ISourceDirectory sources, ISourceRepository repository, HostListening listening, TimeProvider time,
     ILogger<SourceClock> log)
     : RepeatedWork(TimeSpan.FromSeconds(1), time)
 {
-    // Less than all of it, or the tick after the next one would look.
+    // The grain skips a poll if the last one is newer than this fraction of the interval. With the full interval, it would skip every
+    // second poll.
     private const double Share = 0.9;
 
     private readonly Dictionary<string, (DateTimeOffset At, Task Look)> _last = new(StringComparer.Ordinal);
@@ -27,7 +28,7 @@ internal sealed partial class SourceClock(
         var all = sources.All;
         var gone = _last.Keys.Except(all.Select(s => s.PushId)).ToList();
         foreach (var source in gone) _last.Remove(source);
-        // What somebody gave up must not lie here for ever: each host has its own copy.
+        // Delete the cached clones of removed sources. Each server has its own copy to clean up.
         if (gone.Count > 0 || (_last.Count == 0 && all.Count > 0)) repository.Keep(all);
         foreach (var source in all)
         {
@@ -53,7 +54,7 @@ internal sealed partial class SourceClock(
         }
         catch (Exception e)
         {
-            // Another silo ended, or this one does.
+            // This silo or another silo is stopping.
             LogFailed(e, source.Name);
         }
     }

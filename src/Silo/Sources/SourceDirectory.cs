@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Silo.Sources;
 
-/// <summary>Sources in memory, with the addresses that pushes call.</summary>
+/// <summary>Caches the runbook sources in memory and indexes them by the push ID in their webhook URL.</summary>
 internal sealed class SourceDirectory(SiloStorage storage, TimeProvider time, ILogger<SourceDirectory> log)
     : RegistryDirectory<RunbookSource>(storage, s => s.Sources, time, log), ISourceDirectory
 {

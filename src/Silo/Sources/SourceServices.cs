@@ -8,10 +8,10 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Silo.Sources;
 
-/// <summary>What a host needs to follow repositories.</summary>
+/// <summary>Registers the services that sync runbooks from Git repositories.</summary>
 internal static class SourceServices
 {
-    /// <summary>Adds it, for silos and for their clients.</summary>
+    /// <summary>Adds the repository sync services for a silo or an Orleans client.</summary>
     public static IServiceCollection AddSources(this IServiceCollection services, SiloSettings settings)
     {
         services.AddHosted<ISourceDirectory, SourceDirectory>()

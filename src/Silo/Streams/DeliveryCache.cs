@@ -3,8 +3,8 @@ using Orleans.Streams;
 namespace Cavra.Actors.Silo.Streams;
 
 /// <summary>
-/// Keeps a message only until it is delivered. A subscriber that falls behind loses its oldest messages and never delays other subscribers. Only the
-/// pulling agent calls this class, one turn at a time.
+/// A stream cache that holds a message only until it is delivered. A subscriber that falls behind loses its oldest messages and never
+/// delays other subscribers. Only the Orleans pulling agent calls this class, one turn at a time.
 /// </summary>
 internal sealed class DeliveryCache : IQueueCache
 {

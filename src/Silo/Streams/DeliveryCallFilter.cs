@@ -2,10 +2,11 @@ using Orleans.Streams;
 
 namespace Cavra.Actors.Silo.Streams;
 
-/// <summary>Keeps a dead subscriber or gateway from stalling the pulling agent's deliveries.</summary>
+/// <summary>Prevents a dead subscriber or gateway from stalling the deliveries of the Orleans pulling agent.</summary>
 internal sealed class DeliveryCallFilter : IOutgoingGrainCallFilter
 {
-    // Otherwise a response that is lost with a gateway blocks its subscriber for Orleans' response timeout of 30 seconds.
+    // Without this timeout, a response that is lost when a gateway dies would block its subscriber for the 30-second Orleans response
+    // timeout.
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(1);
 
     // The interface is internal to Orleans. If it is renamed, the silo fails to start.
@@ -17,8 +18,8 @@ internal sealed class DeliveryCallFilter : IOutgoingGrainCallFilter
         if (context.InterfaceMethod.DeclaringType != Subscriber) return context.Invoke();
         if (context.MethodName == "GetSequenceToken")
         {
-            // The agent pauses all streams while it asks a new stream's subscribers where to resume. These streams cannot rewind, so the answer
-            // is always null.
+            // The pulling agent pauses all streams while it queries a new stream's subscribers for their resume position. These streams
+            // cannot rewind, so skip the call: the result is always null.
             context.Result = null;
             return Task.CompletedTask;
         }

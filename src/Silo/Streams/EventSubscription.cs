@@ -82,7 +82,7 @@ internal sealed partial class EventSubscription<T> : IEventSubscription
 
     private async Task ReplaceSubscriptionAsync(bool mayHaveOthers)
     {
-        // An attempt that failed may still have been stored. List those first, so that repeated failures do not pile up.
+        // A failed attempt may still have stored a subscription. Remove such orphans first, so that they do not accumulate.
         List<StreamSubscriptionHandle<T>> others = mayHaveOthers ? [.. await _stream.GetAllSubscriptionHandles()] : [];
         foreach (var orphan in others.Where(other => other.HandleId != _handle?.HandleId)) await orphan.UnsubscribeAsync();
         var previous = _handle;

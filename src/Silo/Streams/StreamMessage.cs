@@ -13,7 +13,7 @@ internal sealed record StreamMessage([property: Id(0)] StreamId StreamId, [prope
 
     public StreamSequenceToken SequenceToken => new EventSequenceTokenV2(Sequence);
 
-    /// <summary>An estimate of the memory that the message holds.</summary>
+    /// <summary>Estimates the memory that the message occupies.</summary>
     public long EstimateBytes() => OverheadBytes + Payload switch
     {
         RunUpdate update => update.News.Events.Sum(static e => OverheadBytes + ((long)e.Payload.Length * sizeof(char))),

@@ -9,7 +9,7 @@ namespace Cavra.Actors.Silo.Streams;
 /// <summary>Configures the Orleans streams that carry changes and run events to API hosts (docs/adr/0021 and 0032).</summary>
 internal static class StreamServices
 {
-    /// <summary>The pulling agent forgets the subscribers of a stream that has had no message for this long.</summary>
+    /// <summary>The Orleans pulling agent drops its cached subscribers for a stream that has had no message for this long.</summary>
     public static readonly TimeSpan InactivityTimeout = TimeSpan.FromDays(1);
 
     public static void AddEventStreams(this ISiloBuilder silo)
@@ -24,7 +24,7 @@ internal static class StreamServices
             streams.ConfigureBackoffProvider(static (_, _) => (IMessageDeliveryBackoffProvider)new DeliveryBackoff());
             streams.ConfigurePullingAgent(static options => options.Configure(static agent =>
             {
-                // A read waits for a message, so this period applies only after a stream's first message.
+                // Reads block until a message arrives, so this polling period applies only after a stream's first message.
                 agent.GetQueueMsgsTimerPeriod = TimeSpan.FromMilliseconds(10);
                 agent.BatchContainerBatchSize = 64;
                 agent.MaxEventDeliveryTime = TimeSpan.FromSeconds(5);
@@ -42,7 +42,7 @@ internal static class StreamServices
             static streams => streams.ConfigureStreamPubSub(StreamPubSubType.ExplicitGrainBasedOnly));
     }
 
-    /// <summary>From 100 ms to 800 ms. Orleans' default starts at one second.</summary>
+    /// <summary>Retries stream deliveries after 100 ms to 800 ms. The Orleans default starts at one second.</summary>
     private sealed class DeliveryBackoff : IMessageDeliveryBackoffProvider
     {
         public TimeSpan Next(int attempt) => RetryDelay.Calculate(attempt + 1, TimeSpan.FromMilliseconds(100), TimeSpan.FromMilliseconds(800));

@@ -24,6 +24,6 @@ public static class DevelopmentUsers
         ("other_tenant", "other", ["operator", "approver"]),
     ];
 
-    /// <summary>The same users as entries of the subject directory.</summary>
+    /// <summary>The development users as entries for the subject directory.</summary>
     internal static DevelopmentSubjects Subjects => new([.. All.Select(user => (new TenantId(user.Tenant), new Subject(user.Name, user.Roles)))]);
 }

@@ -11,8 +11,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo.Subjects;
 
 /// <summary>
-/// Who exists: configured subjects, those that a development installation makes tokens for, and those whose token was seen in the last 30 days. Kept
-/// in memory, written behind.
+/// Tracks the known subjects: those in the configuration, the development users, and those whose token was seen in the last 30 days.
+/// Subjects are cached in memory and saved to the database in the background.
 /// </summary>
 internal sealed partial class SubjectDirectory(
     SiloSettings settings,
@@ -28,7 +28,7 @@ internal sealed partial class SubjectDirectory(
     private readonly ConcurrentDictionary<TenantId, ImmutableDictionary<string, Subject>> _tenants = new();
     private readonly ConcurrentDictionary<(TenantId, string), (ImmutableArray<string> Roles, string? Owner, DateTimeOffset At)> _seen = new();
 
-    // When it is full the oldest note is dropped: the subject's next request notes it again.
+    // If the queue is full, the oldest write is dropped. A later request from that subject queues the write again.
     private readonly Channel<(TenantId Tenant, Subject Subject)> _toWrite = Channel.CreateBounded<(TenantId, Subject)>(
         new BoundedChannelOptions(1024) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true }
     );
@@ -106,5 +106,5 @@ internal sealed partial class SubjectDirectory(
     private partial void LogNotKept(Exception error);
 }
 
-/// <summary>The subjects of a development installation's tokens (dev.json).</summary>
+/// <summary>The subjects for which a development installation issues tokens (<c>dev.json</c>).</summary>
 public sealed record DevelopmentSubjects(ImmutableArray<(TenantId Tenant, Subject Subject)> Subjects);

@@ -8,15 +8,16 @@ using Microsoft.Extensions.Configuration;
 namespace Cavra.Actors.Silo.Workers;
 
 /// <summary>
-/// The agent ports' files in an installation with a worker CA of its own (docs/guides/workers.md): the host then needs no CA key.
+/// The TLS files for the worker ports in an installation that supplies its own worker CA (docs/guides/workers.md). The server then needs no
+/// CA key.
 /// </summary>
-/// <param name="Certificate">PEM of the ports' certificate.</param>
-/// <param name="Key">PEM of its key.</param>
-/// <param name="Authority">PEM of the CA that signs workers' certificates; of several while one replaces another.</param>
+/// <param name="Certificate">The PEM file with the server certificate for the ports.</param>
+/// <param name="Key">The PEM file with the certificate's private key.</param>
+/// <param name="Authority">The PEM file with the CA that signs worker certificates. It can contain several CAs during a rotation.</param>
 public sealed record AgentTls(string Certificate, string Key, string Authority)
 {
-    /// <summary>Reads the three settings; null when none of them is given.</summary>
-    /// <exception cref="SettingException">Some are given and some are not, or a file does not exist.</exception>
+    /// <summary>Reads the certificate, key and CA settings. Returns null if none of them is set.</summary>
+    /// <exception cref="SettingException">Only some of the settings are set, or a file does not exist.</exception>
     public static AgentTls? Read(IConfiguration configuration, string currentDirectory)
     {
         Setting[] settings = [ServerSettingTable.AgentCertificate, ServerSettingTable.AgentKey, ServerSettingTable.AgentAuthority];
@@ -31,8 +32,8 @@ public sealed record AgentTls(string Certificate, string Key, string Authority)
         return new AgentTls(paths[0], paths[1], paths[2]);
     }
 
-    /// <summary>Opens the configured files, which are read again when they are renewed.</summary>
-    /// <exception cref="SettingException">A file holds no such thing.</exception>
+    /// <summary>Loads the configured files. They are reloaded when they are renewed.</summary>
+    /// <exception cref="SettingException">A file does not contain a valid certificate or key.</exception>
     public CertificateFiles Open()
     {
         try
@@ -46,8 +47,8 @@ public sealed record AgentTls(string Certificate, string Key, string Authority)
         }
     }
 
-    /// <summary>Reads the further names for a certificate from the installation's own CA.</summary>
-    /// <exception cref="SettingException">One of them is not a host name or address.</exception>
+    /// <summary>Reads the additional subject alternative names for a server certificate that the built-in CA issues.</summary>
+    /// <exception cref="SettingException">A name is not a valid host name or IP address.</exception>
     public static ImmutableArray<string> ReadNames(IConfiguration configuration)
     {
         var setting = ServerSettingTable.AgentNames;
@@ -55,18 +56,19 @@ public sealed record AgentTls(string Certificate, string Key, string Authority)
         return names.FirstOrDefault(n => Uri.CheckHostName(n) == UriHostNameType.Unknown) is { } wrong ? throw setting.Wrong(wrong) : [.. names];
     }
 
-    /// <summary>What the ports listen with where a CA of Cavra's own signs a certificate at each start.</summary>
-    /// <param name="authority">The CA.</param>
+    /// <summary>
+    /// Issues the server certificate for the worker ports from Cavra's built-in CA. A new certificate is issued at each start.
+    /// </summary>
     /// <param name="address">The address that the port listens on.</param>
-    /// <param name="names">Further names by which workers reach it.</param>
-    /// <param name="trusted">PEM of the CAs whose workers are let in.</param>
+    /// <param name="names">Additional names by which workers reach the port.</param>
+    /// <param name="trusted">The PEM text of the CAs whose worker certificates are accepted.</param>
     public static LoadedCertificate Issue(WorkerAuthority authority, IPAddress address, IEnumerable<string> names, string trusted)
     {
         var issued = authority.IssueServer([Environment.MachineName, .. AddressesOf(address), .. names], DateTimeOffset.UtcNow);
         return LoadedCertificate.From(issued.CertificatePem, issued.KeyPem, trusted);
     }
 
-    // A port that listens everywhere is reached by any of the machine's addresses.
+    // A port that listens on a wildcard address can be reached at any of the machine's addresses.
     private static IEnumerable<string> AddressesOf(IPAddress listens)
     {
         if (!listens.Equals(IPAddress.Any) && !listens.Equals(IPAddress.IPv6Any)) return [listens.ToString()];

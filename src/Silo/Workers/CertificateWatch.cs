@@ -8,22 +8,21 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Silo.Workers;
 
 /// <summary>
-/// How long certificates are still good, in numbers and in the log: this host's own, and those that workers show when they connect.
+/// Reports certificate expiry in metrics and logs, for this server's certificates and for those that workers present when they connect.
 /// </summary>
 public sealed partial class CertificateWatch : IWorkerCertificateWatch
 {
-    // A worker that has not shown its certificate for so long has gone, or shows another by now.
+    // Stop tracking a certificate that has not been presented for this long: the worker is gone or uses a new certificate.
     private static readonly TimeSpan Forgotten = TimeSpan.FromHours(1);
     private readonly ConcurrentDictionary<string, (X509Certificate2 Certificate, long At)> _workers = new(StringComparer.Ordinal);
     private readonly CertificateFiles[] _files;
     private readonly Func<LoadedCertificate>? _issued;
     private readonly ILogger _log;
 
-    /// <summary>Creates the gauges.</summary>
-    /// <param name="meter">The host's meter.</param>
-    /// <param name="files">Certificates that are read from files.</param>
-    /// <param name="log">Where renewals and coming ends are told.</param>
-    /// <param name="issued">The agent port's, where a CA of Cavra's own signed it at the start.</param>
+    /// <summary>Creates the certificate expiry gauges.</summary>
+    /// <param name="files">The certificates that are loaded from files.</param>
+    /// <param name="log">Receives renewal messages and expiry warnings.</param>
+    /// <param name="issued">Returns the worker port's certificate if the built-in CA issued it at startup.</param>
     public CertificateWatch(Meter meter, IEnumerable<CertificateFiles> files, ILogger<CertificateWatch> log, Func<LoadedCertificate>? issued = null)
     {
         (_files, _log, _issued) = ([.. files], log, issued);

@@ -5,7 +5,9 @@ using Orleans.Serialization;
 
 namespace Cavra.Actors.Silo.Workers;
 
-/// <summary>The one field of Orleans' internal connection preamble that links a connection to the sender id of its calls.</summary>
+/// <summary>
+/// Reads the client ID from the internal Orleans connection preamble. This ID links a connection to the sender ID in its calls.
+/// </summary>
 [GenerateSerializer, Alias("cavra.client-preamble")]
 internal sealed class ClientPreamble
 {

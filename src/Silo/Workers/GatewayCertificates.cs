@@ -23,6 +23,7 @@ internal sealed partial class GatewayCertificates : IDisposable
     private volatile LoadedCertificate? _issued;
     private long _refreshedAt;
 
+    /// <summary>Loads the configured worker TLS files, if any.</summary>
     /// <exception cref="SettingException">The configured files are unusable, or one CA signs both workers and cluster members.</exception>
     public GatewayCertificates(ClusterCertificates cluster, WorkerGatewaySettings settings)
     {
@@ -37,7 +38,7 @@ internal sealed partial class GatewayCertificates : IDisposable
     /// <summary>The configured files, or null if the installation's own CA is used.</summary>
     public CertificateFiles? Files { get; }
 
-    /// <summary>Null until an API host has created the installation's worker CA.</summary>
+    /// <summary>The certificate that is presented to workers. Null until an API host has created the installation's worker CA.</summary>
     private LoadedCertificate? ForWorkers => Files?.Current ?? _issued;
 
     public bool IsClusterMember(X509Certificate2 certificate) => _cluster.Files.Current.Signed(certificate, usage: null);

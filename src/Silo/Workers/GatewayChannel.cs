@@ -14,7 +14,7 @@ namespace Cavra.Actors.Silo.Workers;
 /// </summary>
 internal sealed class GatewayChannel(AgentClient client, AgentLink link, TimeSpan pingInterval, TimeProvider time, CancellationToken siloStopping)
 {
-    /// <summary>The refusal for a channel id that this connection does not have.</summary>
+    /// <summary>The refusal for a channel ID that does not belong to this connection.</summary>
     public static readonly Refusal Unknown = DescribeEnd(ChannelEnds.Unknown);
 
     private const int MaxMissedPings = 4;
@@ -27,7 +27,7 @@ internal sealed class GatewayChannel(AgentClient client, AgentLink link, TimeSpa
 
     public string Id => link.ChannelId;
 
-    /// <summary>Completes when the channel has ended and the worker's grain has been told.</summary>
+    /// <summary>Completes when the channel has closed and the worker's grain has been notified.</summary>
     public Task Completion { get; private set; } = Task.CompletedTask;
 
     /// <summary>Opens the channel at the worker's grain. Returns the refusal, or null.</summary>
@@ -82,7 +82,7 @@ internal sealed class GatewayChannel(AgentClient client, AgentLink link, TimeSpa
 
     private async Task<EndpointReply<byte[]>> TakeAloneAsync(TimeSpan wait)
     {
-        // A worker asks again immediately after an empty reply, so the gap is the round trip.
+        // A worker polls again immediately after an empty reply, so the time between the reply and this call is the round-trip time.
         if (_idleReplyAt != 0) _roundTripMs = (int)time.GetElapsedTime(_idleReplyAt).TotalMilliseconds;
         Volatile.Write(ref _heardAt, time.GetTimestamp());
         try
@@ -113,7 +113,7 @@ internal sealed class GatewayChannel(AgentClient client, AgentLink link, TimeSpa
         }
     }
 
-    // Overlapping calls could reorder frames.
+    // Close the channel, because overlapping calls could reorder frames.
     private async Task<EndpointReply<T>> RejectOverlapAsync<T>()
     {
         await link.Close("the worker made overlapping calls on the channel");
@@ -125,13 +125,14 @@ internal sealed class GatewayChannel(AgentClient client, AgentLink link, TimeSpa
         try
         {
             await PingAsync(connectionClosed);
-            // A stopping silo sends a healthy worker to another silo. Reporting that would start the short failover grace period, and a slow
-            // reconnect would then fail the worker's runs. If the worker does not return, its grain notices the missing pings.
+            // Do not report the close while this silo is stopping, because the healthy worker just moves to another silo. A report would
+            // start the short failover grace period, and a slow reconnect would then fail the worker's runs. If the worker does not return,
+            // its grain detects the missing pings.
             if (!siloStopping.IsCancellationRequested) await client.Port.CloseChannel(Id, link.CloseReason);
         }
         catch (Exception e) when (Outage.Is(e))
         {
-            // The worker's grain notices the missing pings.
+            // The close could not be reported. The worker's grain will detect the missing pings instead.
         }
         finally
         {

@@ -71,7 +71,7 @@ internal sealed partial class WorkerAdmission(
         }
     }
 
-    /// <summary>Closes the connection when its certificate expires, its CA is removed, or the silo begins to stop.</summary>
+    /// <summary>Closes the connection when its certificate expires, its CA is removed, or the silo starts shutting down.</summary>
     private async Task DisconnectWhenInvalidAsync(ConnectionContext context, X509Certificate2 certificate, string worker, CancellationToken closed)
     {
         using var timer = new PeriodicTimer(timing.Heartbeat, time);

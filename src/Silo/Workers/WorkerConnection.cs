@@ -11,7 +11,7 @@ internal sealed class WorkerConnection(WorkerIdentity identity, AgentClient clie
 
     public WorkerIdentity Identity => identity;
 
-    /// <summary>The only grains that the worker's calls reach.</summary>
+    /// <summary>The client for the only grains that this worker's calls may reach.</summary>
     public AgentClient Client => client;
 
     /// <summary>Canceled when the connection has closed.</summary>

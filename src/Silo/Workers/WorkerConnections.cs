@@ -5,7 +5,7 @@ namespace Cavra.Actors.Silo.Workers;
 /// <summary>The Orleans client ids that belong to workers: those connected to this silo, and those that other silos have announced.</summary>
 internal sealed class WorkerConnections(TimeProvider time)
 {
-    // Much longer than the announcement interval, and than any call that is still on its way after a connection has closed.
+    // Much longer than the announcement interval and than any call that can still be in flight after its connection has closed.
     private static readonly TimeSpan IdLifetime = TimeSpan.FromMinutes(5);
 
     private readonly ConcurrentDictionary<GrainId, WorkerConnection> _local = new();
@@ -13,7 +13,7 @@ internal sealed class WorkerConnections(TimeProvider time)
 
     public ImmutableArray<GrainId> LocalIds => [.. _local.Keys];
 
-    /// <summary>Returns false if another connection already uses the id.</summary>
+    /// <summary>Registers a worker's connection. Returns false if another connection already uses the client ID.</summary>
     public bool TryAdd(GrainId client, WorkerConnection connection) => _local.TryAdd(client, connection);
 
     public void Remove(GrainId client)

@@ -29,7 +29,7 @@ internal sealed partial class WorkerEndpointGrain(
     /// <summary>Identifies the caller by its connection.</summary>
     public async Task Invoke(IIncomingGrainCallContext context)
     {
-        // The request context is caller input. It would flow into the calls to other grains, which trust it.
+        // Clear the request context. It is untrusted caller input and would otherwise flow into calls to other grains, which trust it.
         RequestContext.Clear();
         Caller.Value = context.SourceId is { } source ? connections.Find(source) : null;
         await context.Invoke();

@@ -20,7 +20,7 @@ internal static class WorkerGatewayHosting
         else AcceptWorkers(silo, cluster, workers);
     }
 
-    // UseTls would give the silo port the same trust as the gateway port.
+    // Configure each port separately, because `UseTls` would make the silo port trust the same certificates as the gateway port.
     private static void AcceptWorkers(ISiloBuilder silo, ClusterCertificates cluster, WorkerGatewaySettings settings)
     {
         var members = new TlsOptions();

@@ -4,10 +4,10 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.Silo.Workers;
 
-/// <summary>How a silo's gateway accepts worker agents as grain clients.</summary>
-/// <param name="Tls">The certificate that workers see and the worker CA, or null to use the installation's own CA.</param>
+/// <summary>Specifies how a silo's gateway accepts workers as grain clients.</summary>
+/// <param name="Tls">The certificate that is presented to workers and the worker CA, or null to use the built-in CA.</param>
 /// <param name="Address">The address that the gateway listens on.</param>
-/// <param name="Names">Further host names and addresses in a certificate from the installation's own CA.</param>
+/// <param name="Names">Additional host names and addresses for a certificate that the built-in CA issues.</param>
 public sealed record WorkerGatewaySettings(AgentTls? Tls, IPAddress Address, ImmutableArray<string> Names)
 {
     /// <summary>Reads the settings. Returns null if this process does not accept workers on a gateway.</summary>

@@ -24,21 +24,22 @@ internal sealed class WorkerIdService(GrainId id, Orleans.Runtime.Silo silo, ILo
     }
 }
 
-/// <summary>Addresses the <see cref="IWorkerIdService"/> of a silo.</summary>
+/// <summary>Calls the <see cref="IWorkerIdService"/> of a specific silo.</summary>
 internal sealed class WorkerIdClient(IServiceProvider services) : GrainServiceClient<IWorkerIdService>(services)
 {
     public Task AddIdsAsync(SiloAddress silo, ImmutableArray<GrainId> clients) => GetGrainService(silo).AddIdsAsync(clients);
 }
 
 /// <summary>
-/// Tells the other silos which clients are workers. A gateway forwards a call without filtering it, so <see cref="WorkerCallFilter"/> must
-/// recognize the caller on the silo that hosts the target grain. The periodic announcement reaches silos that joined later.
+/// Announces to the other silos which clients are workers. A gateway forwards calls without filtering them, so
+/// <see cref="WorkerCallFilter"/> must recognize the caller on the silo that hosts the target grain. The announcement repeats periodically
+/// to reach silos that join later.
 /// </summary>
 internal sealed partial class WorkerIdAnnouncer(
     WorkerConnections connections, WorkerIdClient client, IClusterMembershipService membership, ILocalSiloDetails self, TimeProvider time,
     ILogger<WorkerIdAnnouncer> log) : RepeatedWork(TimeSpan.FromSeconds(10), time)
 {
-    // Short, because workers reconnect just when a silo has died and is still listed as active.
+    // Keep the timeout short: workers often reconnect right after a silo has died, while it is still listed as active.
     private static readonly TimeSpan AnnouncementTimeout = TimeSpan.FromSeconds(1);
 
     public Task AnnounceAsync(ImmutableArray<GrainId> clients) => Task.WhenAll(membership.CurrentSnapshot.Members.Values
@@ -61,7 +62,8 @@ internal sealed partial class WorkerIdAnnouncer(
         }
         catch (Exception e)
         {
-            // The silo may be down, run an earlier release, or not accept workers. None of these must keep a worker from connecting.
+            // The silo may be down, run an earlier release, or not accept workers. None of these cases may prevent a worker from
+            // connecting.
             LogNotAnnounced(silo.ToString(), e.Message);
         }
     }

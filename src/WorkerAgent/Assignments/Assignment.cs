@@ -4,44 +4,43 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
-/// <summary>A session that this worker holds. Guarded by the assignments's lock.</summary>
+/// <summary>The state of a session that is assigned to this worker. Guarded by the lock of <see cref="AssignmentManager"/>.</summary>
 internal sealed class Assignment(AssignFrame frame, ImmutableArray<PlannedStep> steps)
 {
     private readonly Dictionary<(int Step, bool IsRollback), int> _highest = [];
 
-    /// <summary>Without its steps, as the journal keeps it.</summary>
+    /// <summary>The assignment frame as stored in the journal, which omits the steps if the plan is stored separately.</summary>
     internal AssignFrame Frame { get; } = frame;
 
-    /// <summary>Ends when the journal has it, where that is waited for.</summary>
+    /// <summary>Completes when the assignment is durable in the journal. Already completed if durability is not awaited.</summary>
     internal Task Noted { get; init; } = Task.CompletedTask;
 
-    /// <summary>What the pre-flight found, once it has run.</summary>
+    /// <summary>The preflight result, or null if the preflight has not finished.</summary>
     internal PreflightFrame? Preflight { get; set; }
 
-    /// <summary>A pre-flight runs; its report follows. One that the worker before this one had begun is not known here.</summary>
+    /// <summary>Whether this process has started the preflight. False if only the previous worker process started it.</summary>
     internal bool IsChecking { get; set; }
 
-    /// <summary>The run of now or next, if any; a session runs one command at a time.</summary>
+    /// <summary>The running or queued command, if any. A session runs one command at a time.</summary>
     internal ActiveRun? Current { get; set; }
 
-    /// <summary>Ends when everything that was started for the session has ended.</summary>
+    /// <summary>Completes when all work started for the session has finished.</summary>
     internal Task Tail { get; set; } = Task.CompletedTask;
 
-    /// <summary>The worker before this one had taken it.</summary>
+    /// <summary>Whether the assignment was recovered from the previous worker process's journal.</summary>
     internal bool IsRecovered { get; init; }
 
-    /// <summary>Its session goes on without it and may come back.</summary>
+    /// <summary>Whether to retain the work folder, because the session continues and may be reassigned to this worker.</summary>
     internal bool KeepsFiles { get; set; }
 
-    /// <summary>Over: nothing new starts.</summary>
+    /// <summary>Whether the assignment is being released. No new commands start.</summary>
     internal bool IsClosing { get; set; }
 
     internal PlannedStep? Step(int number) => steps.FirstOrDefault(step => step.Number == number);
 
-    /// <summary>The steps behind one.</summary>
     internal ImmutableArray<PlannedStep> After(int number) => [.. steps.Where(step => step.Number > number)];
 
-    /// <summary>Notes an attempt; false when a later one has been seen.</summary>
+    /// <summary>Records an attempt. Returns false if a later attempt of the step has already been seen.</summary>
     internal bool Admit(StepKey key)
     {
         var place = (key.Step, key.IsRollback);
@@ -52,35 +51,38 @@ internal sealed class Assignment(AssignFrame frame, ImmutableArray<PlannedStep> 
     }
 }
 
-/// <summary>A command that is running or about to.</summary>
+/// <summary>A step command that is running or waiting to run.</summary>
 internal sealed class ActiveRun(StepKey key) : IDisposable
 {
     internal StepKey Key { get; } = key;
 
     internal CancellationTokenSource Stop { get; } = new();
 
-    /// <summary>The steps after this one.</summary>
+    /// <summary>The planned steps that follow this step.</summary>
     internal ImmutableArray<PlannedStep> Later { get; init; } = [];
 
-    /// <summary>The session is to pause: no further host begins.</summary>
+    /// <summary>Whether the session is pausing, so the step must not start on any more hosts.</summary>
     internal volatile bool IsHeld;
 
-    /// <summary>The worker itself stops: nobody cancelled the step, so its end is left open and the next start reports it as unknown.</summary>
+    /// <summary>
+    /// Whether the step was stopped by a worker shutdown instead of a cancellation. No result is sent; the next startup reports the outcome
+    /// as unknown.
+    /// </summary>
     internal bool IsAbandoned { get; set; }
 
-    /// <summary>The assignment was revoked: the session does not wait for the end of a command that has not begun.</summary>
+    /// <summary>Whether the assignment was revoked. The session then expects no result for a command that has not started.</summary>
     internal volatile bool IsRevoked;
 
-    /// <summary>Others have to end before it may begin.</summary>
+    /// <summary>Whether the command is waiting for a concurrency slot.</summary>
     internal volatile bool IsWaiting;
 
-    /// <summary>A heartbeat has said that it waits.</summary>
+    /// <summary>Whether a heartbeat has reported that the command is waiting.</summary>
     internal bool IsWaitReported { get; set; }
 
-    /// <summary>Its result is out: the orchestrator may answer with the next command before this run has been put away.</summary>
+    /// <summary>Whether the result has been sent. The server may then send the next command before this execution is cleaned up.</summary>
     internal volatile bool IsReported;
 
-    /// <summary>Nothing further of it begins. What still waits for its turn does not begin at all.</summary>
+    /// <summary>Stops the step from starting on more hosts. Cancels it entirely if it is still waiting for a slot.</summary>
     internal void Hold()
     {
         IsHeld = true;

@@ -14,7 +14,7 @@ internal sealed partial class AssignmentManager
             if (!_held.TryGetValue(command.AssignmentId, out var held) || held.Frame.SessionId != command.SessionId || held.IsClosing)
             {
                 Refuse(command, ApiError.StaleAssignment);
-                // Also when it was held once: a session that still counts on this worker must not wait for a result that never comes.
+                // Send a result even if this worker held the assignment earlier, so that the session does not wait for one forever.
                 outbox.Add(StepReports.NotHeld(command));
                 return;
             }
@@ -34,7 +34,8 @@ internal sealed partial class AssignmentManager
                 return;
             }
 
-            // One command at a time: a second one means that the first was cancelled or reported, and is ending.
+            // A session runs one command at a time. A new command is valid only if the previous one was cancelled or reported and is
+            // finishing.
             if (held.Current is { IsReported: false } && !held.Current.Stop.IsCancellationRequested)
             {
                 Refuse(command, "step_running");
@@ -49,7 +50,10 @@ internal sealed partial class AssignmentManager
         }
     }
 
-    /// <summary>A copy of a command that has been carried out, here or by the worker before: it is answered, never run.</summary>
+    /// <summary>
+    /// Returns true if this or the previous worker process already executed the command. The known result is resent, and the command is
+    /// never run again.
+    /// </summary>
     private bool Repeats(StepKey key)
     {
         if (journal.Find(key) is not { Progress: not StepProgress.Intended } known)
@@ -64,7 +68,7 @@ internal sealed partial class AssignmentManager
 
     private async Task Run(Assignment held, ActiveRun run, CommandFrame command, Task before)
     {
-        // Leaves the receiving loop, which must go on to receive a cancel.
+        // Yield to free the receive loop, which must keep running to receive a cancellation.
         await Task.Yield();
         await before;
         try
@@ -73,8 +77,7 @@ internal sealed partial class AssignmentManager
         }
         catch (Exception error)
         {
-            // The runner answers for everything that a step or the machine can do; what comes here is a fault of its own. The session must still be
-            // told.
+            // The runner handles all step and machine failures, so this is a bug in the runner. The session still needs a result.
             LogFault(log, command.SessionId.Value, command.StepNumber, error);
             Tell(StepReports.Faulted(command, mayHaveRun: journal.Find(run.Key) is { Progress: not StepProgress.Intended }), run);
         }
@@ -111,7 +114,8 @@ internal sealed partial class AssignmentManager
 
             LogCancelled(log, cancel.SessionId.Value, cancel.AssignmentId.Value, cancel.Reason);
             outbox.Add(new AckFrame { MessageId = cancel.MessageId, IdempotencyKey = cancel.IdempotencyKey });
-            // With a step only that is stopped and the session may go on here, with a rollback; without one it is over.
+            // With a step number, only that step is stopped and the session may continue here with a rollback. Without one, the assignment
+            // ends.
             if (cancel.StepNumber is not { } step || held.Current?.Key.Step == step)
                 Stop(held);
             if (cancel.StepNumber is null)
@@ -128,7 +132,7 @@ internal sealed partial class AssignmentManager
             return;
         if (ack.Code is not null && AckCodes.AsksAgain(ack.Code))
         {
-            // Not taken, and nothing wrong with it: everything that is unacknowledged goes again, in order.
+            // The server could not accept a valid frame yet. Resend all unacknowledged frames in order.
             _ = RewindSoon();
             return;
         }
@@ -169,7 +173,7 @@ internal sealed partial class AssignmentManager
             run.Stop.Cancel();
     }
 
-    /// <summary>Releases a session once its last process has ended.</summary>
+    /// <summary>Marks the assignment as closing, and releases it after its last process exits.</summary>
     private void Close(Assignment held)
     {
         if (held.IsClosing)

@@ -2,10 +2,15 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
-/// <summary>A session that leaves while it waits, and comes back with a new assignment, finds the files of its earlier steps.</summary>
+/// <summary>
+/// Retains work folders, so that a session that is reassigned to this worker after a wait still has the files from its earlier steps.
+/// </summary>
 internal sealed partial class AssignmentManager
 {
-    /// <summary>A session that went on while this worker was stopped asks for it again within seconds, or is elsewhere or over.</summary>
+    /// <summary>
+    /// How long to retain a recovered session's folder. A session that continued while this worker was down is reassigned within seconds,
+    /// or else has moved or finished.
+    /// </summary>
     private static readonly TimeSpan ReturnTime = TimeSpan.FromMinutes(2);
 
     private void LeaveFolder(Assignment held)
@@ -26,7 +31,7 @@ internal sealed partial class AssignmentManager
 
     private void TakeUpFolder(AssignFrame frame)
     {
-        // Where the end of the one before has not been heard, or is under way.
+        // The session's previous assignment may still be held, if its cancellation has not arrived yet or is in progress.
         var earlier = _held.Values.FirstOrDefault(h =>
             h.Frame.SessionId == frame.SessionId
             && h.Frame.AssignmentId != frame.AssignmentId

@@ -13,8 +13,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
 /// <summary>
-/// Holds the sessions that this worker was given and does what the orchestrator says about them. Frames come one at a time; runs go on
-/// beside each other, one per session.
+/// Tracks the sessions assigned to this worker and handles the server's frames for them. Frames are handled one at a time. Commands run
+/// concurrently, at most one per session.
 /// </summary>
 internal sealed partial class AssignmentManager(
     StepJournal journal,
@@ -34,10 +34,10 @@ internal sealed partial class AssignmentManager(
     private TaskCompletionSource _empty = new();
     private int _rewinding;
 
-    /// <summary>No new assignments; what is held goes on to its end.</summary>
+    /// <summary>Whether new assignments are rejected. Existing assignments run to completion.</summary>
     internal bool IsDraining { get; set; }
 
-    /// <summary>What a heartbeat says.</summary>
+    /// <summary>Returns the worker state and held sessions for a heartbeat, and marks waiting commands as reported.</summary>
     internal (WorkerState State, ImmutableArray<HeldSession> Sessions) Load()
     {
         lock (_lock)
@@ -56,21 +56,21 @@ internal sealed partial class AssignmentManager(
         }
     }
 
-    /// <summary>Whether a step waits for its turn and no heartbeat has said so yet.</summary>
+    /// <summary>Returns whether a step is waiting for a concurrency slot and no heartbeat has reported that yet.</summary>
     internal bool HasUnreportedWait()
     {
         lock (_lock)
             return _held.Values.Any(held => held.Current is { IsWaiting: true, IsWaitReported: false });
     }
 
-    /// <summary>Whether anything runs, is checked or comes to its end here.</summary>
+    /// <summary>Returns whether any command, preflight or release is in progress.</summary>
     internal bool IsBusy()
     {
         lock (_lock)
             return _held.Values.Any(held => held.Current is not null || held.IsClosing || (held.IsChecking && held.Preflight is null));
     }
 
-    /// <summary>Ends when nothing is held.</summary>
+    /// <summary>Returns a task that completes when the worker holds no assignments.</summary>
     internal Task WhenEmpty()
     {
         lock (_lock)
@@ -83,8 +83,10 @@ internal sealed partial class AssignmentManager(
         }
     }
 
-    /// <summary>Takes up what a worker before this one left in the journal, before any channel is open.</summary>
-    /// <param name="processesStopped">Whether all processes of that worker are known to have ended.</param>
+    /// <summary>
+    /// Restores the assignments and unreported results of the previous worker process from the journal. Call before opening a channel.
+    /// </summary>
+    /// <param name="processesStopped">Whether all processes started by the previous worker are known to have exited.</param>
     internal void Recover(bool processesStopped)
     {
         foreach (var frame in journal.Assignments())
@@ -106,7 +108,6 @@ internal sealed partial class AssignmentManager(
         }
     }
 
-    /// <summary>Does what a frame says.</summary>
     internal void Handle(AgentFrame frame)
     {
         using var fields = frame is SessionFrame about ? Fields(about) : null;
@@ -133,7 +134,7 @@ internal sealed partial class AssignmentManager(
         }
     }
 
-    /// <summary>The orchestrator has given these to someone else, or ended them: stop and forget.</summary>
+    /// <summary>Stops and releases assignments that the server has reassigned or ended.</summary>
     internal void Revoke(IEnumerable<AssignmentId> assignments)
     {
         foreach (var id in assignments)
@@ -152,7 +153,7 @@ internal sealed partial class AssignmentManager(
         }
     }
 
-    /// <summary>Kills everything that runs. What is not reported by now is found in the journal by the next worker.</summary>
+    /// <summary>Kills all running commands. The next worker process recovers unreported results from the journal.</summary>
     internal Task StopAll()
     {
         lock (_lock)
@@ -217,7 +218,8 @@ internal sealed partial class AssignmentManager(
             return ApiError.StaleAssignment;
         if (IsDraining)
             return "draining";
-        // The orchestrator counts places; one that it has given back already may not have been heard of here.
+        // The server enforces the limit. Allow twice as many here, because the server may have freed a slot before this worker learns of
+        // it.
         if (_held.Count >= 2 * mostHeld)
             return "full";
         return Steps(frame) is null ? "unknown_plan" : null;
@@ -234,14 +236,15 @@ internal sealed partial class AssignmentManager(
             kept = frame with { RunbookSteps = [] };
         }
 
-        // The journal keeps its order and a step's start is waited for, which makes the assignment durable too. A first step that people decide may
-        // start hours later, so there the assignment itself is waited for: a worker that is killed meanwhile must still know it.
+        // Journal writes are ordered and a step's start is awaited, which normally makes the assignment durable too. A first step that
+        // requires approval may start hours later, so await the assignment write itself: the assignment must survive a worker crash in the
+        // meantime.
         var isAsked = steps is [{ Decision.Verdict: Verdict.RequireApproval }, ..];
         var noted = Write(new AssignedRecord(kept), isAsked);
         var held = new Assignment(kept, steps) { Noted = isAsked ? noted : Task.CompletedTask };
         _held[frame.AssignmentId] = held;
         TakeUpFolder(frame);
-        // Leaves with what the checks found, right below.
+        // The acknowledgement is sent together with the preflight result below.
         outbox.AddSoon(AckOf(frame, null));
         Check(held, frame, steps);
     }
@@ -257,7 +260,8 @@ internal sealed partial class AssignmentManager(
     }
 
     /// <summary>
-    /// Reports once the assignment is durable and the controls are proven, which takes a part of a second. Other assignments do not wait for it.
+    /// Reports the preflight result after the assignment is durable and the sandbox controls are verified. This takes under a second and
+    /// does not block other assignments.
     /// </summary>
     private async Task ProveFirst(Assignment held, AssignFrame frame, ImmutableArray<PlannedStep> steps, ImmutableArray<SandboxProfile> unproven)
     {
@@ -318,10 +322,10 @@ internal sealed partial class AssignmentManager(
         return frame.PlanDigest is { } digest ? journal.Plan(digest) : null;
     }
 
-    /// <summary>Writes a line that nothing waits for.</summary>
+    /// <summary>Appends a journal record without waiting for it to become durable.</summary>
     private void Note(JournalRecord record) => _ = Write(record, isAwaited: false);
 
-    /// <summary>Writes a line. Its failure is only said here; it shows at the next line that a start waits for.</summary>
+    /// <summary>Appends a journal record. A failure is only logged here; it surfaces at the next write that a step start awaits.</summary>
     private Task Write(JournalRecord record, bool isAwaited) =>
         journal.Append(record, isAwaited).ContinueWith(
             written =>

@@ -12,12 +12,12 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
-/// <summary>Decides whether a command is exactly the planned and approved one, and what it runs as.</summary>
+/// <summary>Verifies that a command exactly matches the planned and approved step, and builds its execution parameters.</summary>
 internal sealed class CommandCheck(WorkerId worker, IStepPolicy policy, IStepDigest digests, WritablePaths paths)
 {
     private const int LongestTimeoutSeconds = 24 * 3600;
 
-    /// <returns>The run, or how it ends without having run.</returns>
+    /// <summary>Validates the command. Returns either the execution to run, or a not-run result with the reason for the refusal.</summary>
     internal (StepRun? Run, StepEnd? Refused) Judge(AssignFrame assignment, PlannedStep? step, CommandFrame command, string workFolder)
     {
         if (step is null)
@@ -61,7 +61,7 @@ internal sealed class CommandCheck(WorkerId worker, IStepPolicy policy, IStepDig
             : "the digest sent to the worker does not match the command to be run";
     }
 
-    /// <summary>An approval names one run of one step of one session on one worker; on anything else it is void.</summary>
+    /// <summary>An approval token is valid only for one attempt of one step, in one session and on one worker.</summary>
     private string? TokenMismatch(AssignFrame assignment, PlannedStep step, CommandFrame command)
     {
         if (command.ApprovalToken is not { } token)
@@ -78,12 +78,14 @@ internal sealed class CommandCheck(WorkerId worker, IStepPolicy policy, IStepDig
         return string.Equals(token, expected, StringComparison.Ordinal) ? null : "the approval does not apply to this execution of the step";
     }
 
-    /// <summary>Rollbacks have none; with <c>final_only</c> a step is approved after it ran, unless it needs two approvals.</summary>
+    /// <summary>Rollbacks carry no approval. With <c>final_only</c>, a step is approved after it runs, unless it needs two approvals.</summary>
     private static bool NeedsApproval(AssignFrame assignment, PlannedStep step, CommandFrame command) =>
         !command.IsRollback && assignment.ValidationMode is { } mode && step.Decision.Verdict == Verdict.RequireApproval
         && (mode != ValidationMode.FinalOnly || step.Decision.TwoKey);
 
-    /// <summary>The hosts of this run: some or all of the step's, each once. Null when they are not.</summary>
+    /// <summary>
+    /// Returns the planned hosts that the command targets. Returns null unless they are a duplicate-free subset of the step's hosts.
+    /// </summary>
     private static ImmutableArray<PlannedHost>? Hosts(PlannedStep step, CommandFrame command)
     {
         if (step.Hosts.IsDefaultOrEmpty || command.Hosts.IsDefaultOrEmpty)

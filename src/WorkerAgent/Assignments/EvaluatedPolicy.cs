@@ -8,9 +8,8 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
 /// <summary>
-/// Judges by the worker's own policy data (the worker evaluates again before it executes), and holds to the decision in the plan as
-/// well: whichever denies, nothing runs. An approval does not help against a deny, nor one key where this worker
-/// asks for two.
+/// Re-evaluates a step against the worker's own policy data before it runs, and also enforces the decision in the plan. If either denies
+/// the step, it does not run. An approval cannot override a denial, and one approval is not enough if this worker's policy requires two.
 /// </summary>
 public sealed class EvaluatedPolicy(PolicyDataSource data) : IStepPolicy
 {
@@ -39,8 +38,8 @@ public sealed class EvaluatedPolicy(PolicyDataSource data) : IStepPolicy
         if (step.Decision.Rules.Any(rule => rule.Id == RuleHit.Reads) && !ReadingProof.IsReadOnly(question, data))
             return $"step {step.Number} was approved automatically as read-only, but this worker cannot prove that its "
                 + $"{(isRollback ? "rollback" : "command")} is read-only. Start a new run to request approval.";
-        // What people must agree to for its rollback, they agreed to with the step. A single approval of a rollback is nobody's, but for another
-        // account.
+        // Approving a step also approves its rollback. A rollback that needs one approval is allowed without it, unless it runs as another
+        // user.
         var isUnasked = step.Decision.Verdict == Verdict.Allow && decision.Verdict == Verdict.RequireApproval && question.IsAsAnother;
         var exceeds = isRollback ? (decision.TwoKey && !step.Decision.TwoKey) || isUnasked
             : PolicyStrictness.Exceeds(decision, step, mode);
@@ -50,7 +49,7 @@ public sealed class EvaluatedPolicy(PolicyDataSource data) : IStepPolicy
     private sealed record Asked(PolicyData Data, EnvironmentProfile Profile, ValidationMode? Mode, bool IsRollback);
 }
 
-/// <summary>The step digest of the plan compiler, computed again from what the assignment brought.</summary>
+/// <summary>Recomputes the plan compiler's step digest from the data in the assignment.</summary>
 public sealed class RecomputedDigest : IStepDigest
 {
     private readonly StepMemory<(StepOrigin Origin, bool IsRollback)> _digests =

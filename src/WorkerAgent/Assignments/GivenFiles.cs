@@ -8,14 +8,14 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
 /// <summary>
-/// Fetches the files that a step is given, once for each assignment. They lie beside its work folder, where no step can change them, and are exactly
-/// those that were approved: their digest is part of the step's. What a step is to keep goes the other way.
+/// Downloads a step's input files, once per assignment. They are stored next to the work folder, where steps cannot modify them. Their
+/// digests are part of the step digest, so they are exactly the approved files. Also creates the uploader for the step's artifacts.
 /// </summary>
 internal sealed class GivenFiles(IAgentServer server, WorkFolders folders)
 {
     private const UnixFileMode ReadOnly = UnixFileMode.UserRead | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
-    /// <returns>The files with their place on this worker, or why one cannot be had.</returns>
+    /// <summary>Downloads the step's input files. Returns their local paths, or the reason that a download failed.</summary>
     internal async Task<(ImmutableArray<StepFile> Files, string? Problem)> Fetch(
         CommandFrame command,
         PlannedStep step,
@@ -40,7 +40,7 @@ internal sealed class GivenFiles(IAgentServer server, WorkFolders folders)
         return (files.MoveToImmutable(), null);
     }
 
-    /// <summary>What stores the files that a step keeps; null when it keeps none.</summary>
+    /// <summary>Creates the uploader for a step's artifacts. Returns null for a rollback or a step without artifacts.</summary>
     internal FileKeeper? KeeperOf(CommandFrame command, PlannedStep step, TimeProvider time) =>
         command.IsRollback || step.Keep.IsDefaultOrEmpty
             ? null
@@ -48,7 +48,7 @@ internal sealed class GivenFiles(IAgentServer server, WorkFolders folders)
 
     private async Task<string> Fetch(CommandFrame command, InputFile file, CancellationToken cancellationToken)
     {
-        // The digest came over the wire.
+        // The digest comes from the network and is used as a file name, so validate it.
         if (!InputFile.IsDigest(file.Sha256))
             throw new IOException("the file's digest is invalid");
         var folder = folders.FilesAt(command.AssignmentId);

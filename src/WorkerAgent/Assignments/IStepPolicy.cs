@@ -3,16 +3,18 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
-/// <summary>The worker's own judgement of a step, apart from what it was sent.</summary>
+/// <summary>The worker's own policy check of a step, independent of the server's decision.</summary>
 public interface IStepPolicy
 {
-    /// <returns>Null when the step (or its rollback) may run here, else why not.</returns>
+    /// <summary>Returns the reason that the step or its rollback must not run on this worker, or null if it may run.</summary>
     string? Refusal(AssignFrame assignment, PlannedStep step, bool isRollback);
 }
 
-/// <summary>Recomputes the digest of exactly what will run.</summary>
+/// <summary>Recomputes the digest of the exact command that will run.</summary>
 public interface IStepDigest
 {
-    /// <returns>SHA-256 (hex); null when it cannot be computed from what the assignment holds, and then nothing runs.</returns>
+    /// <summary>
+    /// Returns the SHA-256 digest in hex. Returns null if the assignment lacks the required data, in which case the step does not run.
+    /// </summary>
     string? Compute(AssignFrame assignment, PlannedStep step, bool isRollback);
 }

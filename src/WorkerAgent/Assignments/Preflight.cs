@@ -7,8 +7,8 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
-/// <summary>Checks before a session starts on this worker, so that it fails here and not in the middle.</summary>
-/// <param name="proofs">Proofs of controls; null where nothing is ever run (bench).</param>
+/// <summary>Checks that a session can run on this worker before it starts, so that it fails early instead of partway through.</summary>
+/// <param name="proofs">Verifies the sandbox controls. Null in benchmarks, where nothing is executed.</param>
 internal sealed class Preflight(
     MachineControls machine,
     ControlProofs? proofs,
@@ -21,14 +21,14 @@ internal sealed class Preflight(
 {
     private const int LongestDetail = 4000;
 
-    /// <summary>Profiles of the plan that must be proven before <see cref="Run"/> can say anything of them.</summary>
+    /// <summary>Returns the plan's sandbox profiles whose controls must be verified before calling <see cref="Run"/>.</summary>
     internal ImmutableArray<SandboxProfile> Unproven(AssignFrame frame, ImmutableArray<PlannedStep> steps) =>
     [
         .. Profiles(frame, steps).Select(SandboxProfile.Find).OfType<SandboxProfile>()
             .Where(profile => proofs is not null && profile.Proven && machine.Missing(profile) is null && proofs.Fresh(profile) is null),
     ];
 
-    /// <summary>Proves them.</summary>
+    /// <summary>Probes the sandbox controls of each profile and returns the results.</summary>
     internal async Task<ImmutableArray<ControlProof>> Prove(ImmutableArray<SandboxProfile> profiles)
     {
         var taken = ImmutableArray.CreateBuilder<ControlProof>();
@@ -37,7 +37,8 @@ internal sealed class Preflight(
         return taken.DrainToImmutable();
     }
 
-    /// <param name="failed">Proofs that were just tried; what they found broken is refused by its name.</param>
+    /// <summary>Runs all preflight checks and returns their results.</summary>
+    /// <param name="failed">Probe results that were just obtained. Each broken control becomes a failed check with the control's name.</param>
 
     internal ImmutableArray<PreflightCheck> Run(AssignFrame frame, ImmutableArray<PlannedStep> steps, ImmutableArray<ControlProof> failed = default)
     {
@@ -56,7 +57,7 @@ internal sealed class Preflight(
         checks.Add(First("commands", steps, step => Command(frame, step)));
         checks.Add(First("writable", steps, step => step.Writable.Select(paths.Refusal).FirstOrDefault(refusal => refusal is not null)));
         checks.Add(First("network", steps, Network));
-        // The longest path or reason must not make the whole frame one that is refused.
+        // Truncate details so that a long path or reason does not make the server reject the whole frame.
         return
         [
             .. checks.Select(check => check.Detail is { Length: > LongestDetail } detail ? check with { Detail = detail[..LongestDetail] } : check),

@@ -4,7 +4,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
-/// <summary>Whose session a log line is about, and in which trace, besides what the line names itself.</summary>
+/// <summary>A logging scope that adds the session's tenant ID and trace ID to each log record.</summary>
 internal sealed class SessionFields(SessionFrame frame, TenantId? tenant) : IEnumerable<KeyValuePair<string, object?>>
 {
     /// <inheritdoc/>

@@ -4,7 +4,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
-/// <summary>The fields that every log line of a run has, besides those that the line names itself.</summary>
+/// <summary>A logging scope that adds the session, step and trace fields to each log record of a step execution.</summary>
 internal sealed class StepFields(AssignFrame assignment, PlannedStep? step, CommandFrame command) : IEnumerable<KeyValuePair<string, object?>>
 {
     /// <inheritdoc/>

@@ -4,8 +4,8 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
 /// <summary>
-/// The last answer about each step, for as long as the worker has its plan: runs of one runbook share their steps. The answer must follow from the
-/// step and the question alone.
+/// Memoizes the last computed result for each planned step, for as long as the plan is in memory. Runs of the same runbook share step
+/// objects. The result must depend only on the step and the lookup key.
 /// </summary>
 internal sealed class StepMemory<TQuestion>(Func<PlannedStep, TQuestion, string?> answer)
     where TQuestion : notnull

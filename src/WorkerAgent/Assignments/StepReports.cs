@@ -5,7 +5,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
-/// <summary>Makes the frames that tell of a run.</summary>
+/// <summary>Creates the frames that report a step's start, output and result to the server.</summary>
 internal static class StepReports
 {
     private const int LongestDetail = 4000;
@@ -48,10 +48,10 @@ internal static class StepReports
         IsRollback = key.IsRollback,
         IdempotencyKey = command.IdempotencyKey ?? key.ToString(),
         Traceparent = command.Traceparent,
-        // The channel knows three outcomes; that nothing ran is told by the reason.
+        // The protocol has only three outcomes. A step that did not run is reported as failed, and the reason says why.
         Status = end.Outcome == StepOutcome.NotRun ? StepOutcome.Failed : end.Outcome,
         Reason = end.Reason,
-        // Longer, the whole frame would be refused.
+        // Truncate the detail, or the server would reject the whole frame.
         Detail = end.Detail is { Length: > LongestDetail } detail ? detail[..LongestDetail] : end.Detail,
         ExitCode = end.ExitCode,
         ExecutionMs = end.ExecutionMs,
@@ -67,7 +67,7 @@ internal static class StepReports
         BlastRadius = step?.BlastRadius,
     };
 
-    /// <summary>A run that had started when the worker before this one died: it may have done its work.</summary>
+    /// <summary>Creates the result for a step that was running when the previous worker process died. The step may have taken effect.</summary>
     internal static StepResultFrame Unknown(JournalStep step) => new()
     {
         SessionId = step.Session,
@@ -82,12 +82,12 @@ internal static class StepReports
         Hosts = HostsOf(step),
     };
 
-    /// <summary>What the journal knows of the hosts of a run: how it ended on each, where it was under way, and where it had not begun.</summary>
+    /// <summary>Returns each host's progress according to the journal: finished, running or not started.</summary>
     private static ImmutableArray<HostProgress> HostsOf(JournalStep step)
     {
         if (step.Hosts.IsEmpty)
             return default;
-        // With the reasons of very many hosts the frame would be too long.
+        // Omit per-host details if there are many hosts, to keep the frame within its size limit.
         var hasRoom = step.Hosts.Length <= MostExplained;
         return
         [
@@ -106,7 +106,7 @@ internal static class StepReports
         Detail = isExplained ? "the worker stopped before the step started on this host" : null,
     };
 
-    /// <summary>A command of an assignment that is not held here, and that the journal says nothing of.</summary>
+    /// <summary>Creates the result for a command whose assignment this worker does not hold.</summary>
     internal static StepResultFrame NotHeld(CommandFrame command) => new()
     {
         SessionId = command.SessionId,
@@ -122,7 +122,7 @@ internal static class StepReports
         Detail = "the run is not assigned to this worker",
     };
 
-    /// <summary>A command that this program failed at, by a fault of its own.</summary>
+    /// <summary>Creates the result for a command that failed because of an internal worker error.</summary>
     internal static StepResultFrame Faulted(CommandFrame command, bool mayHaveRun) =>
         new()
         {
@@ -141,7 +141,9 @@ internal static class StepReports
                 : "the worker failed before the step ran (see the worker's log)",
         };
 
-    /// <summary>The result as a restarted worker reports it: output that was still on its way then is gone, so nothing waits for it.</summary>
+    /// <summary>
+    /// Adjusts a stored result for reporting after a worker restart. Unsent output is lost, so the server must not wait for it.
+    /// </summary>
     internal static StepResultFrame AfterRestart(JournalStep step, StepResultFrame result) =>
         result with { Truncated = result.Truncated || result.LastStreamSeq > 0, LastStreamSeq = 0, Hosts = HostsOf(step) };
 }

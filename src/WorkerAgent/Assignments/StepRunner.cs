@@ -11,9 +11,11 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
-/// <summary>Takes one command from its check to its reported result.</summary>
-/// <param name="heartbeat">Asks the orchestrator whether the worker still counts and says what waits, where either is due; ends when it has answered
-/// or cannot be reached.</param>
+/// <summary>Validates and executes one step command, then reports its result.</summary>
+/// <param name="heartbeat">
+/// Sends a heartbeat if one is due, to renew the worker's lease or report waiting steps. Completes when the server responds or is
+/// unreachable.
+/// </param>
 internal sealed partial class StepRunner(
     StepJournal journal,
     Outbox outbox,
@@ -32,8 +34,8 @@ internal sealed partial class StepRunner(
     private static readonly TimeSpan LeasePause = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// Runs the command when its turn has come, and reports it. With the lease lapsed it waits until the orchestrator has answered, and is dropped
-    /// when that has given it away.
+    /// Runs the command when a concurrency slot is free, and reports the result. If the worker's lease has expired, waits for the server to
+    /// renew it, and drops the command if the session was reassigned.
     /// </summary>
     internal async Task Run(AssignFrame assignment, PlannedStep? step, CommandFrame command, ActiveRun run)
     {
@@ -53,17 +55,20 @@ internal sealed partial class StepRunner(
             end.ExecutionMs,
             step?.SandboxProfile
         );
-        // The report does not wait for the line: once the orchestrator has the result, that is where it is durable, and a worker that dies before
-        // either reports the step as unknown. The line is for a channel that is away, and the report stays true on a full disk.
+        // Do not wait for the journal write. The result is durable once the server has it, and a worker that dies before either happens
+        // reports the step as unknown. The record matters only while the channel is down, and reporting must still work on a full disk.
         _ = Note(new EndedRecord(run.Key, result));
         run.IsReported = true;
         outbox.Add(result);
     }
 
-    /// <summary>Ends what the executor has kept for the next steps of a session.</summary>
+    /// <summary>Releases the resources that the executor retained for a session's later steps.</summary>
     internal Task End(AssignmentId assignment) => executor.End(folders.At(assignment));
 
-    /// <summary>The turn is over before the result is told: what the session sends next finds it free.</summary>
+    /// <summary>
+    /// Runs the command in a concurrency slot. The slot is released before the result is reported, so that it is free for the session's
+    /// next command.
+    /// </summary>
     private async Task<StepEnd?> InTurn(AssignFrame assignment, PlannedStep? step, CommandFrame command, ActiveRun run)
     {
         var hosts = command.Hosts.IsDefaultOrEmpty ? default(ImmutableArray<string>?) : command.Hosts;
@@ -71,7 +76,7 @@ internal sealed partial class StepRunner(
         var end = await HasTurn(command, run)
             ? await Begun(assignment, step, command, run)
             : StepEnd.NotRun(StepReason.Cancelled, "the step was stopped while waiting in the queue");
-        // The end counts behind this line: a copy of the command that is on its way must find it in the journal, or it would run.
+        // Finish only after the intent is journaled. A duplicate of the command must find it there, or it would run again.
         await intended;
         return end;
     }
@@ -80,7 +85,7 @@ internal sealed partial class StepRunner(
     {
         try
         {
-            // The session waits for the end of a step that it stopped, not for that of an assignment which it revoked.
+            // The session expects a result for a step that it stopped, but not for an assignment that it revoked.
             if (!await HoldsLease(command, run.Stop.Token))
                 return run.IsRevoked ? null : StepEnd.NotRun(StepReason.Cancelled,
                     "the step was stopped while waiting for confirmation from the server");
@@ -102,7 +107,7 @@ internal sealed partial class StepRunner(
             return await turn;
         LogWaits(log, command.SessionId.Value, command.StepNumber, command.Attempt);
         run.IsWaiting = true;
-        // Nothing waits for it; it lets people see at once why the session does not move.
+        // Fire and forget: the heartbeat lets users see immediately why the session is waiting.
         _ = heartbeat(run.Stop.Token);
         var has = await turn;
         run.IsWaiting = false;
@@ -131,14 +136,14 @@ internal sealed partial class StepRunner(
         }
     }
 
-    /// <summary>With the credentials of the step, which are given back in any case.</summary>
+    /// <summary>Leases the step's credentials and executes the step. The leases are always released.</summary>
     private async Task<StepEnd> Execute(StepRun ready, AssignFrame assignment, CommandFrame command, ActiveRun run)
     {
         using var redactor = new Redactor(rules);
         var leased = await credentials.Lease(command, ready.Planned!.Credentials, redactor, run.Stop.Token);
         if (leased.Refusal is { } none)
         {
-            // It may have been revoked: what an earlier step opened with it ends too.
+            // The credential may have been revoked, so also close anything that an earlier step opened with it.
             await End(assignment.AssignmentId);
             return StepEnd.NotRun(run.Stop.IsCancellationRequested ? StepReason.Cancelled : StepReason.CredentialError, none);
         }
@@ -155,19 +160,21 @@ internal sealed partial class StepRunner(
             var end = await executor.Run(ready, new Observer(this, command, run), run.Stop.Token);
             treeGone = end.TreeGone;
             await leased.End(treeGone);
-            // The step's own output shows only a failed login.
+            // Explain the credential's expiry, because the step's own output shows only a failed login.
             if (end.Outcome != StepOutcome.Succeeded && leased.DescribeExpiry() is { } expiry)
                 end = end with { Detail = end.Detail is null ? expiry : $"{end.Detail}: {expiry}" };
             return end with { CredentialIds = leased.Ids };
         }
         finally
         {
-            // Before the result is told: who reads it may count on the leases being over.
+            // Release the leases before the result is reported, so that a reported result implies that they have ended.
             await leased.End(treeGone);
         }
     }
 
-    /// <summary>Waits until the orchestrator has said that this worker still counts; false when the run was stopped or revoked meanwhile.</summary>
+    /// <summary>
+    /// Waits until the server confirms this worker's lease. Returns false if the step was stopped or revoked in the meantime.
+    /// </summary>
     private async Task<bool> HoldsLease(CommandFrame command, CancellationToken cancellationToken)
     {
         for (var said = false; !lease.IsHeld; said = true)
@@ -186,7 +193,7 @@ internal sealed partial class StepRunner(
         return !cancellationToken.IsCancellationRequested;
     }
 
-    /// <summary>Writes a line that nothing waits for.</summary>
+    /// <summary>Appends a journal record without forcing an immediate flush. Failures are logged, not thrown.</summary>
     private async Task Note(JournalRecord record)
     {
         try
@@ -199,7 +206,9 @@ internal sealed partial class StepRunner(
         }
     }
 
-    /// <summary>That a host begins is durable before the command runs there; how it ended there is not waited for.</summary>
+    /// <summary>
+    /// Records per-host progress. A host's start must be durable before the command runs there; its result is written in the background.
+    /// </summary>
     private Task Note(StepKey key, ImmutableArray<HostProgress> hosts)
     {
         var record = new HostsRecord(key, hosts);
@@ -220,14 +229,15 @@ internal sealed partial class StepRunner(
     private ValueTask Tell(CommandFrame command, StepKey key, OutputChunk chunk, CancellationToken cancellationToken) =>
         outbox.AddOutput(key, StepReports.Output(command, key, chunk), cancellationToken);
 
-    /// <summary>Carries what a run shows to the journal and the channel.</summary>
+    /// <summary>Forwards a step's start and output to the journal and the server.</summary>
     private sealed class Observer(StepRunner runner, CommandFrame command, ActiveRun run) : IStepObserver
     {
         /// <inheritdoc/>
         public async Task Starting()
         {
             await runner.Started(run.Key);
-            // The worker may have been frozen since the command was looked at; one that was revoked meanwhile is stopped, and the gate stays shut.
+            // The worker may have been frozen since the command was validated. If the assignment was revoked meanwhile, the step is stopped
+            // and the sandbox's start barrier stays closed.
             if (!await runner.HoldsLease(command, run.Stop.Token))
                 return;
             runner.TellStarted(command, run.Key);

@@ -8,11 +8,12 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
 /// <summary>
-/// The worker's spans, below the session's whose context came with the command. Calls to orchestrator and Vault made within them carry them on.
+/// Creates the worker's trace spans as children of the session's span, whose context arrives with the command. Calls to the server and
+/// Vault within a span propagate it.
 /// </summary>
 internal static class StepSpans
 {
-    /// <summary>A step or the rollback of one; null when nobody listens.</summary>
+    /// <summary>Starts the span for a step or its rollback. Returns null if tracing is disabled.</summary>
     internal static Activity? Begin(CommandFrame command, string? sandboxProfile)
     {
         _ = ActivityContext.TryParse(command.Traceparent, null, isRemote: true, out var session);
@@ -21,19 +22,19 @@ internal static class StepSpans
             .SetTag("command_hash", command.Digest).SetTag("sandbox_profile", sandboxProfile);
     }
 
-    /// <summary>How it ended; never a word of its output.</summary>
+    /// <summary>Tags the span with the step's outcome. Never includes step output.</summary>
     internal static void End(Activity? span, StepEnd end)
     {
         if (span is null)
             return;
-        // The same words as in events and logs.
+        // Use the same wire names as events and logs.
         var reason = end.Reason?.WireName();
         span.SetTag("outcome", end.Outcome.WireName()).SetTag("exit_code", end.ExitCode).SetTag("reason", reason);
         if (end.Outcome != StepOutcome.Succeeded)
             span.SetStatus(ActivityStatusCode.Error, reason);
     }
 
-    /// <summary>Credentials on their way to a step: from Vault, or from the orchestrator's own store.</summary>
+    /// <summary>Starts the span for fetching a step's credentials from Vault or from the server's own store.</summary>
     internal static Activity? Fetch(IEnumerable<string> credentials) =>
         TraceExport.Source.StartActivity("vault.fetch", ActivityKind.Client)?.SetTag("credential_ids", string.Join(',', credentials));
 }

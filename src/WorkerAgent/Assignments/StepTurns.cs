@@ -1,9 +1,8 @@
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
 /// <summary>
-/// Keeps a worker to its <c>max-concurrency</c>, whatever it is sent: sessions that waited for a person go on when they may, all at once if need be.
-/// Steps begin in the order in which they came. A rollback never waits: what is half done stays so for as long as others work. Not more of them come
-/// than sessions are held.
+/// Enforces the worker's <c>max-concurrency</c>, even if many sessions resume at once after approvals. Steps start in arrival order.
+/// Rollbacks never wait, because that would leave a partial change in place. The queue is bounded by the number of assigned sessions.
 /// </summary>
 internal sealed class StepTurns(int mostAtOnce)
 {
@@ -12,7 +11,7 @@ internal sealed class StepTurns(int mostAtOnce)
     private int _running;
 
     /// <summary>
-    /// A task that ends when the command may begin; with false when it was stopped before. True is given back by <see cref="End"/>.
+    /// Waits for a slot. Returns false if the command is stopped first. If it returns true, the caller must call <see cref="End"/>.
     /// </summary>
     internal Task<bool> Begin(ActiveRun run)
     {
@@ -32,7 +31,7 @@ internal sealed class StepTurns(int mostAtOnce)
         return Wait(turn, run.Stop.Token);
     }
 
-    /// <summary>What runs has ended.</summary>
+    /// <summary>Releases a slot and passes it to the next waiting command.</summary>
     internal void End()
     {
         lock (_lock)

@@ -4,8 +4,8 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
 /// <summary>
-/// Folders of sessions that left while they waited for people or targets: the session's next assignment on this worker takes its own up. A few, and
-/// not for long, since nobody tells when a session ends that is not here.
+/// Retains the work folders of sessions that left the worker while waiting for a person or a target, so that the session's next assignment
+/// on this worker can reuse its folder. Count and age are limited because the worker is not notified when such a session ends.
 /// </summary>
 internal sealed partial class WorkFolders
 {
@@ -13,7 +13,7 @@ internal sealed partial class WorkFolders
     private const int MostKept = 256;
     private static readonly TimeSpan LongestKept = TimeSpan.FromDays(1);
 
-    /// <summary>Keeps the folder of an assignment that is over, if it has one.</summary>
+    /// <summary>Retains the work folder of a finished assignment, if it has one, for the session's next assignment.</summary>
     internal void Keep(AssignFrame former)
     {
         try
@@ -30,13 +30,13 @@ internal sealed partial class WorkFolders
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            // Its session begins with an empty one, as on another worker.
+            // The session's next assignment starts with an empty folder, as it would on another worker.
         }
 
         Remove(former.AssignmentId);
     }
 
-    /// <summary>Gives a session's kept folder to its new assignment.</summary>
+    /// <summary>Moves the session's retained work folder, if there is one, to its new assignment.</summary>
     internal void TakeUp(AssignFrame present)
     {
         try
@@ -46,11 +46,11 @@ internal sealed partial class WorkFolders
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            // As on another worker.
+            // The assignment starts with an empty folder, as it would on another worker.
         }
     }
 
-    /// <summary>The session did not come back.</summary>
+    /// <summary>Deletes the retained work folder of a session that did not return to this worker.</summary>
     internal void Forget(AssignFrame former)
     {
         try
@@ -60,11 +60,12 @@ internal sealed partial class WorkFolders
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            // Pruned later.
+            // The folder is pruned later.
         }
     }
 
-    // The file system dates it, as it dates all that it is compared with: a worker reads no wall clock.
+    // Updates the folder's modification time and returns it. The time comes from the file system, like the timestamps it is compared with,
+    // because the worker never reads the wall clock.
     private static DateTime Touch(string folder)
     {
         var mark = Path.Combine(folder, $".cavra-{Guid.NewGuid():n}");
@@ -81,7 +82,10 @@ internal sealed partial class WorkFolders
             Delete(folder.FullName);
     }
 
-    /// <summary>By all that stays the same in a session: a number alone may come again from another orchestrator.</summary>
+    /// <summary>
+    /// Returns the path of the session's retained folder. The name hashes all values that are constant within a session, because another
+    /// orchestrator may reuse the session ID.
+    /// </summary>
     private string KeptAt(AssignFrame frame)
     {
         var text = $"{frame.SessionId}\n{frame.TenantId}\n{frame.TicketId}\n{frame.RunbookDigest}\n{frame.PlanDigest}\n{frame.Traceparent}";

@@ -4,14 +4,14 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
 /// <summary>
-/// One private folder per assignment: /work inside its sandboxes, made when its first process starts, kept between a session's steps, removed at its
-/// end.
+/// Manages one private folder per assignment, mounted at <c>/work</c> in its sandboxes. The folder is created when the first process
+/// starts, persists between steps, and is removed when the session ends.
 /// </summary>
 internal sealed partial class WorkFolders(string dataFolder, TimeProvider time)
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
-    // No assignment's id begins with a point.
+    // Cannot collide with an assignment's folder: assignment IDs never start with a dot.
     private const string TrialName = ".trial";
     private const string FilesEnd = ".files";
     private static readonly TimeSpan TrialGood = TimeSpan.FromSeconds(1);
@@ -19,10 +19,10 @@ internal sealed partial class WorkFolders(string dataFolder, TimeProvider time)
     private long? _tried;
 
     /// <summary>
-    /// Finds out by a trial whether folders can be made here. One trial is good for a second: a folder per session only to look would cost more than
-    /// all other checks together. Called by one thread at a time.
+    /// Verifies that work folders can be created by creating and deleting a probe folder. A success is cached for one second, because
+    /// probing for every session would cost more than all other checks together. Not thread-safe.
     /// </summary>
-    /// <exception cref="IOException">They cannot, e.g. because the disk is full.</exception>
+    /// <exception cref="IOException">The folder cannot be created, for example because the disk is full.</exception>
     internal void Try()
     {
         if (_tried is { } at && time.GetElapsedTime(at) < TrialGood)
@@ -33,17 +33,18 @@ internal sealed partial class WorkFolders(string dataFolder, TimeProvider time)
         _tried = time.GetTimestamp();
     }
 
-    /// <summary>Makes an assignment's folder unless it is there.</summary>
-    /// <param name="user">Whose it is to be; null: this process's own.</param>
+    /// <summary>Creates an assignment's folder if it does not exist, and sets its owner.</summary>
+    /// <param name="user">The owner's user ID, or null for the current process's user.</param>
     internal static void Make(string folder, int? user = null)
     {
         Directory.CreateDirectory(folder, OwnerOnly);
-        // Also when it exists: the same step's command on another host, or a worker that was killed, may have made it and not changed its owner yet.
+        // Set the owner even if the folder exists. The same step's command for another host, or a killed worker, may have created it
+        // without changing the owner yet.
         if (user is { } owner && FileFacts.Of(folder).User != owner && LibC.ChangeOwner(folder, owner, owner) != 0)
             throw new IOException(OwnedFd.Failed("chown").Message);
     }
 
-    /// <summary>Removes a folder and all in it; links are removed, not followed.</summary>
+    /// <summary>Deletes an assignment's folders recursively. Symbolic links are removed, not followed.</summary>
     internal void Remove(AssignmentId assignment)
     {
         try
@@ -53,7 +54,7 @@ internal sealed partial class WorkFolders(string dataFolder, TimeProvider time)
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            // Swept at the next start; the assignment's end does not wait for it.
+            // Do not delay the end of the assignment. The folder is cleaned up at the next worker start.
         }
     }
 
@@ -65,7 +66,7 @@ internal sealed partial class WorkFolders(string dataFolder, TimeProvider time)
         }
         catch (UnauthorizedAccessException)
         {
-            // A step may have taken its folders' rights away; the owner gives them back.
+            // A step may have removed permissions from its folders. Restore them and retry.
             OpenUp(folder);
             Directory.Delete(folder, recursive: true);
         }
@@ -79,7 +80,7 @@ internal sealed partial class WorkFolders(string dataFolder, TimeProvider time)
                 OpenUp(entry.FullName);
     }
 
-    /// <summary>Removes folders of assignments that are over.</summary>
+    /// <summary>Deletes the folders of assignments that are no longer active.</summary>
     internal void Sweep(IReadOnlySet<AssignmentId> live)
     {
         if (!Directory.Exists(_root))
@@ -95,20 +96,20 @@ internal sealed partial class WorkFolders(string dataFolder, TimeProvider time)
                 Remove(new AssignmentId(folder));
     }
 
-    /// <summary>Where an assignment's folder is, or will be.</summary>
-    /// <exception cref="ArgumentException">The id is no file name.</exception>
+    /// <summary>Returns the path of an assignment's work folder, which may not exist yet.</summary>
+    /// <exception cref="ArgumentException">The assignment ID is not a valid file name.</exception>
     internal string At(AssignmentId assignment)
     {
-        // The id came over the wire.
+        // The ID came over the network, so validate it before using it in a path.
         if (assignment.Value.Length is 0 or > 128 || assignment.Value.AsSpan().ContainsAnyExcept(Safe) || assignment.Value[0] == '.')
             throw new ArgumentException("the assignment ID is not a valid file name", nameof(assignment));
         return Path.Combine(_root, assignment.Value);
     }
 
-    /// <summary>Where the files lie that an assignment's steps are given.</summary>
+    /// <summary>Returns the path of the folder that holds the files supplied to an assignment's steps.</summary>
     internal string FilesAt(AssignmentId assignment) => At(assignment) + FilesEnd;
 
-    /// <summary>Characters of an assignment id that may become a file name.</summary>
+    /// <summary>The characters allowed in an assignment ID that is used as a file name.</summary>
     internal static System.Buffers.SearchValues<char> Safe { get; } =
         System.Buffers.SearchValues.Create("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_.");
 }

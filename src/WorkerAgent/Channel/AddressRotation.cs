@@ -3,11 +3,10 @@ using System.Net;
 namespace Cavra.Actors.WorkerAgent.Channel;
 
 /// <summary>
-/// One server with several addresses: requests go to the one that answered last. When it does not, the failure is the caller's, who tries again
-/// anyway, and the next address has its turn.
+/// An HTTP handler that fails over between a server's addresses. Requests go to the address that last responded. A failure is passed to the
+/// caller, whose retry then goes to the next address.
 /// </summary>
-/// <param name="addresses">At least one; scheme, host and port count.</param>
-/// <param name="inner">Sends.</param>
+/// <param name="addresses">One or more addresses. Only the scheme, host and port are relevant.</param>
 internal sealed class AddressRotation(ImmutableArray<Uri> addresses, HttpMessageHandler inner) : DelegatingHandler(inner)
 {
     private int _at;
@@ -26,7 +25,7 @@ internal sealed class AddressRotation(ImmutableArray<Uri> addresses, HttpMessage
         }
         finally
         {
-            // Of several that failed at the same address only the first moves on.
+            // If several concurrent requests fail on the same address, only the first advances the index.
             if (!answered) Interlocked.CompareExchange(ref _at, (at + 1) % addresses.Length, at);
         }
     }

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.WorkerAgent.Channel;
 
-/// <summary>Keeps the worker registered and its channel open, and carries frames between them and the assignments.</summary>
+/// <summary>Keeps the worker registered and its channel open, and relays frames between the server and the assignments.</summary>
 internal sealed partial class AgentConnection(
     AgentOptions options,
     ImmutableArray<string> profiles,
@@ -22,8 +22,8 @@ internal sealed partial class AgentConnection(
     private readonly SemaphoreSlim _beating = new(1, 1);
     private AgentTiming _timing = AgentTiming.Default;
 
-    /// <summary>Runs until it is stopped.</summary>
-    /// <exception cref="AgentServerException">The first registration was refused for good.</exception>
+    /// <summary>Registers, connects and reconnects until canceled.</summary>
+    /// <exception cref="AgentServerException">The server permanently rejected the first registration.</exception>
     internal async Task Run(CancellationToken cancellationToken)
     {
         await Task.Yield();
@@ -49,7 +49,7 @@ internal sealed partial class AgentConnection(
             }
             catch (Exception error) when (error is not AgentServerException)
             {
-                // A fault of this program must not leave the worker deaf: a new channel starts from what is known.
+                // A bug in the worker must not leave it disconnected. Log the error and open a new channel from the current state.
                 LogFault(log, error);
             }
 
@@ -58,7 +58,8 @@ internal sealed partial class AgentConnection(
     }
 
     /// <summary>
-    /// Renews the lease, hears what has been revoked and says what waits, if any of it is due. Never throws for an orchestrator that does not answer.
+    /// Sends a heartbeat if the lease needs renewal or a wait is unreported, and applies any revocations in the reply. Does not throw if
+    /// the orchestrator is unreachable.
     /// </summary>
     internal async Task HeartbeatNow(CancellationToken cancellationToken)
     {
@@ -72,7 +73,7 @@ internal sealed partial class AgentConnection(
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // The caller gave up.
+            // The caller canceled the operation.
         }
     }
 
@@ -85,7 +86,7 @@ internal sealed partial class AgentConnection(
         Task[] work = [Receive(link, over.Token), Send(link, over.Token), Heartbeats(backoff, over.Token)];
         var first = await Task.WhenAny(work);
         await over.CancelAsync();
-        // Also wakes a receiver that does not look at its token.
+        // Disposing the link also unblocks a receiver that ignores its cancellation token.
         await link.DisposeAsync();
         await Task.WhenAll(work)
             .ContinueWith(static _ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
@@ -119,22 +120,22 @@ internal sealed partial class AgentConnection(
             }
             catch (AgentServerException error) when (error.Code != ApiError.WorkerNotRegistered)
             {
-                // The channel may still work; if it does not, its own pings find out.
+                // The channel may still work after a failed heartbeat. If it is broken, its own pings detect that.
                 LogNoHeartbeat(log, error.Code, error.Message);
             }
 
-            // Up to a sixth earlier, never later: many workers started together drift apart.
+            // Shorten the interval by up to one sixth (never lengthen it), so that workers started together do not stay synchronized.
             await Task.Delay(_timing.Heartbeat * (1 - (Random.Shared.NextDouble() / 6)), time, cancellationToken);
         }
     }
 
-    /// <returns>False when the orchestrator does not know this worker.</returns>
+    /// <summary>Sends a heartbeat and applies the reply. Returns false if the orchestrator does not recognize this worker.</summary>
     private async Task<bool> Beat(CancellationToken cancellationToken, bool onlyIfDue = false)
     {
         await _beating.WaitAsync(cancellationToken);
         try
         {
-            // Of many commands that wait, one asks.
+            // When many commands wait for a heartbeat, only the first one sends it.
             if (onlyIfDue && lease.IsHeld && !assignments.HasUnreportedWait())
                 return true;
             var sentAt = time.GetTimestamp();
@@ -145,7 +146,7 @@ internal sealed partial class AgentConnection(
                 return false;
             if (!reply.Revoked.IsDefaultOrEmpty)
                 assignments.Revoke(reply.Revoked);
-            // Heard, but not told to go on: a session may be about to count on another worker.
+            // Renew the lease only if the server permits new work. Otherwise a session may be about to fail over to another worker.
             if (reply.MayStart)
                 lease.Renew(sentAt, _timing.Lease);
             return true;
@@ -181,7 +182,7 @@ internal sealed partial class AgentConnection(
         }
         catch (OperationCanceledException)
         {
-            // The loop sees it.
+            // The reconnect loop checks the cancellation token.
         }
     }
 

@@ -6,10 +6,13 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Channel;
 
-/// <summary>Frames as the bytes of WebSocket text messages: one JSON object each, or several with line feeds between them (batch).</summary>
+/// <summary>
+/// Encodes and decodes frames as WebSocket text messages. A message holds one JSON object or, in batch mode, several separated by line
+/// feeds.
+/// </summary>
 internal static class FrameCodec
 {
-    /// <summary>Subprotocol under which one message may hold several frames. Both sides must have said it.</summary>
+    /// <summary>The WebSocket subprotocol that allows several frames per message. Both sides must negotiate it.</summary>
     internal const string BatchProtocol = "cavra.agent.batch.v1";
 
     private static readonly JsonTypeInfo<AgentFrame> FrameType = (JsonTypeInfo<AgentFrame>)WireJson.Options.GetTypeInfo(typeof(AgentFrame));
@@ -22,8 +25,10 @@ internal static class FrameCodec
         JsonSerializer.Serialize(writer, frame, FrameType);
     }
 
-    /// <summary>Reads a message. JSON that was sent by this codec holds no raw line feed, so lines are frames.</summary>
-    /// <param name="refused">Called with why, for each line that is no frame; the others count.</param>
+    /// <summary>
+    /// Parses the frames in a message. This codec never writes a raw line feed inside JSON, so each line of a batch is one frame.
+    /// </summary>
+    /// <param name="refused">Called with the error for each line that is not a valid frame. The other lines are still returned.</param>
     internal static ImmutableArray<AgentFrame> Read(ReadOnlySpan<byte> message, bool batch, Action<string> refused)
     {
         var frames = ImmutableArray.CreateBuilder<AgentFrame>();

@@ -4,7 +4,10 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Channel;
 
-/// <summary>The channel over grain calls, with the same batched JSON messages as the WebSocket. One sender and one receiver at a time.</summary>
+/// <summary>
+/// A worker channel over grain calls, using the same batched JSON messages as the WebSocket. Supports one sender and one receiver at a
+/// time.
+/// </summary>
 internal sealed class GrainAgentLink(GatewayClient client, string channelId, TimeSpan pingInterval, Action<string> badFrame) : IAgentLink
 {
     // A message is sent once it reaches this size. With one more frame it is still below the silo's limit of 1 MiB.

@@ -13,7 +13,7 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.WorkerAgent.Channel;
 
-/// <summary>The server as a worker sees it with <c>--transport orleans</c>: grain calls through a silo's gateway.</summary>
+/// <summary>The worker's client for <c>--transport orleans</c>. It reaches the server with grain calls through a silo's gateway.</summary>
 internal sealed class GrainAgentServer(GatewayClient client, TimeSpan pingInterval, Action<string> badFrame) : IAgentServer
 {
     /// <inheritdoc/>

@@ -15,19 +15,22 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.WorkerAgent.Channel;
 
-/// <summary>The agent port of an orchestrator: HTTPS and WebSocket, both with the worker's client certificate.</summary>
+/// <summary>
+/// The worker's client for the orchestrator's worker port. It uses HTTPS and WebSocket, both authenticated with the worker's client
+/// certificate.
+/// </summary>
 internal sealed partial class HttpAgentServer : IAgentServer
 {
-    // Answers come within milliseconds; a call that takes longer has met a lost network.
+    // Responses normally arrive within milliseconds, so a call that times out indicates a network failure.
     private static readonly TimeSpan CallLimit = TimeSpan.FromSeconds(10);
 
-    // An input file over a slow line.
+    // Long enough to transfer an input file over a slow connection.
     private static readonly TimeSpan FileLimit = TimeSpan.FromMinutes(2);
 
-    // A kept file of 1 TiB is read at more than this.
+    // Long enough for the server to read and hash a 1 TiB artifact.
     private static readonly TimeSpan DigestLimit = TimeSpan.FromHours(2);
 
-    // Answers are a few hundred bytes; what revokes a thousand assignments is still far below this.
+    // Responses are typically a few hundred bytes. Even one that revokes a thousand assignments is far below this limit.
     private const long LargestAnswerBytes = 4 * 1024 * 1024;
     private readonly string _name;
     private readonly ImmutableArray<Uri> _addresses;
@@ -38,9 +41,12 @@ internal sealed partial class HttpAgentServer : IAgentServer
     private readonly Action<string> _badFrame;
     private string _channel;
 
-    /// <param name="addresses">Base addresses of one orchestrator's hosts, e.g. <c>https://cavra.example:8443</c>; the first is tried first.</param>
-    /// <param name="tls">Shows the worker's certificate, whose CN is <paramref name="name"/>, and trusts the CA of the agent port alone.</param>
-    /// <param name="ping">Between two pings on the channel; three without an answer lose it.</param>
+    /// <summary>Creates a client for one orchestrator.</summary>
+    /// <param name="addresses">
+    /// The base URLs of the orchestrator's servers, such as <c>https://cavra.example:8443</c>. The first is tried first.
+    /// </param>
+    /// <param name="tls">Presents the worker's certificate, whose CN is <paramref name="name"/>, and trusts only the worker port's CA.</param>
+    /// <param name="ping">The interval between channel pings. The channel is considered lost after three unanswered pings.</param>
     internal HttpAgentServer(
         string name, ImmutableArray<Uri> addresses, SslClientAuthenticationOptions tls, TimeSpan ping, Action<string> badFrame)
     {
@@ -50,12 +56,13 @@ internal sealed partial class HttpAgentServer : IAgentServer
         var handler = new SocketsHttpHandler
         {
             PooledConnectionIdleTimeout = TimeSpan.FromMinutes(1),
-            // Heartbeats keep a connection busy for good; a renewed certificate is shown on a new one only.
+            // Recycle connections periodically. Heartbeats keep a connection from ever going idle, and a renewed certificate is presented
+            // only on a new connection.
             PooledConnectionLifetime = TimeSpan.FromMinutes(10),
             ConnectTimeout = CallLimit,
             SslOptions = tls,
             UseProxy = false,
-            // A redirect would take the worker's certificate to wherever the answer says.
+            // Following a redirect would present the worker's certificate to whichever URL the response names.
             AllowAutoRedirect = false,
             UseCookies = false,
             MaxResponseHeadersLength = 32,
@@ -83,7 +90,7 @@ internal sealed partial class HttpAgentServer : IAgentServer
         await ThrowIfRefused(answer, cancellationToken);
         var registered = await answer.Content.ReadFromJsonAsync(AnswerJson.Default.RegisterAnswer, cancellationToken)
             ?? throw new AgentServerException("unreachable", "the registration response is empty");
-        // A path on this same server, never another address.
+        // Accept only a path on the same server, never a URL that points elsewhere.
         if (registered.Channel is ['/', not '/', ..] channel && !channel.Contains('\\', StringComparison.Ordinal))
             _channel = channel;
         return new AgentTiming(
@@ -128,7 +135,7 @@ internal sealed partial class HttpAgentServer : IAgentServer
     public async Task<GrantedLeases> LeaseCredentials(CredentialRun run, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Post, CredentialsPath("")) { Content = JsonContent.Create(run, Info<CredentialRun>()) };
-        // Headers first: HttpClient would gather the whole body in memory of its own.
+        // Read only the headers here. Otherwise HttpClient would copy the secret body into its own buffer.
         using var answer = await Call(() => _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken));
         await ThrowIfRefused(answer, cancellationToken);
         try
@@ -221,7 +228,7 @@ internal sealed partial class HttpAgentServer : IAgentServer
         using var content = new ReadOnlyMemoryContent(piece.Content);
         content.Headers.ContentType = new("application/octet-stream");
         using var request = new HttpRequestMessage(HttpMethod.Put, new Uri(_addresses[0], path)) { Content = content };
-        // The last answer comes when the orchestrator has read the whole file again.
+        // The final, empty chunk needs a longer timeout: the orchestrator rereads the whole file before it responds.
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(piece.Content.IsEmpty ? DigestLimit : FileLimit);
         try
@@ -303,7 +310,7 @@ internal sealed partial class HttpAgentServer : IAgentServer
         }
         catch (Exception error) when (error is JsonException or HttpRequestException)
         {
-            // Not a problem document: the status has to do.
+            // The body is not a problem document, so report only the status code.
         }
 
         throw new AgentServerException(problem?.Code ?? ApiError.Unavailable, problem?.Detail ?? $"the server returned {(int)answer.StatusCode}");

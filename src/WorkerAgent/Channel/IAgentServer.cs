@@ -11,101 +11,114 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.WorkerAgent.Channel;
 
 /// <summary>
-/// The orchestrator as the agent sees it: the agent port over mTLS, or the host that the agent runs in. Calls fail with
-/// <see cref="AgentServerException"/>; the agent tries again.
+/// The worker's client for the orchestrator, reached either over the mTLS worker port or in the same process. Failed calls throw
+/// <see cref="AgentServerException"/>, and the worker retries them.
 /// </summary>
 public interface IAgentServer : IAsyncDisposable
 {
-    /// <summary>How frames travel, for messages to people.</summary>
+    /// <summary>A description of the transport, for logs and error messages.</summary>
     string Description { get; }
 
-    /// <summary>Registers, or updates what is registered.</summary>
+    /// <summary>Registers the worker or updates its registration.</summary>
     Task<AgentTiming> Register(AgentRegistration registration, CancellationToken cancellationToken);
 
-    /// <summary>A sign of life. A null state in the answer means that the worker is not registered.</summary>
+    /// <summary>Sends a heartbeat. A null state in the reply means that the worker is not registered.</summary>
     Task<HeartbeatReply> Heartbeat(AgentHeartbeat heartbeat, CancellationToken cancellationToken);
 
-    /// <summary>Opens the channel.</summary>
+    /// <summary>Opens the channel that carries frames between the worker and the orchestrator.</summary>
     Task<IAgentLink> Connect(CancellationToken cancellationToken);
 
-    /// <summary>The credentials of a run that this worker is about to start; handed out once. The caller disposes of them.</summary>
+    /// <summary>
+    /// Leases the credentials for a step execution that this worker is about to start. They are issued only once, and the caller must
+    /// dispose them.
+    /// </summary>
     Task<GrantedLeases> LeaseCredentials(CredentialRun run, CancellationToken cancellationToken);
 
-    /// <summary>Tells what became of the run's leases. A repeat does no harm.</summary>
+    /// <summary>Reports the outcome of a step execution's credential leases. Idempotent.</summary>
     Task NoteLeases(CredentialRun run, ImmutableArray<LeaseNote> notes, CancellationToken cancellationToken);
 
-    /// <summary>Certificates for a login of a run that is out at this worker, the newest SSH CA's first.</summary>
+    /// <summary>
+    /// Requests SSH certificates for a login by a step execution dispatched to this worker. The certificate from the newest SSH CA comes
+    /// first.
+    /// </summary>
     Task<ImmutableArray<string>> CertifyLogin(CertificateRequest request, CancellationToken cancellationToken);
 
-    /// <summary>An input file of a session that this worker has, by its SHA-256.</summary>
+    /// <summary>Downloads an input file, identified by its SHA-256 digest, of a session assigned to this worker.</summary>
     Task<byte[]> LoadFile(SessionId session, string sha256, CancellationToken cancellationToken);
 
-    /// <summary>How many bytes the next file may have that a step of this session keeps.</summary>
+    /// <summary>Returns the maximum size of the next artifact that a step of this session may upload.</summary>
     Task<KeptFileRoom> RoomForFiles(SessionId session, CancellationToken cancellationToken);
 
-    /// <summary>Brings a piece of such a file; the answer says what comes next. A repeat does no harm.</summary>
+    /// <summary>Uploads one chunk of an artifact. The response indicates where to continue. Idempotent.</summary>
     Task<KeptFileStand> KeepFile(SessionId session, KeptFilePiece piece, CancellationToken cancellationToken);
 
-    /// <summary>No new work from now on.</summary>
+    /// <summary>Tells the orchestrator to stop assigning new work to this worker.</summary>
     Task Drain(CancellationToken cancellationToken);
 
-    /// <summary>Leaves. False while the orchestrator still counts sessions on this worker.</summary>
+    /// <summary>Unregisters the worker. Returns false while the orchestrator still has sessions assigned to it.</summary>
     Task<bool> Unregister(CancellationToken cancellationToken);
 }
 
-/// <summary>Room for a file.</summary>
-/// <param name="Bytes">Most bytes.</param>
-/// <param name="Limit">The setting of the orchestrator that says so.</param>
+/// <summary>The storage quota available for the next artifact.</summary>
+/// <param name="Bytes">The maximum file size in bytes.</param>
+/// <param name="Limit">The name of the orchestrator setting that imposes the limit.</param>
 public sealed record KeptFileRoom(long Bytes, string Limit);
 
-/// <summary>A piece of a file that a step keeps.</summary>
-/// <param name="Sha256">Digest of the whole file.</param>
-/// <param name="Size">Its bytes.</param>
-/// <param name="Offset">Where the piece begins.</param>
-/// <param name="Content">At most <see cref="KeptFile.PieceBytes"/>. Empty: announces the file or, when all is there, ends it.</param>
+/// <summary>One chunk of an artifact upload.</summary>
+/// <param name="Sha256">The digest of the whole file.</param>
+/// <param name="Size">The size of the whole file in bytes.</param>
+/// <param name="Offset">The position of this chunk in the file.</param>
+/// <param name="Content">
+/// At most <see cref="KeptFile.PieceBytes"/> bytes. An empty chunk starts the upload or, after all data is sent, completes it.
+/// </param>
 public sealed record KeptFilePiece(string Sha256, long Size, long Offset, ReadOnlyMemory<byte> Content);
 
-/// <summary>An open channel: ordered both ways, lost as a whole.</summary>
+/// <summary>
+/// An open channel between a worker and the orchestrator. Frames are ordered in both directions, and any failure closes the whole channel.
+/// </summary>
 public interface IAgentLink : IAsyncDisposable
 {
-    /// <summary>Sends frames in order. A link that cannot take them throws and is lost.</summary>
+    /// <summary>Sends frames in order. If sending fails, the method throws and the link can no longer be used.</summary>
     ValueTask Send(IReadOnlyList<AgentFrame> frames, CancellationToken cancellationToken);
 
-    /// <summary>The next frames; empty when the channel has ended.</summary>
+    /// <summary>Waits for the next frames. Returns an empty array when the channel has closed.</summary>
     ValueTask<ImmutableArray<AgentFrame>> Receive(CancellationToken cancellationToken);
 }
 
-/// <summary>What the orchestrator says at registration about time.</summary>
-/// <param name="Heartbeat">Between two heartbeats (default 15 s).</param>
-/// <param name="OfflineAfter">Without a heartbeat for this long the worker counts as gone (default 45 s).</param>
-/// <param name="FailoverGrace">How soon after a lost channel its sessions may be given to others (5 s); null when the orchestrator does not
-/// say.</param>
+/// <summary>The timing settings that the orchestrator returns when a worker registers.</summary>
+/// <param name="Heartbeat">The interval between heartbeats (default 15 s).</param>
+/// <param name="OfflineAfter">The time without a heartbeat after which the worker is considered offline (default 45 s).</param>
+/// <param name="FailoverGrace">
+/// The minimum time after a lost channel before the worker's sessions may be reassigned (5 s), or null if the orchestrator does not specify
+/// it.
+/// </param>
 public sealed record AgentTiming(TimeSpan Heartbeat, TimeSpan OfflineAfter, TimeSpan? FailoverGrace = null)
 {
     /// <summary>
-    /// How long an answer of the orchestrator lets the worker start things. No longer than the soonest failover: a worker that was frozen while its
-    /// sessions went to others must not start what lay in its socket, as a rollback may have passed meanwhile.
+    /// How long a heartbeat reply permits the worker to start work. It never exceeds the earliest failover: a worker that was frozen while
+    /// its sessions were reassigned must not start commands buffered in its socket, because a rollback may have run since.
     /// </summary>
     public TimeSpan Lease => FailoverGrace is { } grace && grace < OfflineAfter ? grace : OfflineAfter;
 
-    /// <summary>A heartbeat each 15 s, offline after 45 s.</summary>
+    /// <summary>The default settings: a heartbeat every 15 s, and offline after 45 s.</summary>
     public static AgentTiming Default { get; } = new(TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(45));
 }
 
-/// <summary>The orchestrator could not be reached or said no.</summary>
+/// <summary>Thrown when the orchestrator is unreachable or rejects a request.</summary>
 public sealed class AgentServerException : Exception
 {
-    /// <summary>Makes one.</summary>
-    /// <param name="code">The answer's code, or <c>unreachable</c>.</param>
-    /// <param name="message">What to tell the operator.</param>
-    /// <param name="cause">What failed below.</param>
+    /// <summary>Creates the exception.</summary>
+    /// <param name="code">The error code from the response, or <c>unreachable</c>.</param>
+    /// <param name="message">The message to show to the operator.</param>
     public AgentServerException(string code, string message, Exception? cause = null)
         : base(message, cause) => Code = code;
 
-    /// <summary>The answer's code, or <c>unreachable</c>.</summary>
+    /// <summary>The error code from the response, or <c>unreachable</c>.</summary>
     public string Code { get; }
 
-    /// <summary>Whether trying again is of no use without a person: a certificate that is refused, a name that is not its own.</summary>
+    /// <summary>
+    /// Whether retrying is pointless until an operator intervenes, for example after a rejected certificate or a mismatched worker name.
+    /// </summary>
     public bool IsFinal => ApiError.IsAnyOf(
         Code, ApiError.WorkerMismatch, ApiError.Unauthorized, ApiError.Forbidden, ApiError.ValidationFailed, ApiError.MalformedBody);
 }

@@ -4,11 +4,12 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.WorkerAgent.Channel;
 
 /// <summary>
-/// One end of a channel within a process, for the engine inside the host (<c>transport_channel</c> <c>in_process</c>) and for tests.
+/// One end of an in-process worker channel. Used by the worker embedded in the server (<c>transport_channel</c> is <c>in_process</c>) and
+/// by tests.
 /// </summary>
 public sealed class InMemoryAgentLink : IAgentLink
 {
-    // Frames that one side may be ahead of the other.
+    // The number of unread frames that can be buffered in each direction.
     private const int Capacity = 1024;
     private const int LargestBatch = 64;
     private readonly Channel<AgentFrame> _in;
@@ -16,7 +17,7 @@ public sealed class InMemoryAgentLink : IAgentLink
 
     private InMemoryAgentLink(Channel<AgentFrame> incoming, Channel<AgentFrame> outgoing) => (_in, _out) = (incoming, outgoing);
 
-    /// <summary>Two ends: what is sent at one is received at the other.</summary>
+    /// <summary>Creates two connected links. Frames sent on one are received on the other.</summary>
     public static (InMemoryAgentLink Agent, InMemoryAgentLink Host) Pair()
     {
         var down = System.Threading.Channels.Channel.CreateBounded<AgentFrame>(Capacity);
@@ -49,7 +50,7 @@ public sealed class InMemoryAgentLink : IAgentLink
         return frames.DrainToImmutable();
     }
 
-    /// <summary>Closes both directions.</summary>
+    /// <summary>Closes the channel in both directions.</summary>
     public ValueTask DisposeAsync()
     {
         _in.Writer.TryComplete();

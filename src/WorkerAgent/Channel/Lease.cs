@@ -1,8 +1,9 @@
 namespace Cavra.Actors.WorkerAgent.Channel;
 
 /// <summary>
-/// The worker's right to start things, by its own monotonic clock: good for <see cref="AgentTiming.Lease"/> after the *sending* of the last heartbeat
-/// that was answered. A worker that was frozen wakes without it, whatever lies in its socket.
+/// The worker's permission to start work, measured on its monotonic clock. It is valid for <see cref="AgentTiming.Lease"/> from the time
+/// the last acknowledged heartbeat was sent. A worker that was frozen therefore wakes with an expired lease, regardless of what its socket
+/// has buffered.
 /// </summary>
 internal sealed class Lease(TimeProvider time)
 {
@@ -20,7 +21,8 @@ internal sealed class Lease(TimeProvider time)
         }
     }
 
-    /// <param name="sentAt">Timestamp taken before the heartbeat went out.</param>
+    /// <summary>Renews the lease.</summary>
+    /// <param name="sentAt">The timestamp taken before the heartbeat was sent.</param>
     internal void Renew(long sentAt, TimeSpan length)
     {
         lock (_lock)

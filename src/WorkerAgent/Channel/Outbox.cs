@@ -5,18 +5,18 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.WorkerAgent.Channel;
 
 /// <summary>
-/// Frames on their way up: kept in order until the orchestrator has them, sent again after a reconnect. Output of one run is bounded; its
-/// sender waits at the bound, and with it the step's pipes.
+/// Queues frames for the orchestrator in order until they are acknowledged, and resends them after a reconnect. Output is bounded per step
+/// execution: at the limit the sender waits, which applies backpressure to the step's pipes.
 /// </summary>
 internal sealed class Outbox : IDisposable
 {
-    /// <summary>How long a frame may wait for company that need not be told at once.</summary>
+    /// <summary>How long a non-urgent frame may wait to be batched with later frames.</summary>
     internal static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>Unacknowledged output of one run, in frames.</summary>
+    /// <summary>The maximum number of unacknowledged output frames per step execution.</summary>
     internal const int RunFrames = 256;
 
-    /// <summary>Unacknowledged output of one run, in characters.</summary>
+    /// <summary>The maximum number of unacknowledged output characters per step execution.</summary>
     internal const int RunCharacters = 4 * 1024 * 1024;
 
     private const int LargestBatch = 64;
@@ -31,7 +31,7 @@ internal sealed class Outbox : IDisposable
     private long _count;
     private bool _isPatient;
 
-    // Waits for the wire are in real time, whatever clock the worker lives by.
+    // The batch timer always uses real time, regardless of the worker's time provider.
     internal Outbox() => _patience = new Timer(static box => ((Outbox)box!).LosePatience(), this, Timeout.Infinite, Timeout.Infinite);
 
     private sealed record Entry(AgentFrame Frame, StepKey? Output);
@@ -49,7 +49,7 @@ internal sealed class Outbox : IDisposable
         internal bool IsFull => Frames.Count >= RunFrames || Characters >= RunCharacters;
     }
 
-    /// <summary>Puts a control frame in line.</summary>
+    /// <summary>Queues a control frame for immediate sending.</summary>
     internal void Add(AgentFrame frame)
     {
         lock (_lock)
@@ -60,8 +60,8 @@ internal sealed class Outbox : IDisposable
     }
 
     /// <summary>
-    /// Puts a control frame in line that leaves with the next one, or after <see cref="Patience"/>. For news that the next frame makes old: that a
-    /// step started says little once its result is there, and together they are one message, one turn and one commit.
+    /// Queues a control frame that is sent with the next frame, or after <see cref="Patience"/>. Use it for updates that the next frame
+    /// supersedes: a step's start and its result then need only one message, one turn and one commit.
     /// </summary>
     internal void AddSoon(AgentFrame frame)
     {
@@ -75,7 +75,7 @@ internal sealed class Outbox : IDisposable
         }
     }
 
-    /// <summary>Puts output in line; waits while the run has too much of it unacknowledged.</summary>
+    /// <summary>Queues an output frame. Waits while the step execution has too much unacknowledged output.</summary>
     internal async ValueTask AddOutput(StepKey run, StepOutputFrame frame, CancellationToken cancellationToken)
     {
         while (true)
@@ -100,14 +100,16 @@ internal sealed class Outbox : IDisposable
         }
     }
 
-    /// <summary>The unacknowledged frame with this message id; null when it has been acknowledged or never was ours.</summary>
+    /// <summary>Returns the unacknowledged frame with this message ID, or null if it was acknowledged or never queued here.</summary>
     internal AgentFrame? Find(string messageId)
     {
         lock (_lock)
             return _byMessage.TryGetValue(messageId, out var node) ? node.Value.Frame : null;
     }
 
-    /// <summary>The orchestrator has this control frame. Output is acknowledged by its numbers, not by this.</summary>
+    /// <summary>
+    /// Removes a control frame that the orchestrator has acknowledged. Output frames are acknowledged by sequence number instead.
+    /// </summary>
     internal void Acknowledge(string messageId)
     {
         lock (_lock)
@@ -117,7 +119,7 @@ internal sealed class Outbox : IDisposable
         }
     }
 
-    /// <summary>The orchestrator has the output of a step up to a number.</summary>
+    /// <summary>Removes a step's output frames up to the acknowledged sequence number.</summary>
     internal void AcknowledgeOutput(OutputAckFrame ack)
     {
         lock (_lock)
@@ -131,7 +133,7 @@ internal sealed class Outbox : IDisposable
                     Trim(output, ack.StreamSeq);
     }
 
-    /// <summary>The run's result has been taken: nothing of the run is of use any more.</summary>
+    /// <summary>Discards a step execution's remaining output after the orchestrator has accepted its result.</summary>
     internal void Forget(StepKey run)
     {
         lock (_lock)
@@ -142,7 +144,8 @@ internal sealed class Outbox : IDisposable
     }
 
     /// <summary>
-    /// The assignment is over: what is left of it goes, but for answers that the orchestrator waits for: the ACK, why the pre-flight failed, results.
+    /// Discards the queued frames of a finished assignment, except those that the orchestrator is waiting for: the acknowledgement, a
+    /// preflight failure and step results.
     /// </summary>
     internal void Forget(AssignmentId assignment)
     {
@@ -165,7 +168,7 @@ internal sealed class Outbox : IDisposable
         }
     }
 
-    /// <summary>A new channel: everything unacknowledged is sent again, in order.</summary>
+    /// <summary>Marks all unacknowledged frames to be resent in order on a new channel.</summary>
     internal void Rewind()
     {
         lock (_lock)
@@ -176,7 +179,7 @@ internal sealed class Outbox : IDisposable
         }
     }
 
-    /// <summary>Waits for frames that this channel has not sent.</summary>
+    /// <summary>Waits for and returns the next batch of frames not yet sent on the current channel.</summary>
     internal async Task<ImmutableArray<AgentFrame>> Take(CancellationToken cancellationToken)
     {
         while (true)
@@ -189,7 +192,8 @@ internal sealed class Outbox : IDisposable
                 {
                     frames.Add(node.Value.Frame);
                     _next = node.Next;
-                    // Nobody acknowledges an acknowledgement: it is sent once, and what it answers is sent again if it is lost.
+                    // Acknowledgements are not themselves acknowledged, so send each only once. If one is lost, the orchestrator resends
+                    // the original frame.
                     if (node.Value.Frame is AckFrame)
                         Remove(node);
                 }
@@ -210,7 +214,7 @@ internal sealed class Outbox : IDisposable
 
     private LinkedListNode<Entry> Put(AgentFrame frame, StepKey? output)
     {
-        // An acknowledgement carries the number of what it answers.
+        // An acknowledgement keeps the message ID of the frame that it acknowledges.
         var isAck = frame is AckFrame;
         var id = isAck ? frame.MessageId : string.Create(CultureInfo.InvariantCulture, $"{_sender}-{++_count}");
         var node = _frames.AddLast(new Entry(frame with { MessageId = id }, output));

@@ -4,16 +4,16 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Channel;
 
-/// <summary>The channel over a WebSocket. One sender and one receiver at a time.</summary>
+/// <summary>A worker channel over a WebSocket. Supports one sender and one receiver at a time.</summary>
 internal sealed class WebSocketAgentLink(WebSocket socket, Action<string> badFrame) : IAgentLink
 {
-    /// <summary>An assignment holds a whole plan; nothing that the orchestrator sends is larger than this.</summary>
+    /// <summary>The size limit for incoming messages. The largest message is an assignment, which contains a whole plan.</summary>
     internal const int LargestMessageBytes = 64 * 1024 * 1024;
 
-    // Kept from one message to the next; the long plans are rare.
+    // The receive buffer shrinks back to this size between messages, because large plans are rare.
     private const int KeptBytes = 1024 * 1024;
 
-    // A batch is closed at this size; one frame may be larger.
+    // A batch is sent once it reaches this size. A single frame may be larger.
     private const int BatchBytes = 256 * 1024;
     private static readonly TimeSpan CloseLimit = TimeSpan.FromSeconds(2);
     private readonly ArrayBufferWriter<byte> _outgoing = new(64 * 1024);
@@ -78,7 +78,7 @@ internal sealed class WebSocketAgentLink(WebSocket socket, Action<string> badFra
             }
             catch (Exception error) when (error is WebSocketException or OperationCanceledException or IOException)
             {
-                // Lost already; what matters is that it is let go.
+                // The connection is already broken. The socket only needs to be disposed.
             }
         }
 
@@ -93,7 +93,7 @@ internal sealed class WebSocketAgentLink(WebSocket socket, Action<string> badFra
         _outgoing.ResetWrittenCount();
     }
 
-    /// <returns>The message's length, or null when the other side closed.</returns>
+    /// <summary>Reads one message into the receive buffer. Returns its length, or null if the server closed the connection.</summary>
     private async ValueTask<int?> ReadMessage(CancellationToken cancellationToken)
     {
         var length = 0;

@@ -9,15 +9,15 @@ using Cavra.Actors.WorkerAgent.Connectors.Sql;
 namespace Cavra.Actors.WorkerAgent.Connectors;
 
 /// <summary>
-/// The worker's own program as the process of a step, in the step's sandbox: for connectors that need no other program on the machine. Its exit codes
-/// are those of <see cref="ClientConnector"/>.
+/// The entry point used when the worker executable itself runs as a step's sandboxed process, for connectors that need no external program.
+/// Exit codes are defined in <see cref="ClientConnector"/>.
 /// </summary>
 internal static class ConnectorProgram
 {
-    /// <summary>First argument of such a run; the connector's name and the step's command follow.</summary>
+    /// <summary>The first command-line argument that selects this mode. The connector name and the step's command follow it.</summary>
     internal const string Verb = "--connector";
 
-    /// <summary>The client of each connector that needs one, by the connector's name.</summary>
+    /// <summary>The built-in client of each connector that needs one, keyed by connector name.</summary>
     internal static readonly Dictionary<string, Func<string[], StepEnding, Task<int>>> Clients = new(StringComparer.Ordinal)
     {
         ["sql"] = Client<SqlCall>(SqlCall.ReadClientArguments, SqlProgram.Run),

@@ -6,7 +6,7 @@ using System.Security.Cryptography.X509Certificates;
 namespace Cavra.Actors.WorkerAgent.Connectors;
 
 /// <summary>
-/// The HTTP client of a step. The step reaches what it lists and nothing else, so neither a proxy nor a redirection would lead anywhere.
+/// The HTTP client of a connector step. Proxies and redirects are disabled because the step can reach only the destinations that it lists.
 /// </summary>
 internal sealed class ServiceClient : IDisposable
 {
@@ -36,12 +36,12 @@ internal sealed class ServiceClient : IDisposable
 
     internal HttpClient Http { get; }
 
-    /// <summary>Whether there was a connection on which a request can have been sent.</summary>
+    /// <summary>Whether a connection was ever established, meaning that a request may have been sent.</summary>
     internal bool IsConnected { get; private set; }
 
-    /// <summary>A client that trusts the machine's authorities, or only those of a file.</summary>
-    /// <param name="file">Certificates in PEM form; null for the machine's.</param>
-    /// <param name="problem">What is wrong with the file.</param>
+    /// <summary>Creates a client that trusts either the system's CAs or only those in a file. Returns null if the file is unusable.</summary>
+    /// <param name="file">A PEM file with CA certificates, or null to use the system's CAs.</param>
+    /// <param name="problem">The reason why the file is unusable.</param>
     internal static ServiceClient? Open(string? file, out string? problem)
     {
         problem = null;
@@ -64,7 +64,7 @@ internal sealed class ServiceClient : IDisposable
         return null;
     }
 
-    /// <summary>An error in one line, with its cause.</summary>
+    /// <summary>Formats an exception and its inner exception as one line.</summary>
     internal static string Words(Exception error, bool hasOwnAuthority)
     {
         var text = error.InnerException is { } inner ? $"{error.Message} {inner.Message}" : error.Message;

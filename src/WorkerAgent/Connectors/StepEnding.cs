@@ -4,8 +4,8 @@ using Cavra.Actors.Runbooks.StepConnectors;
 namespace Cavra.Actors.WorkerAgent.Connectors;
 
 /// <summary>
-/// What a client in a step's sandbox knows of the step's end: the time that is left, and the worker's word to stop, which is the end of standard
-/// input. See <see cref="ClientConnector"/>.
+/// Gives a connector client in the sandbox the step's remaining time and a cancellation token. The worker requests cancellation by closing
+/// standard input. See <see cref="ClientConnector"/>.
 /// </summary>
 internal sealed class StepEnding : IDisposable
 {
@@ -13,6 +13,7 @@ internal sealed class StepEnding : IDisposable
     private readonly Stopwatch _watch = Stopwatch.StartNew();
     private readonly TimeSpan? _limit;
 
+    /// <summary>Starts monitoring standard input.</summary>
     /// <param name="input">The client's standard input.</param>
     /// <param name="seconds">The value of <see cref="ClientConnector.TimeVariable"/>.</param>
     internal StepEnding(Stream input, string? seconds)
@@ -21,15 +22,15 @@ internal sealed class StepEnding : IDisposable
         _ = Watch(input);
     }
 
-    /// <summary>The step is to end: ask the other side to stop, and say what is known then.</summary>
+    /// <summary>Canceled when the step must stop. The client should then cancel the remote operation and report what it knows.</summary>
     internal CancellationToken Asked => _asked.Token;
 
-    /// <summary>What is left of the step's time, never less than a second; null when it has no limit.</summary>
+    /// <summary>The step's remaining time, never less than one second, or null if the step has no timeout.</summary>
     internal TimeSpan? Left => _limit is not { } limit ? null
         : limit - _watch.Elapsed is var left && left > TimeSpan.FromSeconds(1) ? left
         : TimeSpan.FromSeconds(1);
 
-    /// <summary>Whether the step's time is over, or about to be.</summary>
+    /// <summary>Whether the step's timeout has expired or expires within one second.</summary>
     internal bool IsOver => Left <= TimeSpan.FromSeconds(1);
 
     public void Dispose() => _asked.Dispose();
@@ -47,7 +48,7 @@ internal sealed class StepEnding : IDisposable
         }
         catch (ObjectDisposedException)
         {
-            // The client ended first.
+            // The client finished before its input was closed.
         }
     }
 }

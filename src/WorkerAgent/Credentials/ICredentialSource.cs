@@ -5,17 +5,17 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Credentials;
 
-/// <summary>Where a run's credentials come from.</summary>
+/// <summary>Supplies the credentials for a step execution.</summary>
 internal interface ICredentialSource
 {
     /// <summary>
-    /// Leases what the run may have. Every value is registered with the redactor before this ends. Does not throw for anything that a store can do:
-    /// the answer then says why the step must not start.
+    /// Leases the credentials that the step may use and registers every value with the redactor before returning. Secret store failures do
+    /// not throw; the result then contains the reason why the step must not start.
     /// </summary>
-    /// <param name="redactor">Of this step; disposed, and with it what is registered, when the step has ended.</param>
+    /// <param name="redactor">The step's redactor. It is disposed, along with the registered values, when the step finishes.</param>
     Task<StepCredentials> Lease(CommandFrame command, ImmutableArray<CredentialUse> uses, Redactor redactor, CancellationToken cancellationToken);
 
-    /// <summary>What logs in to hosts by certificate; null for a run none of whose hosts takes them.</summary>
+    /// <summary>Creates the provider of SSH login certificates, or returns null if none of the hosts uses certificates.</summary>
     /// <exception cref="SecretMemoryException">Memory cannot be locked.</exception>
     LoginCertificates? Logins(CommandFrame command, ImmutableArray<PlannedHost> hosts);
 }

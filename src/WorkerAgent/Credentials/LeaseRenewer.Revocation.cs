@@ -12,17 +12,22 @@ internal sealed partial class LeaseRenewer
     private const string RevocationQueued =
         "Vault revoked the token and will revoke its leases later; grant the worker the 'update' capability on sys/leases/revoke to confirm the revocation";
 
-    // Per Vault lease: null when the revocation is confirmed, otherwise why it failed.
+    // The revocation result for each Vault lease: null if confirmed, otherwise the error.
     private readonly Dictionary<string, string?> _revocations = new(StringComparer.Ordinal);
 
-    /// <summary>Wipes the values, revokes what Vault issued and reports to the ledger. The values go first, because the rest can be slow.</summary>
-    /// <param name="treeGone">Whether the step's processes are proven gone. If not, one of them may still hold a stored value.</param>
-    /// <param name="failure">Why the step did not get its credentials; null if it ran.</param>
+    /// <summary>
+    /// Wipes the secret values, revokes what Vault issued and reports to the lease ledger. The values are wiped first because the other
+    /// actions can be slow.
+    /// </summary>
+    /// <param name="treeGone">
+    /// Whether all of the step's processes are confirmed to have exited. If not, one may still hold a stored value.
+    /// </param>
+    /// <param name="failure">The reason why the step did not get its credentials, or null if it ran.</param>
     internal async Task End(bool treeGone, string? failure)
     {
         await _over.CancelAsync();
         await _renewing;
-        // The step can fail and end before the next renewal notices the expiry.
+        // A step can fail and finish before the next renewal detects that a lease expired, so check here too.
         foreach (var lease in granted.Items.Where(lease => failure is null && IsLeasedAtVault(lease) && _plan.HasEnded(lease.LeaseId)))
             MarkExpired(lease, "the lease was not renewed in time");
         granted.Dispose();
@@ -52,7 +57,8 @@ internal sealed partial class LeaseRenewer
     }
 
     /// <summary>
-    /// Revokes the leases one by one and waits for each. Vault's default policy does not allow that; the leases then end with the token, unconfirmed.
+    /// Revokes the leases one at a time and waits for each. Vault's default policy does not allow this; in that case the leases end,
+    /// unconfirmed, when the token is revoked.
     /// </summary>
     private async Task RevokeLeasesAsync()
     {
@@ -73,13 +79,16 @@ internal sealed partial class LeaseRenewer
             {
                 LogNotRevoked(log, run.SessionId.Value, run.StepNumber, error.Message);
                 _revocations[lease.LeaseId] = error.Message;
-                // Other failures concern one lease, such as a database user that cannot be dropped.
+                // Skip the remaining leases only during an outage. Other failures affect a single lease, such as a database user that
+                // cannot be dropped.
                 if (error.Status is null or 503) outage = error.Message;
             }
         }
     }
 
-    /// <summary>Revokes the token, which also ends leases whose answers were lost. Returns the problem, or null.</summary>
+    /// <summary>
+    /// Revokes the Vault token, which also ends leases whose responses were lost. Returns the error message, or null on success.
+    /// </summary>
     private async Task<string?> RevokeTokenAsync()
     {
         using var correlation = Correlate();

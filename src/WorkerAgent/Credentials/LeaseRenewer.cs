@@ -12,14 +12,14 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.WorkerAgent.Credentials;
 
 /// <summary>
-/// The leases of one run, from the grant to their proven end: fetches from Vault, renews while the step runs, revokes and wipes when it is over.
-/// Every change is told to the orchestrator's ledger, ids and times only.
+/// Manages the credential leases of one step execution: fetches them from Vault, renews them while the step runs, then revokes and wipes
+/// them. Every change is reported to the orchestrator's ledger, with IDs and times only.
 /// </summary>
 internal sealed partial class LeaseRenewer(
     WorkerId worker, CredentialRun run, GrantedLeases granted, IAgentServer server, VaultAuthenticator? vault, TimeProvider time, ILogger log)
     : IDisposable
 {
-    /// <summary>Longest lease; one that Vault makes longer is given back.</summary>
+    /// <summary>The maximum lease duration. A longer lease issued by Vault is revoked.</summary>
     internal const int LongestSeconds = 300;
 
     private const string MaxTtlReached = "the role's max_ttl is shorter than the step's duration";
@@ -29,37 +29,37 @@ internal sealed partial class LeaseRenewer(
     private readonly Dictionary<string, VaultSecret> _secrets = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string?> _requestIds = new(StringComparer.Ordinal);
 
-    // Leases that Vault renewed for less than was asked.
+    // Leases that Vault renewed for a shorter time than requested.
     private readonly HashSet<string> _capped = new(StringComparer.Ordinal);
 
-    // Leases that expired during the step, each with the reason. The step's result reads it while End may still run.
+    // Leases that expired during the step, with the reason for each. Concurrent because the step's result reads it while End may still be
+    // running.
     private readonly ConcurrentDictionary<string, string> _expired = new(StringComparer.Ordinal);
     private VaultSession? _session;
     private bool _tokenEnded;
 
-    // A user that Vault may have made although its answer never came.
+    // The lease whose Vault response never arrived. Vault may have created its database user anyway.
     private string? _unanswered;
     private Task _renewing = Task.CompletedTask;
 
     internal ImmutableArray<GrantedLease> Leases => granted.Items;
 
-    /// <summary>Which credential expired during the step and why, or null.</summary>
+    /// <summary>Describes which credential expired during the step and why, or returns null if none did.</summary>
     internal string? DescribeExpiry() => granted.Items.FirstOrDefault(lease => _expired.ContainsKey(lease.LeaseId)) is { } first
         ? $"credential {first.CredentialId}: {_expired[first.LeaseId]}"
         : null;
 
-    /// <summary>The value of a lease.</summary>
     internal SecretBuffer Value(GrantedLease lease) => lease.Value ?? _secrets[lease.LeaseId].Value;
 
-    /// <summary>The user that the database engine made with it.</summary>
+    /// <summary>Returns the user name that Vault's database engine created for the lease, if any.</summary>
     internal SecretBuffer? User(GrantedLease lease) => _secrets.GetValueOrDefault(lease.LeaseId)?.User;
 
     /// <summary>
-    /// Fetches what Vault has. The accessor is in the ledger before the first value is read, so that the orchestrator can revoke for a worker that
-    /// dies.
+    /// Fetches the secrets that are stored in Vault. The token accessor is recorded in the ledger before the first value is read, so that
+    /// the orchestrator can revoke the leases if the worker dies.
     /// </summary>
-    /// <exception cref="VaultException">Vault says no, is away, or gives a lease that is too long.</exception>
-    /// <exception cref="AgentServerException">The orchestrator cannot be told: nothing is leased that the ledger does not know.</exception>
+    /// <exception cref="VaultException">Vault denies the request, is unavailable, or issues a lease that is too long.</exception>
+    /// <exception cref="AgentServerException">The orchestrator cannot be notified. Nothing is leased without a ledger entry.</exception>
     /// <exception cref="SecretMemoryException">Memory cannot be locked.</exception>
     internal async Task Fetch(CancellationToken cancellationToken)
     {
@@ -72,7 +72,7 @@ internal sealed partial class LeaseRenewer(
         using var correlation = Correlate();
         var login = time.GetTimestamp();
         _session = await vault.LogInAsync(cancellationToken);
-        // Its leases end with it.
+        // Track the token's expiry too, because its leases expire with it.
         if (_session.Token.TtlS > 0)
             _plan.Set(Token, login, _session.Token.TtlS);
         await server.NoteLeases(run, [.. wanted.Select(lease => Fetching(lease, _session.Token))], cancellationToken);
@@ -95,7 +95,7 @@ internal sealed partial class LeaseRenewer(
         if (secret.LeaseId.Length > 0)
         {
             _plan.Set(lease.LeaseId, started, secret.LeaseS);
-            // The database engine takes no ttl with a read. A renewal sets the new length, even a shorter one.
+            // The database engine does not accept a TTL on read. A renewal sets a new TTL, even a shorter one.
             if (secret.LeaseS > lease.TtlS) seconds = await ShortenLeaseAsync(lease, cancellationToken);
         }
 
@@ -133,7 +133,7 @@ internal sealed partial class LeaseRenewer(
         }
     }
 
-    /// <summary>Renews from now on, each time when half of what is left of the shortest lease has gone by.</summary>
+    /// <summary>Starts the background loop that renews all leases each time half of the shortest remaining lifetime has passed.</summary>
     internal void StartRenewing()
     {
         foreach (var lease in granted.Items.Where(lease => !IsLeasedAtVault(lease)))
@@ -141,7 +141,7 @@ internal sealed partial class LeaseRenewer(
         _renewing = RenewLoop();
     }
 
-    /// <summary>For a hold that has ended: <see cref="End"/> calls it.</summary>
+    /// <summary>Called by <see cref="End"/> after renewal has stopped.</summary>
     public void Dispose() => _over.Dispose();
 
     private async Task RenewLoop()
@@ -157,13 +157,13 @@ internal sealed partial class LeaseRenewer(
         }
         catch (OperationCanceledException) when (_over.IsCancellationRequested)
         {
-            // The run is over.
+            // The step execution has finished.
         }
     }
 
     private async Task Renew(CancellationToken cancellationToken)
     {
-        // First: with it all its leases would end.
+        // Renew the token first, because all of its leases expire with it.
         await RenewToken(cancellationToken);
         var notes = ImmutableArray.CreateBuilder<LeaseNote>();
         foreach (var lease in granted.Items.Where(lease => !_expired.ContainsKey(lease.LeaseId)))
@@ -175,7 +175,7 @@ internal sealed partial class LeaseRenewer(
             }
             catch (VaultException error)
             {
-                // The step goes on with what it has, and the ledger keeps the end that it knows, until that has come.
+                // The step continues with its current credentials. The ledger keeps the last known expiry until the lease actually expires.
                 LogNotRenewed(log, lease.LeaseId, error.Message);
                 if (_plan.HasEnded(lease.LeaseId))
                     notes.Add(Note(lease, LeaseChange.Unproven) with { Detail = Bounded(MarkExpired(lease, error.Message)) });
@@ -239,7 +239,7 @@ internal sealed partial class LeaseRenewer(
 
     private string MarkExpired(GrantedLease lease, string lastProblem)
     {
-        // Past max_ttl, Vault reports only that the lease is not found.
+        // After `max_ttl`, Vault reports only "lease not found", so substitute the real reason.
         var why = _capped.Contains(lease.LeaseId) ? MaxTtlReached : lastProblem;
         LogLost(log, run.SessionId.Value, run.StepNumber, lease.CredentialId, why);
         return _expired.GetOrAdd(lease.LeaseId, $"the credential's Vault lease expired during the step: {why}");
@@ -254,11 +254,11 @@ internal sealed partial class LeaseRenewer(
     private static int TtlOf(GrantedLease lease, VaultSecret? secret) =>
         secret is { LeaseS: > 0 } ? Math.Min(secret.LeaseS, LongestSeconds) : Math.Min(lease.TtlS, LongestSeconds);
 
-    // The server refuses a note with more than 300 characters of detail, or with control characters.
+    // The server rejects a lease note whose detail exceeds 300 characters or contains control characters.
     private static string? Bounded(string? text) => text is null ? null
         : string.Concat(text.Take(300).Select(c => char.IsControl(c) || char.IsSurrogate(c) ? ' ' : c));
 
-    // Every note has the ids, so that the ledger also gets them when a later read fails and the step never starts.
+    // Every note carries the Vault IDs, so that the ledger gets them even if a later read fails and the step never starts.
     private LeaseNote Note(GrantedLease lease, LeaseChange news) => new()
     {
         LeaseId = lease.LeaseId,

@@ -14,11 +14,15 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.WorkerAgent.Credentials;
 
-/// <summary>Credentials as the orchestrator grants them: values from its sealed store, or its leave to fetch them from Vault.</summary>
+/// <summary>
+/// Obtains credentials from the orchestrator, which grants either values from its encrypted store or permission to fetch them from Vault.
+/// </summary>
 internal sealed class LeasedCredentials(
     WorkerId worker, IAgentServer server, VaultAuthenticator? vault, TimeProvider time, ILogger<LeasedCredentials> log) : ICredentialSource
 {
-    /// <summary>How long a step's result waits for its leases to be given back; it goes on in the background.</summary>
+    /// <summary>
+    /// How long a step's result waits for its leases to be released. After this timeout, the release continues in the background.
+    /// </summary>
     internal static readonly TimeSpan EndPatience = TimeSpan.FromSeconds(5);
 
     /// <inheritdoc/>
@@ -36,7 +40,7 @@ internal sealed class LeasedCredentials(
         GrantedLeases granted;
         try
         {
-            // Not cancelled: what is handed out once must arrive, or nobody can give it back.
+            // Not cancelable: credentials are issued only once, so the response must be received or they could never be released.
             granted = await server.LeaseCredentials(run, CancellationToken.None);
         }
         catch (Exception error) when (error is AgentServerException or SecretMemoryException)
@@ -114,7 +118,7 @@ internal sealed class LeasedCredentials(
         }
         catch (TimeoutException)
         {
-            // Goes on in the background, each of its calls bounded.
+            // The release continues in the background, and each of its calls has its own timeout.
         }
     }
 

@@ -11,29 +11,33 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 namespace Cavra.Actors.WorkerAgent.Credentials;
 
 /// <summary>
-/// The certificates by which one run of a step logs in to its hosts. The key that they are for is made here, stays in memory, and ends with the run.
+/// Provides the SSH certificates that one step execution uses to log in to its hosts. The key pair is generated here, stays in memory and
+/// is destroyed when the execution ends.
 /// </summary>
-/// <param name="ask">Asks the orchestrator for the certificates of one login.</param>
+/// <param name="ask">Requests the certificates for one login from the orchestrator.</param>
 internal sealed class LoginCertificates(
     CredentialRun run, Func<CertificateRequest, CancellationToken, Task<ImmutableArray<string>>> ask, TimeProvider time) : IDisposable
 {
-    /// <summary>A jump host's certificate serves the logins to all hosts behind it for so long; it is good for some minutes more.</summary>
+    /// <summary>
+    /// How long a jump host's certificate is reused for logins to all hosts reached through it. The certificate stays valid for a few
+    /// minutes longer.
+    /// </summary>
     private static readonly TimeSpan SharedFor = TimeSpan.FromMinutes(2);
 
     private readonly SshKeyPair _pair = SshKeyPair.Create();
     private readonly Dictionary<string, Shared> _jumps = new(StringComparer.Ordinal);
 
-    /// <summary>The private key, as a credential of the logins.</summary>
+    /// <summary>The private key, as a credential file for the logins.</summary>
     internal CredentialFile Key => new(SshConfiguration.LoginKey, _pair.PrivateFile);
 
-    /// <summary>Null for a step none of whose hosts takes certificates.</summary>
+    /// <summary>Creates a provider, or returns null if none of the step's hosts uses certificates.</summary>
     /// <exception cref="SecretMemoryException">Memory cannot be locked.</exception>
     internal static LoginCertificates? Of(CredentialRun run, ImmutableArray<PlannedHost> hosts, IAgentServer server, TimeProvider time) =>
         hosts.Any(host => host.Way.Any(h => h.Certificate)) ? new(run, server.CertifyLogin, time) : null;
 
-    /// <summary>Adds the certificates that the logins of a connection need.</summary>
-    /// <param name="what">Which of the step's scripts the call is.</param>
-    /// <exception cref="AgentServerException">The orchestrator gives none, or cannot be reached.</exception>
+    /// <summary>Returns the launch with the certificates that its SSH logins need.</summary>
+    /// <param name="what">Which of the step's scripts the call runs.</param>
+    /// <exception cref="AgentServerException">The orchestrator is unreachable or issues no certificate.</exception>
     internal async Task<ConnectorLaunch> Add(ConnectorLaunch launch, ConnectorCall call, CertifiedCall what, CancellationToken cancellationToken)
     {
         if (launch.Connection is not { } connection)
@@ -53,7 +57,10 @@ internal sealed class LoginCertificates(
         return launch with { Connection = connection with { Way = way.DrainToImmutable() } };
     }
 
-    /// <summary>For a process that logs in to several hosts itself. Only the routes get the certificates of jump hosts.</summary>
+    /// <summary>
+    /// Adds certificates for a process that logs in to several hosts itself. Jump host certificates go only to the routes, not to the
+    /// process.
+    /// </summary>
     private async Task<ConnectorLaunch> AddForOwnLoginsAsync(ConnectorLaunch launch, ConnectorCall call, CancellationToken cancellationToken)
     {
         CertificateRequest CreateRequest(PlannedHost host, PlannedHost login) =>
@@ -65,7 +72,7 @@ internal sealed class LoginCertificates(
             all.AppendJoin("", SshConfiguration.FilesOf(host.Name).Zip(lines, (name, line) => $"{name} {line}\n"));
         }
 
-        // A current host can be the jump host of another host of the step. Its own certificate allows forwarding.
+        // A host in this call can also be the jump host for another of the step's hosts. Its own certificate then allows forwarding.
         var ofJumpHosts = new Dictionary<string, ImmutableArray<string>>(StringComparer.Ordinal);
         var needed = launch.Routes.SelectMany(route => route.Way[..^1]).Where(login => login.NeedsCertificate).Select(login => login.Host);
         foreach (var name in needed.Distinct(StringComparer.Ordinal))

@@ -10,18 +10,19 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 namespace Cavra.Actors.WorkerAgent.Execution;
 
 /// <summary>
-/// What becomes of the files that a command left: those of <c>keep</c> are stored with the run, and large ones that go with /work are named.
+/// Handles the files that a command leaves behind: uploads those listed under <c>keep</c> as artifacts, and warns about large files that
+/// will be deleted with <c>/work</c>.
 /// </summary>
 internal sealed partial class CommandProcess
 {
-    /// <summary>Smaller ones are no result that anybody misses.</summary>
+    /// <summary>The size threshold for the warning about leftover files. Smaller files are unlikely to be results that anyone needs.</summary>
     private const long LargeBytes = 10_000_000;
 
     private const int MostAnswer = 256 * 1024;
 
     /// <summary>
-    /// Stores the files of a command that ran. A successful command fails if they cannot be stored; a failed one keeps its own reason, and what there
-    /// is of its files.
+    /// Saves a finished command's artifacts. If they cannot be saved, a successful command fails. A failed command keeps its own failure
+    /// reason and saves whichever files exist.
     /// </summary>
     private async Task<StepEnd> Keep(
         FileKeeper keeper, StepRun step, PlannedHost? host, StepEnd end, OutputPump pump, CancellationToken cancellationToken)
@@ -47,7 +48,8 @@ internal sealed partial class CommandProcess
         return kept.IsEmpty ? end : end with { KeptFiles = kept };
     }
 
-    /// <param name="requiresNames">Whether a name without wildcards must exist.</param>
+    /// <summary>Collects and uploads the artifacts. Returns the saved files or an error message.</summary>
+    /// <param name="requiresNames">Whether every name without wildcards must match a file.</param>
     private async Task<(ImmutableArray<KeptFile> Kept, string? Problem)> TryKeepAsync(
         FileKeeper keeper, StepRun step, PlannedHost? host, bool requiresNames, CancellationToken cancellationToken)
     {
@@ -85,8 +87,11 @@ internal sealed partial class CommandProcess
     private static StepEnd Failed(StepEnd end, string problem) =>
         end with { Outcome = StepOutcome.Failed, Reason = StepReason.ExpectationFailed, Detail = problem, Outputs = default };
 
-    /// <summary>Names large files that a command left in /work and that nothing of the plan keeps or names: they go when the run ends.</summary>
-    /// <param name="before">Those that were there before.</param>
+    /// <summary>
+    /// Warns about large files that a command left in <c>/work</c> and that no step saves or mentions, because they are deleted when the
+    /// session ends.
+    /// </summary>
+    /// <param name="before">The large files that existed before the command ran.</param>
     private static Task SayLeft(StepRun step, Dictionary<string, (long Size, DateTime Changed)> before, OutputPump pump)
     {
         var left = StepFolder.Large(step.WorkFolder, LargeBytes)
@@ -106,7 +111,7 @@ internal sealed partial class CommandProcess
         (!step.Keep.IsDefault && step.Keep.Any(k => KeptFile.Fits(k, name)))
         || step.Command.Argv.Any(word => word.Contains(Path.GetFileName(name), StringComparison.Ordinal));
 
-    /// <summary>The files on a host that are to be kept, with their sizes; or why one cannot be.</summary>
+    /// <summary>Lists the artifacts on a remote host with their sizes, or returns an error message.</summary>
     private async Task<(ImmutableArray<LeftFile> Files, string? Problem)> Remote(
         StepRun step, PlannedHost host, CancellationToken cancellationToken)
     {
@@ -127,8 +132,8 @@ internal sealed partial class CommandProcess
     }
 
     /// <summary>
-    /// Copies files from a host. A file that grows is cut at its listed size, one that shrinks is copied as it is then, and one that was rotated away
-    /// is left out.
+    /// Copies files from a host. A file that grew is truncated to its listed size, a file that shrank is copied as is, and a file that was
+    /// rotated away is skipped.
     /// </summary>
     private async Task<(ImmutableArray<LeftFile> Files, string? Problem)> FetchAllAsync(
         StepRun step, PlannedHost host, List<LeftFile> files, CancellationToken cancellationToken)
@@ -139,7 +144,7 @@ internal sealed partial class CommandProcess
             await using var to = new FileStream(file.Path, FileMode.CreateNew, FileAccess.Write, FileShare.None);
             if (await Ask(step, host, "./" + file.Name, to, file.Size, cancellationToken) is { } problem)
                 return ([], $"{file.Name} was not saved: {problem}");
-            // A host sends nothing both for an empty file and for a missing one.
+            // An empty file and a missing file both produce no data, so list the files again to distinguish them.
             var (present, listProblem) = to.Length > 0 || file.Size == 0 ? ([file], null) : await Remote(step, host, cancellationToken);
             if (listProblem is not null)
                 return ([], listProblem);
@@ -151,10 +156,11 @@ internal sealed partial class CommandProcess
     }
 
     /// <summary>
-    /// Has a host list the files to keep, or send one, over the connection that the step's command left. The answer goes to a stream as it is.
+    /// Requests the artifact list or one artifact from a host, reusing the connection of the step's command. The response is copied to a
+    /// stream unchanged.
     /// </summary>
-    /// <param name="wanted">The file, as the list names it; empty for the list.</param>
-    /// <returns>Why there is no whole answer; null when there is.</returns>
+    /// <param name="wanted">The file name as it appears in the list, or an empty string to request the list.</param>
+    /// <returns>An error message if the response is incomplete; otherwise null.</returns>
     private async Task<string?> Ask(StepRun step, PlannedHost host, string wanted, Stream to, long most, CancellationToken cancellationToken)
     {
         var call = KeepingCall.Of(step.Planned!, host, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)));

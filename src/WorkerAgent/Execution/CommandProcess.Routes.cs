@@ -4,14 +4,14 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
-// Routes to hosts behind jump hosts, for a process that logs in to its hosts itself.
+// Sets up routes through jump hosts for a process that logs in to its hosts itself.
 internal sealed partial class CommandProcess
 {
     /// <summary>
-    /// Adds a listener for each route to the sandbox. The logins at the jump hosts run in other sandboxes, so the process has neither a network
-    /// path to a jump host nor its key, and cannot choose where the jump host forwards to.
+    /// Adds a listener to the sandbox for each route. Jump host logins run in separate sandboxes, so the process has no network path to a
+    /// jump host, no access to its key, and no control over where it forwards.
     /// </summary>
-    /// <exception cref="SandboxException">A jump host has an address that steps may not reach.</exception>
+    /// <exception cref="SandboxException">A jump host has an address that steps are not allowed to reach.</exception>
     private async Task<SandboxRequest> AddRoutesAsync(
         SandboxRequest request, ConnectorLaunch launch, HostLines lines, CancellationToken cancellationToken)
     {

@@ -15,33 +15,35 @@ using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
-/// <summary>
-/// Carries out a step's command once, on the worker or on one host: a process in a sandbox, from its start to the judgement of its end.
-/// </summary>
-/// <param name="targets">Resolves what the process is to reach of the network.</param>
-/// <param name="label">Marks this worker's sandboxes on the machine.</param>
+/// <summary>Runs a step's command once in a sandbox, on the worker or against one host, and evaluates its result.</summary>
+/// <param name="targets">Resolves the network destinations that the process may reach.</param>
+/// <param name="label">Identifies this worker's sandboxes on the machine.</param>
 internal sealed partial class CommandProcess(ISandboxLauncher launcher, TargetResolver targets, TimeProvider time, string label)
 {
     private readonly ConnectionPool _connections = new(launcher, time);
     private const int MostNamed = 5;
 
-    /// <summary>Time for a command on another machine to be ended there before its connection is cut.</summary>
+    /// <summary>How long to wait for a remote command to stop on its host before the connection is closed.</summary>
     private static readonly TimeSpan RemoteStopLimit = TimeSpan.FromSeconds(8);
 
-    /// <summary>Time for what runs on several hosts to come to its end there: it cannot be ended from here.</summary>
+    /// <summary>How long to wait for a multi-host command to finish on its hosts, because it cannot be killed from the worker.</summary>
     private static readonly TimeSpan SeveralHostsStopLimit = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long a process may outlive its command: what that left in the background may hold the connection open.</summary>
+    /// <summary>
+    /// How long the client process may outlive its remote command. Background processes started by the command can hold the connection
+    /// open.
+    /// </summary>
     private static readonly TimeSpan LingerLimit = TimeSpan.FromSeconds(2);
 
-    /// <param name="host">The host to act on; null for the worker itself.</param>
-    /// <param name="starting">The sandbox stands; the command does not run before this has ended, nor when it fails.</param>
-    /// <param name="leased">The last thing before the command runs: a host may have taken its time to connect.</param>
+    /// <summary>Runs the step's command on one host or on the worker.</summary>
+    /// <param name="host">The target host, or null to run on the worker itself.</param>
+    /// <param name="starting">Called when the sandbox is ready. The command runs only after this callback succeeds.</param>
+    /// <param name="leased">Called immediately before the command runs, because connecting to a host may have taken a long time.</param>
     internal Task<StepEnd> Run(
         StepRun step, PlannedHost? host, Func<Task> starting, Func<Task> leased, OutputPump pump, CancellationToken cancellationToken) =>
         Run(step, host, null, starting, leased, pump, cancellationToken);
 
-    /// <summary>The same once for several hosts, by a process that tells of each.</summary>
+    /// <summary>Runs the command for several hosts in one process that reports a result per host.</summary>
     internal async Task<IReadOnlyDictionary<string, StepEnd>> RunTogether(
         StepRun step, ImmutableArray<PlannedHost> hosts, Func<Task> starting, Func<Task> leased, OutputPump pump, CancellationToken cancellationToken)
     {
@@ -84,7 +86,8 @@ internal sealed partial class CommandProcess(ISandboxLauncher launcher, TargetRe
             request = lines is null ? request : await AddRoutesAsync(request, launch, lines, cancellationToken);
             if (launch.Connection is { } connection)
             {
-                // A command on a host waits for its script; its start becomes durable while the connection is made.
+                // A remote command cannot run until it receives its script, so its start can be persisted while the connection is being
+                // established.
                 var durable = starting();
                 starting = () => durable;
                 connecting = time.GetTimestamp();
@@ -133,8 +136,8 @@ internal sealed partial class CommandProcess(ISandboxLauncher launcher, TargetRe
         return end;
     }
 
-    /// <summary>Ends the connections to hosts that a session has kept.</summary>
-    /// <param name="workFolder">The session's folder.</param>
+    /// <summary>Closes the host connections that a session has kept open.</summary>
+    /// <param name="workFolder">The session's work folder, which identifies its connections.</param>
     internal Task EndConnections(string workFolder) => _connections.End(workFolder);
 
     private async Task<ICommandProcess> Connected(
@@ -168,12 +171,12 @@ internal sealed partial class CommandProcess(ISandboxLauncher launcher, TargetRe
     private SandboxRequest OfStep(StepRun step, ConnectorLaunch launch, ResolvedTargets network) =>
         new()
         {
-            // The client of a command that runs elsewhere is no program of the step's, and cannot do without the network that a step of prod-critical
-            // has not.
+            // The local client of a remote command is not the step's own program, and it needs network access, which the `prod-critical`
+            // profile denies.
             Profile = launch.Marks is null ? step.Profile : SandboxProfile.Find(step.Profile.AllowsNetwork ? step.Profile.Name : "prod-standard")!,
             Argv = launch.Argv,
             WorkFolder = step.WorkFolder,
-            // Where a command runs elsewhere, so does its folder.
+            // For a remote command, the step's working directory refers to the remote host.
             Cwd = launch.Marks is null ? step.Cwd : "/work",
             Writable = step.Writable,
             ReadOnlyPaths = step.ReadOnlyPaths,
@@ -192,7 +195,10 @@ internal sealed partial class CommandProcess(ISandboxLauncher launcher, TargetRe
             HasInput = launch.Input is not null && launch.Connection is null,
         };
 
-    /// <summary>The command waits at its gate. Either its start is durable afterwards, or it never runs.</summary>
+    /// <summary>
+    /// Records the command's start while the process waits at its start barrier. Returns null if the command may run; otherwise kills the
+    /// process and returns the failure. A command never runs before its start is durable.
+    /// </summary>
     private static async Task<StepEnd?> Held(
         ICommandProcess process, StepRun step, Func<Task> starting, Func<Task> leased, CancellationToken cancellationToken)
     {
@@ -256,7 +262,7 @@ internal sealed partial class CommandProcess(ISandboxLauncher launcher, TargetRe
         await feeding;
         var wasPolite = await stopping;
         await Close(process);
-        // Ansible keeps its connections for a while; that is nothing of the step's.
+        // Do not warn for Ansible: its leftover processes are persistent connections, not the step's own.
         if (!exit.Left.IsEmpty && !running.Launch.TellsOfHosts)
             await pump.Say(Left(step, exit));
 
@@ -281,7 +287,7 @@ internal sealed partial class CommandProcess(ISandboxLauncher launcher, TargetRe
         return (marked, new MarkedStream(error, marks, marked));
     }
 
-    /// <summary>Writes the script to standard input, with files and secrets in their place, and leaves it open.</summary>
+    /// <summary>Writes the script to standard input with its files and secrets inserted, and leaves the stream open.</summary>
     private static async Task Feed(RunningCommand running)
     {
         if (running.Process.Input is not { } input || running.Launch.Input is not { } script)
@@ -313,15 +319,17 @@ internal sealed partial class CommandProcess(ISandboxLauncher launcher, TargetRe
         }
         catch (Exception error) when (error is IOException or ObjectDisposedException)
         {
-            // The process has ended before it read all; its end tells why.
+            // The process exited before reading all input. Its exit status reports the cause.
         }
     }
 
-    /// <summary>A password without the line feed that editors put at the end of a file.</summary>
+    /// <summary>Returns the first line of a password, dropping the line break that editors add at the end of a file.</summary>
     internal static ReadOnlyMemory<byte> FirstLine(ReadOnlyMemory<byte> secret) =>
         secret.Span.IndexOfAny((byte)'\n', (byte)'\r') is var length and >= 0 ? secret[..length] : secret;
 
-    /// <summary>An assignment for a POSIX shell. The value passes through one buffer, which is cleared.</summary>
+    /// <summary>
+    /// Writes a POSIX shell assignment that exports the secret. The value passes through a single buffer, which is cleared afterward.
+    /// </summary>
     private static async Task WriteSecret(Stream input, SecretVariable variable)
     {
         await input.WriteAsync(Encoding.ASCII.GetBytes($"{variable.Name}='"));
@@ -347,11 +355,11 @@ internal sealed partial class CommandProcess(ISandboxLauncher launcher, TargetRe
     }
 
     /// <summary>
-    /// Ends the process when the step is stopped or its time is over. What runs on another machine is ended there first: the command there, or the
-    /// client here, notices that its input has ended. The process is killed when that takes too long, and a little after a command whose remains hold
-    /// its connection open.
+    /// Stops the process when the step is canceled or times out. Remote work is stopped first by closing standard input, which the remote
+    /// command or the local client detects. The process is killed if that takes too long, or shortly after a finished command whose
+    /// background processes hold the connection open.
     /// </summary>
-    /// <returns>Whether the process ended by itself after that.</returns>
+    /// <returns>True if the process exited without being killed.</returns>
     private async Task<bool> StopWhenAsked(RunningCommand running, MarkedStream? output, MarkedStream? error, CancellationToken ending)
     {
         var process = running.Process;
@@ -367,13 +375,14 @@ internal sealed partial class CommandProcess(ISandboxLauncher launcher, TargetRe
             return false;
         }
 
-        // The exit code may arrive long before the last output, which is not read while the receiver takes no more.
+        // Wait for the output too. The exit code can arrive long before the last output, which is not read while the receiver applies
+        // backpressure.
         if (await Task.WhenAny(process.Completion, asked.Task, Task.WhenAll(output.OutputRead, error.Ended)) == process.Completion)
             return true;
         return await EndsByItself(process, asked.Task.IsCompleted ? RemoteStopLimit : LingerLimit);
     }
 
-    /// <summary>Ends the process' input, and kills it when it has not ended in time.</summary>
+    /// <summary>Closes the process's input and waits for it to exit. Kills the process and returns false if the timeout expires.</summary>
     private async Task<bool> EndsByItself(ICommandProcess process, TimeSpan limit)
     {
         await process.Input!.DisposeAsync();

@@ -3,18 +3,16 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
-/// <summary>Judges a step's end by what its runbook expects.</summary>
+/// <summary>Evaluates a step's exit code and output against the runbook's expectation.</summary>
 internal static class Expectation
 {
-    /// <summary>How much of standard output a pattern is looked for in: its last 1 MiB.</summary>
+    /// <summary>The amount of standard output that is searched for the expected pattern: the last 1 MiB.</summary>
     internal const int TailCharacters = 1024 * 1024;
 
     private static readonly TimeSpan MatchLimit = TimeSpan.FromSeconds(2);
 
-    /// <param name="expect">What the runbook says.</param>
-    /// <param name="exitCode">The command's.</param>
-    /// <param name="stdout">The end of standard output; needed for a pattern.</param>
-    /// <returns>Null when all is as expected, else the reason and its explanation.</returns>
+    /// <summary>Returns the failure reason and detail, or null if the step met its expectation.</summary>
+    /// <param name="stdout">The tail of standard output. Required if the expectation has a pattern.</param>
     internal static (StepReason Reason, string Detail)? Failure(StepExpectation expect, int exitCode, PlainTail? stdout)
     {
         if (exitCode != expect.ExitCode)

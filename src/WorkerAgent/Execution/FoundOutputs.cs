@@ -5,7 +5,10 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
-/// <summary>What a step that went well hands on. Redacted like all that it shows, so a secret is not handed on as a value.</summary>
+/// <summary>
+/// Extracts the declared outputs of a successful step. The values are redacted like the step's logs, so a secret is never passed on as an
+/// output.
+/// </summary>
 internal static class FoundOutputs
 {
     private const int LongestFile = 1024 * 1024;
@@ -13,11 +16,11 @@ internal static class FoundOutputs
     internal static bool AreWanted(StepRun step) => !step.IsRollback && step.Planned is { Outputs.IsDefaultOrEmpty: false };
 
     /// <summary>
-    /// The values in the order of their declaration; default when the step has none, or when <paramref name="missing"/> says which one is not there.
+    /// Returns the step's outputs in declaration order. Returns a default array if the step declares none or if extraction fails.
     /// </summary>
-    /// <param name="step">The step, all of whose processes have ended.</param>
-    /// <param name="stdout">The end of its standard output, redacted.</param>
-    /// <param name="missing">Plain words, never a secret.</param>
+    /// <param name="step">The step. All of its processes must have exited.</param>
+    /// <param name="stdout">Returns the redacted tail of standard output.</param>
+    /// <param name="missing">The reason why extraction failed. It never contains a secret.</param>
     internal static ImmutableArray<NamedValue> Of(StepRun step, Func<string> stdout, out string? missing)
     {
         missing = null;
@@ -29,7 +32,7 @@ internal static class FoundOutputs
             var text = rule.File is { } file ? File(step, file, out missing) : stdout();
             if (!rule.Ignore.IsDefault && text?.Length >= Expectation.TailCharacters - 1)
             {
-                // Only the end is known then, and what people approve is all of it.
+                // Only the tail of the output is available, but an approval must cover all of it.
                 missing = "the step printed more than 1 MiB, which is too much to compare";
                 return default;
             }
@@ -59,7 +62,7 @@ internal static class FoundOutputs
         var path = Path.Combine(step.WorkFolder, name);
         try
         {
-            // No process of the step is left that could change it: what is looked at is what is read.
+            // There is no race between this check and the read, because all of the step's processes have exited.
             if (!FileFacts.Of(path).IsPlainFile)
             {
                 problem = $"{name} is not a regular file";

@@ -5,19 +5,19 @@ using Cavra.Actors.WorkerAgent.Execution.Connections;
 namespace Cavra.Actors.WorkerAgent.Execution;
 
 /// <summary>
-/// Standard output of a process that acts on several hosts (<see cref="ConnectorLaunch.TellsOfHosts"/>): each host's text goes to a stream of its
-/// own, and what became of each is known at the end.
+/// Splits the standard output of a multi-host process (<see cref="ConnectorLaunch.TellsOfHosts"/>) into one stream per host, and collects
+/// each host's result.
 /// </summary>
 internal sealed class HostLines : IDisposable
 {
-    /// <summary>Longer lines are no events: they are shown as they come.</summary>
+    /// <summary>Longer lines are not parsed as events. They are passed through as ordinary output.</summary>
     private const int LongestLine = 256 * 1024;
 
     private readonly StepRun _step;
     private readonly OutputPump _pump;
     private readonly Dictionary<string, HostFacts> _hosts;
 
-    // What is read is not redacted yet: neither is ever moved, and both are cleared.
+    // Both buffers hold unredacted output, so they are pinned to prevent GC copies and cleared on disposal.
     private readonly byte[] _line = GC.AllocateUninitializedArray<byte>(LongestLine, pinned: true);
     private readonly byte[] _text = GC.AllocateUninitializedArray<byte>(LongestLine, pinned: true);
 
@@ -33,7 +33,7 @@ internal sealed class HostLines : IDisposable
 
     internal ImmutableArray<PlannedHost> Hosts { get; }
 
-    /// <summary>Whether the process told of any host.</summary>
+    /// <summary>Whether the process reported an event for any host.</summary>
     internal bool Told => _hosts.Values.Any(h => h.IsTold);
 
     /// <summary>Records why the last connection through a host's jump hosts failed. The process only sees a closed connection.</summary>
@@ -43,7 +43,7 @@ internal sealed class HostLines : IDisposable
             facts.RouteFailure = failure;
     }
 
-    /// <summary>Reads the process' output to its end. What is no event goes to <paramref name="rest"/>.</summary>
+    /// <summary>Reads the process's output to the end. Lines that are not host events go to <paramref name="rest"/>.</summary>
     internal async Task Pump(Stream source, OutputStream rest, ConnectorCall call)
     {
         _call = call;
@@ -78,8 +78,8 @@ internal sealed class HostLines : IDisposable
             await _pump.Close(host.Output);
     }
 
-    /// <summary>What became of each host, once the process has ended.</summary>
-    /// <param name="end">How the process ended.</param>
+    /// <summary>Returns each host's result after the process has exited.</summary>
+    /// <param name="end">The result of the process as a whole.</param>
     internal IReadOnlyDictionary<string, StepEnd> Ends(StepEnd end) =>
         Hosts.ToDictionary(h => h.Name, h => EndOf(h, _hosts[h.Name], end) with { TreeGone = end.TreeGone, ExecutionMs = end.ExecutionMs });
 
@@ -93,11 +93,12 @@ internal sealed class HostLines : IDisposable
 
     private StepEnd EndOf(PlannedHost host, HostFacts facts, StepEnd end)
     {
-        // Something on the host goes on after the process that started it was killed.
+        // Killing the local process does not stop work that is in progress on the host, so the outcome is unknown.
         if (facts.IsBusy && facts.End is null)
             return Failed(StepOutcome.Unknown, end.Reason ?? StepReason.ConnectionLost,
                 $"the command may still be running on {host.Name}: {end.Detail}");
-        // The detail already names the error. The last line of the error output is only a part of a source excerpt or a hint.
+        // Drop the standard error tail. The detail already names the error, and the last line is only a fragment of a source excerpt or a
+        // hint.
         if (!Told && end.Outcome != StepOutcome.Succeeded)
             return end with { StderrTail = "" };
         switch (facts.End)
@@ -151,7 +152,10 @@ internal sealed class HostLines : IDisposable
             await _pump.Take(host.Output, _text.AsMemory(0, length));
     }
 
-    /// <summary>The host of an event, and how much of <see cref="_text"/> is its text; null for what is no event.</summary>
+    /// <summary>
+    /// Parses a host event. Returns its host and the number of text bytes written to <see cref="_text"/>, or null if the line is not an
+    /// event.
+    /// </summary>
     private (HostFacts Host, int Text)? Read(ReadOnlySpan<byte> json)
     {
         HostFacts? host = null;
@@ -188,7 +192,7 @@ internal sealed class HostLines : IDisposable
 
     private string Word(Utf8JsonReader value) => value.TokenType == JsonTokenType.String ? _step.Redactor.Text(value.GetString()!) : "";
 
-    /// <summary>What is known of a host.</summary>
+    /// <summary>The output and status that the process has reported for one host.</summary>
     private sealed class HostFacts(OutputStream output, OmittedText omitted)
     {
         internal OutputStream Output { get; } = output;
@@ -201,7 +205,7 @@ internal sealed class HostLines : IDisposable
 
         internal bool IsBusy { get; private set; }
 
-        /// <summary>Whether something ran there to its end.</summary>
+        /// <summary>Whether any task ran to completion on the host.</summary>
         internal bool HasWorked { get; private set; }
 
         internal string? End { get; private set; }
@@ -211,7 +215,7 @@ internal sealed class HostLines : IDisposable
         internal void Note(string? field, bool flag, string text)
         {
             IsTold = true;
-            // Work that starts after a reported end belongs to the next playbook of the command.
+            // Reset the status when work starts after a final status: it belongs to the command's next playbook.
             if (field == "busy")
                 (IsBusy, End, Detail) = flag ? (true, null, "") : (false, End, Detail);
             else if (field == "ran")

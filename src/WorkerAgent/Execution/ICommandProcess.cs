@@ -2,33 +2,33 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
-/// <summary>What carries a command out: a process in a sandbox of its own, or one on a host, over a connection that other commands use too.</summary>
+/// <summary>A running command: either a local sandboxed process, or a remote process on a connection shared with other commands.</summary>
 internal interface ICommandProcess
 {
-    /// <summary>Its standard input, if it is a pipe. To be closed by the caller.</summary>
+    /// <summary>The command's standard input, if it is a pipe. The caller must close it.</summary>
     Stream? Input { get; }
 
-    /// <summary>Its standard output.</summary>
+    /// <summary>The command's standard output.</summary>
     Stream Output { get; }
 
-    /// <summary>Its standard error.</summary>
+    /// <summary>The command's standard error.</summary>
     Stream Error { get; }
 
-    /// <summary>Whether there is something that waits for <see cref="Release"/>.</summary>
+    /// <summary>Whether the process started and is waiting for <see cref="Release"/>.</summary>
     bool IsHeld { get; }
 
-    /// <summary>Why something on the way to it failed; null when nothing did.</summary>
+    /// <summary>The reason why the connection to the command failed, or null if it did not.</summary>
     string? Problem { get; }
 
-    /// <summary>The host on the way to it that <see cref="Problem"/> is about, where that is known.</summary>
+    /// <summary>The host on the route that <see cref="Problem"/> refers to, if known.</summary>
     string? FailedAt => null;
 
-    /// <summary>Ends when the command has ended. The pipes may still hold output.</summary>
+    /// <summary>Completes when the command exits. The pipes may still hold unread output.</summary>
     Task<SandboxExit> Completion { get; }
 
-    /// <summary>The command may run now.</summary>
+    /// <summary>Allows the command to start running.</summary>
     void Release();
 
-    /// <summary>Ends it at once, with its connection if it has one. Repeating it does no harm.</summary>
+    /// <summary>Kills the command immediately, along with its connection if it has one. Idempotent.</summary>
     void Kill();
 }

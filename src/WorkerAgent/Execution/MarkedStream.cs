@@ -3,10 +3,10 @@ using Cavra.Actors.Runbooks.StepConnectors;
 namespace Cavra.Actors.WorkerAgent.Execution;
 
 /// <summary>
-/// What a command printed on another machine, cut out of what the connector's process printed: a banner or a noisy profile before the begin mark is
-/// not the command's, and the exit code behind the end mark is no output.
+/// Extracts a remote command's output from the connector process's output, using begin and end marks. It excludes banners and shell profile
+/// output before the begin mark, and the exit code after the end mark.
 /// </summary>
-/// <param name="beside">The other stream of the same command, if what stood before its mark counts here too.</param>
+/// <param name="beside">The command's other stream, if the text before its begin mark should be included in this stream's preamble.</param>
 internal sealed class MarkedStream(Stream source, OutputMarks marks, MarkedStream? beside = null) : ReadOnlyStream
 {
     private const int MostSaid = 8 * 1024;
@@ -22,25 +22,25 @@ internal sealed class MarkedStream(Stream source, OutputMarks marks, MarkedStrea
     private byte[] _rest = [];
     private ReadOnlyMemory<byte> _ready;
 
-    /// <summary>Whether the begin mark was seen.</summary>
+    /// <summary>Whether the begin mark has been read.</summary>
     internal bool Began { get; private set; }
 
-    /// <summary>The exit code behind the end mark, once it was seen.</summary>
+    /// <summary>The exit code that follows the end mark, or null if it has not been read.</summary>
     internal int? ExitCode { get; private set; }
 
-    /// <summary>What the connector's script says in place of an exit code: a number that is none.</summary>
+    /// <summary>A status above 255 that the connector's script sent in place of an exit code.</summary>
     internal int? Note { get; private set; }
 
-    /// <summary>Ends when the exit code is known, or with the stream.</summary>
+    /// <summary>Completes when the exit code has been read or the stream ends.</summary>
     internal Task Ended => _ended.Task;
 
-    /// <summary>Ends when all output of the command has been read: at the end mark, or with the stream.</summary>
+    /// <summary>Completes when all of the command's output has been read, at the end mark or the end of the stream.</summary>
     internal Task OutputRead => _outputRead.Task;
 
-    /// <summary>What stood before the begin mark.</summary>
+    /// <summary>The text that preceded the begin mark.</summary>
     internal string Said => string.Concat(beside?.Said, Encoding.UTF8.GetString([.. _said]));
 
-    /// <summary>What followed the line with the exit code.</summary>
+    /// <summary>The text that followed the exit code line.</summary>
     internal string Report => Encoding.UTF8.GetString([.. _report]);
 
     private bool IsPast { get; set; }
@@ -52,7 +52,7 @@ internal sealed class MarkedStream(Stream source, OutputMarks marks, MarkedStrea
             var read = await source.ReadAsync(_raw, cancellationToken);
             if (read == 0)
             {
-                // What looked like the beginning of the end mark was output after all.
+                // The stream ended, so the bytes held back as a possible end mark are ordinary output.
                 (_ready, _rest) = (Began && !IsPast ? _rest : [], []);
                 _ended.TrySetResult();
                 _outputRead.TrySetResult();
@@ -148,7 +148,7 @@ internal sealed class MarkedStream(Stream source, OutputMarks marks, MarkedStrea
         }
     }
 
-    /// <summary>How many of the last bytes may be the beginning of a mark.</summary>
+    /// <summary>Returns the number of trailing bytes that could be the start of the mark.</summary>
     private static int Held(ReadOnlySpan<byte> bytes, byte[] mark)
     {
         for (var length = Math.Min(bytes.Length, mark.Length - 1); length > 0; length--)

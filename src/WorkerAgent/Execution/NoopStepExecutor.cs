@@ -3,8 +3,8 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.WorkerAgent.Execution;
 
 /// <summary>
-/// Runs nothing and succeeds at once; for <c>./cavra bench</c>, which measures everything but the process itself. The journal, the
-/// channel and all checks are as real as ever.
+/// A step executor that runs nothing and succeeds immediately. <c>./cavra bench</c> uses it to measure everything except the process
+/// itself; the journal, the channel and all checks still run.
 /// </summary>
 internal sealed class NoopStepExecutor : IStepExecutor
 {

@@ -5,7 +5,8 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.WorkerAgent.Execution;
 
 /// <summary>
-/// Summarizes the part of a long text that is not shown. The summary contains a digest, so the approval of a preview also covers that part.
+/// Summarizes the part of a long text that is not shown. The summary contains a digest, so approving a preview also covers the omitted
+/// part.
 /// </summary>
 internal sealed class OmittedText(StepRun step)
 {
@@ -13,7 +14,10 @@ internal sealed class OmittedText(StepRun step)
     private string _digest = "";
     private long _lines;
 
-    /// <summary>Adds the next part. Like the preview digest, this one covers redacted text without the lines that the preview ignores.</summary>
+    /// <summary>
+    /// Adds omitted text to the summary. Like the preview digest, the digest covers the redacted text without the lines that the preview
+    /// ignores.
+    /// </summary>
     internal void Append(string redacted)
     {
         var rule = step.Planned!.Outputs.IsDefault ? null : step.Planned.Outputs.FirstOrDefault(output => !output.Ignore.IsDefault);
@@ -22,7 +26,7 @@ internal sealed class OmittedText(StepRun step)
         _lines += redacted.AsSpan().Count('\n');
     }
 
-    /// <summary>Returns the line that replaces the parts added so far, and starts over.</summary>
+    /// <summary>Returns the summary line that replaces the text added so far, and resets the state.</summary>
     internal string TakeSummary()
     {
         var count = _lines == 1 ? "1 more line is" : string.Create(CultureInfo.InvariantCulture, $"{_lines} more lines are");

@@ -6,9 +6,9 @@ using Microsoft.Win32.SafeHandles;
 namespace Cavra.Actors.WorkerAgent.Execution;
 
 /// <summary>
-/// The two streams of one command, read so that an error comes after what was printed before it. Two pipes do not tell which of them was written
-/// first; but whatever stood in the first when something of the second was read is handed on before that. The reader of each takes all that it was
-/// given before it asks for more.
+/// Reads a command's standard output and standard error so that an error is delivered after the output printed before it. Two pipes do not
+/// record write order, so whatever is in the output pipe when error data is read is delivered first. Each reader must fully process its
+/// data before it reads again.
 /// </summary>
 internal sealed class OrderedPipes
 {
@@ -21,7 +21,7 @@ internal sealed class OrderedPipes
 
     private OrderedPipes(PipeStream output) => _output = output;
 
-    /// <summary>The same streams in order; as they are when they are no pipes.</summary>
+    /// <summary>Wraps the streams so that they are read in order. Streams that are not pipes are returned unchanged.</summary>
     internal static (Stream Output, Stream Error) Of(Stream output, Stream error)
     {
         if (output is not PipeStream first || error is not PipeStream second)
@@ -32,7 +32,7 @@ internal sealed class OrderedPipes
 
     private static TaskCompletionSource NewProgress() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Notes how far the reader of the output is, and lets the errors behind that go on.</summary>
+    /// <summary>Records how much standard output has been consumed, and wakes any error read that is waiting for it.</summary>
     private void Note(bool isOver)
     {
         TaskCompletionSource reached;
@@ -55,7 +55,7 @@ internal sealed class OrderedPipes
         }
     }
 
-    /// <summary>Waits until all that is printed by now has been taken.</summary>
+    /// <summary>Waits until all standard output written so far has been consumed.</summary>
     private async Task OutputTaken()
     {
         long printed;
@@ -75,7 +75,7 @@ internal sealed class OrderedPipes
         }
     }
 
-    /// <returns>-1 when there is nothing now, 0 at the end.</returns>
+    /// <summary>Reads without blocking. Returns the byte count, -1 if no data is available, or 0 at the end of the stream.</summary>
     private static unsafe int ReadNow(SafePipeHandle pipe, Span<byte> buffer)
     {
         const int again = 11;
@@ -101,7 +101,7 @@ internal sealed class OrderedPipes
         return LibC.Control((int)pipe.DangerousGetHandle(), bytesToRead, (byte*)&count) == 0 ? count : 0;
     }
 
-    /// <summary>A pipe that is read without waiting in the kernel.</summary>
+    /// <summary>A pipe stream that is read in non-blocking mode.</summary>
     private abstract class Pipe : ReadOnlyStream
     {
         private readonly PipeStream _source;
@@ -110,7 +110,7 @@ internal sealed class OrderedPipes
         {
             const int setFlags = 4;
             _source = source;
-            // Of this end only: the command writes to the other one as ever.
+            // Only the read end becomes non-blocking. The command's write end is unaffected.
             if (LibC.FileControl((int)source.SafePipeHandle.DangerousGetHandle(), setFlags, LibC.NonBlocking) != 0)
                 throw OwnedFd.Failed("fcntl");
         }

@@ -3,8 +3,9 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.WorkerAgent.Execution;
 
 /// <summary>
-/// Reads both streams of a step's commands and hands on ordered chunks: at most 32 KiB each, none held longer than 100 ms. While the
-/// receiver has not taken a chunk nothing is read. Of output beyond the limit the beginning is kept, and the end of each stream.
+/// Reads standard output and standard error of a step's commands and delivers them as ordered chunks of at most 32 KiB, each buffered for
+/// at most 100 ms. Reading pauses until the receiver accepts a chunk. If the output exceeds the limit, only the beginning and the tail of
+/// each stream are kept.
 /// </summary>
 internal sealed class OutputPump : IAsyncDisposable
 {
@@ -12,7 +13,7 @@ internal sealed class OutputPump : IAsyncDisposable
     internal const long DefaultLimitBytes = 64L * 1024 * 1024;
     internal const string Status = "status";
 
-    /// <summary>The part of the limit that is left for the ends of all streams.</summary>
+    /// <summary>The tails of all streams together get one sixteenth of the output limit.</summary>
     private const int PartOfEnds = 16;
 
     private const int LongestEnd = 1024 * 1024;
@@ -31,8 +32,9 @@ internal sealed class OutputPump : IAsyncDisposable
     private long _lastSent;
     private long _taken;
 
-    /// <param name="cancellationToken">Ends waiting for the receiver; what is left is read and dropped.</param>
-    /// <param name="commands">How many commands print, one on each host.</param>
+    /// <summary>Creates a pump for one step execution.</summary>
+    /// <param name="cancellationToken">Stops waiting for the receiver. Remaining output is still read, but discarded.</param>
+    /// <param name="commands">The number of commands that produce output, one per host.</param>
     internal OutputPump(
         Func<OutputChunk, CancellationToken, ValueTask> receive,
         TimeProvider time,
@@ -53,21 +55,21 @@ internal sealed class OutputPump : IAsyncDisposable
 
     internal bool Truncated { get; private set; }
 
-    /// <summary>Says something about the run itself, as a chunk of its own.</summary>
+    /// <summary>Writes a status message from the worker as a separate chunk.</summary>
     internal Task Say(string text) => Locked(() => Deliver((Status, null), text));
 
-    /// <summary>Tells what has become of hosts; in order with the output.</summary>
+    /// <summary>Reports per-host progress, in order with the output.</summary>
     internal Task Tell(ImmutableArray<HostProgress> hosts) => Locked(async () =>
     {
         await Send();
         await Deliver(("hosts", null), "", hosts);
     });
 
-    /// <summary>Pumps one stream to its end.</summary>
+    /// <summary>Reads one stream to the end and forwards its content.</summary>
     internal async Task Pump(Stream source, OutputStream stream)
     {
         Open(stream);
-        // Not moved, so not copied: what is read is not redacted yet.
+        // The buffer holds unredacted output, so pin it to prevent the GC from copying it.
         var buffer = GC.AllocateUninitializedArray<byte>(ChunkBytes, pinned: true);
         while (await source.ReadAsync(buffer) is var read and > 0)
             await Take(stream, buffer.AsMemory(0, read));
@@ -75,14 +77,14 @@ internal sealed class OutputPump : IAsyncDisposable
         await Close(stream);
     }
 
-    /// <summary>Begins to take a stream that somebody else reads.</summary>
+    /// <summary>Registers a stream whose bytes the caller reads and passes to <see cref="Take"/>.</summary>
     internal void Open(OutputStream stream)
     {
         lock (_streams)
             _streams.Add(stream);
     }
 
-    /// <summary>The stream has ended.</summary>
+    /// <summary>Flushes the remaining text of a stream that has ended, and unregisters it.</summary>
     internal async Task Close(OutputStream stream)
     {
         await Locked(async () =>
@@ -102,7 +104,7 @@ internal sealed class OutputPump : IAsyncDisposable
         _turn.Dispose();
     }
 
-    /// <summary>Takes what was read of an open stream.</summary>
+    /// <summary>Writes bytes that were read from a registered stream.</summary>
     internal Task Take(OutputStream stream, ReadOnlyMemory<byte> bytes) => Locked(async () =>
     {
         var room = (int)Math.Min(bytes.Length, _beginBytes - _taken);
@@ -111,7 +113,7 @@ internal sealed class OutputPump : IAsyncDisposable
             await Append(stream, stream.Push(bytes.Span[..room]));
         if (room < bytes.Length)
         {
-            // What the redaction holds back at the cut comes with the rest.
+            // The head of the output is full. Any text that the redactor is holding back at this point goes to the overflow buffer too.
             stream.Rest ??= new OutputRest(_endBytes);
             await Append(stream, stream.Push(bytes.Span[room..]));
         }
@@ -150,7 +152,7 @@ internal sealed class OutputPump : IAsyncDisposable
 
         var wasEmpty = _pending.Length == 0;
         _pending.Append(text);
-        // The first output after a pause goes at once; only a burst is gathered.
+        // Send the first output after an idle period immediately, and batch only bursts.
         if (_pending.Length >= ChunkBytes || _time.GetElapsedTime(_lastSent) >= LongestHold)
             await Send();
         else if (wasEmpty)
@@ -173,7 +175,7 @@ internal sealed class OutputPump : IAsyncDisposable
         }
         catch (Exception error) when (error is ObjectDisposedException or OperationCanceledException)
         {
-            // The step ended while the timer fired: everything has been sent.
+            // The step finished while the timer was firing, so all output has already been sent.
         }
     }
 
@@ -195,7 +197,7 @@ internal sealed class OutputPump : IAsyncDisposable
 
     private static IEnumerable<string> Pieces(string text)
     {
-        // UTF-16 to UTF-8 is at most 3 bytes per unit: most text is one piece without measuring.
+        // A UTF-16 code unit encodes to at most 3 UTF-8 bytes, so short text needs no measuring.
         if (text.Length <= ChunkBytes / 3)
         {
             yield return text;
@@ -222,7 +224,7 @@ internal sealed class OutputPump : IAsyncDisposable
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
-            // Stopped while the receiver did not take: the pipes are drained on, what they hold is dropped.
+            // Canceled while waiting for the receiver. Keep draining the pipes and discard their content.
         }
         finally
         {

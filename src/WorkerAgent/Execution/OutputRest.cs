@@ -1,14 +1,14 @@
 namespace Cavra.Actors.WorkerAgent.Execution;
 
-/// <summary>What a stream says after its beginning took all the room there is: the end of it is kept, and how much was between is counted.</summary>
-/// <param name="limitBytes">Most bytes of the end.</param>
+/// <summary>Retains the tail of a stream's output after the output limit is reached, and counts the bytes and lines that are dropped.</summary>
+/// <param name="limitBytes">The maximum size of the tail.</param>
 internal sealed class OutputRest(int limitBytes)
 {
     private readonly TextTail _end = new(limitBytes);
     private long _bytes;
     private long _lines;
 
-    /// <summary>Whether something of it is lost.</summary>
+    /// <summary>Whether any output has been dropped.</summary>
     internal bool IsCut => _bytes > limitBytes;
 
     internal void Append(string text)
@@ -18,13 +18,16 @@ internal sealed class OutputRest(int limitBytes)
         _end.Append(text);
     }
 
-    /// <summary>The end; when something is missing before it, with a line that says how much, and from the begin of a line.</summary>
+    /// <summary>
+    /// Returns the retained tail. If output was dropped, the tail starts at a line boundary and is preceded by a line that states how much
+    /// was omitted.
+    /// </summary>
     internal string Read()
     {
         var end = _end.Read(limitBytes);
         if (!IsCut)
             return end;
-        // Characters beyond ASCII take more than a byte.
+        // Trim further, because non-ASCII characters take more than one byte.
         while (Encoding.UTF8.GetByteCount(end) is var bytes && bytes > limitBytes)
             end = end[Math.Max(1, (bytes - limitBytes) / 3)..];
         if (end.IndexOf('\n', StringComparison.Ordinal) is var line and >= 0 && line < end.Length - 1)

@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.WorkerAgent.Execution;
 
 /// <summary>
-/// Keeps the last bytes of a stream as the step wrote them, for one question only: whether they hold what the runbook expects. What is masked for
-/// readers must not decide whether a step worked. The bytes may hold secrets, so they stay in buffers that are not moved and are cleared.
+/// Keeps the unredacted tail of a stream, only for matching the runbook's expected pattern. Redaction must not affect whether a step
+/// succeeds. The bytes may contain secrets, so the buffers are pinned and cleared after use.
 /// </summary>
 internal sealed class PlainTail(int limit) : IDisposable
 {
@@ -17,7 +17,7 @@ internal sealed class PlainTail(int limit) : IDisposable
             bytes = bytes[^limit..];
         if (_length + bytes.Length > 2 * limit)
         {
-            // Twice the limit, so that the bytes are moved once per limit and not once per write.
+            // Let the buffer grow to twice the limit, so that bytes are shifted occasionally instead of on every write.
             var kept = limit - bytes.Length;
             _bytes.AsSpan(_length - kept, kept).CopyTo(_bytes);
             _length = kept;
@@ -29,8 +29,9 @@ internal sealed class PlainTail(int limit) : IDisposable
         _length += bytes.Length;
     }
 
-    /// <exception cref="ArgumentException">The pattern is none.</exception>
-    /// <exception cref="RegexMatchTimeoutException">It takes too long.</exception>
+    /// <summary>Returns whether the tail matches a regular expression.</summary>
+    /// <exception cref="ArgumentException">The pattern is invalid.</exception>
+    /// <exception cref="RegexMatchTimeoutException">The match timed out.</exception>
     internal bool Matches(string pattern, RegexOptions options, TimeSpan atMost)
     {
         var start = Math.Max(0, _length - limit);

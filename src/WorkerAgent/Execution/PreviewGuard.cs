@@ -4,15 +4,14 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.WorkerAgent.Execution;
 
 /// <summary>
-/// Runs a step's preview again right before the step. What people decided on must still be what would happen: another result ends the step before it
-/// began, and both can be read.
+/// Reruns a step's preview immediately before the step, to verify that it still matches what was approved. If the result differs, the step
+/// does not start, and both results are available in the output.
 /// </summary>
 internal sealed class PreviewGuard(CommandProcess commands, StepRun step, IStepObserver observer, OutputPump pump, TimeProvider time)
 {
     private readonly PlannedPreview? _preview = step.IsRollback ? null : step.Planned?.Preview;
 
-    /// <summary>For a step on its worker.</summary>
-    /// <returns>How the step ends; null when it may begin.</returns>
+    /// <summary>Reruns the preview of a step that runs on the worker. Returns the failure result, or null if the step may start.</summary>
     internal async Task<StepEnd?> Change(Func<Task> starting, CancellationToken cancellationToken)
     {
         if (_preview is null)
@@ -21,7 +20,7 @@ internal sealed class PreviewGuard(CommandProcess commands, StepRun step, IStepO
         return await Compare(null, await commands.Run(Preview(), null, starting, observer.AwaitLease, quiet, cancellationToken));
     }
 
-    /// <summary>For one host.</summary>
+    /// <summary>Reruns the preview on one host. Returns the failure result, or null if the step may start.</summary>
     internal async Task<StepEnd?> Change(PlannedHost host, Func<Task> starting, CancellationToken cancellationToken)
     {
         if (_preview is null)
@@ -30,7 +29,9 @@ internal sealed class PreviewGuard(CommandProcess commands, StepRun step, IStepO
         return await Compare(host.Name, await commands.Run(Preview(), host, starting, observer.AwaitLease, quiet, cancellationToken));
     }
 
-    /// <summary>For hosts on which one process acts: none begins when one would see something else.</summary>
+    /// <summary>
+    /// Reruns the preview for hosts that share one process. If it changed on any host, returns a failure for every host; otherwise null.
+    /// </summary>
     internal async Task<IReadOnlyDictionary<string, StepEnd>?> Change(
         ImmutableArray<PlannedHost> hosts, Func<Task> starting, CancellationToken cancellationToken)
     {

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.WorkerAgent.Execution;
 
-/// <summary>A stream that is only read, from its begin to its end, and only asynchronously.</summary>
+/// <summary>The base class for forward-only, read-only streams that support only asynchronous reads.</summary>
 internal abstract class ReadOnlyStream : Stream
 {
     public override bool CanRead => true;

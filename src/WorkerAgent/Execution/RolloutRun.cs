@@ -5,15 +5,19 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
-/// <summary>Runs a step's command on host after host, as its <see cref="RolloutSchedule"/> says.</summary>
+/// <summary>Runs a step's command on its hosts in the order and with the concurrency set by its <see cref="RolloutSchedule"/>.</summary>
 internal sealed class RolloutRun(CommandProcess commands, StepRun step, IStepObserver observer, OutputPump pump, PreviewGuard guard)
 {
-    /// <summary>Processes at once, whatever the runbook allows: each is a sandbox and a connection.</summary>
+    /// <summary>
+    /// The maximum number of concurrent processes, regardless of the runbook's setting. Each needs a sandbox and a connection.
+    /// </summary>
     internal const int MostAtOnce = 64;
 
     private const int MostNamed = 10;
 
-    /// <summary>Hosts in one frame: each may name as many files as a step keeps.</summary>
+    /// <summary>
+    /// The maximum number of hosts per progress frame when the step saves artifacts, because each host can list up to the artifact limit.
+    /// </summary>
     private const int MostTold = 16;
 
     private readonly Dictionary<Task<StepEnd>, PlannedHost> _running = [];
@@ -21,7 +25,7 @@ internal sealed class RolloutRun(CommandProcess commands, StepRun step, IStepObs
     private Task? _starting;
     private Task _telling = Task.CompletedTask;
 
-    /// <summary>Whether one process acts on all hosts that have their turn at once: they end together, and then the next ones begin.</summary>
+    /// <summary>Whether a single process handles each batch of hosts. The whole batch then finishes before the next one starts.</summary>
     private readonly bool _isTogether = step.Planned is { } planned && StepConnectorTable.Of(planned).TakesAllHosts;
 
     internal async Task<StepEnd> Run(CancellationToken cancellationToken)
@@ -54,7 +58,8 @@ internal sealed class RolloutRun(CommandProcess commands, StepRun step, IStepObs
                 news.Add(new HostProgress { Host = name, State = StepState.Running });
             }
 
-            // Reported before the command runs: if the step is stopped now, it is known where it may have acted. The connection is made meanwhile.
+            // Report the hosts before their commands run, so that it is known where a stopped step may have acted. Connecting proceeds in
+            // parallel.
             var told = news.Count > 0 ? _telling = Tell(_telling, news.DrainToImmutable()) : _telling;
             Begin([.. next], () => Task.WhenAll(told, Starting()), cancellationToken);
         }
@@ -89,14 +94,17 @@ internal sealed class RolloutRun(CommandProcess commands, StepRun step, IStepObs
 
     private static async Task<StepEnd> EndOf(Task<IReadOnlyDictionary<string, StepEnd>> all, PlannedHost host) => (await all)[host.Name];
 
-    /// <summary>The step has one start, whichever of its hosts comes first. Called by whatever thread has a sandbox ready.</summary>
+    /// <summary>Records the step's start once, for whichever host is ready first. Thread-safe.</summary>
     private Task Starting()
     {
         lock (_running)
             return _starting ??= observer.Starting();
     }
 
-    /// <summary>One after the other, also after one that failed: a host whose start could not be told does not begin.</summary>
+    /// <summary>
+    /// Reports host progress after the previous report has finished, even if that one failed. A host does not start if its start cannot be
+    /// reported.
+    /// </summary>
     private async Task Tell(Task before, ImmutableArray<HostProgress> hosts)
     {
         await before.ContinueWith(static _ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
@@ -123,22 +131,27 @@ internal sealed class RolloutRun(CommandProcess commands, StepRun step, IStepObs
             KeptFiles = end.KeptFiles,
             Detail = Words(end) is { Length: > 500 } detail ? detail[..500] : Words(end),
         });
-        // Behind another host key anything may listen, and what is wrong with one host's key may be wrong with all.
+        // Stop the rollout on a changed host key: the host may be an impostor, and the other hosts may be affected too.
         return schedule.End(isGood, stops: end.Reason == StepReason.HostKeyChanged);
     }
 
-    /// <summary>What went wrong, with the last line that a failed command printed as an error: people look for that first.</summary>
+    /// <summary>
+    /// Returns the failure detail, followed by the last line of standard error if the command exited with an unexpected code.
+    /// </summary>
     private static string? Words(StepEnd end) =>
         end is { Reason: StepReason.ExitCode, Detail: { } detail }
         && end.StderrTail.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) is [.., var last]
             ? $"{detail}: {last}"
             : end.Detail;
 
-    /// <summary>The same where the host was named just before.</summary>
+    /// <summary>Returns the failure detail without a leading host name, for messages that already name the host.</summary>
     private static string? WordsWithout(string host, StepEnd end) =>
         Words(end) is { } words && words.StartsWith(host + " ", StringComparison.Ordinal) ? words[(host.Length + 1)..] : Words(end);
 
-    /// <summary>Whether the host did not confirm that the command was ended there. After a lost connection the host ends it by itself.</summary>
+    /// <summary>
+    /// Returns whether the host failed to confirm that the command was terminated. A lost connection is excluded, because the host then
+    /// terminates the command itself.
+    /// </summary>
     private static bool MayStillRun(StepEnd end) => end is { Outcome: StepOutcome.Unknown, Reason: StepReason.Timeout or StepReason.Cancelled };
 
     private StepEnd Sum(RolloutSchedule schedule, CancellationToken cancellationToken)
@@ -161,7 +174,8 @@ internal sealed class RolloutRun(CommandProcess commands, StepRun step, IStepObs
         var rest = notBegun == 0 ? "" : $"; {notBegun} not started";
         return new StepEnd
         {
-            // Where it ran on no host, there is nothing to take back. Where it may still run, a rollback would meet it.
+            // If the command ran on no host, there is nothing to roll back. If it may still be running, the outcome is unknown, because a
+            // rollback would race with it.
             Outcome = _ended.TrueForAll(e => e.End.Outcome == StepOutcome.NotRun) ? StepOutcome.NotRun
                 : _ended.Exists(e => MayStillRun(e.End)) ? StepOutcome.Unknown
                 : StepOutcome.Failed,

@@ -5,9 +5,9 @@ using Cavra.Actors.WorkerAgent.Sandbox.Probes;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
-/// <summary>Runs steps as real processes in sandboxes: one on the worker, or one for each of the step's hosts.</summary>
-/// <param name="proofs">Proofs of the controls of profiles that need one.</param>
-/// <param name="outputLimitBytes">Of more output only beginning and end are kept, and it is said so.</param>
+/// <summary>Runs steps as sandboxed processes: one on the worker, or one for each of the step's hosts.</summary>
+/// <param name="proofs">The probe results for sandbox profiles that require verification.</param>
+/// <param name="outputLimitBytes">The output limit. Beyond it, only the beginning and the tail are kept, and a notice is added.</param>
 internal sealed class SandboxStepExecutor(
     CommandProcess commands,
     MachineControls machine,

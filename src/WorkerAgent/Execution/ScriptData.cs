@@ -3,8 +3,8 @@ using Cavra.Actors.Runbooks.StepConnectors;
 namespace Cavra.Actors.WorkerAgent.Execution;
 
 /// <summary>
-/// Input for a launcher on another machine, which runs nothing but the script that it knows: this one first, then password, files and secrets, each
-/// behind a line with its length.
+/// Writes the input for a remote launcher that runs only an approved script. The script comes first, then the password, files and secrets,
+/// each preceded by a line with its length.
 /// </summary>
 internal static class ScriptData
 {

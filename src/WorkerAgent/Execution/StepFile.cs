@@ -4,15 +4,15 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
-/// <summary>A file that a step is given.</summary>
-/// <param name="Input">What was approved.</param>
-/// <param name="Source">Where it lies on this worker.</param>
+/// <summary>An input file supplied to a step.</summary>
+/// <param name="Input">The approved file.</param>
+/// <param name="Source">The file's path on this worker.</param>
 internal sealed record StepFile(InputFile Input, string Source)
 {
-    // A multiple of three, so that only the last line is padded.
+    // A multiple of three, so that only the last Base64 line is padded.
     private const int LineBytes = 48 * 1024;
 
-    /// <summary>Writes the lines by which a POSIX shell on another machine makes the file, in the folder that <c>$cavra_files</c> names.</summary>
+    /// <summary>Writes POSIX shell commands that recreate the file on a remote host, in the folder named by <c>$cavra_files</c>.</summary>
     internal async Task WriteTo(Stream script)
     {
         var path = Input.Path[(InputFile.Folder.Length + 1)..];

@@ -5,27 +5,27 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
-/// <summary>A process whose gate is open.</summary>
+/// <summary>A command that has been released from its start barrier, together with its step and connector.</summary>
 internal sealed record RunningCommand(
     StepRun Step, ICommandProcess Process, ConnectorLaunch Launch, PlannedHost? Host, StepConnector? Connector, ConnectorCall? Call)
 {
-    /// <summary>When its host was first asked; null without one.</summary>
+    /// <summary>The timestamp at which connecting to the host started, or null for a local command.</summary>
     internal long? Since { get; init; }
 
-    /// <summary>What it tells of several hosts; null when it acts on one, or on none.</summary>
+    /// <summary>The reader of per-host events, or null if the process is not a multi-host process.</summary>
     internal HostLines? Lines { get; init; }
 }
 
-/// <summary>Says what the end of a command means: of its process, of its output, and of what it may have left running elsewhere.</summary>
+/// <summary>Determines a command's result from its exit status, its output and whether it may still be running remotely.</summary>
 internal static class StepJudge
 {
     private const int CommandNotFound = 127;
     private const string ExecFailed = "bwrap: execvp ";
 
-    /// <summary>Why the worker ended the command, if it did, and whether its process then ended by itself.</summary>
+    /// <summary>The reason why the worker stopped the command, if it did, and whether the process then exited without being killed.</summary>
     internal sealed record Stopped(StepStop By, bool WasPolite);
 
-    /// <summary>What the command printed.</summary>
+    /// <summary>The captured standard output and standard error of a command.</summary>
     internal sealed record Printed(OutputStream Output, OutputStream Error, PlainTail? Plain);
 
     internal static StepEnd Judge(RunningCommand running, SandboxExit exit, MarkedStream? marked, Stopped stopped, Printed said)
@@ -39,7 +39,7 @@ internal static class StepJudge
                 TreeGone = false,
             };
         var exitCode = marked is null ? exit.ExitCode : marked.ExitCode;
-        // The command may have ended by itself in the instant of the kill: then its own exit code counts.
+        // If the command exited on its own just as it was killed, use its exit code.
         var wasEnded = exitCode is null && stopped.By != StepStop.None;
         var end = EndOf(running, exit, marked, said) with { EndedBy = stopped.By, WasPolite = stopped.WasPolite, GoesOn = exit.GoesOn };
         if (running.Connector?.Failure(running.Call!, end) is { } failure)
@@ -101,7 +101,7 @@ internal static class StepJudge
     private static string MemoryLimit(StepRun step) =>
         $"the kernel killed a process because the step exceeded its memory limit of {step.Profile.Limits.MemoryBytes / (1024 * 1024)} MiB";
 
-    /// <summary>The client's last word, or, where it only saw its connection closed, what really went wrong.</summary>
+    /// <summary>Returns the client's message or, if the command never started, the underlying connection error when one is known.</summary>
     private static string Said(RunningCommand running, MarkedStream marked) =>
         !marked.Began && running.Process.Problem is { } problem ? problem : marked.Said;
 

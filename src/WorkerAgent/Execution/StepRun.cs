@@ -7,31 +7,33 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Execution;
 
-/// <summary>One step, or its rollback, ready to run: everything has been checked.</summary>
+/// <summary>A step or its rollback that has passed all checks and is ready to run.</summary>
 internal sealed record StepRun
 {
     internal required StepCommand Command { get; init; }
 
-    /// <summary>The step as it was planned; null for what the worker itself runs.</summary>
+    /// <summary>The step as defined in the plan, or null for the worker's own commands.</summary>
     internal PlannedStep? Planned { get; init; }
 
-    /// <summary>Whether it takes the step back: then every host has its turn, whatever becomes of the others.</summary>
+    /// <summary>Whether this is the step's rollback. A rollback runs on every host, even if it fails on some.</summary>
     internal bool IsRollback { get; init; }
 
-    /// <summary>Whether it is the step's preview, which runs again right before it.</summary>
+    /// <summary>Whether this is the step's preview, which is rerun immediately before the step.</summary>
     internal bool IsPreview { get; init; }
 
-    /// <summary>The hosts of this run, in order; empty when the step acts on none.</summary>
+    /// <summary>The target hosts in rollout order. Empty if the step runs on the worker.</summary>
     internal ImmutableArray<PlannedHost> Hosts { get; init; } = [];
 
     internal required SandboxProfile Profile { get; init; }
 
-    /// <summary>Host folder that is /work inside, made when it is not there; kept between the steps of a session.</summary>
+    /// <summary>
+    /// The folder on the worker that is mounted as <c>/work</c>. It is created on demand and persists between the steps of a session.
+    /// </summary>
     internal required string WorkFolder { get; init; }
 
     internal string Cwd { get; init; } = "/work";
 
-    /// <summary>After this the process tree is killed.</summary>
+    /// <summary>The time after which the process tree is killed.</summary>
     internal required TimeSpan Timeout { get; init; }
 
     internal ImmutableArray<string> Writable { get; init; } = [];
@@ -45,34 +47,34 @@ internal sealed record StepRun
 
     internal ImmutableDictionary<string, string> Environment { get; init; } = ImmutableDictionary<string, string>.Empty;
 
-    /// <summary>Variables whose values are secrets.</summary>
+    /// <summary>Environment variables whose values are secrets.</summary>
     internal ImmutableArray<SecretVariable> SecretEnvironment { get; init; } = [];
 
     internal ImmutableArray<CredentialFile> Credentials { get; init; } = [];
 
-    /// <summary>Certificates for its logins; null when its hosts take stored keys.</summary>
+    /// <summary>Provides the SSH certificates for the step's logins. Null if its hosts use stored keys.</summary>
     internal LoginCertificates? Certificates { get; init; }
 
-    /// <summary>Files that it is given, each where its command names it.</summary>
+    /// <summary>The step's input files, each made available at the path that its command refers to.</summary>
     internal ImmutableArray<StepFile> Files { get; init; } = [];
 
-    /// <summary>Stores the files that it keeps; null when it keeps none.</summary>
+    /// <summary>Uploads the step's artifacts. Null if the step saves none.</summary>
     internal FileKeeper? Keeper { get; init; }
 
-    /// <summary>Whether the session is to pause: then no further host begins.</summary>
+    /// <summary>Returns whether the session is pausing, in which case no further host is started.</summary>
     internal Func<bool> IsHeld { get; init; } = static () => false;
 
-    /// <summary>The steps after it.</summary>
+    /// <summary>The steps that follow this one in the plan.</summary>
     internal ImmutableArray<PlannedStep> Later { get; init; } = [];
 
-    /// <summary>Knows what must not appear in output: the step's secrets are registered with it.</summary>
+    /// <summary>Masks secrets in the output. The step's credentials are registered with it.</summary>
     internal Redactor Redactor { get; init; } = new(RedactionRules.BuiltIn);
 
-    /// <summary>Leaves the secrets out.</summary>
+    /// <summary>Returns the sandbox profile name only, so that secrets are never printed.</summary>
     public override string ToString() => $"{nameof(StepRun)} {{ {Profile.Name} }}";
 }
 
-/// <summary>How a step ended.</summary>
+/// <summary>The result of one step execution.</summary>
 internal sealed record StepEnd
 {
     internal required StepOutcome Outcome { get; init; }
@@ -81,35 +83,35 @@ internal sealed record StepEnd
 
     internal int? ExitCode { get; init; }
 
-    /// <summary>Whether no process of the step is left. Its leases are proven over only then.</summary>
+    /// <summary>Whether all of the step's processes have exited. Only then are its credential leases confirmed as ended.</summary>
     internal bool TreeGone { get; init; } = true;
 
-    /// <summary>Ids of the credentials that it held.</summary>
+    /// <summary>The IDs of the credentials that the step held.</summary>
     internal ImmutableArray<string> CredentialIds { get; init; } = [];
 
-    /// <summary>From the gate's opening to the end of the tree.</summary>
+    /// <summary>The time from releasing the start barrier until the process tree exited.</summary>
     internal long ExecutionMs { get; init; }
 
-    /// <summary>Plain words, never a secret.</summary>
+    /// <summary>A human-readable explanation of the result. It never contains a secret.</summary>
     internal string? Detail { get; init; }
 
     internal bool Truncated { get; init; }
 
     internal long LastStreamSeq { get; init; }
 
-    /// <summary>The end of standard output, redacted.</summary>
+    /// <summary>The redacted tail of standard output.</summary>
     internal string StdoutTail { get; init; } = "";
 
-    /// <summary>The end of standard error, redacted.</summary>
+    /// <summary>The redacted tail of standard error.</summary>
     internal string StderrTail { get; init; } = "";
 
-    /// <summary>What it found for later steps, redacted; default when nothing.</summary>
+    /// <summary>The redacted output values for later steps, or a default array if there are none.</summary>
     internal ImmutableArray<NamedValue> Outputs { get; init; }
 
-    /// <summary>Files that are stored with the run; default when none.</summary>
+    /// <summary>The artifacts that the step saved, or a default array if there are none.</summary>
     internal ImmutableArray<KeptFile> KeptFiles { get; init; }
 
-    /// <summary>How often something was masked in its output.</summary>
+    /// <summary>The number of redactions made in the step's output.</summary>
     internal ImmutableArray<RedactionCount> Redactions { get; init; } = [];
 
     internal static StepEnd NotRun(StepReason reason, string detail) =>

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.WorkerAgent.Execution;
 
-/// <summary>Keeps the last part of a text, at most <paramref name="limit"/> characters.</summary>
+/// <summary>Keeps the last <paramref name="limit"/> characters of a text.</summary>
 internal sealed class TextTail(int limit)
 {
     private readonly StringBuilder _text = new();
@@ -11,12 +11,12 @@ internal sealed class TextTail(int limit)
             _text.Clear().Append(text, text.Length - limit, limit);
         else
             _text.Append(text);
-        // Twice the limit, so that the text is moved once per limit and not once per write.
+        // Let the buffer grow to twice the limit, so that text is shifted occasionally instead of on every write.
         if (_text.Length > 2 * limit)
             _text.Remove(0, _text.Length - limit);
     }
 
-    /// <summary>The last characters, never starting inside a surrogate pair.</summary>
+    /// <summary>Returns the last characters of the text, without splitting a surrogate pair.</summary>
     internal string Read(int characters)
     {
         var start = Math.Max(0, _text.Length - Math.Min(characters, limit));

@@ -14,8 +14,8 @@ internal sealed class GatewayCaller(GrainClientOptions options) : IAsyncDisposab
     /// <summary>The gateway of the current connection, or null.</summary>
     public GatewayAddress? Address => _target is { Connection.Closed.IsCompleted: false } target ? target.Connection.Address : null;
 
-    /// <summary>Makes a call, and connects first if necessary.</summary>
-    /// <exception cref="GatewayException">The call was refused or got no reply in time.</exception>
+    /// <summary>Calls the endpoint grain, connecting first if necessary.</summary>
+    /// <exception cref="GatewayException">The call was refused or timed out.</exception>
     public async Task<T> CallAsync<T>(Func<IWorkerEndpoint, Task<EndpointReply<T>>> call, TimeSpan timeout, CancellationToken cancellationToken)
     {
         Interlocked.Increment(ref _pendingCalls);
@@ -29,8 +29,8 @@ internal sealed class GatewayCaller(GrainClientOptions options) : IAsyncDisposab
         }
     }
 
-    /// <summary>Makes a call that is meaningful only on the current connection.</summary>
-    /// <exception cref="GatewayException">There is no connection, or the call was refused or got no reply in time.</exception>
+    /// <summary>Calls the endpoint grain without reconnecting, for calls that are valid only on the current connection.</summary>
+    /// <exception cref="GatewayException">There is no connection, or the call was refused or timed out.</exception>
     public Task<T> CallConnectedAsync<T>(Func<IWorkerEndpoint, Task<EndpointReply<T>>> call, TimeSpan timeout, CancellationToken cancellationToken) =>
         _target is { Connection.Closed.IsCompleted: false } target
             ? CallAsync(target, call, timeout, cancellationToken)
@@ -39,7 +39,10 @@ internal sealed class GatewayCaller(GrainClientOptions options) : IAsyncDisposab
     /// <summary>Closes the connection, so that the next call uses the next gateway.</summary>
     public void Disconnect() => _target?.Connection.Abort();
 
-    /// <summary>Reconnects with a renewed certificate, but not during a call: credentials are handed out only once.</summary>
+    /// <summary>
+    /// Closes the connection if the worker's certificate was renewed. Does nothing while a call is in flight, because credentials are
+    /// issued only once and the reply must not be lost.
+    /// </summary>
     public void DisconnectIfRenewed()
     {
         if (_target is { } target && !ReferenceEquals(target.Connection.Certificate, options.Certificates.Current)
@@ -71,12 +74,13 @@ internal sealed class GatewayCaller(GrainClientOptions options) : IAsyncDisposab
         }
         catch (OrleansException e)
         {
-            // The gateway could not place the call, usually because another silo has just died. The rest of the message is a stack trace.
+            // The gateway could not route the call, usually because another silo has just died. Keep only the first line of the message;
+            // the rest is a stack trace.
             throw new GatewayException(ApiError.Unavailable, $"{connection.Address} rejected the call: {e.Message.Split('\n')[0]}", e);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
-            // The grain returns every error of its own as a refusal, so any other exception means that this silo cannot serve the worker.
+            // The grain returns its own errors as refusals, so any other exception means that this silo cannot serve the worker.
             connection.Abort();
             throw new GatewayException(ApiError.Unreachable, $"the call to {connection.Address} failed: {e.Message}", e);
         }

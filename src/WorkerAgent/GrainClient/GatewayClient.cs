@@ -8,8 +8,8 @@ using Cavra.Actors.Workers;
 namespace Cavra.Actors.WorkerAgent.GrainClient;
 
 /// <summary>
-/// A worker's grain client. Its members expose no Orleans types, so the worker program loads Orleans only when it creates this class. Every call
-/// throws <see cref="GatewayException"/> if it is refused or gets no reply.
+/// The worker's Orleans grain client. Its members expose no Orleans types, so the worker loads Orleans only when it creates this class.
+/// Every call throws <see cref="GatewayException"/> if it is refused or gets no reply.
 /// </summary>
 public sealed class GatewayClient(GrainClientOptions options) : IAsyncDisposable
 {
@@ -46,7 +46,7 @@ public sealed class GatewayClient(GrainClientOptions options) : IAsyncDisposable
     public Task SendFramesAsync(string channelId, byte[] frames, CancellationToken cancellationToken) =>
         _caller.CallConnectedAsync(e => e.SendFramesAsync(channelId, frames), TransferTimeout, cancellationToken);
 
-    /// <summary>Returns the next frames, or none after one ping interval. A silo that misses three pings counts as lost.</summary>
+    /// <summary>Returns the next frames, or none after one ping interval. The silo is considered lost after three missed pings.</summary>
     public Task<byte[]> ReceiveFramesAsync(string channelId, TimeSpan pingInterval, CancellationToken cancellationToken)
     {
         _caller.DisconnectIfRenewed();
@@ -62,7 +62,7 @@ public sealed class GatewayClient(GrainClientOptions options) : IAsyncDisposable
     public Task<byte[]> LeaseCredentialsAsync(CredentialRun run, CancellationToken cancellationToken) =>
         _caller.CallAsync(e => e.LeaseCredentialsAsync(run), CallTimeout, cancellationToken);
 
-    /// <summary>Records what happened to leases. Idempotent.</summary>
+    /// <summary>Reports the outcome of credential leases. Idempotent.</summary>
     public Task NoteLeasesAsync(CredentialRun run, ImmutableArray<LeaseNote> notes, CancellationToken cancellationToken) =>
         _caller.CallAsync(e => e.NoteLeasesAsync(run, JsonSerializer.SerializeToUtf8Bytes(notes, WireJson.Options)), CallTimeout, cancellationToken);
 
@@ -85,7 +85,7 @@ public sealed class GatewayClient(GrainClientOptions options) : IAsyncDisposable
     public Task<(long Stored, bool IsWhole)> KeepFileAsync(
         SessionId session, string sha256, long size, long offset, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
     {
-        // Orleans serializes later, on another thread, and the caller reuses its buffer after a timeout.
+        // Copy the content: Orleans serializes it later on another thread, and the caller reuses its buffer after a timeout.
         var chunk = new KeptFileChunk(sha256, size, offset, content.ToArray());
         return _caller.CallAsync(e => e.KeepFileAsync(session, chunk), content.IsEmpty ? DigestTimeout : TransferTimeout, cancellationToken);
     }
@@ -100,7 +100,10 @@ public sealed class GatewayClient(GrainClientOptions options) : IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _caller.DisposeAsync();
 
-    /// <summary>Leaves a silo that is frozen or cut off, although its socket is still open.</summary>
+    /// <summary>
+    /// Awaits a call and disconnects if the silo appears frozen or partitioned, even though its socket is still open. The next call then
+    /// uses another gateway.
+    /// </summary>
     private async Task<T> RotateOnOutageAsync<T>(Task<T> call)
     {
         try

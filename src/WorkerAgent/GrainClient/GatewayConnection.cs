@@ -12,8 +12,8 @@ using Orleans.Connections.Security;
 namespace Cavra.Actors.WorkerAgent.GrainClient;
 
 /// <summary>
-/// An Orleans client with exactly one connection to one gateway. It never reconnects or fails over by itself: the silo ties the worker's identity
-/// and channel to the connection, so the worker must notice when it ends.
+/// An Orleans client with exactly one connection to one gateway. It never reconnects or fails over automatically: the silo ties the
+/// worker's identity and channel to the connection, so the worker must detect when it closes.
 /// </summary>
 internal sealed class GatewayConnection : IAsyncDisposable
 {
@@ -47,12 +47,13 @@ internal sealed class GatewayConnection : IAsyncDisposable
     /// <summary>The certificate that this connection presented.</summary>
     public LoadedCertificate Certificate { get; }
 
-    /// <summary>Completes when the connection has ended.</summary>
+    /// <summary>Completes when the connection closes.</summary>
     public Task Closed => _closed.Task;
 
     public IGrainFactory Grains => _host.Services.GetRequiredService<IGrainFactory>();
 
-    /// <exception cref="GatewayException">The gateway cannot be reached, or one side rejects the other's certificate.</exception>
+    /// <summary>Connects to a gateway.</summary>
+    /// <exception cref="GatewayException">The gateway is unreachable, or either side rejects the other's certificate.</exception>
     public static async Task<GatewayConnection> OpenAsync(GatewayAddress address, GrainClientOptions options, CancellationToken cancellationToken)
     {
         var connection = new GatewayConnection(address, options);
@@ -83,7 +84,7 @@ internal sealed class GatewayConnection : IAsyncDisposable
     {
         Abort();
         using var timeout = new CancellationTokenSource(StopTimeout);
-        // A client that never started or has lost its socket may fail to stop cleanly. It holds nothing that matters then.
+        // Ignore errors: a client that never started or lost its socket may fail to stop cleanly, but it holds no important state.
         await _host.StopAsync(timeout.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _host.Dispose();
     }

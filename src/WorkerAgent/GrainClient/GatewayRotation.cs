@@ -4,21 +4,22 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.WorkerAgent.GrainClient;
 
-/// <summary>One silo's gateway.</summary>
-/// <param name="Host">The configured name or address, which the gateway's certificate must contain.</param>
-/// <param name="EndPoint">One of the addresses that it resolves to.</param>
+/// <summary>The address of one silo's gateway.</summary>
+/// <param name="Host">The configured name or IP address, which the gateway's certificate must contain.</param>
+/// <param name="EndPoint">One of the endpoints that the name resolves to.</param>
 internal sealed record GatewayAddress(string Host, IPEndPoint EndPoint)
 {
     public override string ToString() => IPAddress.TryParse(Host, out _) ? EndPoint.ToString() : $"{Host} ({EndPoint})";
 }
 
-/// <summary>Returns the gateways in turn. Names are resolved again in every round, so one name can stand for a changing set of silos.</summary>
+/// <summary>Selects gateways round-robin. Names are resolved again in every round, so one name can refer to a changing set of silos.</summary>
 internal sealed class GatewayRotation(ImmutableArray<DnsEndPoint> gateways)
 {
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(5);
     private readonly Queue<GatewayAddress> _resolved = new();
     private int _next;
 
+    /// <summary>Returns the next gateway to try.</summary>
     /// <exception cref="GatewayException">The next name does not resolve.</exception>
     public async Task<GatewayAddress> GetNextAsync(CancellationToken cancellationToken)
     {
@@ -26,7 +27,7 @@ internal sealed class GatewayRotation(ImmutableArray<DnsEndPoint> gateways)
         var gateway = gateways[_next];
         _next = (_next + 1) % gateways.Length;
         var addresses = await ResolveAsync(gateway.Host, cancellationToken);
-        // Spreads the workers across the silos behind one name.
+        // Shuffle to spread workers across the silos that share one DNS name.
         Random.Shared.Shuffle(addresses);
         foreach (var one in addresses) _resolved.Enqueue(new(gateway.Host, new IPEndPoint(one, gateway.Port)));
         return _resolved.TryDequeue(out address)

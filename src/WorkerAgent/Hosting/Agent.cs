@@ -15,18 +15,19 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.WorkerAgent.Hosting;
 
 /// <summary>
-/// A worker: connects to an orchestrator, takes sessions, runs their steps. In a process of its own, or within the host
-/// (<c>transport_channel</c> <c>in_process</c>) over an <see cref="IAgentServer"/> that needs no network.
+/// A worker: connects to an orchestrator, accepts sessions and runs their steps. It runs either as a separate process or inside the server
+/// (<c>transport_channel</c> is <c>in_process</c>) with an in-process <see cref="IAgentServer"/>.
 /// </summary>
 public sealed partial class Agent : IAsyncDisposable
 {
-    // Longer than a connection takes to come back, shorter than an init system's patience.
+    // How long a drain waits for an unreachable orchestrator. Longer than a typical reconnect, but shorter than an init system's stop
+    // timeout.
     private static readonly TimeSpan LongestAbsence = TimeSpan.FromSeconds(5);
 
-    /// <summary>After a sandbox was not proven, whatever the reason, it is tried again this soon.</summary>
+    /// <summary>The delay before sandbox verification is retried after any failure.</summary>
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(10);
 
-    // Between two questions whether the orchestrator can do without this worker.
+    // The interval between attempts to unregister during a drain.
     private static readonly TimeSpan LeavePeriod = TimeSpan.FromMilliseconds(500);
     private readonly IAgentServer _server;
     private readonly StepJournal _journal;
@@ -63,16 +64,16 @@ public sealed partial class Agent : IAsyncDisposable
         Completion = connection.Run(_stop.Token);
     }
 
-    /// <summary>Ends when the agent has stopped; fails when the orchestrator refused it for good.</summary>
+    /// <summary>Completes when the worker has stopped. Faults if the orchestrator permanently rejects the worker.</summary>
     public Task Completion { get; }
 
-    /// <summary>Profiles that this machine can provide.</summary>
+    /// <summary>The sandbox profiles that this machine supports.</summary>
     public ImmutableArray<string> Profiles { get; private init; } = [];
 
-    /// <summary>Starts a worker. It connects in the background, for as long as it takes.</summary>
-    /// <param name="policy">The worker's own judgement, usually <see cref="EvaluatedPolicy"/>.</param>
-    /// <param name="digests">How digests are computed again; by the plan compiler's own rule when null.</param>
-    /// <exception cref="AgentStartException">It cannot run here; the message says what to do.</exception>
+    /// <summary>Starts a worker. It connects in the background and retries indefinitely.</summary>
+    /// <param name="policy">The worker's local policy check, usually <see cref="EvaluatedPolicy"/>.</param>
+    /// <param name="digests">Recomputes step digests. If null, the plan compiler's algorithm is used.</param>
+    /// <exception cref="AgentStartException">The worker cannot run on this machine. The message explains how to fix it.</exception>
     public static async Task<Agent> Start(
         AgentOptions options, IAgentServer server, IStepPolicy policy, TimeProvider time, ILoggerFactory logs, IStepDigest? digests = null)
     {
@@ -91,10 +92,13 @@ public sealed partial class Agent : IAsyncDisposable
     }
 
     /// <summary>
-    /// Takes nothing new, finishes what it has, reports it, unregisters and stops. Sessions that wait for a person do not keep it: they stand in the
-    /// journal with their folders, and the next start takes them up. While the orchestrator is away only steps that run are waited for.
+    /// Stops accepting work, finishes and reports current work, and unregisters. Sessions that are waiting for a person do not block the
+    /// drain: they stay in the journal with their folders and resume at the next start. If the orchestrator is unreachable, only running
+    /// steps are awaited.
     /// </summary>
-    /// <param name="cancellationToken">Stops at once: kills what runs. The next start reports it as unknown.</param>
+    /// <param name="cancellationToken">
+    /// Aborts the drain, so that running steps are killed. The next start reports their outcome as unknown.
+    /// </param>
     public async Task Drain(CancellationToken cancellationToken)
     {
         _assignments.IsDraining = true;
@@ -112,14 +116,14 @@ public sealed partial class Agent : IAsyncDisposable
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
-            // The second signal: what is left is killed by the disposal.
+            // A second shutdown signal aborted the drain. Disposal kills the remaining steps.
         }
     }
 
-    /// <summary>Stops at once. Steps that run are killed.</summary>
+    /// <summary>Stops the worker immediately and kills any running steps.</summary>
     public async ValueTask DisposeAsync()
     {
-        // The channel first: a step that is killed here was not cancelled by anyone, so its end is not reported as if it had been.
+        // Close the channel first, so that steps killed by this shutdown are not reported as canceled by a user.
         await _stop.CancelAsync();
         await Completion.ContinueWith(static _ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         await _assignments.StopAll();
@@ -157,7 +161,7 @@ public sealed partial class Agent : IAsyncDisposable
     {
         options = options with { Capabilities = OwnCapabilities.Of(options) };
         var label = SandboxSetup.LabelFor(options.DataFolder);
-        // A second sweep finds what the first one could not kill.
+        // If the first sweep found orphaned processes, sweep again to detect any that survived.
         var processesStopped = OrphanSweep.Run(label) == 0 || OrphanSweep.Run(label) == 0;
         var vault = OpenVault(options, time);
         var setup = await SandboxSetup.Open(options, time);
@@ -239,7 +243,10 @@ public sealed partial class Agent : IAsyncDisposable
         }
     }
 
-    /// <summary>Where the worker serves prod, its proofs are taken again before they are too old, so that no step waits for one.</summary>
+    /// <summary>
+    /// On a worker that serves prod, re-verifies the sandbox profiles before their results expire, so that no step has to wait for
+    /// verification.
+    /// </summary>
     private static async Task KeepProven(
         ControlProofs proofs,
         MachineControls machine,
@@ -289,7 +296,9 @@ public sealed partial class Agent : IAsyncDisposable
         return true;
     }
 
-    /// <summary>Whether the orchestrator lets this worker go: it knows which sessions wait for a person.</summary>
+    /// <summary>
+    /// Tries to unregister the worker. The orchestrator decides, because it knows which sessions are only waiting for a person.
+    /// </summary>
     private async Task<bool> HasLeft(CancellationToken cancellationToken)
     {
         try
@@ -302,7 +311,7 @@ public sealed partial class Agent : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits for a moment, or less when nothing is held any more.</summary>
+    /// <summary>Waits until the worker has no assignments, for at most one poll interval.</summary>
     private async Task AwaitEmpty(CancellationToken cancellationToken)
     {
         try
@@ -311,11 +320,13 @@ public sealed partial class Agent : IAsyncDisposable
         }
         catch (TimeoutException)
         {
-            // What is held may wait for a person by now.
+            // Check again: the remaining sessions may now only be waiting for a person.
         }
     }
 
-    /// <summary>Repeats a call until it is done; false when the orchestrator has not answered for <see cref="LongestAbsence"/>.</summary>
+    /// <summary>
+    /// Retries a call until it returns true. Returns false if the orchestrator has not responded for <see cref="LongestAbsence"/>.
+    /// </summary>
     private async Task<bool> IsDone(Func<CancellationToken, Task<bool>> call, CancellationToken cancellationToken)
     {
         var backoff = new Backoff(Random.Shared);
@@ -330,7 +341,7 @@ public sealed partial class Agent : IAsyncDisposable
             }
             catch (Exception error) when (error is AgentServerException or TimeoutException && !cancellationToken.IsCancellationRequested)
             {
-                // Tried again until the absence is too long.
+                // Retry until the orchestrator has been unreachable for too long.
             }
 
             await Task.Delay(backoff.Next(), _time, cancellationToken);

@@ -6,81 +6,88 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.WorkerAgent.Hosting;
 
-/// <summary>What one worker is and may do.</summary>
+/// <summary>The identity, capabilities and limits of a worker.</summary>
 public sealed record AgentOptions
 {
-    /// <summary>What holds where nothing else is said. It has no name and no folder.</summary>
+    /// <summary>The default options, with an empty name and data folder.</summary>
     public static AgentOptions Default { get; } = new() { Name = "", DataFolder = "" };
 
-    /// <summary>The worker's id: its certificate's subject CN.</summary>
+    /// <summary>The worker's ID, which is the subject CN of its certificate.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Folder of its own: journal, work folders. One worker at a time may use it.</summary>
+    /// <summary>The private folder for the journal and work folders. Only one worker at a time may use it.</summary>
     public required string DataFolder { get; init; }
 
-    /// <summary>What it offers, e.g. <c>shell</c>, <c>postgres</c>.</summary>
+    /// <summary>The capabilities that the worker offers, such as <c>shell</c> or <c>postgres</c>.</summary>
     public ImmutableArray<string> Capabilities { get; init; } = [];
 
-    /// <summary>What steps may do with its own machine (<c>--host-access</c>).</summary>
+    /// <summary>The level of access that steps have to the worker's own machine (<c>--host-access</c>).</summary>
     public HostAccess HostAccess { get; init; }
 
-    /// <summary>Where it may act.</summary>
+    /// <summary>The environments in which the worker may run steps.</summary>
     public ImmutableArray<TargetEnvironment> Environments { get; init; } = [TargetEnvironment.Dev];
 
-    /// <summary>Its network segment.</summary>
+    /// <summary>The network segment that the worker is in.</summary>
     public string Segment { get; init; } = "local";
 
-    /// <summary>Sessions held at once, 1..256.</summary>
+    /// <summary>The maximum number of concurrent sessions, from 1 to 256.</summary>
     public int MaxConcurrency { get; init; } = 4;
 
-    /// <summary>Sessions held beside these while they wait for a person, 0..256.</summary>
+    /// <summary>The maximum number of additional sessions that may be waiting for a person, from 0 to 256.</summary>
     public int MaxWaiting { get; init; } = 100;
 
-    /// <summary>Output of one step past this is dropped (<c>CAVRA_OUTPUT__LIMIT</c>).</summary>
+    /// <summary>The output limit per step (<c>CAVRA_OUTPUT__LIMIT</c>). Output beyond it is dropped.</summary>
     public long OutputLimitBytes { get; init; } = Execution.OutputPump.DefaultLimitBytes;
 
-    /// <summary>What is masked in output beside the step's own secrets (<c>CAVRA_REDACTION__PATTERNS</c> adds to it).</summary>
+    /// <summary>
+    /// The patterns that are masked in output, in addition to the step's own secrets. <c>CAVRA_REDACTION__PATTERNS</c> adds more.
+    /// </summary>
     public RedactionRules Redaction { get; init; } = RedactionRules.BuiltIn;
 
-    /// <summary>The operator answers for mandatory access control (<c>CAVRA_SANDBOX__MAC=available</c>).</summary>
+    /// <summary>Whether the operator has declared that mandatory access control is in place (<c>CAVRA_SANDBOX__MAC=available</c>).</summary>
     public bool MacAssumed { get; init; }
 
-    /// <summary>The Vault that it logs in to (<c>CAVRA_VAULT__...</c>); null for none.</summary>
+    /// <summary>The Vault connection settings (<c>CAVRA_VAULT__...</c>), or null if the worker does not use Vault.</summary>
     public VaultOptions? Vault { get; init; }
 
     /// <summary>
-    /// The user that steps run as when the worker is root's (<c>CAVRA_SANDBOX__UID</c>); it must belong to nobody. A worker that is not root ignores
-    /// it.
+    /// The user ID that steps run as when the worker runs as root (<c>CAVRA_SANDBOX__UID</c>). No other account may use this ID. A non-root
+    /// worker ignores it.
     /// </summary>
     public int StepUserId { get; init; } = Sandbox.Native.StepUser.DefaultId;
 
     /// <summary>
-    /// Addresses that a listed network target may have although they are refused by default (<c>CAVRA_SANDBOX__NETWORK_ALLOW</c>): networks,
-    /// separated by commas.
+    /// Comma-separated networks that a step's network targets may resolve to even though they are denied by default
+    /// (<c>CAVRA_SANDBOX__NETWORK_ALLOW</c>).
     /// </summary>
     public string NetworkAllow { get; init; } = "";
 
-    /// <summary>Ports of the cluster's gateways. No sandbox may connect to them, at any address and whatever else is allowed.</summary>
+    /// <summary>
+    /// The ports of the cluster's gateways. Sandboxes can never connect to these ports, regardless of address or other rules.
+    /// </summary>
     public ImmutableArray<int> GatewayPorts { get; init; } = [];
 
-    /// <summary>No step in prod starts on a proof of its sandbox that is older (<c>CAVRA_SANDBOX__PROOF_MAX_AGE</c>, 1 s to 1 day).</summary>
+    /// <summary>
+    /// The maximum age of a sandbox verification result for a prod step to start (<c>CAVRA_SANDBOX__PROOF_MAX_AGE</c>, 1 s to 1 day).
+    /// </summary>
     public TimeSpan ProofMaxAge { get; init; } = Sandbox.Probes.ControlProofs.DefaultMaxAge;
 
     /// <summary>
-    /// Files and folders beside the data folder that no step may write, nor anything in them, nor a folder that holds them: keys, logs, the database.
+    /// Paths other than the data folder that steps may not write to, such as keys, logs and the database. Their contents and parent folders
+    /// are protected too.
     /// </summary>
     public ImmutableArray<string> PrivatePaths { get; init; } = [];
 
-    /// <summary>Path of bwrap; null looks in the system's folders and PATH.</summary>
+    /// <summary>The path of <c>bwrap</c>. If null, the system folders and <c>PATH</c> are searched.</summary>
     public string? Bubblewrap { get; init; }
 
-    /// <summary>Runs nothing behind the exec boundary. For the bench of a development installation only.</summary>
+    /// <summary>Whether steps succeed without running any process. Only for benchmarking a development instance.</summary>
     public bool NoopExecutor { get; init; }
 
-    /// <summary>The worker's version as operators see it: the release and, after a plus sign, the commit that it was built from.</summary>
+    /// <summary>The worker version shown to operators: the release, a plus sign and the source commit.</summary>
     public string Version { get; init; } = ProductVersion.Text;
 
-    /// <summary>Problems with the values, in words; empty when there are none.</summary>
+    /// <summary>Returns a message for each invalid option, or an empty array if all are valid.</summary>
     public ImmutableArray<string> Problems()
     {
         var problems = ImmutableArray.CreateBuilder<string>();
@@ -104,10 +111,10 @@ public sealed record AgentOptions
     }
 }
 
-/// <summary>The worker cannot start here; the message says what to do.</summary>
+/// <summary>Thrown when the worker cannot start. The message explains how to fix the problem.</summary>
 public sealed class AgentStartException : Exception
 {
-    /// <summary>Makes one.</summary>
+    /// <summary>Creates the exception with a message for the operator.</summary>
     public AgentStartException(string message, Exception? cause = null)
         : base(message, cause)
     {

@@ -8,15 +8,16 @@ using Microsoft.Extensions.Configuration;
 namespace Cavra.Actors.WorkerAgent.Hosting;
 
 /// <summary>
-/// What a worker offers and how it runs steps, from <c>CAVRA_WORKER__...</c>: the same for a worker agent and for a host with the role <c>worker</c>.
+/// Reads a worker's options from the <c>CAVRA_WORKER__...</c> settings. Used by both the standalone worker and a server with the
+/// <c>worker</c> role.
 /// </summary>
 public static class AgentSettings
 {
-    /// <summary>Reads them.</summary>
-    /// <param name="settings">Names are those of the environment less the prefix <c>CAVRA_</c>.</param>
-    /// <param name="name">The worker's id.</param>
-    /// <param name="currentFolder">What relative paths start from.</param>
-    /// <exception cref="AgentStartException">One is wrong; the message names it.</exception>
+    /// <summary>Reads the worker's options from configuration.</summary>
+    /// <param name="settings">Keys are the environment variable names without the <c>CAVRA_</c> prefix.</param>
+    /// <param name="name">The worker's ID.</param>
+    /// <param name="currentFolder">The base folder for relative paths.</param>
+    /// <exception cref="AgentStartException">A setting is invalid. The message names it.</exception>
     public static AgentOptions Read(IConfiguration settings, string name, string currentFolder)
     {
         var data = DataDirectory.From(settings["Data"], currentFolder);
@@ -45,7 +46,7 @@ public static class AgentSettings
         };
     }
 
-    /// <summary>What the installation keeps for itself, and wherever else the worker's own files lie.</summary>
+    /// <summary>Returns the instance's private paths and any other configured locations of the worker's own files.</summary>
     private static ImmutableArray<string> Private(DataDirectory data, IConfiguration settings, string currentFolder) =>
     [
         .. data.PrivatePaths,

@@ -9,22 +9,23 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 namespace Cavra.Actors.WorkerAgent.Hosting;
 
 /// <summary>
-/// <c>worker --check</c>: what a worker with these settings, started by this user, offers to steps, and what it lacks for the rest.
-/// Exit code 0 when it lacks no connector and no sandbox of its environments.
+/// Implements <c>worker --check</c>, which prints the connectors and sandbox profiles available with the given settings and user, and what
+/// is missing. Exits with 0 if all required connectors and all sandbox profiles for the worker's environments are available.
 /// </summary>
 internal static class ConnectorReport
 {
     internal const string Verb = "--check";
 
-    /// <param name="arguments">What the worker would be started with.</param>
+    /// <summary>Runs the check and returns the exit code.</summary>
+    /// <param name="arguments">The arguments that the worker would be started with.</param>
     internal static Task<int> Run(string[] arguments, TextWriter output)
     {
-        // Whose name it is and where its orchestrator is does not matter here.
+        // The worker name and orchestrator address are required settings, but irrelevant to this check.
         string[] whatever = ["--name", "check", "--api", "https://127.0.0.1:1", "--gateway", "127.0.0.1:1"];
         var options = WorkerSettings.Read([.. whatever, .. arguments], Directory.GetCurrentDirectory()).Agent;
         return MachineLook.Run(async folder =>
         {
-            // The worker's own folder may be in use.
+            // Use a temporary data folder, because a running worker may be using the real one.
             var setup = await SandboxSetup.Open(options with { DataFolder = folder }, TimeProvider.System);
             setup.Cgroups?.Close();
             var connectors = Connectors(options, output);
@@ -41,7 +42,7 @@ internal static class ConnectorReport
         return WorkerNeeds.OwnCapabilities.All(c => c.IsOptional || offered.Contains(c.Name));
     }
 
-    /// <summary>What a worker of this user can do less with a connector than one of root.</summary>
+    /// <summary>Describes how a connector is restricted when the worker is not root. Returns an empty string if it is not restricted.</summary>
     private static string Limit(string capability) => LibC.EffectiveUser() == 0 ? "" : capability switch
     {
         HostConnector.ReadCapability => "steps can see only the processes in their own sandbox, because the worker is not root",
@@ -64,7 +65,7 @@ internal static class ConnectorReport
         return complete;
     }
 
-    /// <summary>Profiles are named for the environment whose steps they hold.</summary>
+    /// <summary>Returns whether the profile is for the environment. Profile names start with their environment's name.</summary>
     private static bool Serves(SandboxProfile profile, TargetEnvironment environment) =>
         profile.Name.StartsWith(environment + "-", StringComparison.OrdinalIgnoreCase);
 

@@ -4,17 +4,17 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 namespace Cavra.Actors.WorkerAgent.Hosting;
 
 /// <summary>
-/// Keeps steps away from the gateway and from the worker's key when the worker is a grain client. With both, a step would have the access of a
-/// cluster member (ADR 13).
+/// Blocks steps from reaching the gateway and reading the worker's key when the worker is a grain client. A step with both would have the
+/// access of a cluster member (ADR 13).
 /// </summary>
 internal static class GatewayConfinement
 {
-    // Every sandbox shows the system folders, and connectors also see the worker's program and runtime.
+    // Every sandbox can read the system folders, and connectors can also read the worker's executable and runtime.
     private static readonly string?[] VisibleFolders =
         ["/usr", "/bin", "/sbin", "/lib", "/lib32", "/lib64", "/libx32", WorkerBinary.Folder, WorkerBinary.Runtime];
 
-    /// <summary>Returns the options with the gateway ports blocked and the key hidden.</summary>
-    /// <exception cref="AgentStartException">The settings allow something that the sandbox cannot confine.</exception>
+    /// <summary>Returns the options with the gateway ports blocked and the key file hidden.</summary>
+    /// <exception cref="AgentStartException">The settings allow access that the sandbox cannot restrict.</exception>
     internal static AgentOptions Apply(AgentOptions options, IEnumerable<int> gatewayPorts, string keyFile)
     {
         if (options.HostAccess == HostAccess.Services)
@@ -22,7 +22,7 @@ internal static class GatewayConfinement
                 "--host-access services cannot be combined with --transport orleans: a service that a step restarts runs outside the sandbox, "
                     + "where it could read the worker's key and reach the gateway. Use --host-access read, or --transport websocket");
         var key = MachineMasks.Real(keyFile) ?? keyFile;
-        // The sandbox's /etc is a copy of some world-readable files.
+        // A world-readable key is also exposed in these folders, because the sandbox's `/etc` contains copies of some world-readable files.
         var isPublic = File.Exists(key) && File.GetUnixFileMode(key).HasFlag(UnixFileMode.OtherRead);
         var visible = VisibleFolders.Concat(isPublic ? ["/etc/pki/tls", "/etc/ssl/certs"] : [])
             .OfType<string>().Select(MachineMasks.Real).OfType<string>();

@@ -4,16 +4,17 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 namespace Cavra.Actors.WorkerAgent.Hosting;
 
 /// <summary>
-/// Ends this process together with every sandbox that it made and their control groups, also a sandbox that has only just been started
-/// and does not end with its parent yet.
+/// Exits the process after killing all of its sandboxes and removing their cgroups. This includes sandboxes that have just started and
+/// would not yet die with their parent.
 /// </summary>
 internal static class ImmediateExit
 {
-    /// <summary>Does not return: the process ends with the code, 0 as after an orderly stop.</summary>
-    /// <param name="isTemporary">The folder goes too.</param>
+    /// <summary>Kills all sandboxes and exits the process with the given code (0 by default, as for a graceful stop). Never returns.</summary>
+    /// <param name="isTemporary">Whether to delete the data folder too.</param>
     internal static Task<int> Run(string dataFolder, int code = 0, bool isTemporary = false) => Spawner.Shared.Run(() =>
     {
-        // On the one thread that starts sandboxes, so that none can follow; one that was forking when it was killed shows at the next look.
+        // This runs on the only thread that starts sandboxes, so no new one can appear. Repeat the sweep to catch a process that was
+        // forking when it was killed.
         while (OrphanSweep.Run(SandboxSetup.LabelFor(dataFolder)) > 0)
         {
         }
@@ -33,7 +34,7 @@ internal static class ImmediateExit
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            // Something is still being written there by a thread that ends with this process.
+            // Another thread is still writing to the folder. It ends when this process exits.
         }
     }
 }

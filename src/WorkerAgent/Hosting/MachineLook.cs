@@ -1,13 +1,14 @@
 namespace Cavra.Actors.WorkerAgent.Hosting;
 
-/// <summary>Tries sandboxes in a folder of its own, for reports that people ask for. Interrupted, it leaves nothing behind.</summary>
+/// <summary>Runs a diagnostic sandbox check in a scratch folder, and cleans up if the check is interrupted.</summary>
 internal static class MachineLook
 {
-    // As a shell reports a program that ended by SIGINT.
+    // The exit code that shells use for a program terminated by SIGINT.
     private const int Interrupted = 130;
 
-    /// <param name="report">Gets the folder; answers the exit code.</param>
-    /// <param name="given">The folder to use and keep; null for a temporary one.</param>
+    /// <summary>Runs the check and returns its exit code.</summary>
+    /// <param name="report">Receives the folder and returns the exit code.</param>
+    /// <param name="given">A folder to use and keep, or null to use a temporary one.</param>
     internal static async Task<int> Run(Func<string, Task<int>> report, string? given = null)
     {
         using var signals = new StopSignals();

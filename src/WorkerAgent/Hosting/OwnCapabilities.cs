@@ -3,7 +3,7 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Hosting;
 
-/// <summary>What a worker offers by itself, beside the capabilities that its operator names.</summary>
+/// <summary>Combines the capabilities that the operator configured with the built-in ones that this machine supports.</summary>
 internal static class OwnCapabilities
 {
     internal static ImmutableArray<string> Of(AgentOptions options)

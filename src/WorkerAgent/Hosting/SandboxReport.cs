@@ -4,13 +4,15 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 namespace Cavra.Actors.WorkerAgent.Hosting;
 
 /// <summary>
-/// <c>worker --check-sandbox</c>: what this machine can provide. Exit code 0 when every profile can be provided and holds.
+/// Implements <c>worker --check-sandbox</c>, which prints the sandbox profiles that this machine supports. Exits with 0 if every profile is
+/// available and passes verification.
 /// </summary>
 internal static class SandboxReport
 {
     internal const string Verb = "--check-sandbox";
 
-    /// <param name="arguments">A folder for the trial; a temporary one when there is none.</param>
+    /// <summary>Runs the check and returns the exit code.</summary>
+    /// <param name="arguments">An optional folder for the test sandboxes. A temporary folder is used by default.</param>
     internal static Task<int> Run(string[] arguments) => MachineLook.Run(Look, arguments is [var given, ..] ? Path.GetFullPath(given) : null);
 
     private static async Task<int> Look(string folder)

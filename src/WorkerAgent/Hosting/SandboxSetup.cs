@@ -4,14 +4,14 @@ using Cavra.Actors.WorkerAgent.Sandbox.Probes;
 
 namespace Cavra.Actors.WorkerAgent.Hosting;
 
-/// <summary>The sandbox machinery of one worker, made at its start.</summary>
+/// <summary>The sandbox components that a worker creates at startup.</summary>
 internal sealed record SandboxSetup(ISandboxLauncher Launcher, MachineControls Machine, ControlProofs Proofs, CgroupTree? Cgroups)
 {
     private const string Missing =
         "bubblewrap (bwrap) is not installed but is required to run steps. Install it: apt-get install bubblewrap (Debian, Ubuntu) or dnf "
             + "install bubblewrap (Fedora).";
 
-    /// <summary>Marks the sandboxes of one data folder.</summary>
+    /// <summary>Returns the label that identifies the sandboxes belonging to a data folder.</summary>
     internal static string LabelFor(string dataFolder) => OrphanSweep.LabelFor(dataFolder);
 
     internal static async Task<SandboxSetup> Open(AgentOptions options, TimeProvider time)

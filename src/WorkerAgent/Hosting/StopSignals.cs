@@ -2,21 +2,21 @@ using System.Runtime.InteropServices;
 
 namespace Cavra.Actors.WorkerAgent.Hosting;
 
-/// <summary>SIGTERM and SIGINT: the first and the second.</summary>
+/// <summary>Listens for SIGTERM and SIGINT, and exposes the first and second signal separately.</summary>
 public sealed class StopSignals : IDisposable
 {
     private readonly TaskCompletionSource _first = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _second = new();
     private readonly PosixSignalRegistration[] _registrations;
 
-    /// <summary>Listens from now on.</summary>
+    /// <summary>Registers the signal handlers.</summary>
     public StopSignals() =>
         _registrations = [PosixSignalRegistration.Create(PosixSignal.SIGTERM, Note), PosixSignalRegistration.Create(PosixSignal.SIGINT, Note)];
 
-    /// <summary>Completes with the first.</summary>
+    /// <summary>Completes when the first shutdown signal arrives.</summary>
     public Task First => _first.Task;
 
-    /// <summary>Cancelled by the second.</summary>
+    /// <summary>Canceled when a second shutdown signal arrives.</summary>
     public CancellationToken Second => _second.Token;
 
     /// <inheritdoc/>

@@ -9,7 +9,7 @@ internal static class TransportSettings
     internal const string WebSocket = "websocket";
     internal const string DefaultClusterId = "cavra";
 
-    /// <summary>Returns the gateways for <c>--transport orleans</c>, or none for the WebSocket.</summary>
+    /// <summary>Returns the gateways for <c>--transport orleans</c>, or an empty array for the WebSocket transport.</summary>
     /// <exception cref="AgentStartException">The transport or a gateway is invalid.</exception>
     internal static ImmutableArray<DnsEndPoint> ReadGateways(IConfiguration settings) => settings["Worker:Transport"]?.Trim() switch
     {
@@ -27,7 +27,7 @@ internal static class TransportSettings
     {
         var colon = text.LastIndexOf(':');
         var host = colon < 0 ? "" : text[..colon];
-        // An IPv6 address needs brackets, or its last group would be taken for the port.
+        // An IPv6 address needs brackets; otherwise its last group would be parsed as the port.
         if (host is ['[', .. var address, ']']) host = address;
         else if (host.Contains(':', StringComparison.Ordinal)) host = "";
         return Uri.CheckHostName(host) != UriHostNameType.Unknown

@@ -7,8 +7,12 @@ namespace Cavra.Actors.WorkerAgent.Hosting;
 /// <summary>Reads the worker's certificate and the CA that it trusts.</summary>
 internal static partial class WorkerCertificates
 {
-    /// <summary>Opens the files; they are read again when they are renewed, and the log says so, or that they should have been.</summary>
-    /// <exception cref="AgentStartException">A file is missing, broken or someone else's; the message says which and what to do.</exception>
+    /// <summary>
+    /// Loads the certificate files. They are reloaded on renewal, and the log records each renewal or warns when one is overdue.
+    /// </summary>
+    /// <exception cref="AgentStartException">
+    /// A file is missing, invalid or issued to another worker. The message explains how to fix it.
+    /// </exception>
     internal static CertificateFiles Open(WorkerSettings settings, ILogger log)
     {
         foreach (var path in new[] { settings.Certificate, settings.Key, settings.Authority })

@@ -3,20 +3,22 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.WorkerAgent.Hosting;
 
-/// <summary>An option of the worker's own, for the options page. Options that host and worker share stand with the host's.</summary>
-/// <param name="Variable">Environment variable.</param>
-/// <param name="Argument">Argument, if there is one.</param>
-/// <param name="Default">Default; empty for none.</param>
-/// <param name="Bounds">What is allowed, for people.</param>
-/// <param name="Meaning">What it does, for people.</param>
+/// <summary>
+/// Documents one worker-only option for the options reference page. Options shared with the server are listed with the server's.
+/// </summary>
+/// <param name="Variable">The environment variable.</param>
+/// <param name="Argument">The command-line argument, or empty if there is none.</param>
+/// <param name="Default">The default value, or empty if there is none.</param>
+/// <param name="Bounds">A description of the allowed values.</param>
+/// <param name="Meaning">A description of what the option does.</param>
 public sealed record WorkerOption(string Variable, string Argument, string Default, string Bounds, string Meaning);
 
-/// <summary>Every option that only workers have.</summary>
+/// <summary>Lists every worker-only option for the documentation and the usage text.</summary>
 public static class WorkerOptionTable
 {
     private static readonly AgentOptions Absent = AgentOptions.Default;
 
-    /// <summary>All of them, in the order of the docs.</summary>
+    /// <summary>All worker-only options, in documentation order.</summary>
     public static IReadOnlyList<WorkerOption> All { get; } =
     [
         new("CAVRA_WORKER__NAME", "--name", "", "the common name (CN) of the worker's certificate", "The worker's ID."),

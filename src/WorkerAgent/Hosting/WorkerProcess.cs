@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.WorkerAgent.Hosting;
 
-/// <summary>The worker as a process of its own: SIGTERM or SIGINT drains it, a second one stops it at once.</summary>
+/// <summary>The entry point of a standalone worker. The first SIGTERM or SIGINT drains the worker, and a second stops it immediately.</summary>
 internal static partial class WorkerProcess
 {
     private const int Refused = 1;
@@ -36,7 +36,7 @@ internal static partial class WorkerProcess
         if (args is [SandboxReport.Verb, .. var check])
             return await SandboxReport.Run(check);
 
-        // Started by the worker itself, inside a sandbox or its network.
+        // Internal modes that the worker itself launches inside a sandbox or its network namespace.
         if (args is [SandboxProbe.Verb, .. var probe])
             return SandboxProbe.Run(probe);
         if (args is [ConnectorProgram.Verb, .. var command])
@@ -69,7 +69,7 @@ internal static partial class WorkerProcess
             ? new HttpAgentServer(settings.Agent.Name, settings.Api, certificates.ForClient(), settings.Ping, LogProblem)
             : GrainAgentServer.Create(settings, certificates, LogProblem);
         var policy = new EvaluatedPolicy(PolicyDataSource.Open(settings.PolicyData, TimeProvider.System));
-        // Heard from the first trial of a sandbox on: a signal that ended the process in its midst would leave that sandbox behind.
+        // Handle signals before the first sandbox probe starts. Otherwise a signal could kill the process and orphan that sandbox.
         using var signals = new StopSignals();
         var starting = Agent.Start(settings.Agent, server, policy, TimeProvider.System, logs);
         if (await Task.WhenAny(starting, signals.First) != starting)
@@ -82,7 +82,7 @@ internal static partial class WorkerProcess
         }
         finally
         {
-            // Proofs of the sandbox that run now take seconds; a service manager may not wait that long.
+            // Limit the shutdown time: a sandbox verification in progress can take seconds, and a service manager may not wait that long.
             var ended = agent.DisposeAsync().AsTask();
             if (await Task.WhenAny(ended, Task.Delay(LongestEnd)) != ended)
                 await ImmediateExit.Run(settings.Agent.DataFolder, code);

@@ -5,7 +5,10 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.WorkerAgent.Hosting;
 
-/// <summary>What the worker's process is started with: arguments, then environment, then <c>--config FILE</c>.</summary>
+/// <summary>
+/// The settings of a standalone worker process. In order of precedence, they come from arguments, environment variables and
+/// <c>--config FILE</c>.
+/// </summary>
 internal sealed record WorkerSettings
 {
     private static readonly Dictionary<string, string> Arguments = new(StringComparer.Ordinal)
@@ -31,7 +34,7 @@ internal sealed record WorkerSettings
 
     internal required ImmutableArray<Uri> Api { get; init; }
 
-    /// <summary>The silos' gateways with <c>--transport orleans</c>; empty on the WebSocket.</summary>
+    /// <summary>The silos' gateways for <c>--transport orleans</c>. Empty for the WebSocket transport.</summary>
     internal ImmutableArray<DnsEndPoint> Gateways { get; init; } = [];
 
     internal string ClusterId { get; init; } = TransportSettings.DefaultClusterId;
@@ -83,8 +86,8 @@ internal sealed record WorkerSettings
 
     private static string Default(string argument) => WorkerOptionTable.All.Single(o => o.Argument == argument).Default;
 
-    /// <summary>Reads the settings.</summary>
-    /// <exception cref="AgentStartException">One is missing or wrong; the message names it.</exception>
+    /// <summary>Reads the settings from the arguments, the environment and the optional configuration file.</summary>
+    /// <exception cref="AgentStartException">A setting is missing or invalid. The message names it.</exception>
     internal static WorkerSettings Read(string[] args, string currentFolder)
     {
         var (values, config, noop) = Parse(args);

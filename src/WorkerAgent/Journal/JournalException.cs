@@ -1,6 +1,6 @@
 namespace Cavra.Actors.WorkerAgent.Journal;
 
-/// <summary>The journal could not make a line durable, or cannot be read. What was asked for did not happen.</summary>
+/// <summary>Thrown when the step journal cannot be read or a line cannot be persisted. The requested operation did not take effect.</summary>
 internal sealed class JournalException : Exception
 {
     internal JournalException(string message)

@@ -6,8 +6,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Cavra.Actors.WorkerAgent.Journal;
 
 /// <summary>
-/// The journal's bytes on disk. Room is allocated ahead, so that the end of a run that has started always fits, also when the disk
-/// is full by then. Zero bytes after the last line are room.
+/// The journal's file on disk. Space is preallocated so that the result of a started step can always be written, even if the disk fills up.
+/// Zero bytes after the last line are free space.
 /// </summary>
 internal sealed class JournalFile : IDisposable
 {
@@ -19,38 +19,39 @@ internal sealed class JournalFile : IDisposable
     private JournalFile(SafeFileHandle handle, long length, long maximumBytes) =>
         (_handle, Length, _allocated, _maximumBytes) = (handle, length, RandomAccess.GetLength(handle), maximumBytes);
 
-    /// <summary>Bytes of whole lines.</summary>
+    /// <summary>The total size of the complete lines, in bytes.</summary>
     internal long Length { get; private set; }
 
-    /// <summary>Room behind the last line that is certain to be there.</summary>
+    /// <summary>The preallocated space after the last line, in bytes.</summary>
     internal long Room => _allocated - Length;
 
     internal static SafeFileHandle OpenHandle(string path) =>
-        // FileShare.None is an advisory lock: a second worker on this folder would run the same steps.
+        // `FileShare.None` takes an advisory lock, which stops a second worker on this folder from running the same steps.
         Private(File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
 
-    // It holds commands and the ends of outputs: nobody else's business.
+    // The journal contains commands and output tails, so only its owner may read it.
     private static SafeFileHandle Private(SafeFileHandle handle)
     {
         File.SetUnixFileMode(handle, UnixFileMode.UserRead | UnixFileMode.UserWrite);
         return handle;
     }
 
-    /// <param name="length">Where the last whole line ends.</param>
+    /// <summary>Wraps an open handle and truncates the file after its last complete line.</summary>
+    /// <param name="length">The offset at which the last complete line ends.</param>
     internal static JournalFile Take(SafeFileHandle handle, long length, long maximumBytes)
     {
-        // What follows is a torn line or old room: it must read as room, or it could one day be taken for a line.
+        // Truncate any torn line or old preallocated space, so that stale bytes can never be mistaken for a line.
         if (RandomAccess.GetLength(handle) > length)
             RandomAccess.SetLength(handle, length);
         return new JournalFile(handle, length, maximumBytes);
     }
 
-    /// <summary>Makes at least this much room, or says why there is none.</summary>
+    /// <summary>Preallocates at least the given number of bytes, or throws if that is not possible.</summary>
     internal void Reserve(long bytes)
     {
         if (Room >= bytes)
             return;
-        // On a disk that is nearly full the exact need may still fit.
+        // If growing by a full increment fails on a nearly full disk, try the exact size.
         if (TryGrow(Length + Math.Max(bytes, GrowBytes)) is not null && TryGrow(Length + bytes) is { } why)
             throw new JournalException(why);
     }
@@ -66,7 +67,7 @@ internal sealed class JournalFile : IDisposable
         return null;
     }
 
-    /// <summary>Writes whole lines and makes them durable.</summary>
+    /// <summary>Appends complete lines and flushes them to disk.</summary>
     internal void Append(ReadOnlySpan<byte> lines)
     {
         try
@@ -85,8 +86,8 @@ internal sealed class JournalFile : IDisposable
     }
 
     /// <summary>
-    /// What was refused must not be read back as if it had counted. On a disk that takes no change at all it is overwritten by the next line, or
-    /// torn.
+    /// Truncates a failed write so that it is not read back as committed. If truncation fails too, the next line overwrites the data or it
+    /// is treated as a torn write.
     /// </summary>
     private void TakeBack()
     {
@@ -101,7 +102,7 @@ internal sealed class JournalFile : IDisposable
         }
     }
 
-    /// <summary>Makes a new or renamed file findable after a crash of the machine.</summary>
+    /// <summary>Syncs the parent directory so that a new or renamed file survives a machine crash.</summary>
     internal static void MakeNameDurable(string path)
     {
         using var folder = OwnedFd.Open(Path.GetDirectoryName(path)!, 0);

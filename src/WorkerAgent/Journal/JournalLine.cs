@@ -6,8 +6,9 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.WorkerAgent.Journal;
 
 /// <summary>
-/// A journal line: checksum, where its batch starts in the file, JSON, line feed. JSON escapes line feeds, so a line is one record. The
-/// batch tells a torn last write (never acknowledged) from damage to lines that counted.
+/// Encodes and decodes journal lines. A line holds a checksum, the file offset of its batch, one JSON record and a line feed (JSON escapes
+/// its own line feeds). The batch offset distinguishes a torn final write, which was never acknowledged, from corruption of committed
+/// lines.
 /// </summary>
 internal static class JournalLine
 {
@@ -16,14 +17,14 @@ internal static class JournalLine
     private const int BatchDigits = 12;
     private const int JsonAt = BatchAt + BatchDigits + 1;
 
-    // A journal outlives the version that wrote it.
+    // Uses the resolver for stored records, because the journal may have been written by another version.
     private static readonly JsonTypeInfo<JournalRecord> Stored =
         (JsonTypeInfo<JournalRecord>)
             new JsonSerializerOptions(JournalJson.Default.Options) { TypeInfoResolver = new RecordResolver(JournalJson.Default) }.GetTypeInfo(
                 typeof(JournalRecord)
             );
 
-    /// <summary>A line that is not sealed yet.</summary>
+    /// <summary>Encodes a record as a line. The checksum and batch offset are left blank for <see cref="Seal"/> to fill in.</summary>
     internal static byte[] Encode(JournalRecord record)
     {
         var json = JsonSerializer.SerializeToUtf8Bytes(record, JournalJson.Default.JournalRecord);
@@ -34,14 +35,14 @@ internal static class JournalLine
         return line;
     }
 
-    /// <summary>Puts in the start of the batch and the checksum.</summary>
+    /// <summary>Writes the batch offset and the checksum into an encoded line.</summary>
     internal static void Seal(Span<byte> line, long batchStart)
     {
         batchStart.TryFormat(line[BatchAt..], out _, "x12", CultureInfo.InvariantCulture);
         Checksum(line[BatchAt..^1]).TryFormat(line, out _, "x8", CultureInfo.InvariantCulture);
     }
 
-    /// <returns>Null when the line is not whole: its checksum does not fit.</returns>
+    /// <summary>Decodes a line. Returns null if the line is incomplete or its checksum does not match.</summary>
     internal static (JournalRecord Record, long BatchStart)? Decode(ReadOnlySpan<byte> line)
     {
         if (line.Length <= JsonAt)

@@ -1,15 +1,16 @@
 namespace Cavra.Actors.WorkerAgent.Journal;
 
-/// <param name="IsAwaited">Somebody waits until it is durable.</param>
+/// <summary>A record that is waiting to be written to the journal.</summary>
+/// <param name="IsAwaited">Whether a caller is waiting for the record to become durable.</param>
 internal sealed record JournalEntry(JournalRecord Record, byte[] Line, bool IsAwaited, TaskCompletionSource Done);
 
 /// <summary>
-/// Lines on their way to the journal's writer. A line that nobody waits for does not wake it: it goes a few milliseconds later, or with the next one
-/// that somebody does wait for, which then does not wait for two syncs.
+/// Queues lines for the journal's writer thread. A line that no caller awaits is delayed by a few milliseconds or written with the next
+/// awaited line, so that the awaited line does not wait for two syncs.
 /// </summary>
 internal sealed class JournalQueue
 {
-    /// <summary>Lines that may wait; callers with more wait until the writer has taken them.</summary>
+    /// <summary>The maximum number of queued lines. Callers block while the queue is full.</summary>
     internal const int Most = 1024;
 
     private const int LingerMilliseconds = 5;
@@ -19,7 +20,8 @@ internal sealed class JournalQueue
     private bool _isIdle;
     private bool _isClosed;
 
-    /// <exception cref="ObjectDisposedException">It has been closed.</exception>
+    /// <summary>Adds an entry, blocking while the queue is full.</summary>
+    /// <exception cref="ObjectDisposedException">The queue is closed.</exception>
     internal void Add(JournalEntry entry)
     {
         lock (_gate)
@@ -35,13 +37,13 @@ internal sealed class JournalQueue
         }
     }
 
-    /// <summary>Waits for lines and takes all of them, in their order; null when it has been closed and is empty.</summary>
-    /// <param name="emptied">An empty list to go on with.</param>
+    /// <summary>Blocks until lines are available and returns all of them in order. Returns null if the queue is closed and empty.</summary>
+    /// <param name="emptied">An empty list that the queue reuses as its next buffer.</param>
     internal List<JournalEntry>? Take(List<JournalEntry> emptied)
     {
         lock (_gate)
         {
-            // Right behind a write the next lines are likely: they need not wake the writer to make it wait.
+            // More lines usually follow a write, so linger before going idle. Those lines then do not need to wake the writer.
             Linger();
             if (_waiting.Count == 0)
             {
@@ -60,7 +62,7 @@ internal sealed class JournalQueue
         }
     }
 
-    /// <summary>Nothing more comes in; what waits can still be taken.</summary>
+    /// <summary>Stops accepting entries. Entries that are already queued can still be dequeued.</summary>
     internal void Close()
     {
         lock (_gate)

@@ -1,12 +1,11 @@
 namespace Cavra.Actors.WorkerAgent.Journal;
 
-/// <summary>Reads a journal at start and decides what its end means.</summary>
+/// <summary>Replays the journal at startup, and distinguishes a torn final write from corruption.</summary>
 internal static class JournalReader
 {
-    /// <summary>Applies every whole line.</summary>
-    /// <returns>Where the last whole line ends. A torn last batch, from a crash in the middle of a write, was never acknowledged and is left
-    /// out.</returns>
-    /// <exception cref="JournalException">A line that was durable is damaged: the file was changed by someone else.</exception>
+    /// <summary>Applies every complete line to the state.</summary>
+    /// <returns>The offset at which the last complete line ends. A final batch torn by a crash was never acknowledged and is ignored.</returns>
+    /// <exception cref="JournalException">A committed line is corrupt, which means that the file was modified externally.</exception>
     internal static long Read(ReadOnlySpan<byte> content, JournalState state)
     {
         var whole = 0;
@@ -33,7 +32,7 @@ internal static class JournalReader
     {
         while (NextLine(rest) is { } length)
         {
-            // A batch is written only when the one before it is durable.
+            // A batch is written only after the previous one is durable, so a later valid batch proves that the damaged line was committed.
             if (JournalLine.Decode(rest[..length]) is { } line && line.BatchStart > damagedAt)
                 throw new JournalException(
                     $"line {number} of the journal is damaged. To start without the journal, move the file away (its record of started steps will be "

@@ -5,14 +5,14 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Journal;
 
-/// <summary>Names one run of one command. The same key never runs twice on a worker.</summary>
+/// <summary>Identifies one execution of a step or its rollback. A worker never runs the same key twice.</summary>
 internal readonly record struct StepKey(AssignmentId Assignment, int Step, int Attempt, bool IsRollback)
 {
-    /// <summary>Also the idempotency key of what is reported about the run.</summary>
+    /// <summary>Formats the key. The result is also the idempotency key for reports about this execution.</summary>
     public override string ToString() => $"{Assignment}/{Step}/{Attempt}{(IsRollback ? "/rollback" : "")}";
 }
 
-/// <summary>One line of the journal.</summary>
+/// <summary>The base type of the records in the step journal, one per line.</summary>
 [JsonPolymorphic(TypeDiscriminatorPropertyName = "t")]
 [JsonDerivedType(typeof(PlanRecord), "plan")]
 [JsonDerivedType(typeof(AssignedRecord), "assigned")]
@@ -24,32 +24,34 @@ internal readonly record struct StepKey(AssignmentId Assignment, int Step, int A
 [JsonDerivedType(typeof(ReportedRecord), "reported")]
 internal abstract record JournalRecord;
 
-/// <summary>The steps of a plan, written once for all sessions that run it.</summary>
+/// <summary>Records a plan's steps once for all sessions that run it.</summary>
 internal sealed record PlanRecord(string Digest, ImmutableArray<PlannedStep> Steps) : JournalRecord;
 
-/// <summary>The worker accepted an assignment. The frame's steps are left out where <see cref="AssignFrame.PlanDigest"/> names them.</summary>
+/// <summary>
+/// Records that the worker accepted an assignment. The frame's steps are omitted if <see cref="AssignFrame.PlanDigest"/> identifies them.
+/// </summary>
 internal sealed record AssignedRecord(AssignFrame Frame) : JournalRecord;
 
-/// <summary>The assignment is over here; its lines can go.</summary>
+/// <summary>Records that an assignment has ended on this worker, so its lines can be compacted away.</summary>
 internal sealed record ReleasedRecord(AssignmentId Assignment) : JournalRecord;
 
-/// <summary>A command was accepted and its sandbox is being made. Nothing has run.</summary>
+/// <summary>Records that a command was accepted and its sandbox is being created. Nothing has run yet.</summary>
 internal sealed record IntentRecord(StepKey Key, SessionId Session, string Digest) : JournalRecord
 {
-    /// <summary>The hosts that it is to act on; null when there are none.</summary>
+    /// <summary>The names of the target hosts, or null if there are none.</summary>
     public ImmutableArray<string>? Hosts { get; init; }
 }
 
-/// <summary>From here on the command may have run.</summary>
+/// <summary>Records that a command is starting. After this record, the command may have run.</summary>
 internal sealed record StartedRecord(StepKey Key) : JournalRecord;
 
-/// <summary>What has become of hosts of the run. From the first word of a host on the command may have run there.</summary>
+/// <summary>Records per-host progress. Once a host appears in such a record, the command may have run on it.</summary>
 internal sealed record HostsRecord(StepKey Key, ImmutableArray<HostProgress> Hosts) : JournalRecord;
 
-/// <summary>The run is over and this is its result.</summary>
+/// <summary>Records that a step execution has finished, with its result.</summary>
 internal sealed record EndedRecord(StepKey Key, StepResultFrame Result) : JournalRecord;
 
-/// <summary>The orchestrator has the result.</summary>
+/// <summary>Records that the orchestrator has acknowledged a step execution's result.</summary>
 internal sealed record ReportedRecord(StepKey Key) : JournalRecord;
 
 [JsonSourceGenerationOptions(

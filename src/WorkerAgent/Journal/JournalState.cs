@@ -4,39 +4,39 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.WorkerAgent.Journal;
 
-/// <summary>How far one run is known to have come.</summary>
+/// <summary>The last recorded stage of a step execution.</summary>
 internal enum StepProgress
 {
-    /// <summary>Accepted; nothing has run.</summary>
+    /// <summary>The command was accepted but has not run.</summary>
     Intended,
 
-    /// <summary>May have run.</summary>
+    /// <summary>The command may have run.</summary>
     Started,
 
-    /// <summary>Over, with its result.</summary>
+    /// <summary>The command has finished and its result is recorded.</summary>
     Ended,
 
-    /// <summary>Over, and the orchestrator has the result.</summary>
+    /// <summary>The orchestrator has acknowledged the result.</summary>
     Reported,
 }
 
-/// <summary>One run of a command, as the journal knows it.</summary>
+/// <summary>The state of one step execution according to the journal.</summary>
 internal sealed record JournalStep(StepKey Key, SessionId Session, string Digest, StepProgress Progress, StepResultFrame? Result)
 {
-    /// <summary>The hosts that it is to act on, in order; empty when there are none, or an earlier version did not note them.</summary>
+    /// <summary>The target hosts in order. Empty if there are none or if an earlier version did not record them.</summary>
     internal ImmutableArray<string> Hosts { get; init; } = [];
 
-    /// <summary>What is known of those that have begun.</summary>
+    /// <summary>The latest progress of each host that has started.</summary>
     internal ImmutableDictionary<string, HostProgress> Begun { get; init; } = ImmutableDictionary<string, HostProgress>.Empty;
 }
 
-/// <summary>What the journal's lines add up to. Pure: applying the same lines gives the same state.</summary>
+/// <summary>The in-memory state built from the journal's records. Deterministic: the same records always produce the same state.</summary>
 internal sealed class JournalState
 {
-    /// <summary>Ended assignments remembered, so that a late copy of one is not taken for new.</summary>
+    /// <summary>The number of released assignments to remember, so that a late duplicate is not mistaken for a new assignment.</summary>
     internal const int ReleasedRemembered = 8192;
 
-    /// <summary>Plans kept though no assignment uses them now; the next session of the same runbook needs no copy.</summary>
+    /// <summary>The number of unused plans to cache, so that the next session of the same runbook does not need another copy.</summary>
     internal const int IdlePlansKept = 32;
 
     private readonly Dictionary<StepKey, JournalStep> _steps = [];
@@ -48,7 +48,7 @@ internal sealed class JournalState
 
     internal IReadOnlyDictionary<StepKey, JournalStep> Steps => _steps;
 
-    /// <summary>Assignments that are not over, without their steps.</summary>
+    /// <summary>The active assignments, without their steps.</summary>
     internal IReadOnlyDictionary<AssignmentId, AssignFrame> Assignments => _assignments;
 
     internal bool IsReleased(AssignmentId assignment) => _released.Contains(assignment);
@@ -76,7 +76,8 @@ internal sealed class JournalState
                 };
                 break;
             case AssignedRecord or IntentRecord:
-                // Written before the release and applied after it: a late line takes nothing back.
+                // The record was written before the assignment's release but applied after it. Ignore it so that it does not undo the
+                // release.
                 break;
             case StartedRecord started:
                 Move(started.Key, StepProgress.Started, null);
@@ -85,7 +86,7 @@ internal sealed class JournalState
                 _steps[told.Key] = step with { Begun = step.Begun.SetItems(told.Hosts.Select(host => KeyValuePair.Create(host.Host, host))) };
                 break;
             case HostsRecord:
-                // Of a run that is over.
+                // The step execution is no longer tracked, so ignore its host progress.
                 break;
             case EndedRecord ended:
                 Move(ended.Key, StepProgress.Ended, ended.Result);
@@ -98,7 +99,7 @@ internal sealed class JournalState
         }
     }
 
-    /// <summary>The fewest records that add up to the same state.</summary>
+    /// <summary>Returns the minimal set of records that reproduces the current state.</summary>
     internal IEnumerable<JournalRecord> Snapshot()
     {
         foreach (var released in _releasedOrder)
@@ -130,7 +131,7 @@ internal sealed class JournalState
     {
         if (!_steps.TryGetValue(key, out var step))
             return;
-        // A late copy of an earlier line takes nothing back.
+        // Never move progress backward when an earlier record is applied late.
         if (progress > step.Progress || result is not null)
             _steps[key] = step with { Progress = progress > step.Progress ? progress : step.Progress, Result = result ?? step.Result };
     }

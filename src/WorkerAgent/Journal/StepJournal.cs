@@ -7,8 +7,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Cavra.Actors.WorkerAgent.Journal;
 
 /// <summary>
-/// The worker's memory on disk: what it was told to run, what has started, how it ended. A line is durable when its task ends.
-/// Lines that wait together share one write and one fdatasync.
+/// The worker's write-ahead log of assignments, step starts and results. A record is durable when its task completes. Records queued
+/// together share one write and one <c>fdatasync</c>.
 /// </summary>
 internal sealed class StepJournal : IDisposable
 {
@@ -16,7 +16,7 @@ internal sealed class StepJournal : IDisposable
 
     private const long LargestFileBytes = 1024L * 1024 * 1024;
 
-    // Kept free for the ends of runs that have started: results carry at most 2 x 8 KiB of output.
+    // Space reserved for the results of steps that have started. Each result contains at most 2 x 8 KiB of output.
     private const long ReserveBytes = 512 * 1024;
     private const long CompactBytes = 16 * 1024 * 1024;
     private readonly Lock _lock = new();
@@ -35,8 +35,8 @@ internal sealed class StepJournal : IDisposable
         _writer.Start();
     }
 
-    /// <summary>Opens or makes the journal of a data folder and locks it.</summary>
-    /// <exception cref="JournalException">Another worker has it, it is damaged, or there is no room for it.</exception>
+    /// <summary>Opens or creates the journal in a data folder and locks it.</summary>
+    /// <exception cref="JournalException">Another worker holds the lock, the journal is corrupt, or the disk is full.</exception>
     internal static StepJournal Open(string folder, long maximumBytes = DefaultMaximumBytes)
     {
         Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
@@ -55,13 +55,15 @@ internal sealed class StepJournal : IDisposable
         }
     }
 
-    /// <summary>Writes a line.</summary>
-    /// <param name="isAwaited">Somebody waits for it: written at once, with all lines before it. Others within milliseconds.</param>
-    /// <exception cref="JournalException">It is not durable and does not count.</exception>
+    /// <summary>Appends a record. The task completes when the record is durable.</summary>
+    /// <param name="isAwaited">
+    /// If true, the record and all earlier ones are written immediately. Otherwise it is written within a few milliseconds.
+    /// </param>
+    /// <exception cref="JournalException">The record could not be persisted and does not take effect.</exception>
     internal Task Append(JournalRecord record, bool isAwaited = true)
     {
-        // A plan is only data: it may be used before it is durable, and the next assignment of the same plan does. How a run ended, and that an
-        // assignment is over, is true at once: a late copy of it must not be taken for new.
+        // Apply these records before they are durable. A plan is only data, and the next assignment with the same plan may need it. A step
+        // result or a release must be visible immediately, so that a late duplicate is not mistaken for new work.
         if (record is PlanRecord or EndedRecord or ReleasedRecord)
             lock (_lock)
                 _state.Apply(record);
@@ -82,28 +84,28 @@ internal sealed class StepJournal : IDisposable
             return _state.IsReleased(assignment);
     }
 
-    /// <summary>The steps of a plan that this worker has seen; null when it has not.</summary>
+    /// <summary>Returns the steps of a cached plan, or null if this worker does not have it.</summary>
     internal ImmutableArray<PlannedStep>? Plan(string digest)
     {
         lock (_lock)
             return _state.Plan(digest);
     }
 
-    /// <summary>Assignments that are not over, without their steps.</summary>
+    /// <summary>Returns the active assignments, without their steps.</summary>
     internal ImmutableArray<AssignFrame> Assignments()
     {
         lock (_lock)
             return [.. _state.Assignments.Values];
     }
 
-    /// <summary>Every run that is remembered.</summary>
+    /// <summary>Returns all step executions that the journal tracks.</summary>
     internal ImmutableArray<JournalStep> Steps()
     {
         lock (_lock)
             return [.. _state.Steps.Values];
     }
 
-    /// <summary>Writes what waits and lets the file go.</summary>
+    /// <summary>Writes the queued records and closes the file.</summary>
     public void Dispose()
     {
         _queue.Close();
@@ -135,7 +137,7 @@ internal sealed class StepJournal : IDisposable
     {
         if (TryWrite(batch) is not { } failure)
             return;
-        // With no room for all, the ends of runs still go into the reserve; new starts are refused.
+        // The whole batch could not be written. Write the completion records into the reserved space, and fail the others.
         foreach (var entry in batch)
             if (IsOfAnEnd(entry.Record))
                 _ = TryWrite([entry]) is { } still ? entry.Done.TrySetException(still) : true;
@@ -207,20 +209,20 @@ internal sealed class StepJournal : IDisposable
             file.Reserve(content.Length + ReserveBytes);
             file.Append(content.GetBuffer().AsSpan(0, (int)content.Length));
             File.Move(fresh, _path, overwrite: true);
-            // From here on the old file is nameless: a line written to it would be lost.
+            // Switch files immediately. The old file is now unlinked, so a line written to it would be lost.
             (file, _file) = (_file, file);
             JournalFile.MakeNameDurable(_path);
         }
         catch (Exception error) when (error is JournalException or IOException or UnauthorizedAccessException or System.ComponentModel.Win32Exception)
         {
-            // The long journal stays as it is; the next try comes after as much again.
+            // Keep the uncompacted journal, and retry when it has doubled in size.
         }
         finally
         {
             file?.Dispose();
         }
 
-        // What is live decides when it is worth doing again, so that a full journal is not rewritten at every line.
+        // Base the next threshold on the current size, so that a journal full of live records is not rewritten on every append.
         _compactAt = Math.Max(CompactBytes, 2 * _file.Length);
     }
 

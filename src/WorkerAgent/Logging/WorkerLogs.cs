@@ -4,7 +4,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.WorkerAgent.Logging;
 
-/// <summary>Where the worker's log lines go: the file of <c>--log</c>, and standard output when that is not a terminal.</summary>
+/// <summary>
+/// Creates the worker's logger factory. Logs go to the <c>--log</c> file, and to standard output if there is no file or the output is
+/// redirected.
+/// </summary>
 internal static class WorkerLogs
 {
     internal static ILoggerFactory Open(string workerId, string? file, IConfiguration configuration) => ServerLogs.Open(

@@ -4,9 +4,9 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
 /// <summary>
-/// Mandatory access control. bwrap starts under <see cref="SandboxProfile"/>, which lets it do its work; every program that it starts is confined by
-/// <see cref="StepProfile"/> on top (stacked, which no-new-privileges allows). Whether that holds is not believed but looked at inside: probe
-/// <c>mac_label</c>.
+/// Manages the AppArmor profiles for mandatory access control. bwrap starts under <see cref="SandboxProfile"/>, which permits sandbox
+/// setup. Every program that it starts is also confined by <see cref="StepProfile"/>, stacked on top, which no-new-privileges allows. The
+/// <c>mac_label</c> probe verifies this from inside the sandbox.
 /// </summary>
 internal static class AppArmor
 {
@@ -19,33 +19,40 @@ internal static class AppArmor
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
     private static readonly string[] LabelFiles = ["/proc/thread-self/attr/apparmor/exec", "/proc/thread-self/attr/exec"];
 
-    /// <summary>This machine's apparmor_parser, where it has one.</summary>
+    /// <summary>The path of <c>apparmor_parser</c>, or null if it is not installed.</summary>
     internal static string? Parser => MachineControls.FindProgram("apparmor_parser", Environment.GetEnvironmentVariable("PATH"));
 
-    /// <summary>The kernel has it and it is on.</summary>
+    /// <summary>Whether the kernel supports AppArmor and has it enabled.</summary>
     internal static bool IsActive => File.Exists(Enabled) && File.ReadAllText(Enabled).StartsWith('Y');
 
-    /// <summary>The two profiles as this machine's apparmor_parser reads them; where there is none, as the kernel needs them.</summary>
-    /// <param name="parser">Path of apparmor_parser; this machine's when null.</param>
+    /// <summary>
+    /// Returns both profiles in the syntax that <c>apparmor_parser</c> accepts or, if it is not installed, that the kernel requires.
+    /// </summary>
+    /// <param name="parser">The path of <c>apparmor_parser</c>, or null to search for it.</param>
     internal static string Text(string? parser = null) =>
         Text(withNamespaces: (parser ?? Parser) is { } program ? Reads(program, Text(withNamespaces: true)) : File.Exists(Restriction));
 
-    /// <summary>Whether apparmor_parser understands a text. Nothing is loaded.</summary>
+    /// <summary>Returns whether <c>apparmor_parser</c> accepts the profile text, without loading it.</summary>
     internal static bool Reads(string parser, string text) => Take(parser, text, "--skip-kernel-load", "--skip-cache");
 
-    /// <summary>What to do when the kernel keeps user namespaces from programs without a profile, as that of Ubuntu 24.04 does.</summary>
-    /// <param name="restriction">The kernel's setting.</param>
-    /// <returns>Nothing where that is not so.</returns>
+    /// <summary>
+    /// Returns advice for kernels that deny user namespaces to programs without an AppArmor profile, such as that of Ubuntu 24.04.
+    /// </summary>
+    /// <param name="restriction">The path of the kernel setting.</param>
+    /// <returns>An empty string if the kernel has no such restriction.</returns>
     internal static string NamespaceAdvice(string restriction = Restriction) =>
         File.Exists(restriction) && File.ReadAllText(restriction).Trim() != "0"
             ? $"; this kernel allows user namespaces only for programs that have an AppArmor profile: {LoadIt}"
             : "";
 
     /// <summary>
-    /// The two profiles as text for apparmor_parser. The step's is stacked on the one that a program would get anyhow: with <c>cix</c> that is the
-    /// present one; with <c>px</c> it would be one of the program's own, and without that nothing starts.
+    /// Formats both profiles for <c>apparmor_parser</c>. The step profile is stacked with <c>cix</c>, which inherits the current profile.
+    /// <c>px</c> would require each program to have its own profile, and nothing would start.
     /// </summary>
-    /// <param name="withNamespaces">Name user namespaces, which parsers before version 4 do not know and kernels of that time do not mediate.</param>
+    /// <param name="withNamespaces">
+    /// Whether to include the <c>userns</c> rule. Parsers before version 4 reject it, and kernels of that age do not mediate user
+    /// namespaces.
+    /// </param>
     private static string Text(bool withNamespaces) => $$"""
         profile {{SandboxProfile}} flags=(attach_disconnected,mediate_deleted) {
           capability,
@@ -82,8 +89,8 @@ internal static class AppArmor
 
         """;
 
-    /// <summary>Loads the profiles where the kernel has AppArmor, or looks whether an administrator has.</summary>
-    /// <returns>Whether steps can be confined, and why not.</returns>
+    /// <summary>Loads the profiles if the kernel has AppArmor, or checks whether an administrator has loaded them.</summary>
+    /// <returns>Whether steps can be confined, with an explanation.</returns>
     internal static (bool Ok, string Detail) Prepare()
     {
         if (!IsActive)
@@ -95,7 +102,9 @@ internal static class AppArmor
             : (false, $"AppArmor is enabled but the profile {StepProfile} is not loaded: {LoadIt}");
     }
 
-    /// <summary>What the program that is started on this trip is confined by. To be called by the thread that makes it.</summary>
+    /// <summary>
+    /// Sets the AppArmor profile for the program that is started within the identity scope. Must be called on the thread that starts it.
+    /// </summary>
     internal static void LabelStart(ThreadIdentityScope trip, string profile)
     {
         var file = LabelFiles.First(File.Exists);
@@ -104,8 +113,7 @@ internal static class AppArmor
 
     private static bool Load(string parser, string text) => Take(parser, text, "--replace", "--skip-cache");
 
-    /// <summary>Gives a text to apparmor_parser.</summary>
-    /// <returns>Whether it took it.</returns>
+    /// <summary>Pipes the text to <c>apparmor_parser</c> and returns whether it succeeded.</summary>
     private static bool Take(string parser, string text, params string[] options)
     {
         var start = new ProcessStartInfo(parser, options)
@@ -123,7 +131,7 @@ internal static class AppArmor
         }
         catch (IOException)
         {
-            // It has ended before it had read all; its exit code says why.
+            // The parser exited before reading all input. Its exit code reports the failure.
         }
 
         if (process.WaitForExit(Limit))
@@ -148,7 +156,10 @@ internal static class AppArmor
         }
     }
 
-    /// <summary>Only root may read the list of profiles; to others the kernel says whether a profile exists when they ask for it.</summary>
+    /// <summary>
+    /// Checks that the sandbox profile exists by requesting a transition to it. Used when not root, because only root can list the
+    /// profiles.
+    /// </summary>
     private static bool IsKnown()
     {
         try

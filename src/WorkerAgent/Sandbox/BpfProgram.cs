@@ -3,7 +3,8 @@ using System.Buffers.Binary;
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
 /// <summary>
-/// Writes a classic BPF program over <c>struct seccomp_data</c>. A condition either returns its verdict or goes on with the value still loaded.
+/// Builds a classic BPF program over <c>struct seccomp_data</c>. Each condition either returns its verdict or falls through with the value
+/// still loaded.
 /// </summary>
 internal sealed class BpfProgram
 {
@@ -15,7 +16,7 @@ internal sealed class BpfProgram
     private const ushort ReturnValue = 0x06;
     private const int InstructionBytes = 8;
 
-    // struct seccomp_data: number, architecture, instruction pointer, six arguments of 64 bits, little-endian.
+    // Layout of `struct seccomp_data` (little-endian): syscall number, architecture, instruction pointer and six 64-bit arguments.
     private const uint NumberOffset = 0;
     private const uint ArchitectureOffset = 4;
     private const uint ArgumentsOffset = 16;
@@ -26,7 +27,7 @@ internal sealed class BpfProgram
 
     internal void LoadArchitecture() => Add(LoadWord, 0, 0, ArchitectureOffset);
 
-    /// <summary>Loads the lower half of an argument. For flags, modes and commands that is all that the kernel looks at.</summary>
+    /// <summary>Loads the low 32 bits of a syscall argument. The kernel ignores the high bits of flags, modes and commands.</summary>
     internal BpfProgram Load(int argument) => Add(LoadWord, 0, 0, ArgumentsOffset + ((uint)argument * ArgumentBytes));
 
     internal BpfProgram LoadHigh(int argument) => Add(LoadWord, 0, 0, ArgumentsOffset + ((uint)argument * ArgumentBytes) + 4);
@@ -55,14 +56,18 @@ internal sealed class BpfProgram
         return this;
     }
 
-    /// <summary>A call of this number (-1: not on this architecture).</summary>
+    /// <summary>
+    /// Returns the verdict for a syscall. A number of -1 means that this architecture lacks the syscall, and adds no instructions.
+    /// </summary>
     internal void IfEqual(int number, uint verdict)
     {
         if (number >= 0)
             IfEqual((uint)number, verdict);
     }
 
-    /// <summary>A block for one call. It must end in a return: what it loads is not the number any more.</summary>
+    /// <summary>
+    /// Adds a block that runs only for one syscall. The block must end with a return, because it overwrites the loaded syscall number.
+    /// </summary>
     internal void When(int number, Action<BpfProgram> block)
     {
         if (number < 0)

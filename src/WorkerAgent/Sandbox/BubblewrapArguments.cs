@@ -2,38 +2,42 @@ using Cavra.Actors.Runbooks.StepConnectors;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
-/// <summary>Builds the options of bwrap, which go to it through a file in memory (<c>--args</c>), and the argv that stays.</summary>
+/// <summary>Builds bwrap's options, which are passed through an in-memory file (<c>--args</c>), and its remaining command line.</summary>
 internal static class BubblewrapArguments
 {
-    /// <summary>Descriptors of bwrap, in the order in which the launcher passes them. Credential files follow.</summary>
+    /// <summary>bwrap's file descriptors, in the order that the launcher passes them. Credential files follow these.</summary>
     internal const int OptionsDescriptor = 3;
 
     internal const int SeccompDescriptor = 4;
     internal const int StatusDescriptor = 5;
     internal const int GateDescriptor = 6;
 
-    /// <summary>First of the files given by descriptor: the hosts file of a step with network targets, then its credentials.</summary>
+    /// <summary>
+    /// The first descriptor for files passed to the sandbox: the hosts file, if the step has network targets, and then its credentials.
+    /// </summary>
     internal const int FirstFileDescriptor = 7;
 
-    /// <summary>Number of the user inside, wherever the worker runs as. Not 0, so that nothing takes itself for root.</summary>
+    /// <summary>
+    /// The user ID inside the sandbox, regardless of the worker's user. It is not 0, so that programs do not assume they are root.
+    /// </summary>
     internal const int InnerUser = 61984;
 
     internal const string CredentialFolder = "/run/cavra/credentials";
     private const int ConnectionBytes = 1024 * 1024;
     private const string Path = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-    /// <summary>argv of the bwrap process. Its first element is the label by which a later worker finds it.</summary>
+    /// <summary>Builds bwrap's command line. <c>argv[0]</c> is the label that lets a restarted worker find the process.</summary>
     internal static ImmutableArray<string> Argv(SandboxRequest request) =>
         [request.Label, "--args", Text(OptionsDescriptor), "--", .. request.Argv];
 
-    /// <summary>The options, each ended by NUL, as <c>--args</c> reads them.</summary>
+    /// <summary>Builds the NUL-terminated options that bwrap reads with <c>--args</c>.</summary>
     internal static byte[] Options(SandboxRequest request, string configuration, SandboxFiles files, MachineMasks masks)
     {
         var options = new List<string>(192);
         AddIsolation(options, request);
         AddFiles(options, request, configuration, files, masks);
         AddGivenFiles(options, request);
-        // Last, because it closes the root for the mount points made above.
+        // Remount the root read-only last, because the mount points above need a writable root.
         Add(options, "--remount-ro", "/");
         AddEnvironment(options, request);
         Add(options, "--chdir", Folder(request));
@@ -43,7 +47,10 @@ internal static class BubblewrapArguments
         return Encoding.UTF8.GetBytes(text.ToString());
     }
 
-    /// <summary>What follows the options: variables with secret values, which are never put together with other text.</summary>
+    /// <summary>
+    /// Returns the options that set secret environment variables. They follow the other options as separate buffers, so that secrets are
+    /// never concatenated with other text.
+    /// </summary>
     internal static IEnumerable<ReadOnlyMemory<byte>> SecretOptions(SandboxRequest request)
     {
         foreach (var variable in request.SecretEnvironment)
@@ -78,7 +85,7 @@ internal static class BubblewrapArguments
         if (!request.Network.IsEmpty)
             Add(options, "--ro-bind-data", Text(FirstFileDescriptor), "/etc/hosts");
         Add(options, "--proc", "/proc", "--dev", "/dev");
-        // What --dev makes is a tmpfs without a bound that anyone inside may write.
+        // `--dev` creates an unbounded, world-writable tmpfs, so make it read-only and mount a size-limited `/dev/shm`.
         var size = Text(request.Profile.Limits.TemporaryBytes);
         Add(
             options,
@@ -108,12 +115,12 @@ internal static class BubblewrapArguments
     }
 
     /// <summary>
-    /// What a step has of its own in the real root. Sockets by which other programs take orders stand in /run and /tmp, and a read-only mount does
-    /// not keep anyone from connecting to them.
+    /// Mounts the step's private folders over the real root. <c>/run</c> and <c>/tmp</c> must be replaced because they hold other programs'
+    /// control sockets, and a read-only mount does not prevent connecting to a socket.
     /// </summary>
     private static void AddOwnPlaces(List<string> options, SandboxRequest request)
     {
-        // Only a user that no other process has may see the processes of all.
+        // Expose the machine's processes only if the step runs as a user that no other process uses.
         if (!request.SeesProcesses)
             Add(options, "--proc", "/proc");
         var size = Text(request.Profile.Limits.TemporaryBytes);
@@ -139,7 +146,7 @@ internal static class BubblewrapArguments
     private static void AddGivenFiles(List<string> options, SandboxRequest request)
     {
         var next = FirstFileDescriptor + (request.Network.IsEmpty ? 0 : 1);
-        // File systems of their own stay writable when the root is closed.
+        // Use separate tmpfs mounts, which stay writable after the root is remounted read-only.
         foreach (var folder in request.HoldsConnection ? [ConnectorConnection.Folder, CredentialFolder] : Array.Empty<string>())
             Add(options, "--size", Text(ConnectionBytes), "--perms", "0700", "--tmpfs", folder);
         foreach (var credential in request.Credentials)
@@ -150,7 +157,7 @@ internal static class BubblewrapArguments
             Add(options, "--perms", "0555", "--ro-bind-data", Text(next), program);
     }
 
-    /// <summary>The folder to start in; what lies in the step's own folder is meant wherever that stands.</summary>
+    /// <summary>Returns the working directory. A path under <c>/work</c> is mapped to wherever the work folder is mounted.</summary>
     private static string Folder(SandboxRequest request) =>
         request.Cwd == "/work" || request.Cwd.StartsWith("/work/", StringComparison.Ordinal)
             ? request.WorkTarget + request.Cwd["/work".Length..]

@@ -3,13 +3,13 @@ using System.Diagnostics;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
-/// <summary>Whether this bwrap can make the sandboxes: options that every one of them has came with 0.7 (<c>--size</c>).</summary>
+/// <summary>Checks that bwrap is version 0.7 or later, which introduced the <c>--size</c> option that every sandbox uses.</summary>
 internal static class BubblewrapVersion
 {
     private static readonly Version Oldest = new(0, 7);
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
 
-    /// <summary>What is wrong with the program; null when nothing is.</summary>
+    /// <summary>Returns an error message if the program is not a supported version of bubblewrap; otherwise null.</summary>
     internal static async Task<string?> Problem(string program)
     {
         var said = await Ask(program);

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
-/// <summary>The control groups that this process has made. A process that ends in the midst of a start removes them here.</summary>
+/// <summary>Tracks the cgroups that this process has created, so that they can be removed if it exits while a sandbox is starting.</summary>
 internal static class CgroupFolders
 {
     private const int RemovalTries = 200;
@@ -9,7 +9,8 @@ internal static class CgroupFolders
     private static readonly HashSet<string> Made = new(StringComparer.Ordinal);
     private static bool _isEnding;
 
-    /// <exception cref="IOException">It cannot be made, or the process ends.</exception>
+    /// <summary>Creates and tracks a cgroup folder.</summary>
+    /// <exception cref="IOException">The folder cannot be created, or the worker is shutting down.</exception>
     internal static void Make(string folder)
     {
         lock (Gate)
@@ -21,7 +22,8 @@ internal static class CgroupFolders
         }
     }
 
-    /// <exception cref="IOException">A process is still in it.</exception>
+    /// <summary>Removes a cgroup folder and stops tracking it.</summary>
+    /// <exception cref="IOException">The cgroup still contains a process.</exception>
     internal static void Remove(string folder)
     {
         if (Directory.Exists(folder))
@@ -31,7 +33,8 @@ internal static class CgroupFolders
     }
 
     /// <summary>
-    /// Removes all that are left and lets none be made any more. What ran in them has been killed; the kernel may take a moment to let it go.
+    /// Removes all remaining cgroups and prevents new ones. Their processes must already be killed. Removal is retried because the kernel
+    /// may take a moment to release them.
     /// </summary>
     internal static void End()
     {
@@ -57,7 +60,7 @@ internal static class CgroupFolders
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            // Not empty yet, or gone meanwhile.
+            // The cgroup is not empty yet, or was already removed.
         }
     }
 }

@@ -3,7 +3,7 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
-/// <summary>The control groups of one step: holds its process count and memory, knows who is in it, and kills them all.</summary>
+/// <summary>The cgroups of one step. They limit its process count and memory, track its processes and allow killing all of them.</summary>
 internal sealed class CgroupScope
 {
     private const string CpuShares = "512";
@@ -43,7 +43,7 @@ internal sealed class CgroupScope
             Write(folder, "cgroup.procs", pid.ToString(CultureInfo.InvariantCulture));
     }
 
-    /// <summary>Null when the process is in the group and the kernel knows the limits, else what is wrong.</summary>
+    /// <summary>Verifies that the process is in the cgroup and that the limits are set. Returns an error message, or null on success.</summary>
     internal string? Problem(int pid, SandboxLimits limits)
     {
         foreach (var folder in _folders)
@@ -58,7 +58,7 @@ internal sealed class CgroupScope
             : $"the control group's memory limit has the unexpected value {memory}";
     }
 
-    /// <summary>Whether the kernel has killed a process of the group because the group had reached its memory limit.</summary>
+    /// <summary>Returns whether the kernel killed a process because the cgroup reached its memory limit.</summary>
     internal bool HasKilledForMemory()
     {
         try
@@ -75,7 +75,7 @@ internal sealed class CgroupScope
     private string? Read(string file) =>
         _folders.Select(folder => $"{folder}/{file}").Where(File.Exists).Select(path => File.ReadAllText(path).Trim()).FirstOrDefault();
 
-    /// <summary>Process ids in the group, by the numbers that this process sees.</summary>
+    /// <summary>Returns the IDs of the cgroup's processes, as seen from this process's PID namespace.</summary>
     internal int[] Members() =>
         [
             .. _folders
@@ -84,8 +84,8 @@ internal sealed class CgroupScope
                 .Distinct(),
         ];
 
-    /// <summary>Kills everything that is in the group, and removes it.</summary>
-    /// <returns>False when a process has not ended within <see cref="SandboxedProcess.EmptyLimit"/>.</returns>
+    /// <summary>Kills all processes in the cgroup and removes it.</summary>
+    /// <returns>False if a process did not exit within <see cref="SandboxedProcess.EmptyLimit"/>.</returns>
     internal async Task<bool> Clear(TimeProvider? clock = null)
     {
         var time = clock ?? TimeProvider.System;
@@ -114,18 +114,18 @@ internal sealed class CgroupScope
             foreach (var pid in Members())
             {
                 using var process = ProcessWatch.TryOpen(pid);
-                // Looked at again through the descriptor: the number may have gone to another process since it was read.
+                // Check membership again after opening the process descriptor, because the PID may have been reused since it was read.
                 if (process is not null && Members().Contains(pid))
                     process.Kill();
             }
         }
         catch (Exception error) when (error is IOException or System.ComponentModel.Win32Exception)
         {
-            // The group went meanwhile, or it is tried again.
+            // Either the cgroup is already gone or the caller retries.
         }
     }
 
-    /// <summary>Removes the group. False while a process is still in it.</summary>
+    /// <summary>Removes the cgroup. Returns false if it still contains a process.</summary>
     internal bool TryRemove()
     {
         try
@@ -140,7 +140,7 @@ internal sealed class CgroupScope
         }
     }
 
-    /// <summary>Processor time in each tenth of a second. Version 1 without bandwidth control has shares only.</summary>
+    /// <summary>Limits CPU time per 100 ms period. On cgroup v1 without bandwidth control, only CPU shares are set.</summary>
     private static void LimitCpu(string folder, bool unified, int percent)
     {
         const int periodMicroseconds = 100_000;

@@ -1,8 +1,8 @@
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
 /// <summary>
-/// The place in the machine's control groups under which this process makes one group per step: version 1 (one tree per
-/// controller) or version 2. Only where the process may write there; it never asks for more rights.
+/// The parent cgroup under which this process creates one cgroup per step. Supports cgroup v1 (one hierarchy per controller) and v2. It
+/// uses only locations that the process can already write to, and never requests more privileges.
 /// </summary>
 internal sealed class CgroupTree
 {
@@ -12,15 +12,17 @@ internal sealed class CgroupTree
 
     private CgroupTree(Dictionary<string, string> folders, bool unified) => (_folders, IsUnified) = (folders, unified);
 
-    /// <summary>Version 2: one folder for all controllers.</summary>
+    /// <summary>Whether the machine uses cgroup v2, which has one folder for all controllers.</summary>
     internal bool IsUnified { get; }
 
-    /// <summary>Folders that hold this process's groups, by controller (<c>pids</c>, <c>memory</c>, perhaps <c>cpu</c>).</summary>
+    /// <summary>
+    /// The folders that contain this process's cgroups, keyed by controller (<c>pids</c>, <c>memory</c> and, if available, <c>cpu</c>).
+    /// </summary>
     internal IReadOnlyDictionary<string, string> Folders => _folders;
 
-    /// <summary>Finds and prepares the place.</summary>
-    /// <param name="label">Name of this process's folder, unique on the machine.</param>
-    /// <returns>The tree, or null and the reason why process count and memory cannot be held this way.</returns>
+    /// <summary>Locates and creates this process's parent cgroup.</summary>
+    /// <param name="label">The name of this process's folder. It must be unique on the machine.</param>
+    /// <returns>The hierarchy, or null and the reason why cgroups cannot be used to limit processes and memory.</returns>
     internal static (CgroupTree? Tree, string Detail) Open(string label)
     {
         try
@@ -46,7 +48,7 @@ internal sealed class CgroupTree
         }
     }
 
-    /// <summary>Removes this process's folder when no step is left in it.</summary>
+    /// <summary>Removes this process's cgroup folders if they no longer contain any step.</summary>
     internal void Close()
     {
         foreach (var folder in _folders.Values.Distinct(StringComparer.Ordinal))
@@ -57,7 +59,7 @@ internal sealed class CgroupTree
             }
             catch (IOException)
             {
-                // A step that could not be killed is still in there; the next start sweeps it.
+                // The cgroup still contains a step that could not be killed. It is cleaned up at the next start.
             }
         }
     }
@@ -66,7 +68,7 @@ internal sealed class CgroupTree
     {
         if (!Directory.Exists(mount))
             throw new IOException($"{mount} is not mounted");
-        // Inside a container the own path may name a folder that only the host sees.
+        // Inside a container, the process's cgroup path may be visible only outside the container. Fall back to the mount root.
         var parent = Directory.Exists(mount + own) ? (mount + own).TrimEnd('/') : mount;
         SweepDead(parent);
         var folder = $"{parent}/{label}";
@@ -74,7 +76,10 @@ internal sealed class CgroupTree
         return folder;
     }
 
-    /// <summary>Removes what killed workers left. The kernel refuses to remove a group that still holds a process.</summary>
+    /// <summary>
+    /// Removes cgroups left by workers that were killed. This is safe because the kernel refuses to remove a cgroup that contains a
+    /// process.
+    /// </summary>
     private static void SweepDead(string parent)
     {
         foreach (var left in Directory.EnumerateDirectories(parent, Prefix + "*"))
@@ -90,7 +95,7 @@ internal sealed class CgroupTree
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {
-                // Someone else sweeps it too, or a process in it has not ended yet.
+                // Another worker is removing the same cgroup, or a process in it has not exited yet.
             }
         }
     }
@@ -105,7 +110,7 @@ internal sealed class CgroupTree
         }
         catch (IOException)
         {
-            // Version 2 gives no controllers to a group that holds processes itself: this process makes room by moving into a group below.
+            // On cgroup v2, a cgroup that contains processes cannot delegate controllers. Move this process into a child cgroup and retry.
             var seat = $"{parent}/{label}-worker";
             Directory.CreateDirectory(seat);
             File.WriteAllText($"{seat}/cgroup.procs", Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
@@ -121,7 +126,7 @@ internal sealed class CgroupTree
         var given = File.ReadAllText($"{folder}/cgroup.subtree_control");
         if (!given.Contains("pids", StringComparison.Ordinal) || !given.Contains("memory", StringComparison.Ordinal))
             File.WriteAllText($"{folder}/cgroup.subtree_control", "+pids +memory");
-        // Processor time is held where it can be.
+        // The CPU controller is optional, so enable it only if it is available.
         if (!given.Contains("cpu", StringComparison.Ordinal) && File.ReadAllText($"{folder}/cgroup.controllers").Split(' ', '\n').Contains("cpu"))
             File.WriteAllText($"{folder}/cgroup.subtree_control", "+cpu");
     }
@@ -140,6 +145,6 @@ internal sealed class CgroupTree
         return groups;
     }
 
-    /// <summary>The name under which a process of this number makes its folder.</summary>
+    /// <summary>Returns the name of the cgroup folder that the process with this ID creates.</summary>
     internal static string LabelFor(int pid) => Prefix + pid.ToString(CultureInfo.InvariantCulture);
 }

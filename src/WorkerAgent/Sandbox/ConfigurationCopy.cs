@@ -1,12 +1,12 @@
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
 /// <summary>
-/// The /etc that steps see: a copy, made at the worker's start, of what programs need and what holds no secret, with a user database of its own. One
-/// folder, because every single file bound from the host would cost each step two mounts.
+/// Builds the <c>/etc</c> that steps see: a copy of the non-secret files that programs need, made at worker startup, with its own user
+/// database. A single folder is used because binding each file separately would cost every step two mounts per file.
 /// </summary>
 internal sealed class ConfigurationCopy
 {
-    // /etc/shadow and whatever else is neither named here nor linked to by a runtime stays away.
+    // Only these entries and those that a runtime links to are copied. Everything else, such as `/etc/shadow`, is excluded.
     private static readonly string[] Names =
     [
         "alternatives", "ca-certificates", "ca-certificates.conf", "debian_version", "gai.conf", "host.conf", "inputrc",
@@ -15,14 +15,14 @@ internal sealed class ConfigurationCopy
         "ssl/certs", "ssl/openssl.cnf", "terminfo", "timezone", "xattr.conf",
     ];
 
-    // Made here, never copied.
+    // These files are generated, never copied from the machine.
     private static readonly string[] Own = ["resolv.conf", "hosts", "passwd", "group"];
 
-    // As many as the kernel follows.
+    // Matches the kernel's limit on following symbolic links.
     private const int MostLinks = 40;
     private const UnixFileMode Everyone = UnixFileMode.UserRead | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
-    /// <summary>What /etc/hosts says when a step lists no network targets.</summary>
+    /// <summary>The content of <c>/etc/hosts</c> for a step that lists no network targets.</summary>
     internal const string LocalHosts = "127.0.0.1 localhost\n::1 localhost ip6-localhost ip6-loopback\n";
 
     private readonly string _root;
@@ -31,10 +31,10 @@ internal sealed class ConfigurationCopy
 
     private ConfigurationCopy(string root, string target) => (_root, _target) = (root, target);
 
-    /// <summary>Makes the copy anew.</summary>
-    /// <param name="dataFolder">The worker's own folder.</param>
+    /// <summary>Rebuilds the sandbox's <c>/etc</c> from scratch.</summary>
+    /// <param name="dataFolder">The worker's data folder.</param>
     /// <param name="root">The machine's root folder.</param>
-    /// <returns>The folder to show as /etc.</returns>
+    /// <returns>The folder to mount as <c>/etc</c>.</returns>
     internal static string Make(string dataFolder, string root = "/")
     {
         var target = Path.Combine(dataFolder, "sandbox", "etc");
@@ -44,7 +44,7 @@ internal sealed class ConfigurationCopy
         var copy = new ConfigurationCopy(root, target);
         foreach (var name in Names.Concat(RuntimeConfiguration.LinkedFrom(root)))
             copy.Add(name);
-        // A step resolves only what it lists, and that stands in a hosts file of its own.
+        // Leave `resolv.conf` empty. A step resolves only the targets that it lists, through its own hosts file.
         File.WriteAllText(Path.Combine(target, "resolv.conf"), "");
         File.WriteAllText(Path.Combine(target, "hosts"), LocalHosts);
         WriteUsers(target);
@@ -53,7 +53,7 @@ internal sealed class ConfigurationCopy
         return target;
     }
 
-    // Readable for the step's user whatever the worker's umask is.
+    // Creates a folder that the step's user can read, regardless of the worker's umask.
     private static void MakeFolder(string path)
     {
         if (!Directory.Exists(path))
@@ -73,13 +73,14 @@ internal sealed class ConfigurationCopy
         File.WriteAllText(Path.Combine(target, "group"), $"root:x:0:\ncavra:x:{user}:\nnogroup:x:65534:\n");
     }
 
-    /// <param name="name">A path below /etc.</param>
-    /// <param name="links">How many links have led there.</param>
+    /// <summary>Copies an entry, resolving any symbolic links in its parent folders.</summary>
+    /// <param name="name">A path relative to <c>/etc</c>.</param>
+    /// <param name="links">The number of symbolic links followed so far.</param>
     private void Add(string name, int links = 0)
     {
         if (links > MostLinks)
             return;
-        // On the way to a file there may be links, such as /etc/ssl/certs on Fedora: the file is added where they lead.
+        // A parent folder may be a symbolic link, such as `/etc/ssl/certs` on Fedora. In that case, add the file at the link's target.
         for (var slash = name.IndexOf('/', StringComparison.Ordinal); slash > 0; slash = name.IndexOf('/', slash + 1))
         {
             var folder = Path.Combine(_root, "etc", name[..slash]);
@@ -124,10 +125,10 @@ internal sealed class ConfigurationCopy
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            // Not for this worker's eyes, so not for its steps'.
+            // Skip entries that the worker cannot read. Its steps must not see them either.
         }
     }
 
-    // What the host keeps from other users is not for steps, even where this worker may read it.
+    // Only world-accessible entries are exposed to steps, even if the worker can read others.
     private static bool IsOpenToAll(string path, UnixFileMode rights) => (File.GetUnixFileMode(path) & rights) == rights;
 }

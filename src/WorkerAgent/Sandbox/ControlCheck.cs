@@ -2,8 +2,10 @@ using Cavra.Actors.Policy.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
-/// <summary>One control looked at on this machine.</summary>
-/// <param name="Name">One of <see cref="SandboxControls"/>.</param>
-/// <param name="Ok">The machine provides it.</param>
-/// <param name="Required">The profile demands it: when not <paramref name="Ok"/>, nothing runs under that profile here.</param>
+/// <summary>The result of checking one sandbox control on this machine.</summary>
+/// <param name="Name">One of the names in <see cref="SandboxControls"/>.</param>
+/// <param name="Ok">Whether the machine provides the control.</param>
+/// <param name="Required">
+/// Whether the profile requires the control. If a required control is unavailable, no step runs under that profile.
+/// </param>
 internal sealed record ControlCheck(string Name, bool Ok, bool Required, string Detail);

@@ -3,19 +3,22 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
 /// <summary>
-/// Nothing that a step held in memory is left in a dump. At a limit of 1 the kernel writes none and hands none to the program that core_pattern
-/// names; at 0 it still does the latter (core(5), do_coredump). Hardened machines set a hard limit of 0, which nobody but root can raise: there the
-/// dump that such a program gets has no memory in it.
+/// Prevents a step's memory from ending up in a core dump. With a limit of 1, the kernel neither writes a dump nor pipes one to the
+/// <c>core_pattern</c> program; with 0, it still pipes one (core(5), <c>do_coredump</c>). Hardened machines set a hard limit of 0 that only
+/// root can raise, so there the dump is filtered to contain no memory.
 /// </summary>
 internal static class CoreDumps
 {
-    /// <summary>The limit at which there is no dump at all.</summary>
+    /// <summary>The <c>RLIMIT_CORE</c> value that disables core dumps completely.</summary>
     internal const ulong None = 1;
 
     private const int Resource = 4;
     private const string Filter = "/proc/self/coredump_filter";
 
-    /// <summary>To be called before any child is started: all of them inherit it.</summary>
+    /// <summary>
+    /// Excludes all memory from core dumps if the hard limit is 0. Call it before starting any child process, because children inherit the
+    /// filter.
+    /// </summary>
     internal static void LeaveMemoryOutWhereLimitIsZero()
     {
         if (Limits().Hard >= None) return;
@@ -25,11 +28,11 @@ internal static class CoreDumps
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // The probe tells it of each profile that needs it.
+            // The sandbox probe reports this failure for each profile that requires the control.
         }
     }
 
-    /// <summary>What is wrong with this process's own limits; null when no dump can tell what it held.</summary>
+    /// <summary>Returns an error message if a core dump could expose this process's memory; otherwise null.</summary>
     internal static string? Problem()
     {
         var (soft, hard) = Limits();
@@ -38,7 +41,7 @@ internal static class CoreDumps
         return $"the soft and hard core dump limits are {soft} and {hard}, not {None}";
     }
 
-    /// <summary>Tries to go back to 0, where a program of the host's would get the dump.</summary>
+    /// <summary>Attempts to lower the limit to 0, at which the kernel would pipe a dump to a program outside the sandbox.</summary>
     internal static unsafe void TryZero()
     {
         var zero = stackalloc ulong[2] { 0, 0 };

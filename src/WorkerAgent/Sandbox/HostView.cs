@@ -1,18 +1,22 @@
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
-/// <summary>The parts of the host that every sandbox sees, read-only. All else (home folders, /var, /root, data folders) is not there.</summary>
+/// <summary>
+/// Defines the parts of the machine that every sandbox can read. Everything else, such as home folders, <c>/var</c>, <c>/root</c> and data
+/// folders, is absent.
+/// </summary>
 internal static class HostView
 {
-    /// <summary>Folders at the top that are links on a merged-/usr system and real folders elsewhere.</summary>
+    /// <summary>Top-level folders that are symbolic links on a merged-<c>/usr</c> system and real folders elsewhere.</summary>
     private static readonly string[] SystemFolders = ["bin", "sbin", "lib", "lib32", "lib64", "libx32"];
 
-    // The layout of the top does not change while a worker runs.
+    // Computed once, because the top-level layout does not change while a worker runs.
     private static readonly string[] SystemOptions = [.. SystemFolders.SelectMany(folder => SystemFolder("/" + folder))];
 
-    /// <summary>The machine's client of its service manager, where it has one.</summary>
+    /// <summary>The path of <c>systemctl</c>, or null if it is not installed.</summary>
     internal static string? ServiceProgram { get; } = new[] { "/usr/bin/systemctl", "/bin/systemctl" }.FirstOrDefault(File.Exists);
 
-    /// <param name="configuration">Folder shown as /etc.</param>
+    /// <summary>Adds the bwrap options that mount the system folders read-only.</summary>
+    /// <param name="configuration">The folder to mount as <c>/etc</c>.</param>
     internal static void AddTo(List<string> options, string configuration)
     {
         options.AddRange("--ro-bind", "/usr", "/usr", "--ro-bind", configuration, "/etc");

@@ -2,19 +2,21 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
-/// <summary>What makes sandboxes: bubblewrap, or an OCI runtime. The same request, the same controls.</summary>
+/// <summary>
+/// Creates sandboxes, using bubblewrap or an OCI runtime. Every implementation applies the same controls for the same request.
+/// </summary>
 internal interface ISandboxLauncher
 {
-    /// <summary>Name for people and for the pre-flight.</summary>
+    /// <summary>The launcher's display name, used in messages and preflight results.</summary>
     string Description { get; }
 
-    /// <summary>Path of the program that makes them; a proof is good for this very file only.</summary>
+    /// <summary>The path of the program that creates the sandboxes. A verification result is valid only for this exact file.</summary>
     string Program { get; }
 
-    /// <summary>Whom steps run as when the worker is root's; null: as the worker's own user.</summary>
+    /// <summary>The user that steps run as when the worker is root, or null if they run as the worker's user.</summary>
     StepUser? User { get; }
 
-    /// <summary>Makes the sandbox. The command does not run before <see cref="SandboxedProcess.Release"/>.</summary>
-    /// <exception cref="SandboxException">The sandbox cannot be made; nothing has run.</exception>
+    /// <summary>Creates a sandbox. The command does not run until <see cref="SandboxedProcess.Release"/> is called.</summary>
+    /// <exception cref="SandboxException">The sandbox cannot be created. Nothing has run.</exception>
     Task<SandboxedProcess> Start(SandboxRequest request, CancellationToken cancellationToken);
 }

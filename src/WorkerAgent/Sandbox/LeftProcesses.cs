@@ -4,15 +4,15 @@ using Microsoft.Win32.SafeHandles;
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
 /// <summary>
-/// Finds out what a command leaves running. bwrap's first process inside (init) outlives the command as long as there are others, but its outer
-/// process (the monitor) ends at once with the command, and all others with it. So the monitor is stopped while the command runs; init tells the
-/// monitor of the command's end by an event, which is waited for here too.
+/// Detects the processes that a command leaves running. bwrap's inner init process outlives the command while other processes remain, but
+/// its outer monitor process exits with the command and kills the rest. This class therefore suspends the monitor and waits on the eventfd
+/// that init uses to signal the command's exit.
 /// </summary>
 internal sealed class LeftProcesses : IDisposable
 {
     private const nint TakeDescriptorNumber = 438;
 
-    /// <summary>Time for processes that are about to end, such as a <c>tee</c> that the command wrote to.</summary>
+    /// <summary>How long to wait for processes that are about to exit, such as a <c>tee</c> that the command wrote to.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
     private readonly ProcessWatch _monitor;
@@ -21,8 +21,8 @@ internal sealed class LeftProcesses : IDisposable
 
     private LeftProcesses(ProcessWatch monitor, ProcessWatch init, SafeFileHandle ended) => (_monitor, _init, _ended) = (monitor, init, ended);
 
-    /// <summary>Begins to watch a sandbox whose command waits at its gate.</summary>
-    /// <returns>Null where this process may not look into the monitor.</returns>
+    /// <summary>Starts watching a sandbox whose command is waiting at its start barrier.</summary>
+    /// <returns>Null if this process is not allowed to inspect the monitor process.</returns>
     internal static LeftProcesses? Watch(ProcessWatch monitor, ProcessWatch init)
     {
         try
@@ -43,8 +43,8 @@ internal sealed class LeftProcesses : IDisposable
         }
     }
 
-    /// <summary>Waits for the command's end and lets the sandbox end then.</summary>
-    /// <returns>Names of the processes that were still running; none when the sandbox was killed.</returns>
+    /// <summary>Waits for the command to exit, then resumes the monitor so that the sandbox shuts down.</summary>
+    /// <returns>The names of the processes that were still running. Empty if the sandbox was killed.</returns>
     internal async Task<ImmutableArray<string>> End()
     {
         try
@@ -65,7 +65,10 @@ internal sealed class LeftProcesses : IDisposable
 
     private static bool IsEvent(string path) => new FileInfo(path).LinkTarget == "anon_inode:[eventfd]";
 
-    /// <summary>Init has taken the command's exit status before it told its end, and inherits whatever the command leaves.</summary>
+    /// <summary>
+    /// Returns the names of init's children. Init reaps the command before it signals the exit, and adopts every process that the command
+    /// leaves.
+    /// </summary>
     private ImmutableArray<string> Names()
     {
         try
@@ -79,12 +82,12 @@ internal sealed class LeftProcesses : IDisposable
         }
     }
 
-    /// <summary>Its name; null when it has ended.</summary>
+    /// <summary>Returns the process's name, or null if it has exited.</summary>
     private static string? NameOf(string process)
     {
         try
         {
-            // "12 (name) S ...", and the name may hold anything.
+            // The format is `12 (name) S ...`, and the name may contain any character, including parentheses.
             var stat = File.ReadAllText($"/proc/{process}/stat");
             var end = stat.LastIndexOf(')');
             return stat[end + 2] is 'Z' or 'X' ? null : stat[(stat.IndexOf('(', StringComparison.Ordinal) + 1)..end];

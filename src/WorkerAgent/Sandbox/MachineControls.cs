@@ -4,22 +4,22 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
-/// <summary>What this machine can provide for sandboxes, found out once at start.</summary>
+/// <summary>The sandbox controls that this machine supports, detected once at startup.</summary>
 internal sealed record MachineControls(ImmutableDictionary<string, (bool Ok, string Detail)> Found)
 {
     private static readonly string[] SystemFolders = ["/usr/bin", "/usr/sbin", "/bin", "/usr/local/bin"];
 
-    /// <summary>Each control of the profile with whether the machine has it and whether the profile demands it.</summary>
+    /// <summary>Returns each of the profile's controls, with whether it is available and whether it is required.</summary>
     internal ImmutableArray<ControlCheck> Check(SandboxProfile profile) =>
     [
         .. profile.Required.Select(name => Look(name, required: true)),
         .. profile.Wanted.Select(name => Look(name, required: false)),
     ];
 
-    /// <summary>The first demanded control that is missing, or null when the profile can be provided.</summary>
+    /// <summary>Returns the first required control that is unavailable, or null if the machine supports the profile.</summary>
     internal ControlCheck? Missing(SandboxProfile profile) => Check(profile).FirstOrDefault(check => check is { Required: true, Ok: false });
 
-    /// <summary>Profiles that this machine can provide, for the registration.</summary>
+    /// <summary>The names of the profiles that this machine supports, as sent in the worker's registration.</summary>
     internal ImmutableArray<string> Provided =>
         [.. SandboxProfile.Names.Where(name => Missing(SandboxProfile.Find(name)!) is null)];
 
@@ -29,10 +29,12 @@ internal sealed record MachineControls(ImmutableDictionary<string, (bool Ok, str
         return new ControlCheck(name, ok, required, detail);
     }
 
-    /// <summary>Looks at the machine and runs one trial sandbox.</summary>
-    /// <param name="mac">Whether steps can be confined, from <see cref="AppArmor.Prepare"/>.</param>
-    /// <param name="macAssumed">The operator answers for mandatory access control (<c>CAVRA_SANDBOX__MAC=available</c>).</param>
-    /// <param name="label">Marks the trial on the host, so that the next worker finds what this one left when it was killed.</param>
+    /// <summary>Detects the machine's sandbox support and runs one test sandbox.</summary>
+    /// <param name="mac">Whether steps can be confined, as returned by <see cref="AppArmor.Prepare"/>.</param>
+    /// <param name="macAssumed">
+    /// Whether the operator has declared that mandatory access control is in place (<c>CAVRA_SANDBOX__MAC=available</c>).
+    /// </param>
+    /// <param name="label">Labels the test sandbox, so that the next worker can clean it up if this one is killed.</param>
     internal static async Task<MachineControls> Probe(
         ISandboxLauncher launcher,
         string cgroupDetail,
@@ -53,7 +55,7 @@ internal sealed record MachineControls(ImmutableDictionary<string, (bool Ok, str
         return new MachineControls(found.ToImmutable());
     }
 
-    /// <summary>Path of a program, or null when it is not installed. The system's own folders come before what PATH says.</summary>
+    /// <summary>Returns the path of a program, or null if it is not installed. System folders are searched before <c>PATH</c>.</summary>
     internal static string? FindProgram(string name, string? path) =>
         SystemFolders.Concat((path ?? "").Split(':').Where(folder => folder.StartsWith('/')))
             .Select(folder => Path.Combine(folder, name)).FirstOrDefault(File.Exists);

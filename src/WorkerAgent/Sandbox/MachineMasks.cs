@@ -4,8 +4,8 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
 /// <summary>
-/// What a step that sees the machine does not see: the worker's own files, and the keys of its user. A step of a worker that is not root's runs as
-/// the worker's own user, so their rights alone would not keep it out.
+/// Hides the worker's private files and its user's keys from steps that can see the machine's file system. File permissions are not enough,
+/// because a non-root worker runs steps as its own user.
 /// </summary>
 internal sealed class MachineMasks(IReadOnlyList<string> privatePaths, bool isRoot)
 {
@@ -25,11 +25,11 @@ internal sealed class MachineMasks(IReadOnlyList<string> privatePaths, bool isRo
         ".git-credentials",
     ];
 
-    // Each step has its own.
+    // These folders need no mask, because each step gets its own.
     private static readonly string[] Replaced = ["/run", "/tmp", "/var/tmp"];
 
-    /// <summary>Adds the options that cover them.</summary>
-    /// <returns>Options that make the covers read-only, for when all else has its place.</returns>
+    /// <summary>Adds the bwrap options that hide the private paths.</summary>
+    /// <returns>The options that make the masks read-only. Add them after all other mounts.</returns>
     internal List<string> AddTo(List<string> options)
     {
         var closing = new List<string>();
@@ -53,14 +53,17 @@ internal sealed class MachineMasks(IReadOnlyList<string> privatePaths, bool isRo
     {
         var home = Environment.GetEnvironmentVariable("HOME");
         var keys = isRoot || home is not ['/', ..] ? [] : KeyFolders.Select(name => Path.Combine(home, name));
-        // What the step's user cannot walk to needs no cover, and could not get one.
+        // Skip paths that the step's user cannot traverse to. They need no mask, and mounting one would fail.
         var all = privatePaths.Concat(keys).Select(Real).OfType<string>().Where(path => Above(path).All(CanPass))
             .Select(Covered).Except(Replaced, StringComparer.Ordinal).ToList();
-        // What lies in a hidden folder is hidden with it.
+        // Skip paths inside a folder that is already masked or replaced.
         return all.Where(path => !Above(path).Any(folder => all.Contains(folder) || Replaced.Contains(folder)));
     }
 
-    /// <summary>Where a path leads: a link in a folder that no step sees may name one that it does. Null when nothing is there.</summary>
+    /// <summary>
+    /// Resolves symbolic links in a path, because a link in a hidden folder may point to a visible one. Returns null if the path does not
+    /// exist.
+    /// </summary>
     internal static string? Real(string path)
     {
         if (!Directory.Exists(path) && !File.Exists(path))
@@ -76,10 +79,13 @@ internal sealed class MachineMasks(IReadOnlyList<string> privatePaths, bool isRo
         }
     }
 
-    /// <summary>Since 0.12 bubblewrap mounts nothing below a folder that its user may pass and not list: that folder is covered instead.</summary>
+    /// <summary>
+    /// Returns the path to mask. Since version 0.12, bubblewrap cannot mount below a folder that its user can traverse but not list, so
+    /// that folder is masked instead.
+    /// </summary>
     private string Covered(string path) => Above(path).LastOrDefault(folder => !CanList(folder)) ?? path;
 
-    /// <summary>The folders on the way to a path, the nearest first.</summary>
+    /// <summary>Returns a path's ancestor folders, nearest first.</summary>
     private static IEnumerable<string> Above(string path)
     {
         for (var folder = Path.GetDirectoryName(path); folder is not null and not "/"; folder = Path.GetDirectoryName(folder))

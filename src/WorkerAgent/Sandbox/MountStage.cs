@@ -4,10 +4,10 @@ using Microsoft.Win32.SafeHandles;
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
 /// <summary>
-/// Where a worker of root lays out what its sandboxes may see: a mount namespace that no thread lives in, only goes to
-/// (<see cref="ThreadIdentityScope"/>). The step's user cannot walk through the worker's private folders, and needs not: each folder stands here by
-/// itself, opened once without following links, and where it is someone else's it is shown as the step user's own (idmapped mount), so that what the
-/// step writes is its owner's on disk. All calls run on the spawner's thread.
+/// A mount namespace in which a root worker stages the paths that its sandboxes may see. Threads enter it only temporarily
+/// (<see cref="ThreadIdentityScope"/>). The step's user cannot traverse the worker's private folders, so each path is opened once without
+/// following links and mounted here directly. A path owned by another user gets an ID-mapped mount, so files that the step writes belong to
+/// that owner on disk. All calls run on the spawner thread.
 /// </summary>
 internal sealed class MountStage
 {
@@ -17,15 +17,15 @@ internal sealed class MountStage
 
     private MountStage(MountPlace place) => Where = place;
 
-    /// <summary>The stage's namespace: a program started there finds what was placed.</summary>
+    /// <summary>The staging mount namespace. A program started in it sees the staged paths.</summary>
     internal MountPlace Where { get; }
 
-    /// <summary>The stage of this process, made at the first call.</summary>
-    /// <exception cref="System.ComponentModel.Win32Exception">The kernel does not let this process have one.</exception>
+    /// <summary>Returns this process's staging area, creating it on first use.</summary>
+    /// <exception cref="System.ComponentModel.Win32Exception">The kernel does not allow this process to create one.</exception>
     internal static MountStage Shared() => _shared ??= Make();
 
-    /// <summary>Places a folder or file until <see cref="Remove"/>.</summary>
-    /// <param name="owner">A user namespace in which the path's owner is the step's user outside; null when it is so already.</param>
+    /// <summary>Mounts a folder or file in the staging area until <see cref="Remove"/> is called, and returns the mount point.</summary>
+    /// <param name="owner">A user namespace that maps the path's owner to the step's user, or null if no mapping is needed.</param>
     internal string Place(SafeFileHandle opened, bool isFolder, SafeFileHandle? owner)
     {
         const uint clone = 1;
@@ -42,7 +42,7 @@ internal sealed class MountStage
         var path = trip.Text(place);
         var made = AddPoint(trip, path, isFolder);
         trip.Add("move_mount", SystemCallNumbers.MoveMount, [tree, trip.Text(""), LibC.AtCurrentFolder, path, fromEmptyPath]);
-        // What is mounted in it here is nobody else's to see.
+        // Make the mount a slave, so that mounts created under it do not propagate to other namespaces.
         trip.Add("mount slave", SystemCallNumbers.Mount, [trip.Text(""), path, 0, (nint)LibC.MountSlave, 0]);
         try
         {
@@ -58,7 +58,7 @@ internal sealed class MountStage
         }
     }
 
-    /// <summary>Takes a place away. Sandboxes that were made meanwhile keep theirs.</summary>
+    /// <summary>Removes a staged mount. Sandboxes that were already created keep their own mounts of it.</summary>
     internal void Remove(string place)
     {
         const nint aFolder = 0x200;
@@ -72,7 +72,7 @@ internal sealed class MountStage
 
     private static MountStage Make()
     {
-        // Seen by others on the host as an empty folder.
+        // Outside the staging namespace, this folder appears empty.
         Directory.CreateDirectory(Root);
         File.SetUnixFileMode(
             Root,
@@ -113,7 +113,7 @@ internal sealed class MountStage
     private static unsafe void MapOwner(SafeFileHandle tree, SafeFileHandle owner)
     {
         const ulong idMap = 0x00100000;
-        // struct mount_attr: set, clear, propagation, user namespace.
+        // `struct mount_attr`: flags to set, flags to clear, propagation and user namespace.
         var attributes = stackalloc ulong[4] { idMap, 0, 0, (ulong)owner.DangerousGetHandle() };
         if (
             LibC.MountSetAttributes(

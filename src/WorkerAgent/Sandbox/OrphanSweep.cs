@@ -4,19 +4,21 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
 /// <summary>
-/// Kills what a dead worker of the same data folder left running. bwrap dies with its parent, but for an instant at its start;
-/// a step that nobody watches must not go on.
+/// Kills the sandboxes left by a dead worker that used the same data folder. bwrap dies with its parent, except for a brief moment at
+/// startup, and a step must never keep running unsupervised.
 /// </summary>
 internal static class OrphanSweep
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
 
-    /// <summary>Marks the sandboxes of one data folder, whichever process made them.</summary>
+    /// <summary>Returns the label that identifies a data folder's sandboxes, regardless of which process created them.</summary>
     internal static string LabelFor(string dataFolder) =>
         "cavra-step-" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Path.GetFullPath(dataFolder))))[..16];
 
-    /// <summary>Kills every process whose argv[0] is <paramref name="label"/>, and waits for its end.</summary>
-    /// <returns>How many there were.</returns>
+    /// <summary>
+    /// Kills every process whose <c>argv[0]</c> is <paramref name="label"/> and waits for it to exit. Returns the number of processes
+    /// killed.
+    /// </summary>
     internal static int Run(string label)
     {
         var wanted = Encoding.UTF8.GetBytes(label + "\0");
@@ -26,7 +28,7 @@ internal static class OrphanSweep
             if (!int.TryParse(Path.GetFileName(folder), CultureInfo.InvariantCulture, out var pid) || !Names(folder, wanted))
                 continue;
             using var process = ProcessWatch.TryOpen(pid);
-            // Looked at again through the descriptor's lifetime: the number cannot have moved on to another process since.
+            // Check the label again after opening the pidfd, in case the PID was reused in between.
             if (process is null || !Names(folder, wanted))
                 continue;
             process.Kill();

@@ -4,10 +4,10 @@ using Microsoft.Win32.SafeHandles;
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
 /// <summary>
-/// User namespaces in which some owner of files is the step's user outside, for idmapped mounts. bwrap makes each: it maps one id, which is all that
-/// is wanted. The descriptor keeps the namespace when its only process has gone.
+/// Creates and caches user namespaces that map a file owner to the step's user, for ID-mapped mounts. bwrap creates each one, because it
+/// maps exactly one ID. The open descriptor keeps the namespace alive after its only process exits.
 /// </summary>
-/// <param name="label">Marks its processes on the host, so that the next worker finds what this one left when it was killed.</param>
+/// <param name="label">Labels the helper processes, so that the next worker can clean them up if this one is killed.</param>
 internal sealed class OwnerMaps(string bubblewrap, StepUser user, string label)
 {
     private const int StatusDescriptor = 3;
@@ -16,7 +16,7 @@ internal sealed class OwnerMaps(string bubblewrap, StepUser user, string label)
     private readonly Lock _lock = new();
     private readonly Dictionary<(int User, int Group), Task<SafeFileHandle>> _made = [];
 
-    /// <summary>The namespace for an owner.</summary>
+    /// <summary>Returns the user namespace for a file owner, creating it on first use.</summary>
     internal Task<SafeFileHandle> Of(int owner, int group)
     {
         lock (_lock)
@@ -67,7 +67,7 @@ internal sealed class OwnerMaps(string bubblewrap, StepUser user, string label)
             using var limit = new CancellationTokenSource(Limit);
             var child = await status.ReadChild(limit.Token)
                 ?? throw new SandboxException("files", "bwrap did not create a user namespace for a file owner");
-            // bwrap says the number before the map is written, and without it the namespace is good for nothing.
+            // bwrap reports the PID before it writes the ID maps, and the namespace is useless without them.
             while (!IsMapped(child))
             {
                 limit.Token.ThrowIfCancellationRequested();
@@ -78,8 +78,8 @@ internal sealed class OwnerMaps(string bubblewrap, StepUser user, string label)
         }
         finally
         {
-            // Through the gate both end by themselves. Killed alone, the monitor would leave its child at the gate for ever: it has not yet asked to
-            // die with it.
+            // Release the barrier so that both processes exit. Killing only the monitor would leave its child blocked forever, because the
+            // child has not set its parent-death signal yet.
             OwnedFd.Write(gate, "x"u8);
             if (!monitor.WaitGone(Limit))
             {

@@ -3,7 +3,7 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
-/// <summary>Per-process limits, set on the sandbox's first process before the step may start; all others inherit them.</summary>
+/// <summary>Sets per-process resource limits on the sandbox's first process before the step starts. All later processes inherit them.</summary>
 internal static class ResourceLimits
 {
     private const int FileSize = 1;
@@ -18,9 +18,14 @@ internal static class ResourceLimits
     private const long LockedBytes = 64 * 1024;
     private const long QueueBytes = 800 * 1024;
 
-    /// <param name="memoryByCgroup">When false each process's writable memory is bounded by itself; address space that it only reserves is not
-    /// counted.</param>
-    /// <param name="user">As whom: root without CAP_SYS_RESOURCE, as in many containers, may not limit the processes of others.</param>
+    /// <summary>Applies the limits to a process.</summary>
+    /// <param name="memoryByCgroup">
+    /// Whether a cgroup limits memory. If false, each process's writable memory is limited separately; address space that is only reserved
+    /// does not count.
+    /// </param>
+    /// <param name="user">
+    /// The user to make the calls as. Root without <c>CAP_SYS_RESOURCE</c>, as in many containers, cannot limit another user's processes.
+    /// </param>
     internal static Task Apply(int pid, SandboxLimits limits, bool memoryByCgroup, StepUser? user)
     {
         List<(int Resource, long Value)> wanted =
@@ -51,7 +56,7 @@ internal static class ResourceLimits
             using var set = new ThreadIdentityScope().As(user);
             for (var i = 0; i < wanted.Count; i++)
             {
-                // An operator's own lower limit stays; only root could raise it again, and nothing here needs more.
+                // Keep a lower limit that the operator has set. Only root could raise it, and steps do not need more.
                 var bound = Math.Min((ulong)wanted[i].Value, current[(2 * i) + 1]);
                 var limit = (ulong*)set.Memory(bytes);
                 (limit[0], limit[1]) = (bound, bound);

@@ -3,24 +3,25 @@ using System.IO.Enumeration;
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
 /// <summary>
-/// Finds what language runtimes need of /etc. Distributions keep the settings of Java, Python, R and others there and link to them from the
-/// runtime's own folder; without them such a runtime does not start.
+/// Finds the <c>/etc</c> entries that language runtimes need. Distributions keep the settings of Java, Python, R and others there and link
+/// to them from the runtime's folder, and the runtime does not start without them.
 /// </summary>
 internal static class RuntimeConfiguration
 {
-    // Runtimes lie right below these; the settings of one lie in its own folder, in a folder for settings there, or anywhere in a Java home.
+    // Runtimes are installed directly below these folders. Their links are in the runtime's folder, in a settings subfolder, or anywhere in
+    // a Java home.
     private static readonly string[] Libraries = ["usr/lib", "usr/lib64", "usr/local/lib"];
     private static readonly string[] SettingFolders = ["etc", "conf", "config"];
 
-    /// <summary>Paths below /etc, as the links name them.</summary>
+    /// <summary>Returns the paths, relative to <c>/etc</c>, that installed runtimes link to.</summary>
     /// <param name="root">The machine's root folder.</param>
     internal static IEnumerable<string> LinkedFrom(string root) =>
         Libraries.Select(library => Path.Combine(root, library)).Where(Directory.Exists).SelectMany(Links)
             .Select(link => PathInEtc(root, link)).OfType<string>()
-            // The environment of people who sign in, which is not a runtime's and may hold a proxy's password.
+            // Exclude `/etc/environment`. It is the login environment, not a runtime setting, and may contain a proxy password.
             .Where(path => path != "environment").Distinct(StringComparer.Ordinal);
 
-    /// <summary>Where in /etc a link leads; null when it leads elsewhere.</summary>
+    /// <summary>Returns a symbolic link's target relative to <c>/etc</c>, or null if the path is not a link into <c>/etc</c>.</summary>
     internal static string? PathInEtc(string root, string link)
     {
         if (new FileInfo(link).LinkTarget is not { } target)
@@ -40,7 +41,7 @@ internal static class RuntimeConfiguration
     private static bool MayHoldSettings(string library, ref FileSystemEntry entry)
     {
         var above = entry.Directory[library.Length..].Trim('/');
-        // Libraries of one processor architecture: thousands of files, and no runtime's home.
+        // Skip architecture-specific library folders. They hold thousands of files and no runtime.
         if (above.IsEmpty)
             return !entry.FileName.Contains("-linux-", StringComparison.Ordinal);
         return above is "jvm" || above.StartsWith("jvm/", StringComparison.Ordinal) || SettingFolders.Contains(entry.FileName.ToString());

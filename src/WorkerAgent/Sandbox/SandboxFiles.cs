@@ -2,12 +2,12 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
-/// <summary>A path of the host shown in a sandbox.</summary>
-/// <param name="Source">Where bwrap finds it: the path itself, or its place on the <see cref="MountStage"/>.</param>
+/// <summary>A path on the machine that is bind-mounted into a sandbox.</summary>
+/// <param name="Source">The path that bwrap mounts: the original path, or its mount point in the <see cref="MountStage"/>.</param>
 internal sealed record FileBind(string Source, string Target, bool IsWritable);
 
 /// <summary>
-/// What one sandbox sees of the host's files beyond the system's own folders, opened once and checked again when the sandbox stands.
+/// The bind mounts of one sandbox, apart from the system folders. Each path is opened once and verified again after the sandbox is created.
 /// </summary>
 internal sealed class SandboxFiles
 {
@@ -18,11 +18,12 @@ internal sealed class SandboxFiles
 
     internal IEnumerable<FileBind> Binds => _binds.Select(bind => bind.Bind);
 
-    /// <param name="user">The step's user when the worker is root.</param>
-    /// <exception cref="SandboxException">A path is not there, is reached over a link, or cannot be the step's.</exception>
+    /// <summary>Opens and stages the paths that the request mounts.</summary>
+    /// <param name="user">The step's user if the worker is root; otherwise null.</param>
+    /// <exception cref="SandboxException">A path is missing, goes through a symbolic link, or cannot be mapped to the step's user.</exception>
     internal static async Task<SandboxFiles> Lay(SandboxRequest request, StepUser? user, OwnerMaps owners)
     {
-        // Read-only paths come after writable ones, so that a writable parent directory does not cover them.
+        // Mount read-only paths after writable ones, so that a writable parent directory does not cover them.
         var declared = request.Writable.OrderBy(request.ReadOnlyPaths.Contains)
             .Select(path => new WantedPath(path, path, IsWritable: !request.ReadOnlyPaths.Contains(path), NoLinks: true, AsOwner: true));
         List<WantedPath> wanted =
@@ -47,7 +48,8 @@ internal sealed class SandboxFiles
     }
 
     /// <summary>
-    /// The sandbox stands and its command waits: what is in it is what was opened and judged, and no link that someone put in its place meanwhile.
+    /// Verifies, before the command starts, that each mount is the file that was opened and checked, and was not replaced by a link in the
+    /// meantime.
     /// </summary>
     internal void Verify(int child)
     {
@@ -59,7 +61,7 @@ internal sealed class SandboxFiles
         }
     }
 
-    /// <summary>Takes the places away; a sandbox that stands keeps its own.</summary>
+    /// <summary>Removes the staged mounts. A sandbox that has been created keeps its own.</summary>
     internal Task Remove()
     {
         if (_stage is null || _binds.Count == 0)

@@ -6,8 +6,8 @@ using Cavra.Actors.WorkerAgent.Sandbox.Units;
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
 /// <summary>
-/// What happens to a sandbox between its making and its command: it is found, counted and limited, what it shows is compared with what was judged,
-/// and its way to the network is opened. Any failure ends it; the command has not run then.
+/// Prepares a sandbox between its creation and the start of its command: finds its first process, applies limits, verifies its mounts and
+/// opens its network proxy. Any failure kills the sandbox before the command runs.
 /// </summary>
 internal static class SandboxGate
 {
@@ -15,7 +15,7 @@ internal static class SandboxGate
     private const int LongestPause = 16;
     private static readonly string InnerUserText = BubblewrapArguments.InnerUser.ToString(CultureInfo.InvariantCulture) + " ";
 
-    /// <summary>A sandbox that has just been started.</summary>
+    /// <summary>A sandbox that has just been spawned and is not prepared yet.</summary>
     internal sealed record Held(
         SandboxRequest Request,
         ProcessWatch Monitor,
@@ -25,21 +25,22 @@ internal static class SandboxGate
         StepUser? User
     );
 
-    /// <exception cref="SandboxException">It is not as demanded.</exception>
+    /// <summary>Prepares the sandbox and returns its process, which is waiting at the start barrier.</summary>
+    /// <exception cref="SandboxException">The sandbox does not meet the request's requirements.</exception>
     internal static async Task<SandboxedProcess> Hold(Held held, CancellationToken cancellationToken)
     {
         var status = new SandboxStatusReader(held.Pipes.TakeStatus());
         ProcessWatch? child = null;
         try
         {
-            // Not the caller's token: a child that is not known yet could not be killed, and in its first instant it does not die with bwrap.
+            // Do not use the caller's token. The child cannot be killed until its PID is known, and at first it does not die with bwrap.
             using var limit = new CancellationTokenSource(MakeLimit);
             if (await status.ReadChild(limit.Token) is { } pid)
                 child = Found(held.Monitor, pid);
         }
         catch (Exception error)
         {
-            // Held at its gate it would wait for ever: nobody else knows of it.
+            // Kill the sandbox here. Nothing else refers to it, so it would wait at its barrier forever.
             await Task.Run(() => End(held.Monitor), CancellationToken.None);
             status.Dispose();
             if (error is OperationCanceledException)
@@ -97,8 +98,8 @@ internal static class SandboxGate
     }
 
     /// <summary>
-    /// Waits until the sandbox has been made: bwrap says the child's number before it begins, and gives it its last user id when all else is done.
-    /// There is no event for that; it takes some three milliseconds, and on a busy machine many times that: then it is looked at less often.
+    /// Polls until the sandbox is set up, and returns false if it exits first. bwrap reports the child's PID before setup and assigns the
+    /// final user ID last; no event signals completion. Setup takes about 3 ms, but much longer under load, so the polling backs off.
     /// </summary>
     private static async Task<bool> Stands(ProcessWatch child)
     {
@@ -140,7 +141,7 @@ internal static class SandboxGate
     }
 
     /// <summary>
-    /// The sandbox's first process by descriptor. Its number alone could be a stranger's by now: only a child of the monitor counts.
+    /// Opens a handle to the sandbox's first process. The PID may have been reused, so only a child of the monitor is accepted.
     /// </summary>
     private static ProcessWatch? Found(ProcessWatch monitor, int pid)
     {

@@ -9,7 +9,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
-/// <summary>Starts process trees in bubblewrap sandboxes, held at a gate until the caller lets them go.</summary>
+/// <summary>Starts process trees in bubblewrap sandboxes. Each waits at a start barrier until the caller releases it.</summary>
 internal sealed class SandboxLauncher : ISandboxLauncher
 {
     private const int SetChildSubreaper = 36;
@@ -30,13 +30,15 @@ internal sealed class SandboxLauncher : ISandboxLauncher
     private Task<string>? _shownConfiguration;
     private int _scopes;
 
-    /// <param name="bubblewrap">Path of the bwrap program.</param>
-    /// <param name="dataFolder">The worker's own folder.</param>
-    /// <param name="cgroups">Where to make control groups, or null where the machine has none to give.</param>
-    /// <param name="user">Whom steps run as when this process is root's; null otherwise.</param>
-    /// <param name="privatePaths">What no step may see, also when it sees the machine.</param>
-    /// <param name="appArmorProfile">AppArmor profile that bwrap starts under, whatever the step's profile: kernels may refuse namespaces to a
-    /// program without one.</param>
+    /// <summary>Creates the launcher and builds the sandboxes' <c>/etc</c>.</summary>
+    /// <param name="bubblewrap">The path of bwrap.</param>
+    /// <param name="dataFolder">The worker's data folder.</param>
+    /// <param name="cgroups">The hierarchy in which to create cgroups, or null if cgroups are unavailable.</param>
+    /// <param name="user">The user that steps run as if this process is root; otherwise null.</param>
+    /// <param name="privatePaths">The paths hidden from all steps, including those that can see the machine.</param>
+    /// <param name="appArmorProfile">
+    /// The AppArmor profile that bwrap starts under for every step, because some kernels deny namespaces to programs without one.
+    /// </param>
     internal SandboxLauncher(
         string bubblewrap,
         string dataFolder,
@@ -51,8 +53,8 @@ internal sealed class SandboxLauncher : ISandboxLauncher
         _configuration = ConfigurationCopy.Make(dataFolder);
         _hostViewUsers = user is null ? null : new HostViewUsers(user);
         _masks = new MachineMasks([Path.GetFullPath(dataFolder), .. privatePaths ?? []], isRoot: user is not null);
-        // The sandbox's first process outlives bwrap's own by an instant and would be left to the machine's init, which
-        // in many containers never reaps.
+        // Become a subreaper. The sandbox's first process briefly outlives bwrap and would otherwise go to the machine's init, which in
+        // many containers never reaps it.
         _ = LibC.Prctl(SetChildSubreaper, 1, 0, 0, 0);
     }
 
@@ -65,7 +67,10 @@ internal sealed class SandboxLauncher : ISandboxLauncher
     /// <inheritdoc/>
     public string Program => _bubblewrap;
 
-    /// <summary>Ports that no sandbox may reach, directly or through a jump host. Steps, connectors and SSH logins all start here.</summary>
+    /// <summary>
+    /// The ports that no sandbox may reach, directly or through a jump host. This launcher starts all steps, connectors and SSH logins, so
+    /// the rule covers them all.
+    /// </summary>
     internal ImmutableArray<int> GatewayPorts { get; init; } = [];
 
     /// <inheritdoc/>
@@ -75,7 +80,7 @@ internal sealed class SandboxLauncher : ISandboxLauncher
             throw new SandboxException("start", problem);
         if (request.Network.FirstOrDefault(target => GatewayPorts.Contains(target.Port)) is { } gateway)
             throw new SandboxException(SandboxControls.EgressByList, EgressRules.DescribeGatewayTarget(gateway.Host, gateway.Port));
-        // A step that sees the machine's processes has a user that no other process has.
+        // A step that can see the machine's processes needs an exclusive user.
         var user = _user;
         if (request.View == MachineView.Host && _hostViewUsers is not null)
             (user, request) = (_hostViewUsers.Rent(), request with { SeesProcesses = true });
@@ -86,7 +91,7 @@ internal sealed class SandboxLauncher : ISandboxLauncher
                 _ = process.Completion.ContinueWith(
                     ended =>
                     {
-                        // What could not be killed keeps its user: the next step could read its environment.
+                        // Do not reuse the user while a process survives, because the next step could read that process's environment.
                         if (ended is { IsCompletedSuccessfully: true, Result.TreeEmpty: true }) _hostViewUsers!.Return(user!);
                     },
                     CancellationToken.None,
@@ -189,7 +194,9 @@ internal sealed class SandboxLauncher : ISandboxLauncher
             return _shownConfiguration is { IsFaulted: false } known ? known : _shownConfiguration = ShowConfiguration();
     }
 
-    /// <summary>Where bwrap finds the folder that is /etc inside: itself, or its place on the stage, which stays.</summary>
+    /// <summary>
+    /// Returns the path that bwrap mounts as <c>/etc</c>: the folder itself or, for a root worker, a permanent mount in the staging area.
+    /// </summary>
     private async Task<string> ShowConfiguration() =>
         _user is null
             ? _configuration

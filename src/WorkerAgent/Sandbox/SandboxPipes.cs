@@ -3,12 +3,13 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
-/// <summary>The descriptors between this process and one sandbox.</summary>
+/// <summary>The pipes between the worker and one sandbox.</summary>
 internal sealed class SandboxPipes : IDisposable
 {
     private readonly SafeFileHandle _statusRead;
 
-    /// <param name="hasInput">Whether standard input is a pipe; else it is empty.</param>
+    /// <summary>Creates the pipes.</summary>
+    /// <param name="hasInput">Whether standard input is a pipe. If false, it is <c>/dev/null</c>.</param>
     internal SandboxPipes(bool hasInput = false)
     {
         if (hasInput)

@@ -6,7 +6,9 @@ using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
-/// <summary>A secret shown to one step as a file. Its bytes live in this process's memory and in the step's own tmpfs, never on disk.</summary>
+/// <summary>
+/// A secret that one step receives as a file. Its bytes exist only in this process's memory and the step's tmpfs, never on disk.
+/// </summary>
 internal sealed record CredentialFile(string Id, ReadOnlyMemory<byte> Content)
 {
     /// <inheritdoc/>
@@ -14,28 +16,35 @@ internal sealed record CredentialFile(string Id, ReadOnlyMemory<byte> Content)
 }
 
 /// <summary>
-/// An environment variable with a secret value. It reaches the step's own processes only, through a file in memory: never an argv, never this
-/// process's environment.
+/// An environment variable with a secret value. It is passed to the step's processes through an in-memory file, never through <c>argv</c>
+/// or the worker's environment.
 /// </summary>
 internal sealed record SecretVariable(string Name, ReadOnlyMemory<byte> Value)
 {
     /// <inheritdoc/>
     public override string ToString() => $"variable {Name}";
 }
-/// <summary>A network target of a step: its name, and the one address that it had when the step started.</summary>
+/// <summary>A step's network target, pinned to the address that its name resolved to when the step started.</summary>
 internal sealed record PinnedTarget(string Host, IPAddress Address, int Port)
 {
-    /// <summary>Connects to it in another way than from the worker; the address is then only its place inside the sandbox.</summary>
+    /// <summary>
+    /// Opens the connection through a tunnel instead of directly from the worker. If set, the address is used only inside the sandbox.
+    /// </summary>
     internal Func<CancellationToken, Task<IConnectionSide>>? Through { get; init; }
 
-    /// <summary>How it begins to speak. If it does not, and closes the connection, its words are the reason.</summary>
+    /// <summary>
+    /// The prefix of the server's expected greeting. If the server sends other text and disconnects, that text is reported as the error.
+    /// </summary>
     internal string? Greeting { get; init; }
 }
 
-/// <summary>A folder or file of the worker's shown read-only: the program of its own probes and connectors, or a file that a step is given.</summary>
+/// <summary>
+/// A worker folder or file that is mounted read-only in a sandbox, such as the worker's program for probes and connectors, or a step's
+/// input file.
+/// </summary>
 internal sealed record ToolFolder(string Source, string Target);
 
-/// <summary>One process tree to start in a sandbox.</summary>
+/// <summary>Describes one process tree to start in a sandbox.</summary>
 internal sealed record SandboxRequest
 {
     private static readonly SearchValues<char> IdCharacters = SearchValues.Create(
@@ -47,61 +56,72 @@ internal sealed record SandboxRequest
 
     internal required SandboxProfile Profile { get; init; }
 
-    /// <summary>The command as it is executed, never joined or re-parsed.</summary>
+    /// <summary>The command's arguments exactly as executed. They are never joined or parsed again.</summary>
     internal required ImmutableArray<string> Argv { get; init; }
 
-    /// <summary>Host folder that is <see cref="WorkTarget"/> inside.</summary>
+    /// <summary>The folder on the worker that is mounted at <see cref="WorkTarget"/>.</summary>
     internal required string WorkFolder { get; init; }
 
-    /// <summary>Where the step finds its folder: on the real root no folder can be made, so there it stands below /run.</summary>
+    /// <summary>
+    /// The work folder's path inside the sandbox. With the machine's real root it is under <c>/run</c>, because no folder can be created in
+    /// that root.
+    /// </summary>
     internal string WorkTarget => View == MachineView.Host ? "/run/cavra/work" : "/work";
 
-    /// <summary>What it shows of the machine.</summary>
+    /// <summary>How much of the machine's file system the sandbox can see.</summary>
     internal MachineView View { get; init; }
 
-    /// <summary>Whether it sees the processes of the machine and not only its own.</summary>
+    /// <summary>Whether the sandbox can see all of the machine's processes, not only its own.</summary>
     internal bool SeesProcesses { get; init; }
 
-    /// <summary>Text files of the step's connector.</summary>
+    /// <summary>The text files that the step's connector provides to the process.</summary>
     internal ImmutableArray<ConnectorFile> Files { get; init; } = [];
 
-    /// <summary>Units that it may change through the worker's service broker. Default: it has none.</summary>
+    /// <summary>The systemd units that the step may manage through the worker's service broker. A default array means no broker.</summary>
     internal ImmutableArray<string> Services { get; init; }
 
-    /// <summary>Whether standard input is a pipe that the worker writes and closes; else it is empty.</summary>
+    /// <summary>Whether standard input is a pipe that the worker writes and closes. If false, standard input is empty.</summary>
     internal bool HasInput { get; init; }
 
-    /// <summary>Whether the process holds a connection: it has a folder for its control socket, and its credentials can be taken away.</summary>
+    /// <summary>
+    /// Whether the process holds an SSH connection. If so, it gets a folder for its control socket, and its credential files can be deleted
+    /// after login.
+    /// </summary>
     internal bool HoldsConnection { get; init; }
 
-    /// <summary>Folder inside the sandbox to start in.</summary>
+    /// <summary>The working directory inside the sandbox.</summary>
     internal string Cwd { get; init; } = "/work";
 
-    /// <summary>Host paths bound read-write at the same place, already validated by <see cref="WritablePaths"/>.</summary>
+    /// <summary>
+    /// The machine paths that are mounted read-write at the same location. They have been validated by <see cref="WritablePaths"/>.
+    /// </summary>
     internal ImmutableArray<string> Writable { get; init; } = [];
 
     /// <summary>The paths of <see cref="Writable"/> that are mounted read-only, because the step is read-only.</summary>
     internal ImmutableArray<string> ReadOnlyPaths { get; init; } = [];
 
-    /// <summary>What it reaches of the network, each host and port by itself. Refused when the profile gives none.</summary>
+    /// <summary>The host and port pairs that the sandbox may reach. Must be empty if the profile denies network access.</summary>
     internal ImmutableArray<PinnedTarget> Network { get; init; } = [];
 
-    /// <summary>Variables beyond PATH, HOME, LANG and TERM. Values reach only the step itself: not argv, not the environment of bwrap.</summary>
+    /// <summary>
+    /// Environment variables in addition to <c>PATH</c>, <c>HOME</c>, <c>LANG</c> and <c>TERM</c>. Their values reach only the step, not
+    /// bwrap's <c>argv</c> or environment.
+    /// </summary>
     internal ImmutableDictionary<string, string> Environment { get; init; } = ImmutableDictionary<string, string>.Empty;
 
-    /// <summary>Variables whose values are secrets; the caller wipes them after the start.</summary>
+    /// <summary>Environment variables whose values are secrets. The caller wipes them after the start.</summary>
     internal ImmutableArray<SecretVariable> SecretEnvironment { get; init; } = [];
 
     internal ImmutableArray<CredentialFile> Credentials { get; init; } = [];
 
     internal ImmutableArray<ToolFolder> Tools { get; init; } = [];
 
-    /// <summary>Shown as argv[0] of the bwrap processes on the host, so that a restarted worker finds what a dead one left.</summary>
+    /// <summary>The <c>argv[0]</c> of the bwrap processes, which lets a restarted worker find the sandboxes that a dead one left.</summary>
     internal required string Label { get; init; }
 
     /// <summary>
-    /// What makes the request one that must not be started; null when it is good. The planner has checked all this; here a NUL would end an option of
-    /// bwrap and begin the next one, and a strange credential id would be another place in the file system.
+    /// Returns the reason why the request is unsafe to start, or null if it is valid. This repeats the planner's checks, because a NUL
+    /// could inject a bwrap option and a crafted credential ID could escape its folder.
     /// </summary>
     internal string? Problem()
     {
@@ -127,12 +147,12 @@ internal sealed record SandboxRequest
     }
 }
 
-/// <summary>The sandbox could not be made as demanded; nothing ran.</summary>
+/// <summary>Thrown when a sandbox cannot be created as requested. The command has not run.</summary>
 internal sealed class SandboxException(string control, string message) : Exception(message)
 {
-    /// <summary>Which control is missing or failed: one of <see cref="SandboxControls"/>, or <c>start</c>.</summary>
+    /// <summary>The control that is missing or failed: one of <see cref="SandboxControls"/>, or <c>start</c>.</summary>
     internal string Control { get; } = control;
 
-    /// <summary>It took too long, as on an overloaded machine; that says nothing of the control.</summary>
+    /// <summary>Whether the failure was a timeout, as on an overloaded machine. A timeout does not mean that the control is broken.</summary>
     internal bool IsLate { get; init; }
 }

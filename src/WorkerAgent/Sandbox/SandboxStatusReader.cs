@@ -3,10 +3,10 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
-/// <summary>Reads what bwrap says about itself: one JSON object per line, first the child's number, at the end the exit code.</summary>
+/// <summary>Reads bwrap's status output, which has one JSON object per line: first the child's PID and finally the exit code.</summary>
 internal sealed class SandboxStatusReader : IDisposable
 {
-    // bwrap writes about 200 bytes; more than this is not bwrap.
+    // bwrap writes about 200 bytes, so anything beyond this limit did not come from bwrap.
     private const int MaximumBytes = 8 * 1024;
     private readonly AnonymousPipeClientStream _pipe;
     private readonly byte[] _buffer = new byte[MaximumBytes];
@@ -19,10 +19,13 @@ internal sealed class SandboxStatusReader : IDisposable
         read.SetHandleAsInvalid();
     }
 
-    /// <summary>The number of the sandbox's first process, or null when bwrap gave up before it had one.</summary>
+    /// <summary>Reads the PID of the sandbox's first process. Returns null if bwrap failed before creating it.</summary>
     internal Task<int?> ReadChild(CancellationToken cancellationToken) => Read("child-pid", cancellationToken);
 
-    /// <summary>The command's exit code (128 + signal when a signal ended it), or null when it never started or bwrap was killed.</summary>
+    /// <summary>
+    /// Reads the command's exit code, which is 128 plus the signal number if a signal terminated it. Returns null if the command never
+    /// started or bwrap was killed.
+    /// </summary>
     internal Task<int?> ReadExit(CancellationToken cancellationToken) => Read("exit-code", cancellationToken);
 
     public void Dispose() => _pipe.Dispose();

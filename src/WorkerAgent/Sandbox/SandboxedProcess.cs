@@ -8,26 +8,31 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
-/// <summary>How a sandboxed process tree ended.</summary>
-/// <param name="ExitCode">The command's own exit code (128 + signal when a signal ended it); null when it never started or was killed with its
-/// tree.</param>
-/// <param name="TreeEmpty">Verified: no process of the tree is left.</param>
-/// <param name="IsOutOfMemory">The kernel killed a process of the tree because of its memory limit.</param>
+/// <summary>Describes how a sandboxed process tree exited.</summary>
+/// <param name="ExitCode">
+/// The command's exit code (128 plus the signal number if a signal terminated it), or null if it never started or its tree was killed.
+/// </param>
+/// <param name="TreeEmpty">Whether all processes in the tree are confirmed to have exited.</param>
+/// <param name="IsOutOfMemory">Whether the kernel killed a process in the tree for exceeding the memory limit.</param>
 internal sealed record SandboxExit(int? ExitCode, bool TreeEmpty, bool IsOutOfMemory = false)
 {
-    /// <summary>Names of processes that the command had left running, and that ended with the sandbox.</summary>
+    /// <summary>The names of the processes that the command left running. They were killed with the sandbox.</summary>
     internal ImmutableArray<string> Left { get; init; } = [];
 
-    /// <summary>What the worker began for the command outside the sandbox and goes on without it, in words; null when there is nothing.</summary>
+    /// <summary>
+    /// Describes an operation that the worker started for the command outside the sandbox and that is still running. Null if there is none.
+    /// </summary>
     internal string? GoesOn { get; init; }
 }
 
-/// <summary>A process tree in its sandbox: bwrap's outer process, the first process inside (whose end ends all others), their pipes.</summary>
+/// <summary>
+/// A process tree in a sandbox: bwrap's outer monitor process, the inner init process whose exit kills all others, and their pipes.
+/// </summary>
 internal sealed class SandboxedProcess : ICommandProcess
 {
     /// <summary>
-    /// How long a killed process, and its control group after it, may take to go. The kernel has killed all of them by then; ten seconds cover one
-    /// that is stuck in a device, and a machine that is busy.
+    /// How long to wait for killed processes to exit and their cgroup to empty. Ten seconds allows for a process that is stuck in a device
+    /// call and for a busy machine.
     /// </summary>
     internal static readonly TimeSpan EmptyLimit = TimeSpan.FromSeconds(10);
     private readonly ProcessWatch _monitor;
@@ -47,19 +52,19 @@ internal sealed class SandboxedProcess : ICommandProcess
         Completion = Watch();
     }
 
-    /// <summary>The command's standard input, if it is a pipe. To be closed by the caller.</summary>
+    /// <summary>The command's standard input, if it is a pipe. The caller must close it.</summary>
     public Stream? Input { get; }
 
-    /// <summary>What the tree writes to standard output. Ends when no process of the tree is left.</summary>
+    /// <summary>The process tree's standard output. The stream ends when all of its processes have exited.</summary>
     public Stream Output { get; }
 
-    /// <summary>What the tree (and bwrap, when it cannot make the sandbox) writes to standard error.</summary>
+    /// <summary>The process tree's standard error. It also carries bwrap's errors if the sandbox cannot be created.</summary>
     public Stream Error { get; }
 
-    /// <summary>Ends when the command has ended and its whole tree with it. The pipes may still hold output.</summary>
+    /// <summary>Completes when the command and its whole process tree have exited. The pipes may still hold unread output.</summary>
     public Task<SandboxExit> Completion { get; }
 
-    /// <summary>Number of the first process inside, as the host sees it; null when the sandbox was not made.</summary>
+    /// <summary>The PID of the sandbox's first process, as seen from outside the sandbox. Null if the sandbox was not created.</summary>
     internal int? HostPid => _init?.Pid;
 
     /// <inheritdoc/>
@@ -68,18 +73,21 @@ internal sealed class SandboxedProcess : ICommandProcess
     /// <inheritdoc/>
     public string? Problem => Doors.OfType<EgressProxy>().Select(proxy => proxy.Problem).FirstOrDefault(problem => problem is not null);
 
-    /// <summary>Whether it is no command but holds a connection: then nobody asks what it leaves.</summary>
+    /// <summary>Whether the process holds a connection instead of running a command. Leftover processes are not tracked in that case.</summary>
     internal bool HoldsConnection { get; init; }
 
-    /// <summary>What the worker serves the step: its network targets, the service manager. Closed when the tree has ended.</summary>
+    /// <summary>
+    /// The worker-side services for this sandbox, such as the egress proxy and the service broker. They are disposed when the tree exits.
+    /// </summary>
     internal List<IAsyncDisposable> Doors { get; } = [];
 
-    /// <summary>Null when the sandbox is in its control group with these limits, else what is wrong.</summary>
+    /// <summary>Verifies that the sandbox is in its cgroup with these limits. Returns an error message, or null on success.</summary>
     internal string? GroupProblem(SandboxLimits limits) =>
         _scope is null || HostPid is not { } pid ? "the process is not in a control group" : _scope.Problem(pid, limits);
 
     /// <summary>
-    /// Opens the gate: the command may run now. A tree that was killed meanwhile has none any more, and its <see cref="Completion"/> says so.
+    /// Releases the start barrier so that the command runs. If the tree was already killed, nothing runs and <see cref="Completion"/>
+    /// reports that.
     /// </summary>
     public void Release()
     {
@@ -102,10 +110,10 @@ internal sealed class SandboxedProcess : ICommandProcess
         _left.SetResult(watch is null ? [] : await watch.End());
     }
 
-    /// <summary>Kills the whole tree. Repeating it does no harm.</summary>
+    /// <summary>Kills the whole process tree. Idempotent.</summary>
     public void Kill()
     {
-        // The outer process first: alive, it would report the death of the inner one as the command's own exit code.
+        // Kill the monitor first. Otherwise it would report the init process's death as the command's exit code.
         _monitor.Kill();
         _init?.Kill();
     }
@@ -129,7 +137,8 @@ internal sealed class SandboxedProcess : ICommandProcess
         int? exit;
         try
         {
-            // Only bwrap's outer process holds the other end, so this ends with it whatever happens inside.
+            // Only bwrap's monitor holds the write end of the status pipe, so this read ends when the monitor exits, whatever happens in
+            // the sandbox.
             exit = await _status.ReadExit(CancellationToken.None);
         }
         catch (Exception error) when (error is IOException or System.Text.Json.JsonException)
@@ -137,9 +146,9 @@ internal sealed class SandboxedProcess : ICommandProcess
             exit = null;
         }
 
-        // Both waits are short: the outer process has ended or is about to, and its death kills the first process inside.
+        // These blocking waits are short: the monitor has exited or is about to, and its exit kills the init process.
         var gone = await Task.Run(ClearTree);
-        // The namespace's end has killed all that was in it; the group says so for certain, and kills what could ever be left.
+        // Destroying the PID namespace killed its processes. Removing the cgroup confirms that and kills any survivor.
         var isOutOfMemory = _scope is not null && _scope.HasKilledForMemory();
         var left = exit is null ? [] : await _left.Task;
         var ended = new SandboxExit(exit, (_scope is null || await _scope.Clear()) && gone, isOutOfMemory) { Left = left };
@@ -163,7 +172,7 @@ internal sealed class SandboxedProcess : ICommandProcess
 
     private static bool ClearTree(ProcessWatch init)
     {
-        // The parent-death signal has a gap before bwrap's inner process asks for it; the kill here has none.
+        // Kill init explicitly. The parent-death signal is missed if the monitor dies before init has requested it.
         init.Kill();
         var gone = init.WaitGone(EmptyLimit);
         init.Reap();

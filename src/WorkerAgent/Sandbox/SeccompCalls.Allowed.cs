@@ -3,7 +3,8 @@ namespace Cavra.Actors.WorkerAgent.Sandbox;
 internal static partial class SeccompCalls
 {
     /// <summary>
-    /// All that a step under a default-deny filter may call: what programs of an ordinary system need for files, memory, processes, time and sockets.
+    /// The system calls permitted under the default-deny filter: those that ordinary programs need for files, memory, processes, time and
+    /// sockets.
     /// </summary>
     internal static readonly Call[] Allowed =
     [

@@ -4,9 +4,9 @@ using Cavra.Actors.Policy.Sandbox;
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
 /// <summary>
-/// The system-call filter as a classic BPF program (<c>bwrap --seccomp</c>, the same table as OCI's <c>linux.seccomp</c>). Two kinds: a deny list,
-/// and for the strictest profile an allow list on top of it, where what is not named does not exist. A call in another architecture's numbering
-/// (32-bit, x32) kills the process, because the numbers would mean something else there.
+/// Builds the seccomp filter as a classic BPF program for <c>bwrap --seccomp</c> (the same table as OCI's <c>linux.seccomp</c>). Every
+/// profile uses a deny list. The strictest adds an allow list, under which unlisted calls fail with <c>ENOSYS</c>. A call in another ABI
+/// (32-bit or x32) kills the process, because its numbers have different meanings.
 /// </summary>
 internal static class SeccompFilter
 {
@@ -24,20 +24,21 @@ internal static class SeccompFilter
     private const uint PushTerminalInput = 0x5412;
     private const uint LinuxConsole = 0x541C;
 
-    // S_ISUID, S_ISGID: a file that carries its owner's rights would carry them on the host, too.
+    // `S_ISUID` and `S_ISGID`. A setuid or setgid file would keep its effect outside the sandbox.
     private const uint CarriesRights = 0x800 | 0x400;
 
-    // O_CREAT, __O_TMPFILE: only then is the mode read.
+    // `O_CREAT` and `__O_TMPFILE`. The kernel reads the mode argument only if one of these is set.
     private const uint MakesFile = 0x40 | 0x400000;
     private const uint CoreLimit = 4;
 
-    // AF_UNIX, AF_INET, AF_INET6, AF_NETLINK (ss and getaddrinfo need the last). AF_VSOCK above all is not held by a network namespace.
+    // `AF_UNIX`, `AF_INET`, `AF_INET6` and `AF_NETLINK` (needed by `ss` and `getaddrinfo`). `AF_VSOCK` in particular must stay blocked,
+    // because network namespaces do not isolate it.
     private static readonly uint[] SocketFamilies = [1, 2, 10, 16];
 
-    /// <summary>Whether the filter is known for the processor of this machine.</summary>
+    /// <summary>Whether the filter supports this machine's processor architecture.</summary>
     internal static bool IsSupported => RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.Arm64;
 
-    /// <summary>The program for this machine.</summary>
+    /// <summary>Builds the filter for this machine's architecture.</summary>
     internal static byte[] Build(SeccompKind kind) => Build(RuntimeInformation.ProcessArchitecture, kind);
 
     internal static byte[] Build(Architecture architecture, SeccompKind kind)
@@ -59,7 +60,7 @@ internal static class SeccompFilter
         return program.Encode();
     }
 
-    /// <summary>Calls that are decided by what they are given.</summary>
+    /// <summary>Adds the rules for system calls that are allowed or denied depending on their arguments.</summary>
     private static void AddArguments(BpfProgram program, Architecture architecture)
     {
         int Number(SeccompCalls.Call call) => call.Number(architecture);
@@ -76,15 +77,15 @@ internal static class SeccompFilter
                 block.Load(flags).IfNoBit(MakesFile, Allow).Load(mode).IfAnyBit(CarriesRights, ErrorPermission).Return(Allow)
             );
 
-        // The limit on core dumps stays at 1, which alone also stops dumps that go to a program of the host (core(5)); programs that want 0 hear that
-        // it is done.
+        // Keep the core dump limit at 1, the only value that also prevents piping dumps to a program outside the sandbox (core(5)).
+        // Attempts to change it appear to succeed but have no effect.
         program.When(Number(SeccompCalls.SetLimit), block => block.Load(0).IfEqual(CoreLimit, NothingDone).Return(Allow));
         program.When(Number(SeccompCalls.ProcessLimit), block =>
             block.Load(1).IfNotEqual(CoreLimit, Allow).Load(2).IfNotEqual(0, NothingDone).LoadHigh(2).IfNotEqual(0, NothingDone).Return(Allow)
         );
     }
 
-    /// <summary>The allowed numbers as ranges: a quarter of the comparisons that one by one would take.</summary>
+    /// <summary>Adds the allow list as ranges of system call numbers, which takes a quarter of the comparisons of checking each one.</summary>
     private static void AddRanges(BpfProgram program, Architecture architecture)
     {
         var numbers = SeccompCalls.Allowed.Select(call => call.Number(architecture)).Where(number => number >= 0).Distinct().Order().ToList();

@@ -2,14 +2,14 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox;
 
-/// <summary>Decides whether a host path that a step wants to write may be bound into its sandbox.</summary>
-/// <param name="privateFolders">Folders of this worker: neither they, nor anything in them, nor a folder that holds them.</param>
+/// <summary>Validates that a path on the machine may be mounted writable in a step's sandbox.</summary>
+/// <param name="privateFolders">The worker's private folders. These folders, their contents and their ancestors are all denied.</param>
 internal sealed class WritablePaths(IReadOnlyList<string> privateFolders)
 {
     private static readonly string[] Forbidden =
     [
         "/bin", "/boot", "/dev", "/etc", "/lib", "/lib32", "/lib64", "/libx32", "/proc", "/sbin", "/sys", "/usr",
-        // Where other programs take orders from: jobs, packages, containers, units.
+        // Locations that control other programs: job schedulers, package managers, container runtimes and systemd.
         "/run/cavra",
         "/run/cavra-sandbox",
         "/run/containerd",
@@ -28,16 +28,16 @@ internal sealed class WritablePaths(IReadOnlyList<string> privateFolders)
         "/var/lib/systemd",
     ];
 
-    // A folder that holds one of these would give it away with itself.
+    // These folders cannot be mounted as a whole, because they contain protected paths. Their subfolders may be allowed.
     private static readonly string[] NotWhole = ["/var", "/var/lib", "/home", "/root", "/run"];
 
-    // Where programs put their sockets: .NET's diagnostic ports among them, by which a process that may write there takes over this worker.
+    // Folders where programs create sockets. These include .NET diagnostic ports, which would let a step take over the worker.
     private static readonly string[] SocketFolders = ["/tmp", "/var/tmp", Path.TrimEndingDirectorySeparator(Path.GetTempPath())];
 
-    // Keys of people, wherever their home is.
+    // Folders that hold users' private keys. They are denied at any location.
     private static readonly string[] KeyFolders = [".aws", ".docker", ".gnupg", ".kube", ".ssh"];
 
-    /// <returns>Null when the path may be bound, else why not.</returns>
+    /// <summary>Returns the reason why the path may not be mounted, or null if it may.</summary>
     internal string? Refusal(string path)
     {
         if (path.Length is 0 or > 4096 || path[0] != '/' || path.Contains('\0', StringComparison.Ordinal))

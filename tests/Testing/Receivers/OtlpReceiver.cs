@@ -13,7 +13,6 @@ namespace Cavra.Actors.Testing.Receivers;
 /// <summary>A span as it arrived.</summary>
 public sealed record ReceivedSpan
 {
-#pragma warning disable CS1591 // The names of OTLP's trace.proto.
     public required string Service { get; init; }
     public required string TraceId { get; init; }
     public required string SpanId { get; init; }
@@ -26,7 +25,6 @@ public sealed record ReceivedSpan
 
     /// <summary>Trace and span of each link.</summary>
     public required IReadOnlyList<(string TraceId, string SpanId)> Links { get; init; }
-#pragma warning restore CS1591
 }
 
 /// <summary>Stands in for an OpenTelemetry collector: takes traces over OTLP/HTTP (protobuf) and keeps them.</summary>

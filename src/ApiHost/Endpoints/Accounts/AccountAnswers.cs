@@ -3,45 +3,45 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
-/// <summary>A new token. Its text is never shown again.</summary>
-/// <param name="Secret">What is sent as <c>Authorization: Bearer</c>.</param>
-/// <param name="Id">Its name among the account's tokens.</param>
-/// <param name="ExpiresAt">When it ends.</param>
-/// <param name="Account">The account afterwards.</param>
+/// <summary>A new token. The secret is shown only once.</summary>
+/// <param name="Secret">The value to send as <c>Authorization: Bearer</c>.</param>
+/// <param name="Id">The token's ID, unique within the account.</param>
+/// <param name="ExpiresAt">When the token expires.</param>
+/// <param name="Account">The updated service account.</param>
 internal sealed record NewTokenAnswer(string Secret, string Id, DateTimeOffset ExpiresAt, ServiceAccount Account)
 {
-    /// <summary>Leaves the token's text out.</summary>
+    /// <summary>Returns only the ID, so that the secret cannot leak into logs.</summary>
     public override string ToString() => Id;
 }
 
-/// <summary>Whether all agents are stopped, and why.</summary>
+/// <summary>Whether all AI agents are stopped, and why.</summary>
 internal sealed record AgentStopAnswer(bool Stopped, string? Reason, string? By, DateTimeOffset? At)
 {
-    /// <summary>The answer for a stop, or for none.</summary>
+    /// <summary>Creates the response for the active stop. Null means that AI agents are not stopped.</summary>
     public static AgentStopAnswer Of(AgentStop? stop) => new(stop is not null, stop?.Reason, stop?.By, stop?.At);
 }
 
-/// <summary>Who asks, and what a service account may do.</summary>
+/// <summary>The caller's identity and, for a service account, its limits.</summary>
 internal sealed record MeAnswer
 {
-    /// <summary>The name under which approvals, the audit log and runs know the caller.</summary>
+    /// <summary>The name that identifies the caller in approvals, runs and the audit log.</summary>
     public required string Subject { get; init; }
 
-    /// <summary>The tenant.</summary>
+    /// <summary>The caller's tenant.</summary>
     public required string Tenant { get; init; }
 
-    /// <summary>Roles and groups.</summary>
+    /// <summary>The caller's roles and groups.</summary>
     public required ImmutableArray<string> Roles { get; init; }
 
-    /// <summary>What the caller is.</summary>
+    /// <summary>The type of caller, such as a person, a service account or an AI agent.</summary>
     public required SessionSource Source { get; init; }
 
-    /// <summary>The person behind an account.</summary>
+    /// <summary>The person who is responsible for the service account.</summary>
     public string? Owner { get; init; }
 
-    /// <summary>When the token ends.</summary>
+    /// <summary>When the caller's token expires.</summary>
     public required DateTimeOffset ExpiresAt { get; init; }
 
-    /// <summary>The service account with its limits; null for a person.</summary>
+    /// <summary>The service account and its limits, or null if the caller is a person.</summary>
     public ServiceAccount? Account { get; init; }
 }

@@ -6,10 +6,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
-/// <summary>Reads accounts and tokens from a request's body.</summary>
+/// <summary>Parses the request bodies for service accounts and their tokens.</summary>
 internal static class AccountBody
 {
-    /// <summary>The account and the version that it replaces; what is wrong is noted in the body.</summary>
+    /// <summary>Reads a service account and the version that it replaces. Validation errors are added to <paramref name="body"/>.</summary>
     public static (ServiceAccount Account, long? Version) Read(string name, JsonBody body, Actor by, DateTimeOffset now)
     {
         var kind = body.OneOf<AccountKind>("kind", "The account type: 'account' for a script or service, or 'agent' for an AI agent", required: true);
@@ -40,7 +40,7 @@ internal static class AccountBody
         return (account, body.Version());
     }
 
-    /// <summary>When a new token is to end; what is wrong is noted in the body.</summary>
+    /// <summary>Reads the expiry time for a new token. Validation errors are added to <paramref name="body"/>.</summary>
     public static DateTimeOffset TokenEnd(JsonBody body, DateTimeOffset now)
     {
         var end = body.Moment("expires_at",

@@ -6,10 +6,11 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
-/// <summary><c>GET /api/v1/account-requests</c>: what programs and AI agents asked for, also what they were refused.</summary>
+/// <summary>
+/// Handles <c>GET /api/v1/account-requests</c>, which lists the requests of service accounts and AI agents, including denied requests.
+/// </summary>
 internal sealed class AccountRequestRoute(IAccountRequests requests)
 {
-    /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) => routes.Get("/api/v1/account-requests", List, new RouteDoc(
         "List requests made by service accounts and AI agents, newest first. A page can be short or empty even when more pages follow")
     {

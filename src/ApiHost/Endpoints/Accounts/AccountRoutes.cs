@@ -11,7 +11,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
-/// <summary>Service accounts (docs/guides/service-accounts.md): admins change them, and everybody who may read runs reads them.</summary>
+/// <summary>
+/// Endpoints for service accounts (docs/guides/service-accounts.md). Any caller with read access can view accounts; only admins can change
+/// them.
+/// </summary>
 internal sealed class AccountRoutes(
     IAccountStore store,
     IAccountDirectory directory,
@@ -22,7 +25,6 @@ internal sealed class AccountRoutes(
 {
     private static readonly BodyDoc Reason = new("AccountReason", static body => ReasonIn(body));
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         routes
@@ -95,7 +97,7 @@ internal sealed class AccountRoutes(
         });
     }
 
-    // From the store and not from memory: the last use of a token and the starts of the last day change with every request.
+    // Read from the store, not the cache: a token's last use and the count of starts in the past day change with every request.
     private async Task List(HttpContext context) =>
         await Paging.Answer(context, (await store.Load(Caller.Of(context).Actor.Tenant, context.RequestAborted)).Items.Values, a => a.Name);
 

@@ -10,14 +10,13 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
 /// <summary>
-/// The tokens of service accounts: made, replaced and revoked by admins. A token's text is in the answer that makes it and nowhere else.
+/// Admin endpoints that create, rotate and revoke service account tokens. A token's value appears only in the response that creates it.
 /// </summary>
 internal sealed class AccountTokenRoutes(AccountEditor editor, WallClock clock)
 {
     private const int LongestOverlap = 7 * 24 * 60;
     private const int DefaultOverlap = 60;
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/accounts/{id}/tokens").RequireAuthorization(AccessPolicies.Admin);

@@ -15,25 +15,29 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
-/// <summary>Decides what a service account that is limited to some environments may read. What has no known environment is hidden from it.</summary>
+/// <summary>
+/// Authorizes reads by service accounts that are limited to some environments. Resources with no known environment are hidden from such
+/// accounts.
+/// </summary>
 internal sealed class EnvironmentScope(AccountLimits accounts, ISessionReader sessions, IGrainFactory grains)
 {
     private static readonly ImmutableArray<TargetEnvironment> All = [.. Enum.GetValues<TargetEnvironment>()];
 
-    /// <summary>Returns the environments that the actor may read.</summary>
     public ImmutableArray<TargetEnvironment> GetEnvironments(Actor actor) =>
         ServiceAccount.NameOf(actor) is null ? All : [.. All.Where(environment => CanRead(actor, environment))];
 
-    /// <summary>Whether any environment is hidden from the actor.</summary>
+    /// <summary>Returns true if at least one environment is hidden from the actor.</summary>
     public bool IsLimited(Actor actor) => GetEnvironments(actor).Length < All.Length;
 
-    /// <summary>Whether the actor may read an environment.</summary>
     public bool CanRead(Actor actor, TargetEnvironment environment) => accounts.Sees(actor, environment);
 
-    /// <summary>Whether a worker serves one of the actor's environments.</summary>
+    /// <summary>Returns true if the actor is unrestricted or the worker serves one of the actor's environments.</summary>
     public bool CanRead(Actor actor, WorkerView worker) => !IsLimited(actor) || worker.Environments.Any(environment => CanRead(actor, environment));
 
-    /// <summary>Whether the actor may read every run that a profile starts; without a profile, the runbook's environments decide.</summary>
+    /// <summary>
+    /// Returns true if the actor may read every session started with this profile. If the profile is null, the actor needs access to all of
+    /// the runbook's environments.
+    /// </summary>
     public async Task<bool> CanReadAsync(Actor actor, EnvironmentProfile? profile, string? runbookId)
     {
         if (!IsLimited(actor)) return true;
@@ -43,7 +47,10 @@ internal sealed class EnvironmentScope(AccountLimits accounts, ISessionReader se
             && names.All(name => WireNames<TargetEnvironment>.TryParse(name!.GetValue<string>(), out var environment) && CanRead(actor, environment));
     }
 
-    /// <summary>Whether all rules of a hook stay in the actor's environments: its deliveries mix the alerts of all rules.</summary>
+    /// <summary>
+    /// Returns true if every rule of the hook targets the actor's environments. All rules must qualify because a delivery mixes the alerts
+    /// of all rules.
+    /// </summary>
     public async Task<bool> CanReadAsync(Actor actor, Hook hook)
     {
         if (!IsLimited(actor)) return true;
@@ -56,7 +63,7 @@ internal sealed class EnvironmentScope(AccountLimits accounts, ISessionReader se
         return !hook.Rules.IsEmpty;
     }
 
-    /// <summary>Returns the items whose run the caller may read.</summary>
+    /// <summary>Returns the items that belong to sessions that the caller may read.</summary>
     public async Task<ImmutableArray<T>> FilterByRunAsync<T>(HttpContext context, ImmutableArray<T> items, Func<T, SessionId> getRun)
     {
         if (!IsLimited(Caller.Of(context).Actor)) return items;
@@ -69,13 +76,16 @@ internal sealed class EnvironmentScope(AccountLimits accounts, ISessionReader se
         return [.. items.Where(item => readable.Contains(getRun(item)))];
     }
 
-    /// <summary>Hides the reason and the review notes of a break-glass, unless it belongs to a run that the caller may read.</summary>
+    /// <summary>
+    /// Hides a break-glass request's reason and review notes from an environment-limited caller, unless the request belongs to a session
+    /// that the caller may read.
+    /// </summary>
     public async Task<BreakGlassItem> RestrictAsync(HttpContext context, BreakGlassItem item) =>
         !IsLimited(Caller.Of(context).Actor) || (item.SessionId is { } run && await CanReadRunAsync(context, run))
             ? item
             : item with { Reason = RestrictedViews.Hidden, Notes = null };
 
-    /// <summary>Answers 403 and returns true if the caller may not read the environment.</summary>
+    /// <summary>Writes a 403 response and returns true if the caller may not read the environment.</summary>
     public async Task<bool> RefuseAsync(HttpContext context, TargetEnvironment environment)
     {
         if (accounts.Scope(Caller.Of(context).Actor, null, environment) is not { } refusal) return false;
@@ -83,7 +93,7 @@ internal sealed class EnvironmentScope(AccountLimits accounts, ISessionReader se
         return true;
     }
 
-    /// <summary>Answers 403 for something that is not confined to the caller's environments.</summary>
+    /// <summary>Writes a 403 response for a resource that is not confined to the caller's environments.</summary>
     public Task WriteRefusalAsync(HttpContext context, string subject)
     {
         var allowed = string.Join(", ", GetEnvironments(Caller.Of(context).Actor).Select(environment => environment.WireName()));

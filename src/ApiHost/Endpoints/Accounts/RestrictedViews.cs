@@ -5,15 +5,14 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
 
 /// <summary>
-/// List entries as an account sees them outside its environments: identity and state, without commands, output or free text. Each entry is built
-/// from an allow-list, so a new field is hidden by default.
+/// Redacts list entries that are outside a service account's environments. The result keeps identity and state but omits commands, output
+/// and free text. Fields are copied from an allow-list, so a new field is hidden by default.
 /// </summary>
 internal static class RestrictedViews
 {
-    /// <summary>Replaces text in a field that clients expect to have a value.</summary>
+    /// <summary>Placeholder for redacted text in fields that clients expect to have a value.</summary>
     public const string Hidden = "(hidden)";
 
-    /// <summary>A run.</summary>
     public static SessionView Of(SessionView run) => new()
     {
         SessionId = run.SessionId,
@@ -47,7 +46,6 @@ internal static class RestrictedViews
         StoppedBy = run.StoppedBy,
     };
 
-    /// <summary>An approval.</summary>
     public static ApprovalItem Of(ApprovalItem approval) => new()
     {
         ApprovalId = approval.ApprovalId,
@@ -72,7 +70,9 @@ internal static class RestrictedViews
         Origin = Of(approval.Origin),
     };
 
-    /// <summary>A step in a host's history. The name of a typed command's step is the command.</summary>
+    /// <summary>
+    /// Redacts a step in a host's history. The step name is hidden because, for an ad hoc command, the name is the command itself.
+    /// </summary>
     public static HostStep Of(HostStep step) => new()
     {
         SessionId = step.SessionId,

@@ -12,12 +12,13 @@ using Cavra.Actors.Subjects;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Approvals;
 
-/// <summary><c>GET /api/v1/approvals</c>: what waits for a decision, by time left, and whether the caller may give it.</summary>
+/// <summary>
+/// Handles <c>GET /api/v1/approvals</c>. Lists approvals by time until expiry and reports whether the caller may vote on each.
+/// </summary>
 internal sealed class Inbox(IApprovalReader reader, ISubjectDirectory directory, VoteAuthorizer votes, AccountLimits accounts, TimeProvider time)
 {
     private const int MostHosts = 20;
 
-    /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) => routes
         .MapGroup("/api/v1/approvals")
         .RequireAuthorization(AccessPolicies.Read)
@@ -54,8 +55,8 @@ internal sealed class Inbox(IApprovalReader reader, ISubjectDirectory directory,
     }
 
     /// <summary>
-    /// A step on a thousand hosts would send each name twice at every question: as a host, and as the target that it locks. Steps that are repeated
-    /// for other hosts would send their commands as often.
+    /// Limits the hosts listed per step to keep the response small. Otherwise, every poll would return each host name twice (as a host and
+    /// as a lock target), and repeated steps would return their commands once per repetition.
     /// </summary>
     private static ApprovalItem WithFirstHosts(ApprovalItem item) => Once(item) with
     {

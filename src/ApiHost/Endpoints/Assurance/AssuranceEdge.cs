@@ -11,40 +11,44 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
-/// <summary>A request that changes something, screened.</summary>
-/// <param name="Id">The id in its path.</param>
-/// <param name="Mark">Its idempotency key, if it has one.</param>
+/// <summary>A mutating assurance request whose body has been screened for secrets.</summary>
+/// <param name="Id">The ID in the request path.</param>
+/// <param name="Mark">The request's idempotency key, or null if it has none.</param>
 internal sealed record AssuranceAsk(PublicFields Fields, Actor Actor, string Id, string TraceId, IdempotencyMark? Mark)
 {
-    /// <summary>An id for what the request makes; the same in its repeats.</summary>
+    /// <summary>Returns an ID for a resource that the request creates. Retries with the same idempotency key get the same ID.</summary>
     public string NewId(string prefix) => DerivedId.For(prefix, Actor.Tenant, Mark);
 
-    /// <summary>Who asks, with the name that documents are signed by.</summary>
+    /// <summary>Creates a request that holds the actor, the trace ID and the author name to record in generated documents.</summary>
     public AssuranceRequest Request() =>
         new(Actor, Fields.Label("generated_by", "The name recorded as the document's author (default: console)", "console"), TraceId);
 }
 
-/// <summary>Reads all fields of a request; what it answers acts.</summary>
+/// <summary>Reads all fields of a request and returns a function that executes the request.</summary>
 internal delegate Func<Task<AssuranceReply>> AssuranceReader(AssuranceAsk ask);
 
 /// <summary>
-/// The edge of the assurance contract, whose conventions differ from the API's: errors are <c>{"code", "detail"}</c>, everything that comes in is
-/// screened for secrets, and viewers are not told where connectors are.
+/// Implements the HTTP conventions of the assurance API, which differ from the rest of the API. Errors have the form
+/// <c>{"code", "detail"}</c>, all input is screened for secrets, and connector addresses are hidden from viewers.
 /// </summary>
 internal sealed class AssuranceEdge(IdempotentRequests requests)
 {
     private const string ReplayedHeader = "Idempotent-Replayed";
 
-    /// <summary>Maps a change: what reads its body also says which fields that has.</summary>
+    /// <summary>
+    /// Maps an idempotent POST endpoint. The OpenAPI body schema is derived from the fields that <paramref name="read"/> reads.
+    /// </summary>
     public IEndpointConventionBuilder Post(IEndpointRouteBuilder routes, string pattern, string body, AssuranceReader read, RouteDoc doc) =>
         routes.Post(pattern, context => Act(context, read), doc with { PlainErrors = true, Idempotent = true, Body = Body(body, read) });
 
-    /// <summary>The fields that a change has.</summary>
+    /// <summary>Builds the OpenAPI body description by recording the fields that <paramref name="read"/> reads.</summary>
     public static BodyDoc Body(string name, AssuranceReader read) =>
         new(name, () => PublicFields.Shape(fields => read(new(fields, Actor.System(new("nobody")), "id", "", null))));
 
-    /// <summary>Reads a body, screens it, and answers what comes of it, or 400, 404, 422.</summary>
-    /// <param name="read">Reads all fields; what it answers acts, once none is left that is not known.</param>
+    /// <summary>
+    /// Reads the body, screens it for secrets, executes the request, and writes the result or an error response (400, 404 or 422).
+    /// </summary>
+    /// <param name="read">Reads all fields. The function that it returns runs only if the body has no unknown fields.</param>
     public async Task Act(HttpContext context, AssuranceReader read)
     {
         var actor = Caller.ActorOf(context);
@@ -69,7 +73,10 @@ internal sealed class AssuranceEdge(IdempotentRequests requests)
         }
     }
 
-    /// <summary>Answers a document, or 400 for a wrong query and 404 when there is none.</summary>
+    /// <summary>
+    /// Writes the JSON document that <paramref name="read"/> returns. Responds with 400 for an invalid query and 404 if the document is
+    /// null.
+    /// </summary>
     public static async Task Read(HttpContext context, Func<AssuranceQuery, TenantId, Task<string?>> read)
     {
         try
@@ -88,7 +95,10 @@ internal sealed class AssuranceEdge(IdempotentRequests requests)
         }
     }
 
-    /// <summary>A document as the caller may see it. Everybody but viewers has to do with connectors.</summary>
+    /// <summary>
+    /// Hides connector addresses in the document if the caller is only a viewer. All other roles work with connectors and see the
+    /// addresses.
+    /// </summary>
     private static string Shown(HttpContext context, string json)
     {
         if (Caller.Of(context).Actor.Roles.Any(r => r != Roles.Viewer && Roles.All.Contains(r))) return json;
@@ -97,17 +107,17 @@ internal sealed class AssuranceEdge(IdempotentRequests requests)
         return AssuranceJson.Text(document);
     }
 
-    /// <summary>The body as an object; null when 413, 415 or 422 was answered.</summary>
+    /// <summary>Reads the body as a JSON object. Returns null after writing a 413, 415 or 422 response.</summary>
     public static ValueTask<JsonBody?> Body(HttpContext context, bool optional) =>
         RequestBody.Object(context, optional, static (context, code, detail) =>
             Detail(context, code == ApiError.MalformedBody ? StatusCodes.Status422UnprocessableEntity : code.Status, code, detail)
         );
 
-    /// <summary>400 for a request that breaks the contract.</summary>
+    /// <summary>Writes a 400 response for a request that violates the assurance contract.</summary>
     public static Task Wrong(HttpContext context, ContractViolationException violation) =>
         Detail(context, StatusCodes.Status400BadRequest, ApiError.ValidationFailed, violation.Message);
 
-    /// <summary>An error of this contract: its text, and the stable code that the other routes would answer with.</summary>
+    /// <summary>Writes an error in the assurance API's format, with the same stable error code that the other endpoints use.</summary>
     private static Task Detail(HttpContext context, int status, ApiError code, string text) => Http.Answer.Json(context, status, json =>
     {
         json.WriteStartObject();
@@ -116,7 +126,7 @@ internal sealed class AssuranceEdge(IdempotentRequests requests)
         json.WriteEndObject();
     });
 
-    /// <summary>The id in the path; one that cannot be any is that of nothing.</summary>
+    /// <summary>Returns the ID in the request path. An invalid ID becomes an empty string, which matches no resource.</summary>
     public static string Id(HttpContext context) =>
         context.Request.RouteValues["id"] is string { Length: <= PublicFields.MaxLabel } id && !id.Any(char.IsControl) ? id : "";
 

@@ -2,7 +2,6 @@ using Cavra.Actors.ApiHost.Http;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
-/// <summary>Registers and maps the endpoints for assurance.</summary>
 internal static class AssuranceEndpoints
 {
     public static IServiceCollection AddAssuranceEndpoints(this IServiceCollection services) => services.AddSingleton<AssuranceEdge>();

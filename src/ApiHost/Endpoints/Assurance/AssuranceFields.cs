@@ -2,13 +2,13 @@ using Cavra.Actors.Assurance;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
-/// <summary>Fields that several calls of the assurance contract share: how they are read.</summary>
+/// <summary>Reads the request fields that several assurance endpoints share.</summary>
 internal static class AssuranceFields
 {
     private const int MaxNotes = 2000;
 
-    /// <summary>Reads how hard and to whom to deliver.</summary>
-    /// <param name="name">The field that names providers: one, several with commas, or all.</param>
+    /// <summary>Reads the providers, retry count and timeout for a delivery.</summary>
+    /// <param name="name">The field that lists the providers: one name, comma-separated names, or <c>all</c>.</param>
     public static DeliveryOrder Order(PublicFields fields, string name = "provider") => new(
         Providers(fields, name),
         fields.Integer("retries", "Number of retries after the first attempt (default: 2)", 2, 0, 10),
@@ -17,8 +17,8 @@ internal static class AssuranceFields
                 "Timeout for each attempt, in seconds (default: 10). The total for all attempts is limited to 20 seconds", 10, 0.01, 60)));
 
     /// <summary>Reads an acknowledgement.</summary>
-    /// <param name="about">What it is about; null to read <c>schedule_id</c>.</param>
-    /// <param name="shared">Fields that a list of acknowledgements shares; null without one.</param>
+    /// <param name="about">The ID of the acknowledged item, or null to read it from <c>schedule_id</c>.</param>
+    /// <param name="shared">The fields shared by all entries of a bulk request, or null for a single acknowledgement.</param>
     public static Acknowledge Acknowledge(
         PublicFields fields,
         string id,
@@ -41,7 +41,6 @@ internal static class AssuranceFields
             fields.LabelOrNull("audit_id", "Limit the retry plan to deliveries of this audit package")
         );
 
-    /// <summary>Reads when failed deliveries are tried again.</summary>
     public static RetryPolicy Policy(PublicFields fields)
     {
         var policy = fields.Object("retry_policy", "The retry policy for failed deliveries");
@@ -52,7 +51,7 @@ internal static class AssuranceFields
         );
     }
 
-    /// <summary>Reads which routes an audit package holds.</summary>
+    /// <summary>Reads the filter that selects which notification routes an audit package includes.</summary>
     public static AuditFilter Filter(PublicFields fields) =>
         new(
             fields.LabelOrNull("schedule_id", "Include only notification routes for this schedule"),

@@ -4,32 +4,34 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
-/// <summary>Query parameters of the assurance API; a wrong one throws <see cref="ContractViolationException"/>. An empty one is none.</summary>
+/// <summary>
+/// Reads query parameters of the assurance API. An invalid parameter throws <see cref="ContractViolationException"/>. An empty parameter is
+/// treated as absent.
+/// </summary>
 internal sealed class AssuranceQuery(HttpContext context) : TextFieldReader(NumberStyles.AllowLeadingSign)
 {
-    /// <summary>Items on a page, 1 to 500.</summary>
+    /// <summary>The page size, from 1 to 500.</summary>
     public int Limit => Number("limit", 50, 1, 500);
 
-    /// <summary>Items before the page.</summary>
+    /// <summary>The number of items to skip.</summary>
     public int Offset => Number("offset", 0, 0, 10_000_000);
 
-    /// <summary>An integer.</summary>
     public int Number(string name, int absent, int min, int max) => (int?)ReadInteger(name, min, max) ?? absent;
 
-    /// <summary>A boolean, in whatever case.</summary>
+    /// <summary>Reads a boolean parameter, ignoring case. Returns null if the parameter is absent.</summary>
     public bool? Flag(string name) => ReadBoolean(name);
 
-    /// <summary>A provider or a state, as the contract compares them.</summary>
+    /// <summary>Reads a provider or state name, normalized for comparison. Returns null if the parameter is absent.</summary>
     public string? Word(string name) => Text(name) is { } text ? PublicFields.Word(text) : null;
 
-    /// <summary>Throws for a parameter that nobody has asked for. Called when all are read.</summary>
+    /// <summary>Throws if the query has a parameter that was not read. Call this after reading all parameters.</summary>
     public void RequireKnown()
     {
         if (Query.Unknown(context.Request, KnownNames).FirstOrDefault() is (not null and var name, var problem))
             Fail(name, problem);
     }
 
-    /// <summary>Filters by columns, of those that were given.</summary>
+    /// <summary>Builds a dictionary of column filters, omitting filters whose value is null.</summary>
     public static ImmutableSortedDictionary<string, string> Fields(params ReadOnlySpan<(string Name, string? Value)> filters)
     {
         var fields = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);

@@ -6,15 +6,13 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
-/// <summary>Audit packages, their delivery, retries and the retry worker.</summary>
+/// <summary>Endpoints that export and deliver audit packages, plan retries of failed deliveries and run the retry worker.</summary>
 internal sealed class AuditDeliveryRoutes(IGrainFactory grains, IAssuranceReader reader, AssuranceEdge edge, TimeProvider time)
 {
-    /// <summary>Where the calls about audit deliveries begin.</summary>
     public const string Base = DrillRoutes.Base + "/acknowledgements/audit-delivery";
 
     private const string DryText = "Report the planned actions without performing them (default: true, unless execute is true)";
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         edge.Post(routes, DrillRoutes.Base + "/acknowledgements/audit-package", "AuditPackageRequest", Export, new(

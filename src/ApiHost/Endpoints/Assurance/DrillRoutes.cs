@@ -6,17 +6,18 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
-/// <summary>Rollback drills: schedules, notifications, their acknowledgements, and all evidence as a list and a dashboard.</summary>
+/// <summary>
+/// Endpoints for rollback drill schedules, notifications and acknowledgements, and for the list and dashboard of all assurance evidence.
+/// </summary>
 internal sealed class DrillRoutes(IGrainFactory grains, IAssuranceReader reader, AssuranceEdge edge, TimeProvider time)
 {
-    /// <summary>Where part B begins.</summary>
+    /// <summary>The path prefix of the rollback drill endpoints (part B of the assurance contract).</summary>
     public const string Base = "/runtime/go-pilot/rollback-drill-notifications";
 
     private const int AcknowledgementMinutes = 60;
     private const string ScheduleExample =
         """{"title":"Payments rollback","owner":"payments","environment":"production","cadence":"monthly","next_drill_at":"2026-01-31T12:00:00Z","providers":["slack","pagerduty"]}""";
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup(Base).RequireAuthorization(AccessPolicies.Read);
@@ -92,7 +93,7 @@ internal sealed class DrillRoutes(IGrainFactory grains, IAssuranceReader reader,
         }).RequireAuthorization(AccessPolicies.Operator);
     }
 
-    /// <summary>The parameters of every list.</summary>
+    /// <summary>The paging parameters that all assurance list endpoints accept.</summary>
     public static readonly ImmutableArray<Field> Paged =
     [
         new("limit", "Page size, from 1 to 500 (default: 50)", Schema: Field.Integer),

@@ -11,7 +11,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
-/// <summary>Accepted worker handoffs: the private side of <c>/saas/operating-automation/worker-handoff</c>.</summary>
+/// <summary>
+/// Endpoints that accept, list and end worker handoffs. They are the authenticated counterpart of the public
+/// <c>/saas/operating-automation/worker-handoff</c> endpoint.
+/// </summary>
 internal sealed class HandoffRoutes(IGrainFactory grains, IAssuranceReader reader, IdempotentRequests requests)
 {
     private const string Example =
@@ -22,11 +25,10 @@ internal sealed class HandoffRoutes(IGrainFactory grains, IAssuranceReader reade
         "evidence":{"runbook_id":"rb-check-billing-monitoring","runbook_version":1,"worker_id":"local-1"}}]}
         """;
 
-    /// <summary>How often checks run by the words that operating automation has for it.</summary>
+    /// <summary>The check interval in minutes for each <c>automation_cadence</c> value.</summary>
     private static readonly ImmutableDictionary<string, int> Cadences =
         new Dictionary<string, int> { ["hourly"] = 60, ["daily"] = 1440, ["weekly"] = 10_080 }.ToImmutableDictionary();
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/handoffs").RequireAuthorization(AccessPolicies.Read);
@@ -81,7 +83,7 @@ internal sealed class HandoffRoutes(IGrainFactory grains, IAssuranceReader reade
             return;
         }
 
-        // The rows name them; how their checks are, the grains know.
+        // The stored rows supply the handoff IDs. The current status of the checks comes from the grains.
         var views = await Task.WhenAll(page.Items.Select(row => Handoff(tenant, JsonNode.Parse(row)!["handoff_id"]!.GetValue<string>()).View()));
         var answer = new JsonObject { ["items"] = new JsonArray([.. views.Select(v => JsonNode.Parse(v.Json!))]), ["next_cursor"] = page.NextCursor };
         await Answer.Bytes(context, StatusCodes.Status200OK, "application/json", Encoding.UTF8.GetBytes(AssuranceJson.Text(answer)));
@@ -102,7 +104,7 @@ internal sealed class HandoffRoutes(IGrainFactory grains, IAssuranceReader reade
         using var body = await RequestBody.Object(context);
         if (body is null) return;
         var key = IdempotencyKey.Read(context, body);
-        // The contract's reader knows the fields.
+        // Mark all fields as known here. The SaaS contract parser rejects unknown fields later.
         foreach (var field in body.Root.EnumerateObject()) body.Know(field.Name);
         if (!await body.IsGood(context)) return;
         if (Read(body, actor.Tenant, out var problem) is not { } handoff)

@@ -5,10 +5,9 @@ using Cavra.Actors.Assurance;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
-/// <summary>The public-safe SaaS contract: open, and without any effect.</summary>
+/// <summary>Endpoints of the public SaaS contract. They require no authentication and have no side effects.</summary>
 internal static class SaasRoutes
 {
-    /// <summary>Maps the routes.</summary>
     public static void Map(IEndpointRouteBuilder routes)
     {
         var open = routes.MapGroup("/saas").AllowAnonymous();
@@ -41,7 +40,7 @@ internal static class SaasRoutes
         );
     }
 
-    /// <summary>A request in any of its forms.</summary>
+    /// <summary>Builds the OpenAPI body description of a SaaS request, covering both the plain and the wrapped forms.</summary>
     public static BodyDoc Body(string name, Action<PublicFields> read) => new(name, () => SaasRequest.Shape(read));
 
     private static async Task Pair(HttpContext context, Func<JsonElement, PublicFields> read, Func<PublicFields, JsonObject> make)

@@ -7,7 +7,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
 
-/// <summary>The retry worker's health and alerts about it.</summary>
+/// <summary>Endpoints that report the retry worker's health and that send, list and acknowledge health alerts.</summary>
 internal sealed class WorkerHealthRoutes(IGrainFactory grains, IAssuranceReader reader, AssuranceEdge edge, TimeProvider time)
 {
     private const int MostMinutes = 525_600;
@@ -20,7 +20,6 @@ internal sealed class WorkerHealthRoutes(IGrainFactory grains, IAssuranceReader 
         AssuranceNames.Delivery,
     ];
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         Field[] thresholds =

@@ -2,7 +2,6 @@ using Cavra.Actors.ApiHost.Http;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Audit;
 
-/// <summary>Maps the endpoints for the audit log.</summary>
 internal static class AuditEndpoints
 {
     public static void MapAuditEndpoints(this IEndpointRouteBuilder routes) => routes.Activate<AuditRoutes>().Map(routes);

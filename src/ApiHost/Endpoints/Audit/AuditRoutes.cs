@@ -5,7 +5,7 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Audit;
 
-/// <summary><c>GET /api/v1/audit</c>: who did what, newest first, for auditors; also as a table.</summary>
+/// <summary>Handles <c>GET /api/v1/audit</c>. Lets auditors search the audit log, newest first, and export it as CSV.</summary>
 internal sealed class AuditRoutes(IAuditSearch log)
 {
     private static readonly ImmutableArray<Field> Filters =
@@ -19,7 +19,6 @@ internal sealed class AuditRoutes(IAuditSearch log)
         new("until", "Include only entries before this time"),
     ];
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/audit").RequireAuthorization(AccessPolicies.Auditor);

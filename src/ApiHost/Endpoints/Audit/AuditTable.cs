@@ -5,15 +5,17 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Audit;
 
-/// <summary>Writes the audit log as a table, page by page: nothing is held whole.</summary>
+/// <summary>Streams the audit log as CSV, one page at a time, so that the full export is never held in memory.</summary>
 internal static class AuditTable
 {
-    /// <summary>Most entries of one table, which is about what a spreadsheet takes.</summary>
+    /// <summary>The maximum number of entries per export, which is close to the row limit of a spreadsheet.</summary>
     public const int MostRows = 1_000_000;
 
     private const int PageRows = 1000;
 
-    /// <summary>Answers with every entry that passes the filter. One that was cut off says so in its last row.</summary>
+    /// <summary>
+    /// Writes every entry that matches the filter to the response. If the export is truncated, the last row reports the truncation.
+    /// </summary>
     public static async Task Write(HttpContext context, IAuditSearch log, AuditFilter filter)
     {
         var (tenant, rows, cursor) = (Caller.Of(context).Actor.Tenant, 0, (string?)null);
@@ -37,7 +39,7 @@ internal static class AuditTable
         }
         catch (StoreUnavailableException) when (context.Response.HasStarted)
         {
-            // Rows have left already: the client must not take what it has for the whole table.
+            // Some rows were already sent. Abort the connection so that the client does not mistake a partial export for a complete one.
             context.Abort();
         }
     }

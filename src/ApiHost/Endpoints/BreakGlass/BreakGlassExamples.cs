@@ -3,7 +3,7 @@ using Cavra.Actors.BreakGlass;
 
 namespace Cavra.Actors.ApiHost.Endpoints.BreakGlass;
 
-/// <summary>Example responses for the OpenAPI document, which follow one request through its states.</summary>
+/// <summary>Example responses for the OpenAPI document. They show one break-glass request in each of its states.</summary>
 internal static class BreakGlassExamples
 {
     private static readonly DateTimeOffset Start = new(2026, 1, 31, 12, 0, 0, TimeSpan.Zero);

@@ -11,13 +11,14 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.BreakGlass;
 
-/// <summary>Break-glass: two admins open it, an auditor closes it.</summary>
+/// <summary>
+/// Endpoints for break-glass access. One admin requests it, a second admin confirms it, and an auditor reviews and closes it.
+/// </summary>
 internal sealed class BreakGlassRoutes(
     IGrainFactory grains, IBreakGlassReader reader, IdempotentRequests requests, EnvironmentScope scope, TimeProvider time)
 {
     private const int MaxReason = 2000;
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/break-glass").RequireAuthorization(AccessPolicies.Read);
@@ -150,7 +151,10 @@ internal sealed class BreakGlassRoutes(
         });
     }
 
-    /// <summary>The id that the key stands for: of the request that was stored without its mark, or a new one.</summary>
+    /// <summary>
+    /// Derives the break-glass ID from the idempotency key. Returns the ID of a recent request that was stored without its idempotency
+    /// record, or otherwise an unused ID.
+    /// </summary>
     private async Task<string> NewId(TenantId tenant, IdempotencyMark? mark)
     {
         for (var use = 0; ; use++)

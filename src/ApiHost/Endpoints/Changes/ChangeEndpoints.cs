@@ -2,7 +2,6 @@ using Cavra.Actors.ApiHost.Http;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Changes;
 
-/// <summary>Registers and maps the endpoints for change notifications.</summary>
 internal static class ChangeEndpoints
 {
     public static IServiceCollection AddChangeEndpoints(this IServiceCollection services) => services

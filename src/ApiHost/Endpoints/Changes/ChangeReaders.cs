@@ -6,15 +6,16 @@ using Cavra.Actors.Streams;
 namespace Cavra.Actors.ApiHost.Endpoints.Changes;
 
 /// <summary>
-/// The readers of changes on this host. It subscribes to their tenants' streams, and every five seconds compares what they received with the
-/// database: a lost message delays a change but never hides it.
+/// Delivers tenant changes to the readers connected to this server. It subscribes to each tenant's stream and reconciles with the database
+/// every five seconds, so a lost message can delay a change but never drop it.
 /// </summary>
 internal sealed partial class ChangeReaders : BackgroundService
 {
-    // How long before a row is seen it may have been dated: a commit waits so long for the database at most.
+    // Queries look back this far because a row's timestamp can precede its commit. This is the maximum time that a commit waits for the
+    // database.
     private static readonly TimeSpan Overlap = TimeSpan.FromSeconds(15);
 
-    // Workers of several tenants belong to none; who reads any tenant follows them too.
+    // Workers shared by several tenants publish their changes under this ID. Readers of every tenant also receive those changes.
     private static readonly TenantId Shared = new("system");
     private static readonly TimeSpan CheckEvery = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SubscribeTimeout = TimeSpan.FromSeconds(2);
@@ -33,7 +34,7 @@ internal sealed partial class ChangeReaders : BackgroundService
         _subscriptions = new(subscriber, cluster, format, Deliver, logger);
     }
 
-    /// <summary>Begins to read a tenant's changes. Dispose the lease to end.</summary>
+    /// <summary>Subscribes to a tenant's changes. Dispose the returned lease to unsubscribe.</summary>
     public async Task<Lease> JoinAsync(TenantId tenant)
     {
         var pending = new PendingChanges();
@@ -74,7 +75,7 @@ internal sealed partial class ChangeReaders : BackgroundService
             KeyValuePair<TenantId, TenantReaders>[] tenants;
             lock (_gate) tenants = [.. _tenants];
             if (tenants.Length == 0) continue;
-            // Not waited for: a silo that does not answer must not keep the database from telling.
+            // Not awaited: an unresponsive silo must not block reconciliation with the database.
             foreach (var tenant in tenants.Select(t => t.Key).Append(Shared)) _ = _subscriptions.SubscribeAsync(tenant);
             foreach (var (tenant, readers) in tenants) await Compare(tenant, readers, stoppingToken);
         }
@@ -99,7 +100,7 @@ internal sealed partial class ChangeReaders : BackgroundService
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
-            // The next comparison begins where this one would have.
+            // No change is lost: the next reconciliation starts from the same timestamp.
             CompareFailed(tenant.Value, e.Message);
         }
     }
@@ -118,13 +119,13 @@ internal sealed partial class ChangeReaders : BackgroundService
     [LoggerMessage(5204, LogLevel.Warning, "Tenant {TenantId}: failed to reconcile the change stream with the database: {Reason}")]
     private partial void CompareFailed(string tenantId, string reason);
 
-    /// <summary>A reader's place.</summary>
+    /// <summary>One reader's subscription to a tenant's changes.</summary>
     internal sealed class Lease(ChangeReaders owner, TenantId tenant, TenantReaders readers, PendingChanges pending) : IDisposable
     {
-        /// <summary>What it has not taken yet.</summary>
+        /// <summary>The changes that have not been sent to the reader yet.</summary>
         public PendingChanges Pending { get; } = pending;
 
-        /// <summary>Adds what changed since a time; false when that is too much to say one by one.</summary>
+        /// <summary>Queues the changes made since the given time. Returns false if there are too many to list individually.</summary>
         public async Task<bool> Resume(DateTimeOffset since, CancellationToken cancellationToken)
         {
             var missed = await owner.Since(tenant, since, cancellationToken);

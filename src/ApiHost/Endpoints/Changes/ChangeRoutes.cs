@@ -10,20 +10,18 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Changes;
 
-/// <summary><c>GET /api/v1/events</c>: what changed in the tenant, as server-sent events.</summary>
+/// <summary>Handles <c>GET /api/v1/events</c>, which streams the tenant's changes as server-sent events.</summary>
 internal sealed class ChangeRoutes(
     ChangeReaders readers, TokenValidator tokens, IAuthorizationService authorization, EnvironmentScope scope, TimeProvider time,
     IHostApplicationLifetime lifetime)
 {
-    /// <summary>Type of the answer.</summary>
     public const string MediaType = "text/event-stream";
 
-    /// <summary>Streams that one subject may have open on a host.</summary>
+    /// <summary>The maximum number of streams that one subject can have open on each server.</summary>
     public const int MostOfSubject = 100;
 
     private readonly Dictionary<(TenantId, string), int> _open = [];
 
-    /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) => routes.MapGroup("/api/v1/events").RequireAuthorization(AccessPolicies.Read).Get(
         "",
         Stream,
@@ -59,7 +57,7 @@ internal sealed class ChangeRoutes(
             using var lease = await readers.JoinAsync(caller.Actor.Tenant);
             using var watch = tokens.Watch(caller);
             using var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping, watch.Refused);
-            // Read before the answer begins, so that a database that is away is a 503.
+            // Read missed changes before the response starts, so that a database outage can still return 503.
             var isWhole = since > 0 && await lease.Resume(DateTimeOffset.FromUnixTimeMilliseconds(since), end.Token);
             Begin(context);
             var stream = new ChangeStream(context, tokens, authorization, scope, time);
@@ -67,7 +65,7 @@ internal sealed class ChangeRoutes(
         }
         catch (OperationCanceledException) when (context.Response.HasStarted)
         {
-            // The reader left, its token was revoked, or the host stops: the end of the answer says it.
+            // The client disconnected, its token was revoked, or the server is stopping. Ending the response is the only signal needed.
         }
         finally
         {
@@ -80,7 +78,7 @@ internal sealed class ChangeRoutes(
         context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
         context.Response.ContentType = MediaType;
         context.Response.Headers.CacheControl = "no-store";
-        // nginx would keep events until its buffer is full.
+        // Without this header, nginx holds events back until its buffer is full.
         context.Response.Headers["X-Accel-Buffering"] = "no";
     }
 

@@ -7,23 +7,23 @@ using Microsoft.AspNetCore.Authorization;
 namespace Cavra.Actors.ApiHost.Endpoints.Changes;
 
 /// <summary>
-/// Writes one reader's events until its token ends. What happens while the reader is slow becomes one event. An event's id is a time: any host can go
-/// on after it.
+/// Writes server-sent events to one client until its token expires. Changes that accumulate while the client is slow are merged into one
+/// event. Event IDs are timestamps, so the client can resume on any server.
 /// </summary>
 internal sealed class ChangeStream(
     HttpContext context, TokenValidator tokens, IAuthorizationService authorization, EnvironmentScope scope, TimeProvider time)
 {
-    // Proxies close what is silent for a minute; roles and tokens are looked at again as often.
+    // Proxies close connections that are idle for a minute. The caller's token and roles are also revalidated at this interval.
     private static readonly TimeSpan Beat = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
 
-    // A reader that takes nothing for so long is gone.
+    // A client that accepts no data for this long is considered disconnected.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private readonly ArrayBufferWriter<byte> _buffer = new(512);
 
-    /// <summary>Writes events.</summary>
-    /// <param name="expires">When the reader's token ends.</param>
-    /// <param name="isReset">Whether the reader has to ask for everything again first.</param>
+    /// <summary>Streams pending changes until the caller is no longer authorized or the operation is canceled.</summary>
+    /// <param name="expires">When the caller's token expires.</param>
+    /// <param name="isReset">Whether the first event tells the client to reload all data.</param>
     public async Task Write(PendingChanges pending, DateTimeOffset expires, bool isReset, CancellationToken cancellationToken)
     {
         await Send(pending.Take(), isReset, cancellationToken);
@@ -62,7 +62,7 @@ internal sealed class ChangeStream(
 
     private Task Send(ImmutableArray<Change> changes, bool isReset, CancellationToken cancellationToken)
     {
-        // A change has no environment, so a limited account gets only the ids that its lists show too.
+        // Changes carry no environment, so an environment-limited account receives only the IDs that its list endpoints also show.
         var isLimited = scope.IsLimited(Caller.Of(context).Actor);
         _buffer.ResetWrittenCount();
         _buffer.Write(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"id: {time.GetUtcNow().ToUnixTimeMilliseconds()}\ndata: ")));

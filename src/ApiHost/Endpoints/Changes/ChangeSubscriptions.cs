@@ -6,8 +6,8 @@ using Cavra.Actors.Streams;
 namespace Cavra.Actors.ApiHost.Endpoints.Changes;
 
 /// <summary>
-/// Connects this host to tenants' changes. It subscribes to a tenant's stream once, for the life of the process. While the cluster has servers
-/// without streams, it registers as a grain observer instead.
+/// Subscribes this server to tenants' changes. Each tenant's stream is subscribed once, for the life of the process. While any server in
+/// the cluster lacks stream support, a grain observer is used instead.
 /// </summary>
 internal sealed partial class ChangeSubscriptions(
     IEventSubscriber subscriber, IClusterClient cluster, IClusterFormat format, Action<TenantId, ImmutableArray<Change>> handler, ILogger log)
@@ -17,7 +17,10 @@ internal sealed partial class ChangeSubscriptions(
     private readonly Dictionary<TenantId, IEventSubscription> _subscriptions = [];
     private IChangeFollower? _observer;
 
-    /// <summary>Completes when the tenant's changes are delivered here; never fails. Observers expire after a minute, so call it regularly.</summary>
+    /// <summary>
+    /// Subscribes to the tenant's changes. The task completes when the subscription is established and never faults. Call this regularly,
+    /// because grain observers expire after a minute.
+    /// </summary>
     public Task SubscribeAsync(TenantId tenant)
     {
         if (!format.UsesStreams()) return ObserveAsync(tenant);
@@ -35,7 +38,6 @@ internal sealed partial class ChangeSubscriptions(
         lock (_gate) _subscriptions.GetValueOrDefault(tenant)?.Resubscribe();
     }
 
-    /// <summary>Ends all stream subscriptions.</summary>
     public Task UnsubscribeAsync()
     {
         IEventSubscription[] all;

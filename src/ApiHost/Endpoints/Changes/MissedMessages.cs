@@ -9,7 +9,9 @@ internal sealed class MissedMessages
     private DateTimeOffset _replacedAt = DateTimeOffset.MinValue;
     private bool _hasMissed;
 
-    /// <summary>Records a comparison that found undelivered messages in the database. Returns true if the subscription should be replaced.</summary>
+    /// <summary>
+    /// Records that reconciliation found undelivered messages in the database. Returns true if the subscription should be replaced.
+    /// </summary>
     public bool RecordMiss(DateTimeOffset now)
     {
         var shouldReplace = _hasMissed && now - _replacedAt >= MinReplaceInterval;

@@ -2,7 +2,7 @@ using Cavra.Actors.Changes;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Changes;
 
-/// <summary>Who reads one tenant's changes here, and what they were told lately.</summary>
+/// <summary>Tracks one tenant's change readers on this server and the changes that were recently delivered to them.</summary>
 internal sealed class TenantReaders(DateTimeOffset now)
 {
     private static readonly TimeSpan Remembered = TimeSpan.FromMinutes(1);
@@ -12,15 +12,15 @@ internal sealed class TenantReaders(DateTimeOffset now)
     private readonly HashSet<PendingChanges> _readers = [];
     private readonly Dictionary<(string Type, string? Id), DateTimeOffset> _told = [];
 
-    /// <summary>Up to when the database was read.</summary>
+    /// <summary>The time up to which changes have been read from the database.</summary>
     public DateTimeOffset ComparedAt { get; set; } = now;
 
-    /// <summary>Counts the comparisons that found undelivered changes.</summary>
+    /// <summary>Tracks the reconciliations that found undelivered changes.</summary>
     public MissedMessages Misses { get; } = new();
 
     /// <summary>
-    /// Whether the stream should have delivered one of these stored changes by now. Only unknown items count: a run's output updates its row without
-    /// publishing a change.
+    /// Returns true if the stream should have delivered one of the stored changes by now but did not. Only items with no recent delivery
+    /// count, because session output updates the session's row without publishing a change.
     /// </summary>
     public bool HasMissed(ImmutableArray<Change> stored, DateTimeOffset now)
     {
@@ -31,13 +31,12 @@ internal sealed class TenantReaders(DateTimeOffset now)
         }
     }
 
-    /// <summary>Adds a reader.</summary>
     public void Add(PendingChanges reader)
     {
         lock (_gate) _readers.Add(reader);
     }
 
-    /// <summary>Removes a reader; false when others are left.</summary>
+    /// <summary>Removes a reader. Returns true if no readers remain.</summary>
     public bool RemoveLast(PendingChanges reader)
     {
         lock (_gate)
@@ -47,7 +46,7 @@ internal sealed class TenantReaders(DateTimeOffset now)
         }
     }
 
-    /// <summary>Tells all readers what they have not been told.</summary>
+    /// <summary>Sends the changes to all readers, skipping changes that were already delivered.</summary>
     public void Tell(ImmutableArray<Change> changes)
     {
         lock (_gate)
@@ -61,7 +60,7 @@ internal sealed class TenantReaders(DateTimeOffset now)
         }
     }
 
-    /// <summary>Forgets what no comparison can find any more.</summary>
+    /// <summary>Removes delivery records that are too old for reconciliation to encounter again.</summary>
     public void Forget(DateTimeOffset now)
     {
         lock (_gate)

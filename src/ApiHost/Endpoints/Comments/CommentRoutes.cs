@@ -15,7 +15,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Comments;
 
 /// <summary>
-/// What people write about a run or an investigation. The text never reaches the audit log: it could not be withdrawn from there.
+/// Endpoints for comments on sessions and investigations. Comment text is never written to the audit log, because it could not be withdrawn
+/// from there.
 /// </summary>
 internal sealed class CommentRoutes(
     IRunComments comments,
@@ -26,14 +27,15 @@ internal sealed class CommentRoutes(
     CommentEditor editor
 )
 {
-    /// <summary>What is written about.</summary>
-    /// <param name="Path">Its address.</param>
-    /// <param name="Word">What it is called.</param>
-    /// <param name="Object">What the audit log calls it.</param>
-    /// <param name="Find">Finds it for a reader (false) or a writer (true); null with the refusal answered.</param>
+    /// <summary>Describes a type of resource that can have comments.</summary>
+    /// <param name="Path">The route of the resource's comments.</param>
+    /// <param name="Word">The resource's name in API descriptions, including its article.</param>
+    /// <param name="Object">The resource's object type in the audit log.</param>
+    /// <param name="Find">
+    /// Resolves the resource's ID for reading (false) or writing (true). Returns null after writing an error response.
+    /// </param>
     private sealed record Kind(string Path, string Word, string Object, Func<HttpContext, bool, ValueTask<SessionId?>> Find);
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         Map(routes, new("/api/v1/executions/{id}/comments", "a run", "session", OfSession));

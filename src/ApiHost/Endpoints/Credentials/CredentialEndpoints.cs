@@ -3,7 +3,6 @@ using Cavra.Actors.Application.Credentials;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Credentials;
 
-/// <summary>Registers and maps the endpoints for credentials.</summary>
 internal static class CredentialEndpoints
 {
     public static IServiceCollection AddCredentialEndpoints(this IServiceCollection services) => services.AddCredentialLeases().AddLeaseKeeper();

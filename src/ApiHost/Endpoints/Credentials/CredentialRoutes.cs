@@ -15,7 +15,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Credentials;
 
-/// <summary>Credentials' metadata, and the one way in for a value (docs/guides/credentials.md). No route answers with a value.</summary>
+/// <summary>
+/// Endpoints for credential metadata, and the only endpoint that accepts a credential value (docs/guides/credentials.md). No endpoint ever
+/// returns a value.
+/// </summary>
 internal sealed class CredentialRoutes(
     CredentialEditor editor,
     IRegistryDirectory<ImmutableArray<Credential>> directory,
@@ -26,7 +29,6 @@ internal sealed class CredentialRoutes(
 {
     private const int MaxName = 200;
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/credentials").RequireAuthorization(AccessPolicies.Credentials);
@@ -129,7 +131,7 @@ internal sealed class CredentialRoutes(
         }
     }
 
-    // The stored rows that a request is about: of one environment when it names one.
+    // Returns the stored rows of the requested credential, limited to one environment if the request specifies a scope.
     private async Task<IReadOnlyList<Credential>> Stored(HttpContext context)
     {
         var id = Named.NameOf(context);
@@ -145,7 +147,8 @@ internal sealed class CredentialRoutes(
         await Named.Write(context, await editor.RemoveAsync(Named.AuthorOf(context), Named.NameOf(context), scope, context.RequestAborted));
     }
 
-    // A value never travels in clear: TLS, or this machine's own loopback.
+    // Secrets must never cross the network in plaintext, so require TLS or a loopback connection. Returns false after writing an error
+    // response.
     internal static async ValueTask<bool> IsPrivate(HttpContext context)
     {
         if (context.Request.IsHttps || context.Connection.RemoteIpAddress is not { } peer || IPAddress.IsLoopback(peer)) return true;
@@ -184,7 +187,7 @@ internal sealed class CredentialRoutes(
     private static string? Absent(Query query, string name) =>
         query.Text(name) is null ? null : query.Fail<string>(name, "is not supported for this credential source");
 
-    // Parts of a Vault path: nothing that would leave the mount or change the request.
+    // The value can become part of a Vault path. Reject anything that could escape the mount or alter the Vault request.
     private static string? Name(Query query, string name, bool required)
     {
         var text = query.Text(name);

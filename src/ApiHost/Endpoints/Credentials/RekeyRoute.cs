@@ -9,11 +9,11 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Credentials;
 
 /// <summary>
-/// <c>POST /api/v1/admin/rekey</c>: seals what the installation's hosts share anew, under the newest key of this host's key file. Safe to repeat.
+/// Handles <c>POST /api/v1/admin/rekey</c>. Re-encrypts the secrets that all servers share with the newest key in this server's key file.
+/// The operation is idempotent.
 /// </summary>
 internal sealed class RekeyRoute(CredentialEditor editor)
 {
-    /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/admin")

@@ -8,15 +8,15 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Credentials;
 
 /// <summary>
-/// Reads a body that is a secret: straight into locked memory. The server's own input blocks, which hold a copy for a moment, are zeroed before they
-/// are given back.
+/// Reads a secret from the request body directly into locked memory. The web server's input buffers briefly hold a copy, so they are zeroed
+/// before they are released.
 /// </summary>
 internal static class SecretBody
 {
-    /// <summary>Fewest characters of a value: masking anything shorter would hide half of every output.</summary>
+    /// <summary>The minimum number of characters in a secret. Masking shorter values would hide too much unrelated output.</summary>
     public const int ShortestSecret = 4;
 
-    /// <summary>The secret, which the caller wipes; null when a problem was answered.</summary>
+    /// <summary>Returns the secret, or null after writing an error response. The caller must wipe the returned buffer.</summary>
     public static async Task<SecretBuffer?> Read(HttpContext context)
     {
         if (context.Request.ContentType is not "application/octet-stream")

@@ -3,7 +3,6 @@ using Cavra.Actors.Application.SampleData;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Demo;
 
-/// <summary>Registers and maps the endpoints for sample data.</summary>
 internal static class DemoEndpoints
 {
     public static IServiceCollection AddDemoEndpoints(this IServiceCollection services) => services

@@ -7,7 +7,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Demo;
 
-/// <summary><c>/api/v1/demo/history</c>: runs that never were, for people who try the product. Only on a development installation.</summary>
+/// <summary>
+/// Handles <c>/api/v1/demo/history</c>, which generates and deletes sample sessions for trying out the product. Available only on a
+/// development instance.
+/// </summary>
 internal sealed class HistoryRoutes(MadeUpHistory history, IMadeUpRuns runs, ApiSettings settings) : IDisposable
 {
     private const int MostDays = 365;
@@ -17,7 +20,6 @@ internal sealed class HistoryRoutes(MadeUpHistory history, IMadeUpRuns runs, Api
     /// <inheritdoc/>
     public void Dispose() => _one.Dispose();
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/demo/history").RequireAuthorization(AccessPolicies.Admin);
@@ -87,7 +89,7 @@ internal sealed class HistoryRoutes(MadeUpHistory history, IMadeUpRuns runs, Api
 
     private async ValueTask<bool> IsPossible(HttpContext context)
     {
-        // The history belongs to the tenant of the development identities.
+        // Sample data belongs to the same tenant as the development identities.
         if (settings.IsDevelopment && Caller.Of(context).Actor.Tenant == MadeUpHistory.Tenant) return true;
         await ProblemAnswer.Write(context, ApiError.NotFound, "Sample data is available only in the demo tenant of a development instance.");
         return false;

@@ -7,10 +7,11 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 
-/// <summary><c>GET /api/v1/executions/{id}/chain</c>: every stored event is hashed again, up to the present head.</summary>
+/// <summary>
+/// Handles <c>GET /api/v1/executions/{id}/chain</c>. Verifies the hash chain by rehashing every stored event up to the current head.
+/// </summary>
 internal sealed class ChainRoute(IEvidenceReader evidence, ChainVerifier chains)
 {
-    /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/executions/{id}/chain")

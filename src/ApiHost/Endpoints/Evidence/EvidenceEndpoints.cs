@@ -3,7 +3,6 @@ using Cavra.Actors.Evidence.Bundles;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 
-/// <summary>Registers and maps the endpoints for evidence.</summary>
 internal static class EvidenceEndpoints
 {
     public static IServiceCollection AddEvidenceEndpoints(this IServiceCollection services) => services

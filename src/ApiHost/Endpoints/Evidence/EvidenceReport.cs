@@ -9,7 +9,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 
-/// <summary><c>GET /api/v1/evidence</c>: the runs of a time with their chains checked; and all their bundles in one file.</summary>
+/// <summary>
+/// Handles <c>GET /api/v1/evidence</c>. Lists the sessions in a time range with their hash chain status, and exports their evidence bundles
+/// as one archive.
+/// </summary>
 internal sealed class EvidenceReport(EvidenceReportBuilder builder, TimeProvider time)
 {
     private static readonly ImmutableArray<Field> Range =
@@ -18,7 +21,6 @@ internal sealed class EvidenceReport(EvidenceReportBuilder builder, TimeProvider
         new("environment", "Filter by environment", Schema: Field.OneOf(WireNames<TargetEnvironment>.All)),
     ];
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/evidence").RequireAuthorization(AccessPolicies.Evidence);
@@ -50,7 +52,7 @@ internal sealed class EvidenceReport(EvidenceReportBuilder builder, TimeProvider
         var now = time.GetUtcNow();
         var filter = Filter(query);
         if (!await query.IsGood()) return;
-        // A run that begins meanwhile is none of these, so the list of those that belong has an end.
+        // End the time range no later than now, so that sessions started during the export are excluded and the export terminates.
         filter = filter with { Until = filter.Until is { } until && until < now ? until : now };
         if (await builder.CheckArchiveAsync(Caller.Of(context).Actor, filter, context.RequestAborted) is { } refusal)
         {
@@ -61,8 +63,11 @@ internal sealed class EvidenceReport(EvidenceReportBuilder builder, TimeProvider
         await Pack(context, filter, now, "cavra-evidence.zip", manifest => manifest);
     }
 
-    /// <summary>Answers with the bundles of all runs that pass a filter, which has both ends of its time.</summary>
-    /// <param name="complete">Adds what else is to be signed.</param>
+    /// <summary>
+    /// Writes a ZIP response with the evidence bundles of all sessions that match the filter. The filter must have both a start and an end
+    /// time.
+    /// </summary>
+    /// <param name="complete">Adds extra content to the manifest before it is signed.</param>
     public async Task Pack(
         HttpContext context, SessionFilter filter, DateTimeOffset now, string name, Func<ArchiveManifest, ArchiveManifest> complete)
     {
@@ -74,7 +79,7 @@ internal sealed class EvidenceReport(EvidenceReportBuilder builder, TimeProvider
         }
         catch (Exception e) when (e is StoreUnavailableException or IOException)
         {
-            // Bytes may have left already: the client must not take what it has for a whole file.
+            // If the response has started, abort the connection so that the client does not mistake a partial file for a complete one.
             if (!context.Response.HasStarted) throw;
             context.Abort();
         }

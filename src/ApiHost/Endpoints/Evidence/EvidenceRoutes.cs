@@ -15,8 +15,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 
 /// <summary>
-/// <c>GET /api/v1/executions/{id}/evidence</c>: the bundle of a session as of its present head. The head is anchored and the read is in the audit
-/// before the first byte leaves.
+/// Handles <c>GET /api/v1/executions/{id}/evidence</c>, which returns a session's evidence bundle up to its latest event. The hash chain is
+/// anchored and the download is audited before the first byte is sent.
 /// </summary>
 internal sealed class EvidenceRoutes(
     IEvidenceReader evidence,
@@ -26,7 +26,6 @@ internal sealed class EvidenceRoutes(
     IEvidenceArchive archive
 )
 {
-    /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/executions/{id}/evidence")
@@ -43,7 +42,7 @@ internal sealed class EvidenceRoutes(
             return;
         }
 
-        // An archived session has one bundle: a new one would lack what retention has removed.
+        // Serve the stored bundle for an archived session. A rebuilt bundle would lack the data that retention has deleted.
         if (await retention.Find(actor.Tenant, id, context.RequestAborted) is { } archived)
         {
             await SendArchived(context, archived);
@@ -58,7 +57,7 @@ internal sealed class EvidenceRoutes(
         }
         catch (StoreUnavailableException)
         {
-            // Bytes may have left already: the client must not take what it has for a whole file.
+            // If the response has started, abort the connection so that the client does not mistake a partial file for a complete one.
             if (!context.Response.HasStarted) throw;
             context.Abort();
         }

@@ -6,10 +6,9 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
 
-/// <summary><c>GET /api/v1/keys</c>: the public keys by which evidence is checked.</summary>
+/// <summary>Handles <c>GET /api/v1/keys</c>, which lists the public keys for verifying evidence signatures.</summary>
 internal sealed class KeyRoutes(EvidenceKeys keys, IEvidenceSigner signer)
 {
-    /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/keys")
@@ -33,7 +32,7 @@ internal sealed class KeyRoutes(EvidenceKeys keys, IEvidenceSigner signer)
         }
         catch (StoreUnavailableException)
         {
-            // The keys that this server already knows remain valid.
+            // The reload failed, but the public keys that this server has already loaded remain valid.
         }
 
         await Answer.Json(context, StatusCodes.Status200OK, json =>

@@ -9,7 +9,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
-/// <summary><c>POST /api/v1/executions</c>: plan, number, session, in this order; the session's own commit makes it real.</summary>
+/// <summary>
+/// Handles <c>POST /api/v1/executions</c>. Builds the plan, allocates a session ID, and then creates the session. The session exists only
+/// after its first commit.
+/// </summary>
 internal sealed class CreateExecution(
     IGrainFactory grains,
     SessionStarter starter,
@@ -20,19 +23,19 @@ internal sealed class CreateExecution(
     IHostApplicationLifetime lifetime
 )
 {
-    /// <summary>Waits are asked for in pieces, so that a host that stops is not kept by them.</summary>
+    /// <summary>Long waits are split into grain calls of at most this duration, so that they do not delay server shutdown.</summary>
     private static readonly TimeSpan LongestPiece = TimeSpan.FromSeconds(3);
 
     private const string Route = "POST /api/v1/executions";
 
-    /// <summary>Reads the body.</summary>
+    /// <summary>Reads the plan request and the optional idempotency key from the body.</summary>
     public static (PlanRequest Request, string? Key) Read(JsonBody body, Actor actor)
     {
         var request = PlanFields.Read(body, actor);
         return (request with { Origin = Origin(body, request) }, IdempotencyKey.In(body));
     }
 
-    /// <summary>Answers 201 with the session, or a refusal by which nothing was made.</summary>
+    /// <summary>Responds with 201 and the new session, or with an error if the request is refused. A refused request creates nothing.</summary>
     public async Task Handle(HttpContext context)
     {
         var actor = Caller.ActorOf(context);
@@ -44,7 +47,7 @@ internal sealed class CreateExecution(
         await Start(context, new(request) { Origin = request.Origin }, key is null ? null : new(key, body.Digest(), Route));
     }
 
-    /// <summary>Starts what was read, and answers.</summary>
+    /// <summary>Starts a session from a parsed request and writes the response. Honors the idempotency key, if there is one.</summary>
     public async Task Start(HttpContext context, SessionAsk ask, IdempotencyMark? mark)
     {
         if (mark is null) await Create(context, ask, answerRefusal: true);
@@ -54,7 +57,8 @@ internal sealed class CreateExecution(
                 answerRefusal => Create(context, ask with { Idempotency = mark }, answerRefusal));
     }
 
-    // False, with nothing answered, when it was refused under a key: the key may have been used before, and then the first answer counts.
+    // Returns false without writing a response if the start is refused and answerRefusal is false. The idempotency key may have been used
+    // before, in which case the original response must be replayed.
     private async Task<bool> Create(HttpContext context, SessionAsk ask, bool answerRefusal)
     {
         var trace = RequestTrace.Of(context);
@@ -69,7 +73,7 @@ internal sealed class CreateExecution(
 
         if (!answerRefusal) return false;
         var refusal = start.Refusal ?? throw new InvalidOperationException($"the idempotency key of run {start.Earlier} has no stored response");
-        // What the session itself refused stands in the audit log already.
+        // Audit only planning refusals. The session grain has already audited any refusal that it issued.
         if (!start.IsPlanned)
         {
             metrics.Denied(refusal.Rules);
@@ -80,7 +84,10 @@ internal sealed class CreateExecution(
         return true;
     }
 
-    /// <summary>What asks, with its reason and what else it says of the run; null for a person who says nothing.</summary>
+    /// <summary>
+    /// Builds the session's origin from the actor and the stated reason, expected outcome and security effect. Returns null for a human
+    /// caller who provided none of them.
+    /// </summary>
     public static SessionOrigin? OriginOf(Actor actor, string? reason, string? expectedOutcome = null, string? securityEffect = null) =>
         actor.Source == SessionSource.Person && (reason ?? expectedOutcome ?? securityEffect) is null ? null
             : new(actor.Source, actor.Agent ?? actor.Subject, reason) { ExpectedOutcome = expectedOutcome, SecurityEffect = securityEffect };

@@ -3,7 +3,7 @@ using Cavra.Actors.ApiHost.Http;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
-/// <summary>Registers and maps the endpoints for runs and their events.</summary>
+/// <summary>Registers and maps the endpoints for sessions and their events.</summary>
 internal static class ExecutionEndpoints
 {
     public static IServiceCollection AddExecutionEndpoints(this IServiceCollection services) => services

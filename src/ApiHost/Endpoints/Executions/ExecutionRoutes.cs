@@ -11,7 +11,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
-/// <summary>The addresses of contract section Executions.</summary>
+/// <summary>Maps the <c>/api/v1/executions</c> routes and the session event WebSocket to their handlers.</summary>
 internal sealed class ExecutionRoutes(
     CreateExecution create,
     PreviewExecution preview,
@@ -22,7 +22,7 @@ internal sealed class ExecutionRoutes(
     IInputFileStore files
 )
 {
-    // Who asks says nothing about a body's fields.
+    // Used only to generate OpenAPI body schemas, which do not depend on the caller.
     private static readonly Actor Nobody = Actor.System(new("nobody"));
     private static readonly Field[] Filters =
     [
@@ -48,7 +48,6 @@ internal sealed class ExecutionRoutes(
         ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress,
     ];
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         new InputFileRoutes(files).Map(routes);
@@ -135,7 +134,7 @@ internal sealed class ExecutionRoutes(
         Command("pause", SessionCommands.Pause, WithReason("Pause a run before its next step or host")).RequireAuthorization(AccessPolicies.Operator);
         Command("cancel", SessionCommands.Cancel, WithReason("Cancel a run. Any running processes are killed"))
             .RequireAuthorization(AccessPolicies.Operator);
-        // 202: its commands run afterwards.
+        // Responds with 202 because the rollback commands run after the response is sent.
         Command("rollback", SessionCommands.RollBack, WithReason("Roll back one step, or all executed steps in reverse order") with { Status = 202 })
             .RequireAuthorization(AccessPolicies.Operator);
 

@@ -11,12 +11,11 @@ using Microsoft.Net.Http.Headers;
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>
-/// Files that steps of a run kept, for those who may read its output. Contents leave as downloads only: whatever a step wrote, no browser shows it as
-/// a page of this host.
+/// Endpoints for a session's artifacts, available to anyone who may read its output. Content is always served as a download, so a browser
+/// never renders a step's file as a page of this server's origin.
 /// </summary>
 internal sealed class KeptFileRoutes(OwnSession own, IKeptFileStore kept, IRetentionStore retention, IAuditLog audit, TimeProvider time)
 {
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/executions/{id}/files").RequireAuthorization(AccessPolicies.Read);
@@ -70,7 +69,7 @@ internal sealed class KeptFileRoutes(OwnSession own, IKeptFileStore kept, IReten
             return;
         }
 
-        // Who has it is on record before the first byte leaves.
+        // Audit the download before sending the first byte.
         if (from == 0) await Note(context, id, file);
         var headers = context.Response.Headers;
         var isPart = to - from < size;
@@ -90,7 +89,7 @@ internal sealed class KeptFileRoutes(OwnSession own, IKeptFileStore kept, IReten
             while (from < to)
             {
                 var piece = await kept.Read(id, from, context.RequestAborted);
-                // Removed meanwhile: the client must not take what it has for the whole file.
+                // The artifact was deleted during the download. Fail so that the client does not mistake a partial file for a complete one.
                 if (piece.IsEmpty) throw new StoreUnavailableException("The file no longer exists.");
                 if (piece.Length > to - from) piece = piece[..(int)(to - from)];
                 await context.Response.Body.WriteAsync(piece, context.RequestAborted);
@@ -104,12 +103,15 @@ internal sealed class KeptFileRoutes(OwnSession own, IKeptFileStore kept, IReten
         }
     }
 
-    /// <summary>The bytes that are asked for; all without a range, or with one of another content. Null when there are none such.</summary>
+    /// <summary>
+    /// Returns the requested byte range, with an exclusive end. Returns the whole file if there is no <c>Range</c> header or
+    /// <c>If-Range</c> does not match, and null if the range is unsatisfiable.
+    /// </summary>
     private static (long From, long To)? Range(HttpContext context, KeptFileId id, long size)
     {
         var headers = context.Request.GetTypedHeaders();
         var isOther = headers.IfRange is { } condition && condition.EntityTag?.Tag != $"\"{id.Sha256}\"";
-        // Several ranges at once may be answered by the whole.
+        // HTTP allows a server to respond to a multi-range request with the whole file.
         if (isOther || headers.Range is not { Unit.Value: "bytes", Ranges: { Count: 1 } ranges }) return (0, size);
         var range = ranges.First();
         if (range.From is not { } from) return range.To is > 0 and { } last ? (Math.Max(0, size - last), size) : null;
@@ -141,5 +143,5 @@ internal sealed class KeptFileRoutes(OwnSession own, IKeptFileStore kept, IReten
     }
 }
 
-/// <summary>A file that a step kept.</summary>
+/// <summary>An artifact that a step saved.</summary>
 internal sealed record KeptFileAnswer(int StepNumber, string? Host, string Name, long Size, string Sha256);

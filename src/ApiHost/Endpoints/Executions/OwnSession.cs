@@ -10,13 +10,14 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>
-/// The session that a request's path names, if it is the caller's tenant's. Another tenant's is answered as one that does not exist.
+/// Resolves the session ID in the request path within the caller's tenant. Another tenant's session gets the same response as a session
+/// that does not exist.
 /// </summary>
 internal sealed class OwnSession(IGrainFactory grains, ISessionReader reader)
 {
     private const string None = "The run was not found.";
 
-    /// <summary>The number in the path; null, with 404 answered, when it is none.</summary>
+    /// <summary>Returns the session ID in the request path. If the ID is invalid, writes a 404 response and returns null.</summary>
     public static async ValueTask<SessionId?> Number(HttpContext context)
     {
         if (
@@ -29,7 +30,7 @@ internal sealed class OwnSession(IGrainFactory grains, ISessionReader reader)
         return null;
     }
 
-    /// <summary>The session as it is; null with 404 answered.</summary>
+    /// <summary>Returns the session's current state from its grain, or null after writing a not-found response.</summary>
     public async ValueTask<SessionView?> View(HttpContext context)
     {
         if (await Number(context) is not { } id) return null;
@@ -39,7 +40,7 @@ internal sealed class OwnSession(IGrainFactory grains, ISessionReader reader)
         return null;
     }
 
-    /// <summary>The session's head from the tables; null with 404 answered.</summary>
+    /// <summary>Returns the session's head record from the database, or null after writing a not-found response.</summary>
     public async ValueTask<SessionHead?> Head(HttpContext context)
     {
         if (await Number(context) is not { } id) return null;
@@ -48,10 +49,12 @@ internal sealed class OwnSession(IGrainFactory grains, ISessionReader reader)
         return head;
     }
 
-    /// <summary>The view with the ends of outputs as they were at its last event, when any step has run.</summary>
+    /// <summary>Adds the tail of each executed step's output to the view, as of the view's last event.</summary>
     public ValueTask<SessionView> WithOutputs(SessionView view, CancellationToken cancellationToken) => reader.WithOutputs(view, cancellationToken);
 
-    /// <summary>Answers that there is no such session; or, when retention removed its events, where its evidence lies.</summary>
+    /// <summary>
+    /// Writes a 404 response. If retention has archived the session, the response gives the location of its evidence instead.
+    /// </summary>
     public static async Task Missing(HttpContext context)
     {
         if (long.TryParse(context.Request.RouteValues["id"] as string, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && id > 0

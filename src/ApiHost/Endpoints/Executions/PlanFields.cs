@@ -6,10 +6,9 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
-/// <summary>The body that create and preview share.</summary>
+/// <summary>Reads the request body that the create and preview endpoints share.</summary>
 internal static class PlanFields
 {
-    /// <summary>An example.</summary>
     public const string Example =
         """{"ticket_id":"INC-9081","runbook_id":"rb-disk-pressure","environment_profile":"dev-flex","inputs":{"path":"/var/log"}}""";
 
@@ -18,7 +17,7 @@ internal static class PlanFields
 
     private static readonly TableShape InputShape = new("Runbook input values, keyed by name", new AnyShape(""), MaxInputs);
 
-    /// <summary>Reads them; problems are noted on the body.</summary>
+    /// <summary>Reads a plan request. Validation errors are recorded on <paramref name="body"/>.</summary>
     public static PlanRequest Read(JsonBody body, Actor actor)
     {
         var profile = Profile(body);
@@ -39,15 +38,13 @@ internal static class PlanFields
         };
     }
 
-    /// <summary>Reads <c>environment_profile</c>.</summary>
     public static EnvironmentProfile? Profile(JsonBody body) => body.OneOf<EnvironmentProfile>(
         "environment_profile", "The environment profile (default: the strictest profile for the runbook's environment, if it has only one)");
 
-    /// <summary>Reads <c>validation_mode</c>.</summary>
     public static ValidationMode? Validation(JsonBody body) =>
         body.OneOf<ValidationMode>("validation_mode", "The approval mode, which determines the steps that require approval (default: set by policy)");
 
-    /// <summary>Reads <c>inputs</c>, each as JSON text.</summary>
+    /// <summary>Reads the <c>inputs</c> object and returns each value as raw JSON text.</summary>
     public static ImmutableSortedDictionary<string, string> Inputs(JsonBody body)
     {
         if (body.Element("inputs", InputShape) is not { } inputs) return ImmutableSortedDictionary<string, string>.Empty;

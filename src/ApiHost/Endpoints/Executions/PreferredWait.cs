@@ -1,14 +1,16 @@
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>
-/// <c>Prefer: wait=N</c> on a create (RFC 7240): answer when the session has ended, or after N seconds (at most 25) as it is then. For scripts that
-/// start and wait in one call; a preference that cannot be read is no error.
+/// Supports <c>Prefer: wait=N</c> (RFC 7240) when creating a session, so that scripts can start it and wait in one call. The response is
+/// sent when the session ends or after N seconds (at most 25). An invalid preference is ignored.
 /// </summary>
 internal static class PreferredWait
 {
     private const int MostSeconds = 25;
 
-    /// <summary>The wait asked for; null when none was. Says in the answer that it was honoured.</summary>
+    /// <summary>
+    /// Returns the requested wait and sets the <c>Preference-Applied</c> response header. Returns null if no wait was requested.
+    /// </summary>
     public static TimeSpan? Of(HttpContext context)
     {
         foreach (var header in context.Request.Headers["Prefer"])

@@ -5,11 +5,12 @@ using Cavra.Actors.Targets;
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>
-/// What a plan's action budgets have left at this moment, for the preview: a step whose budget is used up asks a human when its turn comes.
+/// Calculates the current usage of a plan's action budgets for the preview. A step whose budget is exhausted requires human approval when
+/// the session reaches it.
 /// </summary>
 internal sealed class PreviewBudgets(ImmutableArray<TargetAction> actions, DateTimeOffset now)
 {
-    /// <summary>Reads the counted actions that the plan's budgets look back on.</summary>
+    /// <summary>Loads the past actions that fall within the time windows of the plan's budgets.</summary>
     public static async Task<PreviewBudgets> Read(
         SessionPlan plan,
         TenantId tenant,
@@ -27,7 +28,7 @@ internal sealed class PreviewBudgets(ImmutableArray<TargetAction> actions, DateT
         );
     }
 
-    /// <summary>The step's budget with what is used of it on each target; null without one.</summary>
+    /// <summary>Returns the step's budget and its usage on each target, or null if the step has no budget.</summary>
     public PreviewBudget? Of(PlannedStep step)
     {
         if (step.ActionBudget is not { } budget) return null;
@@ -37,8 +38,8 @@ internal sealed class PreviewBudgets(ImmutableArray<TargetAction> actions, DateT
     }
 }
 
-/// <summary>How often a step may act on a target, and whether that is used up on one of its targets.</summary>
+/// <summary>The limit on how often a step can act on a target, and whether any of its targets has reached the limit.</summary>
 internal sealed record PreviewBudget(int PerSeconds, int Max, bool Exhausted, ImmutableArray<UsedBudget> Used);
 
-/// <summary>Actions on a target that count now.</summary>
+/// <summary>The number of actions on a target within the budget's current time window.</summary>
 internal sealed record UsedBudget(string Target, int Count);

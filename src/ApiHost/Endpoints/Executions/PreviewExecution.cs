@@ -10,16 +10,21 @@ using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
-/// <summary><c>POST /api/v1/executions/preview</c>: the sheet that is shown before a start; nothing is made.</summary>
+/// <summary>Handles <c>POST /api/v1/executions/preview</c>. Returns the plan for review without creating a session.</summary>
 internal sealed class PreviewExecution(IGrainFactory grains, ITargetActions actions, AccountLimits accounts, VaultPreflight vault, TimeProvider time)
 {
-    /// <summary>Reads the body, which is that of create; a key has nothing to repeat here.</summary>
+    /// <summary>
+    /// Reads the same body as the create endpoint, plus an optional draft runbook. The idempotency key is ignored because a preview changes
+    /// nothing.
+    /// </summary>
     public static PlanRequest Read(JsonBody body, Actor actor) => CreateExecution.Read(body, actor).Request with
     {
         Draft = body.Text("draft", "The source of an unsaved runbook to preview instead of a saved one", RunbookProposal.MaxSource),
     };
 
-    /// <summary>Answers 200 with the plan, also when it may not start, or the refusal when there is no plan at all.</summary>
+    /// <summary>
+    /// Responds with 200 and the plan, even if the plan is not allowed to start. Responds with an error if no plan can be built.
+    /// </summary>
     public async Task Handle(HttpContext context)
     {
         var actor = Caller.Of(context).Actor;
@@ -29,7 +34,7 @@ internal sealed class PreviewExecution(IGrainFactory grains, ITargetActions acti
         if (await body.IsGood(context)) await Show(context, request, onlyLooks: false);
     }
 
-    /// <summary>Answers with the sheet of what was read.</summary>
+    /// <summary>Builds the plan for a parsed request and writes the preview response.</summary>
     public async Task Show(HttpContext context, PlanRequest request, bool onlyLooks)
     {
         var actor = request.Actor;

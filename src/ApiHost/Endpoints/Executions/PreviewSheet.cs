@@ -6,36 +6,35 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
-/// <summary>The sheet that is shown before a start: what would run, what speaks against it, and the way back.</summary>
+/// <summary>A preview of a run: its steps, any problems that prevent it from starting, and its rollback plan.</summary>
 internal sealed record PreviewSheet(
     string RunbookId, int RunbookVersion, string RunbookDigest, string Title, EnvironmentProfile EnvironmentProfile, TargetEnvironment Environment,
     ValidationMode ValidationMode, int? PointOfNoReturn)
 {
-    /// <summary>Whether it may start.</summary>
+    /// <summary>Whether the run can start.</summary>
     public bool Startable => Problems.IsEmpty;
 
-    /// <summary>The repository that brought the runbook's version; null when a person stored it.</summary>
+    /// <summary>The repository that this runbook version came from. Null if a user saved the version directly.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RunbookOrigin? RunbookOrigin { get; init; }
 
-    /// <summary>The break-glass that lifts refusals.</summary>
+    /// <summary>The ID of the break-glass request that overrides the plan's denials, if any.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? BreakGlass { get; init; }
 
-    /// <summary>Why it may not start.</summary>
+    /// <summary>The problems that prevent the run from starting.</summary>
     public required ImmutableArray<PlanProblem> Problems { get; init; }
 
-    /// <summary>What would block or fail the run now: a capability that no worker offers, or an unavailable Vault.</summary>
+    /// <summary>Conditions that would block or fail the run now, such as a capability that no worker offers or an unavailable Vault.</summary>
     public required ImmutableArray<string> Warnings { get; init; }
 
     /// <summary>The rollbacks, in the order in which they would run.</summary>
     public required ImmutableArray<PlannedRollback> RollbackPlan { get; init; }
 
-    /// <summary>How many steps the run has.</summary>
+    /// <summary>The total number of steps in the run.</summary>
     public required int StepCount { get; init; }
 
-    /// <summary>The steps. What is done for some hosts after the others is here once, with all of them.</summary>
+    /// <summary>The steps of the run. A step that is repeated for successive batches of hosts is listed once, with all of its hosts.</summary>
     public required ImmutableArray<PreviewStep> Steps { get; init; }
 
-    /// <summary>The sheet of a plan.</summary>
     public static PreviewSheet Of(SessionPlan plan, PlanReply reply, PreviewBudgets budgets, string? glass, ImmutableArray<string> warnings)
     {
         var shown = RepeatedSteps.Together(plan.Steps).ToList();
@@ -55,8 +54,8 @@ internal sealed record PreviewSheet(
     }
 }
 
-/// <summary>Why a plan may not start.</summary>
+/// <summary>A problem that prevents a run from starting.</summary>
 internal sealed record PlanProblem(string Code, string Detail, ImmutableArray<RuleHit> Rules);
 
-/// <summary>A rollback by its step.</summary>
+/// <summary>The rollback command for a step.</summary>
 internal sealed record PlannedRollback(int StepNumber, StepCommand Command);

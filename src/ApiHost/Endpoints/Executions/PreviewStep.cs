@@ -9,10 +9,9 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
-/// <summary>A step before the start: what approvers would see of it, and what policy says.</summary>
+/// <summary>A step in a run preview, with the details that approvers would see and the policy decision.</summary>
 internal sealed record PreviewStep : ApprovalStep
 {
-    /// <summary>The step of a plan.</summary>
     [SetsRequiredMembers]
     internal PreviewStep(RepeatedSteps.Shown shown, PreviewGate? gate, ImmutableArray<string> controls, PreviewBudget? budget)
         : base(Of(shown.Step, shown.Fields))
@@ -41,7 +40,6 @@ internal sealed record PreviewStep : ApprovalStep
         Digest = step.Digest;
     }
 
-#pragma warning disable CS1591 // The fields of the plan, under the same names.
     public StepPhase Phase { get; }
     public StepCommand Command { get; }
     public Verdict Verdict { get; }
@@ -55,31 +53,33 @@ internal sealed record PreviewStep : ApprovalStep
     public ImmutableArray<string> Services { get; }
     public PreviewBudget? ActionBudget { get; }
     public string Digest { get; }
-#pragma warning restore CS1591
 
-    /// <summary>For a step that becomes another account: the variables of its credentials, which the host must let through.</summary>
+    /// <summary>
+    /// For a step that runs as another user: the environment variables that hold its credentials. The host must be configured to pass them
+    /// through.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> Variables { get; }
 
-    /// <summary>Why it would not run, when the inputs alone decide that.</summary>
+    /// <summary>The reason why the step would be skipped, if the inputs alone determine that.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Omitted { get; }
 
-    /// <summary>The condition under which it runs, when that depends on earlier steps.</summary>
+    /// <summary>The condition for running the step, if the condition depends on earlier steps.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? When { get; }
 
-    /// <summary>What it takes from earlier steps.</summary>
+    /// <summary>The values that the step needs from earlier steps.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> Needs { get; }
 
-    /// <summary>How it goes from host to host; written also when there are none.</summary>
+    /// <summary>How the step rolls out across its hosts. This field is present even if the step has no hosts.</summary>
     public new Rollout? Rollout { get; }
 
-    /// <summary>What undoes it, and what policy says of that.</summary>
+    /// <summary>The step's rollback and the policy verdict for it.</summary>
     public new PreviewRollback? Rollback { get; }
 }
 
-/// <summary>Who must agree to a step.</summary>
+/// <summary>The approval that a step requires, and who can give it.</summary>
 internal sealed record PreviewGate(string Quorum, bool Automatic, ImmutableArray<string> Eligible, ImmutableArray<RuleHit> Rules)
 {
-    /// <summary>The gate before a step; null when there is none.</summary>
+    /// <summary>Returns the approval gate that covers the step, or null if there is none.</summary>
     public static PreviewGate? Of(PlannedStep step, SessionPlan plan, PlanReply reply)
     {
         var (at, gate) = plan.Gates.Index().FirstOrDefault(g => g.Item.StepNumbers.Contains(step.Number));
@@ -88,7 +88,7 @@ internal sealed record PreviewGate(string Quorum, bool Automatic, ImmutableArray
     }
 }
 
-/// <summary>What undoes a step.</summary>
+/// <summary>The command that rolls back a step.</summary>
 internal sealed record PreviewRollback(
     StepCommand Command,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Become,

@@ -12,7 +12,9 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
-/// <summary>Reading sessions: list, one (also <c>at</c> an event), why it waits, a step's output.</summary>
+/// <summary>
+/// Handles the read-only session endpoints: listing, counts, current or past state, the reason that a session is blocked, and step output.
+/// </summary>
 internal sealed class ReadExecutions(
     IGrainFactory grains, ISessionReader reader, OwnSession own, IRetentionStore retention, AccountLimits accounts, RunLeaseGaps leaseGaps,
     TimeProvider time)
@@ -22,7 +24,6 @@ internal sealed class ReadExecutions(
     private const int DefaultOutput = 1 << 20;
     private const int MaxOutput = 4 << 20;
 
-    /// <summary><c>GET /api/v1/executions</c>.</summary>
     public async Task List(HttpContext context)
     {
         var query = new Query(context);
@@ -42,7 +43,6 @@ internal sealed class ReadExecutions(
         });
     }
 
-    /// <summary><c>GET /api/v1/executions/counts</c>.</summary>
     public async Task Counts(HttpContext context)
     {
         var query = new Query(context);
@@ -51,7 +51,6 @@ internal sealed class ReadExecutions(
         await Answer.Json(context, StatusCodes.Status200OK, await reader.Counts(Caller.Of(context).Actor.Tenant, filter, context.RequestAborted));
     }
 
-    /// <summary><c>GET /api/v1/executions/histogram</c>.</summary>
     public async Task Histogram(HttpContext context)
     {
         var query = new Query(context);
@@ -68,7 +67,6 @@ internal sealed class ReadExecutions(
         await Answer.Json(context, StatusCodes.Status200OK, found);
     }
 
-    /// <summary><c>GET /api/v1/executions/{id}</c>.</summary>
     public async Task Get(HttpContext context)
     {
         var query = new Query(context);
@@ -89,7 +87,7 @@ internal sealed class ReadExecutions(
         await Answer.Json(context, StatusCodes.Status200OK, await own.WithOutputs(view, context.RequestAborted));
     }
 
-    /// <summary><c>GET .../why</c>.</summary>
+    /// <summary>Handles <c>GET /api/v1/executions/{id}/why</c>, which explains why a session is blocked.</summary>
     public async Task Why(HttpContext context)
     {
         if (await OwnSession.Number(context) is not { } id) return;
@@ -98,7 +96,9 @@ internal sealed class ReadExecutions(
         else await Answer.Json(context, StatusCodes.Status200OK, why);
     }
 
-    /// <summary><c>GET .../steps/{n}/output</c>: bytes of redacted text; <c>Content-Range</c> says which of how many.</summary>
+    /// <summary>
+    /// Responds with a byte range of a step's redacted output. The <c>Content-Range</c> header gives the range and the total size.
+    /// </summary>
     public async Task Output(HttpContext context)
     {
         var query = new Query(context);

@@ -9,14 +9,14 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
 /// <summary>
-/// Holds service accounts to runs in their own environments on every route about one run: what a run printed is for those who may act there. In lists
-/// they see that others are there and how they stand.
+/// Restricts service accounts to sessions in their own environments on every single-session route, because output is only for callers who
+/// may act in that environment. Lists still show the identity and state of other sessions.
 /// </summary>
 internal static class RunScope
 {
     private const string Run = "/api/v1/executions/{id}";
 
-    /// <summary>Guards the route, if it is about one run.</summary>
+    /// <summary>Adds the environment check to the endpoint if its route identifies a single session.</summary>
     public static void Guard(EndpointBuilder endpoint)
     {
         if (endpoint is not RouteEndpointBuilder { RoutePattern.RawText: { } pattern, RequestDelegate: { } next }
@@ -34,7 +34,7 @@ internal static class RunScope
         if (ServiceAccount.NameOf(actor) is null) return null;
         var known = long.TryParse(context.Request.RouteValues["id"] as string, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && id > 0;
         var services = context.RequestServices;
-        // One that is not there is the route's to answer.
+        // If the session does not exist, let the endpoint write its own not-found response.
         return known && await services.GetRequiredService<ISessionReader>().Head(actor.Tenant, new SessionId(id), context.RequestAborted) is { } head
             ? services.GetRequiredService<AccountLimits>().Scope(actor, null, head.Environment)
             : null;

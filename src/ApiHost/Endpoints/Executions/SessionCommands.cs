@@ -10,7 +10,9 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
-/// <summary>The commands on a session: approve, directive, pause, cancel, rollback. Each answers the session afterwards.</summary>
+/// <summary>
+/// Handles commands on a session: approve, directive, answer, pause, cancel and rollback. Each command responds with the updated session.
+/// </summary>
 internal sealed class SessionCommands(
     IGrainFactory grains, OwnSession own, IdempotentRequests requests, AccountLimits accounts, VoteAuthorizer votes, EdgeAudit audit)
 {
@@ -19,7 +21,6 @@ internal sealed class SessionCommands(
     private static readonly TableShape ValueShape = new(
         "Values for the fields that the step asks for, keyed by name", new WordShape("", int.MaxValue), int.MaxValue);
 
-    /// <summary>Reads the body of <c>POST .../approve</c>.</summary>
     public static DecideStep Vote(JsonBody body, Actor actor) => new()
     {
         Actor = actor,
@@ -32,11 +33,9 @@ internal sealed class SessionCommands(
         Digest = body.Name("digest", "The digest of the steps that you reviewed", MaxName),
     };
 
-    /// <summary>Reads the body of <c>POST .../directive</c>.</summary>
     public static GiveDirective Directive(JsonBody body, Actor actor) =>
         new(body.OneOf<DirectiveKind>("directive", "The action to take", required: true) ?? default, Reason(body)) { Actor = actor };
 
-    /// <summary>Reads the body of <c>POST .../answer</c>.</summary>
     public static AnswerStep AnswerStep(JsonBody body, Actor actor) => new()
     {
         Actor = actor,
@@ -48,7 +47,6 @@ internal sealed class SessionCommands(
         Notes = body.MaskedText("notes", "An optional comment", MaxReason),
     };
 
-    /// <summary>Reads the body of <c>POST .../pause</c>.</summary>
     public static PauseSession Pause(JsonBody body, Actor actor) => new(Reason(body))
     {
         Actor = actor,
@@ -57,14 +55,12 @@ internal sealed class SessionCommands(
                 + "or immediately (now)") ?? PauseAt.Step,
     };
 
-    /// <summary>Reads the body of <c>POST .../cancel</c>.</summary>
     public static CancelSession Cancel(JsonBody body, Actor actor) => new(Reason(body)) { Actor = actor };
 
-    /// <summary>Reads the body of <c>POST .../rollback</c>.</summary>
     public static RollBackSession RollBack(JsonBody body, Actor actor) =>
         new(body.Integer("step_number", "Roll back only this step", int.MinValue, int.MaxValue), Reason(body)) { Actor = actor };
 
-    /// <summary>Carries out what a body asks for.</summary>
+    /// <summary>Reads a command from the request body, authorizes it, executes it on the session and writes the response.</summary>
     public async Task Run(HttpContext context, int status, Func<JsonBody, Actor, SessionCommand> read)
     {
         var actor = Caller.ActorOf(context);
@@ -75,7 +71,7 @@ internal sealed class SessionCommands(
         var trace = RequestTrace.Of(context);
         var command = read(body, actor) with { Idempotency = mark, TraceId = trace.TraceId, Traceparent = trace.Traceparent };
         if (!await body.IsGood(context)) return;
-        // The tenant wall stands here too, before the session is asked to do anything.
+        // Enforce tenant isolation here as well, before the command reaches the session grain.
         if (await own.View(context) is not { } before) return;
         if (accounts.Scope(actor, before.RunbookId, before.Environment) is { } outside)
         {
@@ -104,12 +100,12 @@ internal sealed class SessionCommands(
         });
     }
 
-    /// <summary>Returns the authorized vote, or null after writing the refusal.</summary>
+    /// <summary>Returns the authorized vote, or null after writing an error response.</summary>
     private async ValueTask<DecideStep?> AuthorizeOrWriteProblemAsync(HttpContext context, DecideStep vote, SessionView session)
     {
         var outcome = await votes.AuthorizeAsync(vote, session);
         if (outcome.Refusal is not { } refusal) return outcome.Item;
-        // The edge audit skips this code, because normally the run records it.
+        // Audit self-approval explicitly. EdgeAudit skips this error code because the session normally records it.
         if (refusal.Code == ApiError.SelfApproval) await audit.Forbidden(context, vote.Actor, refusal.Code);
         await ProblemAnswer.Write(context, refusal);
         return null;

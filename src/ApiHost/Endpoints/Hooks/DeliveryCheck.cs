@@ -5,19 +5,22 @@ using Microsoft.Net.Http.Headers;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
-/// <summary>Whether a delivery comes from its hook's source.</summary>
-/// <param name="Problem">Why not; null when it does.</param>
-/// <param name="Key">Equal for a repeated delivery only; null when the source's signature does not tell.</param>
-/// <param name="SignedAt">The signed time.</param>
+/// <summary>The result of verifying that a delivery comes from the hook's provider.</summary>
+/// <param name="Problem">Why verification failed, or null if it succeeded.</param>
+/// <param name="Key">A key that is equal only for duplicate deliveries, or null if the provider's signature cannot identify duplicates.</param>
+/// <param name="SignedAt">The timestamp that the signature covers, if any.</param>
 internal readonly record struct CheckedDelivery(string? Problem, string? Key = null, string? SignedAt = null);
 
-/// <summary>Checks deliveries in the way of each source (docs/guides/webhooks.md).</summary>
+/// <summary>Authenticates webhook deliveries with each provider's scheme (docs/guides/webhooks.md).</summary>
 internal sealed class DeliveryCheck(HookSecrets secrets, TimeProvider time)
 {
-    /// <summary>How far a signed time may be from now.</summary>
+    /// <summary>The maximum difference between a signed timestamp and the server time.</summary>
     public static readonly TimeSpan Tolerance = TimeSpan.FromMinutes(5);
 
-    /// <summary>The problem of a source that sends the secret itself; needs no body.</summary>
+    /// <summary>
+    /// Verifies the secret for providers that send it in the <c>Authorization</c> header. Returns an error message, or null if the secret
+    /// is correct. Does not read the body.
+    /// </summary>
     public static string? PasswordProblem(HttpRequest request, StoredHook hook)
     {
         if (PasswordOf(request) is not { } given)
@@ -25,15 +28,15 @@ internal sealed class DeliveryCheck(HookSecrets secrets, TimeProvider time)
         return HookSecrets.IsSecret(hook, given) ? null : "The webhook secret is incorrect.";
     }
 
-    /// <summary>Checks the signature of a body.</summary>
     public CheckedDelivery Signature(HttpRequest request, StoredHook hook, ReadOnlySpan<byte> body) => hook.Hook.Kind switch
     {
-        // While PagerDuty's secret changes, the header holds a signature under each.
+        // During secret rotation, PagerDuty sends one signature for each secret in this header.
         HookKind.Pagerduty => Of(request, hook, "X-PagerDuty-Signature", "v1=", null, "", body),
         HookKind.Jira => Of(request, hook, "X-Hub-Signature", "sha256=", null, "", body),
         HookKind.Grafana when request.Headers.ContainsKey("X-Grafana-Alerting-Timestamp") =>
             Of(request, hook, "X-Grafana-Alerting-Signature", "", "X-Grafana-Alerting-Timestamp", ":", body),
-        // Without a time Grafana's reminders of the same alert are equal, signature and all: they are no repeated deliveries.
+        // Without a timestamp, Grafana's reminders for an alert have identical bodies and signatures. Clear the key so that they are not
+        // treated as duplicates.
         HookKind.Grafana => Of(request, hook, "X-Grafana-Alerting-Signature", "", null, "", body) with { Key = null },
         _ => Of(request, hook, "X-Cavra-Signature", "v1=", "X-Cavra-Timestamp", ".", body),
     };

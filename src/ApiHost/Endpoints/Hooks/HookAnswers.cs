@@ -5,21 +5,21 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
-/// <summary>A hook as it was saved.</summary>
-/// <param name="Hook">The hook.</param>
-/// <param name="Secret">Its new secret, shown this once; null when it has the one that it had.</param>
+/// <summary>A webhook after it was saved.</summary>
+/// <param name="Hook">The saved webhook.</param>
+/// <param name="Secret">The new secret, which is returned only once. Null if the secret is unchanged.</param>
 internal sealed record SavedHook(Hook Hook, string? Secret) : IVersioned
 {
     long IVersioned.Version => Hook.Version;
 }
 
-/// <summary>An alert that waits for its turn.</summary>
-/// <param name="Fingerprint">By which the source tells its alerts apart.</param>
-/// <param name="Summary">What it is about.</param>
-/// <param name="Rule">The rule that counted.</param>
-/// <param name="TicketId">The ticket of its run.</param>
-/// <param name="ReceivedAt">When it came.</param>
-/// <param name="WaitsUntil">When it is given up.</param>
+/// <summary>An alert that is queued because of the webhook's limits.</summary>
+/// <param name="Fingerprint">The provider's unique identifier for the alert.</param>
+/// <param name="Summary">A short description of the alert.</param>
+/// <param name="Rule">The name of the rule that matched.</param>
+/// <param name="TicketId">The ticket ID for the alert's run.</param>
+/// <param name="ReceivedAt">When the alert was received.</param>
+/// <param name="WaitsUntil">When the alert is discarded if its run has not started.</param>
 internal sealed record HeldBackAlert(
     string Fingerprint, string Summary, string? Rule, string? TicketId, DateTimeOffset ReceivedAt, DateTimeOffset WaitsUntil)
 {
@@ -27,57 +27,57 @@ internal sealed record HeldBackAlert(
         waiting.Alert.Fingerprint, waiting.Alert.Summary, waiting.Alert.Rule, waiting.Alert.Run?.TicketId, waiting.ReceivedAt, waiting.WaitsUntil);
 }
 
-/// <summary>Alerts that wait no longer, because somebody gave them up.</summary>
-/// <param name="Count">How many.</param>
+/// <summary>The result of discarding a webhook's queued alerts.</summary>
+/// <param name="Count">The number of alerts that were discarded.</param>
 internal sealed record DroppedAlerts(int Count);
 
-/// <summary>What a delivery would do.</summary>
-/// <param name="Count">Its alerts.</param>
-/// <param name="Alerts">The first of them.</param>
+/// <summary>The result of testing a webhook with a recorded delivery.</summary>
+/// <param name="Count">The total number of alerts in the delivery.</param>
+/// <param name="Alerts">The predicted results for the first 20 alerts.</param>
 internal sealed record HookTrial(int Count, ImmutableArray<TriedAlert> Alerts);
 
-/// <summary>What would become of an alert.</summary>
+/// <summary>The predicted result for one alert in a webhook test.</summary>
 internal sealed record TriedAlert
 {
-    /// <summary>By which the source tells its alerts apart.</summary>
+    /// <summary>The provider's unique identifier for the alert.</summary>
     public required string Fingerprint { get; init; }
 
-    /// <summary>What the delivery says of it.</summary>
+    /// <summary>The alert status that the delivery reports.</summary>
     public required AlertStatus Status { get; init; }
 
-    /// <summary>What it is about.</summary>
+    /// <summary>A short description of the alert.</summary>
     public required string Summary { get; init; }
 
-    /// <summary>What it would lead to, if nothing of it ran before.</summary>
+    /// <summary>The predicted outcome, assuming that the alert has not started a run before.</summary>
     public required AlertOutcome Outcome { get; init; }
 
-    /// <summary>The rule that would count.</summary>
+    /// <summary>The name of the first matching rule, which is the rule that would apply.</summary>
     public string? Rule { get; init; }
 
-    /// <summary>Later rules that fit as well.</summary>
+    /// <summary>The names of later rules that also match.</summary>
     public ImmutableArray<string> AlsoFits { get; init; } = [];
 
-    /// <summary>The run's ticket.</summary>
+    /// <summary>The ticket ID that the run would use.</summary>
     public string? TicketId { get; init; }
 
-    /// <summary>The run's runbook.</summary>
+    /// <summary>The ID of the runbook that would run.</summary>
     public string? RunbookId { get; init; }
 
-    /// <summary>The run's environment profile.</summary>
+    /// <summary>The environment profile that the run would use.</summary>
     public EnvironmentProfile? EnvironmentProfile { get; init; }
 
-    /// <summary>The runbook's inputs.</summary>
+    /// <summary>The input values that the runbook would receive.</summary>
     public ImmutableSortedDictionary<string, JsonElement> Inputs { get; init; } = ImmutableSortedDictionary<string, JsonElement>.Empty;
 
-    /// <summary>How many approvals by people the run would need.</summary>
+    /// <summary>The number of manual approvals that the run would require.</summary>
     public int Approvals { get; init; }
 
-    /// <summary>Every rule, with the condition that failed.</summary>
+    /// <summary>The result of each rule, including the condition that failed to match.</summary>
     public ImmutableArray<RuleTrial> Rules { get; init; } = [];
 
-    /// <summary>The stable code of a refusal.</summary>
+    /// <summary>The stable error code, if the run would be refused.</summary>
     public string? Code { get; init; }
 
-    /// <summary>Why, for people.</summary>
+    /// <summary>A human-readable explanation of the outcome.</summary>
     public string? Detail { get; init; }
 }

@@ -6,17 +6,16 @@ using Cavra.Actors.Runbooks.Schema;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
-/// <summary>Reads a hook from a request's body.</summary>
+/// <summary>Reads and validates a hook definition from a request body.</summary>
 internal static class HookBody
 {
-    /// <summary>An example.</summary>
     public const string Example = """
         {"kind":"alertmanager","rules":[{"name":"disk","when":[{"pointer":"/labels/alertname","equals":"DiskFull"}],
         "ticket":"INC-{{/labels/alertname}}-{{/labels/instance}}","runbook":"rb-full-disk",
         "environment_profile":"dev-flex","inputs":{"folder":"{{/labels/mountpoint}}"},"on_resolved":"cancel"}]}
         """;
 
-    /// <summary>Most characters of a text in a rule.</summary>
+    /// <summary>The maximum number of characters in a text field of a rule.</summary>
     private const int MaxText = 1000;
 
     private const int MaxChoices = 100;
@@ -24,7 +23,10 @@ internal static class HookBody
     private static readonly TableShape Inputs =
         new("Runbook input values, keyed by name. Strings can include fields from the alert", new AnyShape(""), int.MaxValue);
 
-    /// <summary>The hook without what is not the caller's to say; what is wrong is noted in the body.</summary>
+    /// <summary>
+    /// Reads the caller-supplied fields of a hook and leaves server-assigned fields empty. Validation errors are recorded on
+    /// <paramref name="body"/>.
+    /// </summary>
     public static (Hook Hook, string? Secret, long? Version) Read(string name, JsonBody body)
     {
         if (!Hook.IsName(name)) body.Fail("name",
@@ -40,7 +42,7 @@ internal static class HookBody
             LiveRuns = body.Integer("live_runs", "Maximum number of concurrent active runs (default: 20)", 1, 200) ?? 20,
         };
         var (secret, version) = (SecretOf(body), body.Version());
-        // Of fields that are wrong by themselves nothing more is to be said.
+        // Validate the rules as a whole only if each field is valid, to avoid follow-on errors.
         if (!body.HasErrors)
         {
             foreach (var (field, message) in HookRouter.Problems(rules)) body.Fail(field, message);
@@ -49,7 +51,7 @@ internal static class HookBody
         return (hook, secret, version);
     }
 
-    /// <summary>A secret that the source brings; null for none.</summary>
+    /// <summary>Reads the provider's signing secret. Returns null if the request has none.</summary>
     public static string? SecretOf(JsonBody body)
     {
         var secret = body.Text("secret",

@@ -5,7 +5,9 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
-/// <summary>What comes to hooks, and what it leads to. The page of metrics bounds the names that it shows.</summary>
+/// <summary>
+/// Records metrics for webhook deliveries and alert outcomes. The metrics exporter limits the number of hook names that it exposes.
+/// </summary>
 internal sealed class HookMetrics
 {
     private const int MostHooks = 1000;
@@ -21,7 +23,7 @@ internal sealed class HookMetrics
         _alerts = meter.CreateCounter<long>("hook_alerts_total", description: "Alerts received through webhooks, by outcome");
     }
 
-    /// <summary>A delivery that was handled, with its alerts.</summary>
+    /// <summary>Records an accepted delivery and, unless it is a duplicate, the outcomes of its alerts.</summary>
     public void Taken(Hook hook, HookDelivery delivery)
     {
         Count(hook, delivery.Repeated ? "repeated" : "taken");
@@ -29,13 +31,13 @@ internal sealed class HookMetrics
         foreach (var (outcome, count) in delivery.Counts) _alerts.Add(count, new("hook", hook.Name), new("outcome", outcome.WireName()));
     }
 
-    /// <summary>A delivery that was turned away.</summary>
-    /// <param name="code">The problem's code.</param>
+    /// <summary>Records a rejected delivery as <c>unauthorized</c> or <c>malformed</c>, depending on the error code.</summary>
     public void Refused(Hook hook, string code) => Count(hook, code == ApiError.Unauthorized ? code : "malformed");
 
     private void Count(Hook hook, string result)
     {
-        // Series begin at 0, so that the second failure of a hook shows in a rate. More hooks than these are not shown one by one.
+        // Initialize each series to 0, so that rate queries can detect its first increment. Hooks beyond the limit are not reported
+        // individually.
         if (_seen.Count < MostHooks && _seen.TryAdd(hook.Name, true))
         {
             foreach (var possible in Results) _deliveries.Add(0, new("hook", hook.Name), new("result", possible));

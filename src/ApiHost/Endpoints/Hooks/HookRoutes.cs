@@ -12,8 +12,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
 /// <summary>
-/// Hooks (docs/guides/webhooks.md): sources deliver alerts without a token but with the hook's secret; who may read runs reads hooks, admins change
-/// them.
+/// Endpoints for webhooks (docs/guides/webhooks.md). Providers authenticate deliveries with the hook's secret instead of a token. Any
+/// caller with read access can view hooks; only admins can change them.
 /// </summary>
 internal sealed class HookRoutes(
     IHookDirectory hooks,
@@ -25,7 +25,6 @@ internal sealed class HookRoutes(
     IGrainFactory grains
 )
 {
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.Post("/hooks/{id}", receive.Handle, new RouteDoc("Deliver alerts to a webhook. Authenticate with the webhook secret or a signature")

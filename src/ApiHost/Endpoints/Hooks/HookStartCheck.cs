@@ -7,18 +7,20 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
 /// <summary>
-/// Refuses a rule that could never start its runbook: one for several environments needs to be told which, and otherwise the first alert at night
-/// would show it. What else stands against a start may change until then.
+/// Rejects hook rules that could never start their runbook because it supports several environments and the rule specifies no profile.
+/// Otherwise, the error would surface only on the first real alert. Other start conditions are not validated, because they can change
+/// before an alert arrives.
 /// </summary>
 internal static class HookStartCheck
 {
-    /// <summary>Notes the fields that are wrong in the body.</summary>
+    /// <summary>Records a validation error on <paramref name="body"/> for each rule whose environment profile cannot be derived.</summary>
     public static async Task Run(IGrainFactory grains, Actor actor, Hook hook, JsonBody body)
     {
         var catalog = grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value);
         foreach (var (index, rule) in hook.Rules.Index())
         {
-            // An alert may name the runbook by a placeholder, and the ticket one that fits it.
+            // Skip rules that set a profile, and rules whose runbook is known only when an alert arrives (from a placeholder or the
+            // ticket).
             if (rule.EnvironmentProfile is not null || rule.Runbook is not { } runbook || runbook.Contains("{{", StringComparison.Ordinal)) continue;
             var asked = new PlanRequest
             {

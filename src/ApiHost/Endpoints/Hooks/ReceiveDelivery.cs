@@ -11,24 +11,31 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
-/// <summary><c>POST /hooks/{id}</c>: checks a delivery, reads its alerts, applies the rules, and answers with what it led to.</summary>
+/// <summary>
+/// Handles <c>POST /hooks/{id}</c>. Authenticates a delivery, parses its alerts, applies the hook's rules and responds with the outcome.
+/// </summary>
 internal sealed class ReceiveDelivery(
     IHookDirectory hooks, DeliveryCheck check, EdgeAudit audit, IGrainFactory grains, ApiSettings settings, HookMetrics metrics) : IDisposable
 {
-    /// <summary>Deliveries that this host handles at once; sources deliver again what comes beyond.</summary>
+    /// <summary>
+    /// The maximum number of deliveries that this server handles concurrently. Excess deliveries are rejected, and providers retry them.
+    /// </summary>
     private const int MaxAtOnce = 256;
 
     private const int MaxKeptBody = 8 * 1024;
     private readonly Redactor _redactor = new(settings.Redaction);
 
-    // A hook's rules are the same object until it is changed.
+    // Cache routers by hook instance. Editing a hook replaces the instance, so a cached router is never stale.
     private readonly ConditionalWeakTable<Hook, HookRouter> _routers = [];
     private int _atOnce;
 
     /// <inheritdoc/>
     public void Dispose() => _redactor.Dispose();
 
-    /// <summary>Answers 202 with the delivery's record, 200 when it came before, or a problem by which nothing was started.</summary>
+    /// <summary>
+    /// Responds with 202 and the delivery record, or with 200 for a duplicate delivery. An error response means that no session was
+    /// started.
+    /// </summary>
     public async Task Handle(HttpContext context)
     {
         if (hooks.Find(context.Request.RouteValues["id"] as string ?? "") is not { } hook)
@@ -50,14 +57,14 @@ internal sealed class ReceiveDelivery(
         }
     }
 
-    /// <summary>The alerts after the hook's rules.</summary>
+    /// <summary>Applies the hook's rules to each alert and redacts the alert summaries.</summary>
     public ImmutableArray<RoutedAlert> Route(Hook hook, ImmutableArray<Alert> alerts)
     {
         var router = _routers.GetValue(hook, h => new(h.Rules));
         return [.. alerts.Select(a => router.Route(a, _redactor.Text(a.Summary)))];
     }
 
-    /// <summary>Why each of the hook's rules fits an alert or does not.</summary>
+    /// <summary>Explains why each of the hook's rules does or does not match an alert.</summary>
     public ImmutableArray<RuleTrial> Explain(Hook hook, Alert alert) => _routers.GetValue(hook, h => new(h.Rules)).Explain(alert, _redactor.Text);
 
     private async Task Receive(HttpContext context, StoredHook hook)
@@ -107,7 +114,8 @@ internal sealed class ReceiveDelivery(
         await Answer.Json(context, delivery.Repeated ? StatusCodes.Status200OK : StatusCodes.Status202Accepted, delivery);
     }
 
-    // Redacted before it is cut: half of a secret is not recognised. What lies far behind the cut need not be looked at.
+    // Redact before truncating, because the redactor cannot recognize a partial secret. Text far beyond the truncation point does not need
+    // to be scanned.
     private string Kept(ReadOnlySpan<byte> body)
     {
         var text = _redactor.Text(Encoding.UTF8.GetString(body[..Math.Min(body.Length, 2 * MaxKeptBody)]));

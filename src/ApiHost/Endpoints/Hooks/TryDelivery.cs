@@ -9,12 +9,12 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 
-/// <summary><c>POST /api/v1/hooks/{id}/test</c>: what a recorded delivery would do. Nothing is started, and nothing kept.</summary>
+/// <summary>Handles <c>POST /api/v1/hooks/{id}/test</c>. Evaluates a recorded delivery without starting sessions or storing anything.</summary>
 internal sealed class TryDelivery(ReceiveDelivery deliveries, IGrainFactory grains, ISessionReader sessions, TimeProvider time)
 {
     private const int MaxTried = 20;
 
-    /// <summary>Answers 200 with what each alert would lead to.</summary>
+    /// <summary>Responds with 200 and the predicted outcome of each alert.</summary>
     public async Task Handle(HttpContext context, Hook hook)
     {
         if (await RequestBody.Bytes(context, optional: false) is not { } body) return;

@@ -1,32 +1,32 @@
 namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
 
-/// <summary>What an import did, or would do.</summary>
+/// <summary>The result of a host import or of its dry run.</summary>
 internal sealed record HostImportAnswer
 {
-    /// <summary>Whether nothing was stored.</summary>
+    /// <summary>Whether this was a dry run, in which case nothing was saved.</summary>
     public required bool DryRun { get; init; }
 
-    /// <summary>The source's name.</summary>
+    /// <summary>The name of the import source.</summary>
     public required string Source { get; init; }
 
-    /// <summary>Names of new hosts.</summary>
+    /// <summary>The names of the hosts that were added.</summary>
     public required ImmutableArray<string> Added { get; init; }
 
-    /// <summary>Hosts that differ, with the fields.</summary>
+    /// <summary>The hosts that changed, with their changed fields.</summary>
     public required ImmutableArray<HostFieldsAnswer> Changed { get; init; }
 
-    /// <summary>Names of hosts that the source no longer lists.</summary>
+    /// <summary>The names of the hosts that the source no longer lists.</summary>
     public required ImmutableArray<string> Missing { get; init; }
 
-    /// <summary>Number of hosts that stay as they are.</summary>
+    /// <summary>The number of unchanged hosts.</summary>
     public required int Unchanged { get; init; }
 
-    /// <summary>What the file holds and the import left out.</summary>
+    /// <summary>Warnings about content in the file that was not imported.</summary>
     public required ImmutableArray<string> Warnings { get; init; }
 }
 
-/// <summary>A changed host.</summary>
+/// <summary>A changed host and the names of its changed fields.</summary>
 internal sealed record HostFieldsAnswer(string Name, ImmutableArray<string> Fields);
 
-/// <summary>The names of the hosts that a selector fits, or why it fits none.</summary>
+/// <summary>The names of the hosts that match a selector, or the reason why no host matches.</summary>
 internal sealed record HostSelectionAnswer(ImmutableArray<string> Hosts, string? Problem);

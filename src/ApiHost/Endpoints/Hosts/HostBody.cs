@@ -7,17 +7,19 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
 
-/// <summary>Reads a host from a request's body.</summary>
+/// <summary>Reads an inventory host from a JSON request body.</summary>
 internal static class HostBody
 {
-    // The longest RSA key is below this.
+    // Large enough for the longest RSA public key.
     private const int MaxKeyText = 4096;
 
     private static readonly TableShape LabelShape =
         new("Labels that host selectors can match",
             new TextShape("", HostRules.MaxLabelWords), HostRules.MaxLabels, new TextShape("", HostRules.MaxLabelKey));
 
-    /// <summary>The host and the version that it replaces; what is wrong is noted in the body.</summary>
+    /// <summary>
+    /// Returns the host and the version that the request expects to replace. Validation errors are added to <paramref name="body"/>.
+    /// </summary>
     public static (InventoryHost Host, long? Version) Read(string name, JsonBody body)
     {
         const int MaxId = Credential.MaxId;
@@ -48,7 +50,7 @@ internal static class HostBody
         };
         foreach (var (field, message) in HostRules.Problems(host))
         {
-            // What is absent is said already.
+            // A missing address or user has already been reported as a required field.
             if (field == "address" ? address is not null : field != "user" || user is not null) body.Fail(field, message);
         }
 

@@ -2,7 +2,6 @@ using Cavra.Actors.ApiHost.Http;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
 
-/// <summary>Maps the endpoints for the host inventory.</summary>
 internal static class HostEndpoints
 {
     public static void MapHostEndpoints(this IEndpointRouteBuilder routes) => routes.Activate<HostRoutes>().Map(routes);

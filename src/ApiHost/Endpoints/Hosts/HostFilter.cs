@@ -7,10 +7,9 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
 
-/// <summary>Which hosts a list shows.</summary>
+/// <summary>The query string filters for listing inventory hosts.</summary>
 internal sealed record HostFilter(TargetEnvironment? Environment, ImmutableArray<LabelTerm> Labels, string? Source, string? Text, bool OnlyMissing)
 {
-    /// <summary>Reads it from the query.</summary>
     public static HostFilter Read(Query query)
     {
         var label = query.Text("label");
@@ -19,7 +18,6 @@ internal sealed record HostFilter(TargetEnvironment? Environment, ImmutableArray
         return new(query.OneOf<TargetEnvironment>("environment"), labels ?? [], query.Text("source"), query.Text("text"), query.Flag("missing"));
     }
 
-    /// <summary>Whether a host is to be shown.</summary>
     public bool Fits(InventoryHost host) =>
         (Environment is null || host.Environment == Environment) && (Source is null || host.Source == Source)
         && (!OnlyMissing || host.MissingSince is not null) && Labels.All(l => l.Fits(host)) && (Text is null || Has(host));
@@ -30,10 +28,9 @@ internal sealed record HostFilter(TargetEnvironment? Environment, ImmutableArray
     private bool Has(string text) => text.Contains(Text!, StringComparison.OrdinalIgnoreCase);
 }
 
-/// <summary>Pages of hosts in the natural order of their names; the cursor is the last name given.</summary>
+/// <summary>Paginates hosts in natural name order. The cursor is the last host name of the previous page, encoded as Base64url.</summary>
 internal static class HostPage
 {
-    /// <summary>Cuts one page.</summary>
     public static Page<InventoryHost> Cut(IEnumerable<InventoryHost> hosts, int limit, string? cursor)
     {
         var after = cursor is null ? null : Encoding.UTF8.GetString(Base64Url.DecodeFromChars(cursor));

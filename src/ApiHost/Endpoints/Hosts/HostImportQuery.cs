@@ -6,10 +6,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
 
-/// <summary>How a file is to be imported, from the query.</summary>
+/// <summary>Reads the options for a host import from the query string.</summary>
 internal static class HostImportQuery
 {
-    /// <summary>The parameters, for the OpenAPI document.</summary>
+    /// <summary>The query parameters, as described in the OpenAPI document.</summary>
     public static readonly ImmutableArray<Field> Fields =
     [
         new("source", "A name for the import source. Hosts from this source that are no longer in the file are marked as missing", true),
@@ -25,7 +25,7 @@ internal static class HostImportQuery
         new("dry_run", "Set to true to report the changes without applying them", Schema: Field.Boolean),
     ];
 
-    /// <summary>Reads the parameters; what is wrong is noted in the query.</summary>
+    /// <summary>Reads the import parameters. Validation errors are added to <paramref name="query"/>.</summary>
     public static (HostImportOptions Options, HostFileFormat? Format, bool IsDryRun) Read(Query query)
     {
         var source = query.Text("source")?.Trim();

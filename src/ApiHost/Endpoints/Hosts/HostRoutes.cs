@@ -13,12 +13,11 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
 
-/// <summary>The host inventory (docs/guides/hosts.md): who may read runs may read it, and admins change it.</summary>
+/// <summary>The endpoints for the host inventory (docs/guides/hosts.md). Any role can read the inventory. Only admins can change it.</summary>
 internal sealed class HostRoutes(IRegistryDirectory<InventoryHost> directory, HostEditor editor, IHostHistory history, EnvironmentScope scope)
 {
     private static readonly Field Environment = new("environment", "Filter by environment", Schema: Field.OneOf(WireNames<TargetEnvironment>.All));
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/hosts").RequireAuthorization(AccessPolicies.Read);

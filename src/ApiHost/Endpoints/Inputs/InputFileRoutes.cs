@@ -8,10 +8,9 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Inputs;
 
-/// <summary><c>POST /api/v1/input-files</c>: stores a file, which a run can then be given as an input.</summary>
+/// <summary>Handles <c>POST /api/v1/input-files</c>, which uploads a file for later use as a runbook input.</summary>
 internal sealed class InputFileRoutes(IInputFileStore files)
 {
-    /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .Post(

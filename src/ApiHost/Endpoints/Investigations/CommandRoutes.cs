@@ -14,8 +14,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
 /// <summary>
-/// Commands that people give by hand, each a run of its own: below an investigation, or below a paused run, to see how it stands there before
-/// somebody says how it goes on.
+/// The endpoints for ad hoc commands. Each command runs as its own session, whose parent is an investigation or a paused session. On a
+/// paused session, commands let an operator inspect the hosts before deciding how to continue.
 /// </summary>
 internal sealed class CommandRoutes(
     CreateExecution create, PreviewExecution preview, OwnInvestigation investigations, OwnSession sessions,
@@ -33,8 +33,8 @@ internal sealed class CommandRoutes(
         ApiError.SecretInCommand,
     ];
 
-    /// <summary>What a command belongs to.</summary>
-    /// <param name="Held">For a paused run: the hosts that it acts on.</param>
+    /// <summary>The investigation or paused session that an ad hoc command belongs to.</summary>
+    /// <param name="Held">The hosts that the paused session targets. A default array if the parent is an investigation.</param>
     private sealed record Parent(SessionId Id, string Ticket, EnvironmentProfile Profile, ImmutableArray<string> Held)
     {
         public bool IsRun => !Held.IsDefault;
@@ -43,7 +43,6 @@ internal sealed class CommandRoutes(
     private sealed record Request(
         AdHocCommand? Command, string? Runbook, ImmutableSortedDictionary<string, string> Inputs, string? Reason, string? Key);
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         Map(routes.MapGroup("/api/v1/investigations/{id}/commands"), OfInvestigation, "in an investigation");
@@ -167,7 +166,7 @@ internal sealed class CommandRoutes(
             RunbookId = request.Runbook,
             InputsJson = request.Inputs,
             Command = command,
-            // Whoever decides sees all of them on one page.
+            // Request one approval for all commands, so that the approver sees them on one page.
             ApproveOnce = command is { Then.IsEmpty: false },
         };
     }

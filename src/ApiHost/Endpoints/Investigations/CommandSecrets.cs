@@ -4,14 +4,14 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
-/// <summary>Refuses typed commands that contain a secret. The refusal names the position, never the value.</summary>
+/// <summary>Rejects ad hoc commands that contain a secret. The error gives the position of the secret, never its value.</summary>
 internal static class CommandSecrets
 {
     private const string Fix = "Commands are stored and shown to other users. Store the secret as a credential (cavra credential put) "
         + "and use it in a runbook (cavra do --use), or read it from a file on the host. "
         + "If the value is not a secret, end the line with '# gitleaks:allow'.";
 
-    /// <summary>Checks a command, its rollback and the commands after it; returns null if none contains a secret.</summary>
+    /// <summary>Scans a command, its follow-up commands and their rollbacks for secrets. Returns null if none contains a secret.</summary>
     public static Refusal? Check(AdHocCommand request, RedactionRules rules)
     {
         foreach (var (index, command) in request.All().Index())

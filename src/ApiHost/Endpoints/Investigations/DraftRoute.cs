@@ -5,10 +5,12 @@ using Cavra.Actors.Application.Investigations;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
-/// <summary><c>GET /api/v1/investigations/{id}/draft</c>: the page that the night's work makes, for a person to complete.</summary>
+/// <summary>
+/// Handles <c>GET /api/v1/investigations/{id}/draft</c>, which turns an investigation's commands into a draft Markdown runbook for a user
+/// to complete.
+/// </summary>
 internal sealed class DraftRoute(OwnInvestigation own, RunbookDraftWriter writer)
 {
-    /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) => routes
         .MapGroup("/api/v1/investigations/{id}/draft")
         .RequireAuthorization(AccessPolicies.Read)

@@ -2,7 +2,6 @@ using Cavra.Actors.ApiHost.Http;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
-/// <summary>Registers and maps the endpoints for investigations.</summary>
 internal static class InvestigationEndpoints
 {
     public static IServiceCollection AddInvestigationEndpoints(this IServiceCollection services) => services.AddSingleton<OwnInvestigation>();

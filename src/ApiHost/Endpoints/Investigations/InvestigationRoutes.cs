@@ -14,7 +14,9 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
-/// <summary>Opening, reading and closing investigations. Their commands are <see cref="CommandRoutes"/>.</summary>
+/// <summary>
+/// The endpoints that open, read and close investigations. <see cref="CommandRoutes"/> handles the commands in an investigation.
+/// </summary>
 internal sealed class InvestigationRoutes(
     IInvestigations investigations,
     OwnInvestigation own,
@@ -27,7 +29,6 @@ internal sealed class InvestigationRoutes(
 {
     private const int MaxTicket = 200;
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/investigations").RequireAuthorization(AccessPolicies.Read);

@@ -6,10 +6,15 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
-/// <summary>The investigation that a request's path names, if it is the caller's tenant's and in an environment that the caller may act in.</summary>
+/// <summary>
+/// Loads the investigation named in the request path. The investigation must belong to the caller's tenant and to an environment that the
+/// caller can access.
+/// </summary>
 internal sealed class OwnInvestigation(IInvestigations investigations, InvestigationService service)
 {
-    /// <summary>The investigation; null with the refusal answered.</summary>
+    /// <summary>
+    /// Returns the investigation. If it does not exist or the caller cannot access it, writes an error response and returns null.
+    /// </summary>
     public async ValueTask<StoredInvestigation?> Find(HttpContext context)
     {
         var actor = Caller.Of(context).Actor;
@@ -25,7 +30,7 @@ internal sealed class OwnInvestigation(IInvestigations investigations, Investiga
         return null;
     }
 
-    /// <summary>The same while it is open.</summary>
+    /// <summary>Returns the investigation if it is accessible and still open. Otherwise, writes an error response and returns null.</summary>
     public async ValueTask<StoredInvestigation?> FindOpen(HttpContext context)
     {
         if (await Find(context) is not { } found) return null;

@@ -2,7 +2,6 @@ using Cavra.Actors.ApiHost.Http;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Notifications;
 
-/// <summary>Maps the endpoints for notifications.</summary>
 internal static class NotificationEndpoints
 {
     public static void MapNotificationEndpoints(this IEndpointRouteBuilder routes) => routes.Activate<NotificationRoutes>().Map(routes);

@@ -8,10 +8,9 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Notifications;
 
-/// <summary>What was pushed to connectors: listed, dead letters too, and sent again.</summary>
+/// <summary>The endpoints that list and resend outgoing notifications, including dead letters.</summary>
 internal sealed class NotificationRoutes(INotificationLog log, IdempotentRequests requests, TimeProvider time)
 {
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/notifications").RequireAuthorization(AccessPolicies.Admin);

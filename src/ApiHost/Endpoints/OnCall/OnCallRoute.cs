@@ -6,10 +6,9 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.ApiHost.Endpoints.OnCall;
 
-/// <summary><c>GET /api/v1/on-call</c>: who is on call now, and whether the schedules can be read.</summary>
+/// <summary>Handles <c>GET /api/v1/on-call</c>, which reports who is currently on call and whether each on-call schedule can be read.</summary>
 internal sealed class OnCallRoute(IOnCallSchedules schedules)
 {
-    /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) =>
         routes.MapGroup("/api/v1/on-call").RequireAuthorization(AccessPolicies.Read)
             .Get("", Handle, new RouteDoc("List on-call schedules and who is currently on call") { Answer = typeof(Page<OnCallNow>) });

@@ -8,12 +8,11 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.ApiHost.Endpoints.Operations;
 
 /// <summary>
-/// <c>POST /api/v1/admin/backout</c>, for the caller's tenant: flag off, queue emptied, live sessions cancelled (or with <c>mode: drain</c> let
-/// finish), workers draining. Safe to repeat: what is done stays done.
+/// Handles <c>POST /api/v1/admin/backout</c> for the caller's tenant. A backout turns off worker orchestration, empties the queue, cancels
+/// active sessions and drains the workers. With <c>mode: drain</c>, active sessions finish instead. The request is idempotent.
 /// </summary>
 internal sealed class Backout(BackoutService service, IdempotentRequests requests)
 {
-    /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/admin")

@@ -5,10 +5,11 @@ using Cavra.Actors.Operations;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Operations;
 
-/// <summary><c>GET /api/v1/cluster</c>: which releases work together, and what they can use of the newest.</summary>
+/// <summary>
+/// Handles <c>GET /api/v1/cluster</c>, which lists the release of each server and worker and the format level that all of them support.
+/// </summary>
 internal sealed class ClusterRoute(IClusterFormat format)
 {
-    /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/cluster")

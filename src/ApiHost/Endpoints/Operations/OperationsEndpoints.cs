@@ -4,7 +4,7 @@ using Cavra.Actors.ApiHost.Http.Identity;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Operations;
 
-/// <summary>Registers and maps the endpoints for operating the cluster.</summary>
+/// <summary>Registers and maps the feature flag, cluster status, Orleans dashboard and backout endpoints.</summary>
 internal static class OperationsEndpoints
 {
     public static IServiceCollection AddOperationsEndpoints(this IServiceCollection services) => services.AddSingleton<DashboardCookie>();

@@ -14,10 +14,12 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.People;
 
-/// <summary>Lists configured users and those seen in the last 30 days, with their roles (docs/guides/identity-providers.md).</summary>
+/// <summary>
+/// The endpoints that list users and their roles (docs/guides/identity-providers.md). The list includes configured users and users who were
+/// active in the last 30 days.
+/// </summary>
 internal sealed class PeopleRoutes(ISubjectDirectory directory, ApiSettings settings, OwnSession own, IApprovalReader approvals)
 {
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.Get("/api/v1/people", List, new RouteDoc(
@@ -104,7 +106,7 @@ internal sealed class PeopleRoutes(ISubjectDirectory directory, ApiSettings sett
         _ => $"one of the required roles or groups: {open.Quorum}",
     };
 
-    /// <summary>An open approval of a session's view, as the rules of votes want it.</summary>
+    /// <summary>Adapts a session's open approval to <see cref="IApproval"/>, so that the vote eligibility rules can evaluate it.</summary>
     private sealed record OpenApproval(ApprovalView View, string RequestedBy, string? RequestedByOwner, ImmutableArray<string> ValuesSuppliedBy)
         : IApproval
     {
@@ -116,9 +118,9 @@ internal sealed class PeopleRoutes(ISubjectDirectory directory, ApiSettings sett
     }
 }
 
-/// <summary>Everybody who is known, by name.</summary>
+/// <summary>All known users and the actions that each can take on the run, sorted by name.</summary>
 internal sealed record RunPeople(ImmutableArray<RunPerson> Items)
 {
-    /// <summary>Most people in an answer.</summary>
+    /// <summary>The maximum number of users in a response.</summary>
     public const int Most = 1000;
 }

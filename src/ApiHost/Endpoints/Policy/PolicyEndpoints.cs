@@ -2,7 +2,6 @@ using Cavra.Actors.ApiHost.Http;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 
-/// <summary>Registers and maps the endpoints for policy and its proposals.</summary>
 internal static class PolicyEndpoints
 {
     public static IServiceCollection AddPolicyEndpoints(this IServiceCollection services) => services.AddSingleton<PolicyReview>();

@@ -11,7 +11,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 
-/// <summary>Changes of policy: one admin proposes them, another one accepts or declines.</summary>
+/// <summary>The endpoints for policy proposals. One admin proposes a policy change, and another admin accepts or declines it.</summary>
 internal sealed class PolicyProposalRoutes(IProposalStore<PolicyProposal> store, PolicyProposalService service)
     : ProposalRoutesBase<PolicyProposal>(store, service)
 {
@@ -21,7 +21,6 @@ internal sealed class PolicyProposalRoutes(IProposalStore<PolicyProposal> store,
 
     protected override string DecisionExample => """{"notes":"as agreed"}""";
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/policy/proposals").RequireAuthorization(AccessPolicies.Oversight);

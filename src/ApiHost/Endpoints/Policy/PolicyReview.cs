@@ -7,21 +7,24 @@ using Cavra.Actors.Subjects;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 
-/// <summary>Looks a policy's text through before it counts: for the editor, a proposal, a trial.</summary>
+/// <summary>Validates policy YAML that is not active yet. Used by the policy editor, proposals and simulations.</summary>
 internal sealed class PolicyReview(ISubjectDirectory subjects, IOnCallSchedules onCall)
 {
-    /// <summary>How answers name a text that is not in force.</summary>
+    /// <summary>The name that error messages use for the policy being validated.</summary>
     private const string Source = "the policy under test";
 
-    /// <summary>The data, and what is to be said of them; null when they cannot be used.</summary>
+    /// <summary>Parses the policy and returns it with its errors and warnings. The returned policy is null if the text is invalid.</summary>
     public (PolicyData? Data, PolicyCheck Check) Of(TenantId tenant, string text)
     {
         var data = PolicyData.Load(text, out var problems, Source);
         return (data, new([.. problems], data is null ? [] : Doubts(tenant, data)));
     }
 
-    /// <summary>The data of a body's field; its problems stand against the field.</summary>
-    /// <param name="isTrial">A trial stores nothing, so it also accepts conditions that can never be true and reports them as doubtful.</param>
+    /// <summary>Parses the policy from a request body and adds any errors to the body's <c>data</c> field.</summary>
+    /// <param name="isTrial">
+    /// Whether the policy is only being simulated. A simulation saves nothing, so conditions that can never be true are warnings instead of
+    /// errors.
+    /// </param>
     public static PolicyData? Load(string text, JsonBody body, bool isTrial = false)
     {
         var data = isTrial ? PolicyData.LoadInForce(text, out var problems, Source) : PolicyData.Load(text, out problems, Source);
@@ -34,7 +37,10 @@ internal sealed class PolicyReview(ISubjectDirectory subjects, IOnCallSchedules 
         return data;
     }
 
-    /// <summary>What of the data is probably not meant.</summary>
+    /// <summary>
+    /// Returns warnings about likely mistakes, such as contradictory conditions and approval requirements that cannot be met, sorted by
+    /// line.
+    /// </summary>
     public ImmutableArray<PolicyDoubt> Doubts(TenantId tenant, PolicyData data) =>
     [
         .. PolicyDoubts.Contradictions(data)

@@ -9,10 +9,9 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 
-/// <summary><c>/api/v1/policy</c>: the policy in force, and checks of a text before it counts.</summary>
+/// <summary>The endpoints under <c>/api/v1/policy</c> that return the active policy and validate policy text without saving it.</summary>
 internal sealed class PolicyRoutes(PolicyDataSource policy, IRegistryDirectory<AcceptedPolicy> accepted, PolicyReview review)
 {
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/policy").RequireAuthorization(AccessPolicies.Oversight);
@@ -36,7 +35,7 @@ internal sealed class PolicyRoutes(PolicyDataSource policy, IRegistryDirectory<A
     private async Task Show(HttpContext context)
     {
         if (!await new Query(context).IsGood()) return;
-        // Pages ask as soon as an accepted one is stored, which may be before this host has read it.
+        // Refresh first: the console requests the policy right after a proposal is accepted, possibly before this server has loaded it.
         await accepted.Refresh(context.RequestAborted);
         var tenant = Caller.Of(context).Actor.Tenant;
         var data = policy.Of(tenant);
@@ -62,38 +61,38 @@ internal sealed class PolicyRoutes(PolicyDataSource policy, IRegistryDirectory<A
     }
 }
 
-/// <summary>Where a tenant's policy comes from.</summary>
+/// <summary>The origin of a tenant's active policy.</summary>
 [JsonConverter(typeof(SnakeCaseEnumConverter<PolicyKeeping>))]
 internal enum PolicyKeeping
 {
-    /// <summary>It is the one of this release: nobody has changed it.</summary>
+    /// <summary>The default policy of this release, unchanged.</summary>
     Shipped,
 
-    /// <summary>A file on the hosts, for all tenants; it is changed there.</summary>
+    /// <summary>A file on the servers that applies to all tenants. To change the policy, edit the file.</summary>
     File,
 
-    /// <summary>An admin proposed it and another one accepted it.</summary>
+    /// <summary>A proposal from one admin that another admin accepted.</summary>
     Accepted,
 }
 
-/// <summary>The policy in force.</summary>
+/// <summary>The active policy.</summary>
 internal sealed record PolicyInForce
 {
-    /// <summary>Where it comes from.</summary>
+    /// <summary>The origin of the policy.</summary>
     public required PolicyKeeping Kept { get; init; }
 
-    /// <summary>The file; null when it is none.</summary>
+    /// <summary>The path of the policy file, or null if the policy does not come from a file.</summary>
     public string? File { get; init; }
 
-    /// <summary>SHA-256 of the text, as decisions name it.</summary>
+    /// <summary>The SHA-256 hash of the policy text. Policy decisions refer to the policy by this hash.</summary>
     public required string Revision { get; init; }
 
-    /// <summary>The text.</summary>
+    /// <summary>The policy text, in YAML.</summary>
     public required string Data { get; init; }
 
-    /// <summary>Why newer content is not in force; null when there is none.</summary>
+    /// <summary>The error that prevents a newer version of the policy from becoming active, or null if there is none.</summary>
     public string? Problem { get; init; }
 
-    /// <summary>Who proposed and accepted it; null for a file and the release's own.</summary>
+    /// <summary>The accepted proposal, including who proposed and who accepted it. Null for a policy file or the default policy.</summary>
     public PolicyProposal? Proposal { get; init; }
 }

@@ -7,10 +7,12 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Policy;
 
-/// <summary><c>POST /api/v1/policy/trials</c>: what a policy file would have said of past runs. Nothing is stored and nothing changes.</summary>
+/// <summary>
+/// Handles <c>POST /api/v1/policy/trials</c>, which simulates a policy against past runs. The simulation saves nothing and has no side
+/// effects.
+/// </summary>
 internal sealed class PolicyTrialRoute(PolicyTrialRunner runner)
 {
-    /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/policy/trials")

@@ -30,6 +30,7 @@ internal abstract class ProposalRoutesBase<T>(IProposalStore<T> store, ProposalS
         group.Get("/{id}", GetAsync, new RouteDoc(getSummary) { Answer = typeof(T) });
     }
 
+    /// <summary>Maps the accept or decline endpoint, depending on <paramref name="state"/>.</summary>
     /// <param name="codes">The error codes that are specific to this endpoint.</param>
     protected IEndpointConventionBuilder MapDecision(IEndpointRouteBuilder group, ProposalState state, string summary, params ApiError[] codes) =>
         group.Post(state == ProposalState.Accepted ? "/{id}/accept" : "/{id}/decline", context => DecideAsync(context, state), new RouteDoc(summary)
@@ -40,7 +41,7 @@ internal abstract class ProposalRoutesBase<T>(IProposalStore<T> store, ProposalS
             Codes = [ApiError.ProposalDecided, .. codes],
         });
 
-    /// <summary>Returns the proposal as it appears in the response to a write.</summary>
+    /// <summary>Returns the proposal in the form used in responses to propose, accept and decline requests.</summary>
     protected virtual T ToWriteResponse(T proposal) => proposal;
 
     private static string? ReadNotes(JsonBody body) => body.MaskedText("notes", "A comment for the proposer", MaxReason);

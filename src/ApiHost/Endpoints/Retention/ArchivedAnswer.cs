@@ -4,10 +4,11 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Retention;
 
-/// <summary>The answer to who reads what retention removed: where the evidence lies.</summary>
+/// <summary>Writes the error response for session data that the retention policy has deleted.</summary>
 internal static class ArchivedAnswer
 {
-    /// <summary>Answers 410.</summary>
+    /// <summary>Writes a 410 Gone response that includes the location of the archived evidence.</summary>
+    /// <param name="what">The deleted data, as a plural noun phrase that starts the error message.</param>
     public static Task Write(HttpContext context, SessionArchive archive, string what) => ProblemAnswer.Write(
         context,
         Refusal.Of(ApiError.SessionArchived,

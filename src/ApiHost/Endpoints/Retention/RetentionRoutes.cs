@@ -8,10 +8,12 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Retention;
 
-/// <summary>Retention (docs/guides/retention.md): what it does, what it would do, and legal holds. Admins hold; auditors may read.</summary>
+/// <summary>
+/// The endpoints for retention status, sweep previews and legal holds (docs/guides/retention.md). Admins and auditors can read them. Only
+/// admins can place or release a hold.
+/// </summary>
 internal sealed class RetentionRoutes(IRetentionStore store, RetentionService service)
 {
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/retention").RequireAuthorization(AccessPolicies.Oversight);

@@ -14,7 +14,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
-/// <summary>Runbooks that operators and AI agents propose, and admins accept or decline.</summary>
+/// <summary>The endpoints for runbook proposals. Operators and AI agents propose runbooks, and admins accept or decline them.</summary>
 internal sealed class ProposalRoutes(IGrainFactory grains, IProposalStore<RunbookProposal> store, RunbookProposalService service)
     : ProposalRoutesBase<RunbookProposal>(store, service)
 {
@@ -28,7 +28,6 @@ internal sealed class ProposalRoutes(IGrainFactory grains, IProposalStore<Runboo
 
     protected override string DecisionExample => """{"notes":"thank you"}""";
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/runbook-proposals").RequireAuthorization(AccessPolicies.Read);

@@ -2,7 +2,6 @@ using Cavra.Actors.ApiHost.Http;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
-/// <summary>Maps the endpoints for runbooks and their proposals.</summary>
 internal static class RunbookEndpoints
 {
     public static void MapRunbookEndpoints(this IEndpointRouteBuilder routes)

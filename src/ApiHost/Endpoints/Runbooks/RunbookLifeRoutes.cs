@@ -6,15 +6,14 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
-/// <summary>What became of a runbook, and the schedules and hooks that still name it.</summary>
+/// <summary>The new lifecycle state of a runbook, and the schedules and webhooks that still refer to it.</summary>
 internal sealed record RunbookLifeAnswer(string RunbookId, RunbookLife State, ImmutableArray<string> UsedBy);
 
-/// <summary>Retiring, restoring and removing runbooks.</summary>
+/// <summary>The endpoints that archive, restore and delete runbooks.</summary>
 internal sealed class RunbookLifeRoutes(IGrainFactory grains)
 {
     private const int MaxReason = 2000;
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder group)
     {
         Post("/{id}/retire", RunbookLife.Retired, "Archive a runbook so that it cannot start new runs. Existing runs are kept");

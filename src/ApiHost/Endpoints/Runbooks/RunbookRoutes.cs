@@ -12,7 +12,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
-/// <summary>Contract section Runbooks: list, one version, store, validate.</summary>
+/// <summary>The endpoints that list, get, save and validate runbooks.</summary>
 internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sources)
 {
     private const int MostIds = 200;
@@ -21,7 +21,6 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
     private const string Example = "runbook_id: rb-example\ntitle: Say hello\nsteps:\n  - name: Hello\n    command: [\"/bin/echo\", \"hello\"]\n";
     private static readonly ImmutableArray<string> BodyTypes = ["application/yaml", "application/json", PageType];
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/runbooks").RequireAuthorization(AccessPolicies.Read);
@@ -98,7 +97,7 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
                 return new(await Catalog(context).OnThisRelease(c => c.Find(best)), null);
             }
 
-            // One more than asked says whether there is a next page.
+            // Fetch one extra item to find out whether there is a next page.
             var found = new RunbookQuery { After = Paging.After(cursor), Limit = limit + 1, Text = text, Retired = retired, Ids = ids };
             return Paging.Cut(await Catalog(context).OnThisRelease(c => c.Find(found)), r => r.RunbookId, limit, cursor);
         });
@@ -193,7 +192,7 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
         });
     }
 
-    /// <summary>What is no problem for the runbook, but for those who keep secrets.</summary>
+    /// <summary>Returns warnings about how the runbook handles secrets. These warnings do not make the runbook invalid.</summary>
     private static ImmutableArray<RunbookProblem> Remarks(string text, string type) =>
     [
         .. WrittenSecret.Find(text).Take(FileProblem.Most).Select(s => new RunbookProblem(s.Line, s.Column, "", s.Message)),
@@ -225,7 +224,7 @@ internal sealed class RunbookRoutes(IGrainFactory grains, ISourceDirectory sourc
             WriteWarnings(json, [.. warnings, .. remarks.Select(Sentence)]);
             json.WritePropertyName("remarks");
             JsonSerializer.Serialize(json, remarks, Wire<ImmutableArray<RunbookProblem>>.Info);
-            // Of each step, by its number: an editor leads from the plan to the text and back.
+            // The source line of each step, in step order. The editor uses these to navigate between the plan and the source.
             json.WriteStartArray("lines");
             foreach (var line in checkedText.Lines.IsDefault ? [] : checkedText.Lines) json.WriteNumberValue(line);
             json.WriteEndArray();

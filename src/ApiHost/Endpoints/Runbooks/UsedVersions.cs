@@ -4,10 +4,10 @@ using Cavra.Actors.Runbooks.Uses;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
-/// <summary>The runbooks whose steps a stored version holds, and whether there are newer ones.</summary>
+/// <summary>The runbooks whose steps a saved runbook version includes, and the latest version of each.</summary>
 internal sealed record UsedVersions(ImmutableArray<RunbookUse> Uses, ImmutableDictionary<string, int> Newest)
 {
-    /// <summary>Reads them out of the normal form, and asks the catalog for the newest versions when there are any.</summary>
+    /// <summary>Reads the included runbooks from the document's canonical JSON and looks up their latest versions in the catalog.</summary>
     public static async Task<UsedVersions> Of(RunbookDocument document, IRunbookCatalog catalog)
     {
         var uses = RunbookCanonical.Uses(document.CanonicalJson);
@@ -17,7 +17,7 @@ internal sealed record UsedVersions(ImmutableArray<RunbookUse> Uses, ImmutableDi
         return new(uses, found.ToImmutableDictionary(r => r.RunbookId, r => r.Version, StringComparer.Ordinal));
     }
 
-    /// <summary>Writes the member <c>uses</c>. A runbook that was removed has no newest version.</summary>
+    /// <summary>Writes the <c>uses</c> JSON array. <c>newest_version</c> is null for a runbook that has been deleted.</summary>
     public void Write(Utf8JsonWriter json)
     {
         json.WriteStartArray("uses");

@@ -2,24 +2,29 @@ using Cavra.Actors.Schedules;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
 
-/// <summary>What a schedule would do.</summary>
+/// <summary>A preview of a schedule's upcoming runs.</summary>
 internal sealed record SchedulePreview
 {
-    /// <summary>Its next ten starts.</summary>
+    /// <summary>The next ten run times.</summary>
     public required ImmutableArray<ScheduleDate> Next { get; init; }
 
-    /// <summary>How many dates before the last of them are held back by the quiet hours; at most 1,000 are counted.</summary>
+    /// <summary>
+    /// The number of scheduled times that blackout periods skip before the last listed run time. At most 1,000 scheduled times are
+    /// examined.
+    /// </summary>
     public required int Quiet { get; init; }
 
-    /// <summary>Why a start would be refused now; empty when it would not, or when no runbook is named.</summary>
+    /// <summary>
+    /// The reasons why a run would be rejected if it started now. Empty if the run could start or if no runbook is specified.
+    /// </summary>
     public required ImmutableArray<ScheduleProblem> Problems { get; init; }
 }
 
-/// <summary>Why a start would be refused.</summary>
-/// <param name="Code">The code of the refusal.</param>
-/// <param name="Detail">The same for people.</param>
+/// <summary>A reason why a scheduled run would be rejected.</summary>
+/// <param name="Code">The error code.</param>
+/// <param name="Detail">A human-readable description of the error.</param>
 internal sealed record ScheduleProblem(string Code, string Detail);
 
-/// <summary>A schedule's last runs and held back dates, newest first.</summary>
-/// <param name="Items">At most 50.</param>
+/// <summary>A schedule's recent runs, including skipped runs, newest first.</summary>
+/// <param name="Items">At most 50 entries.</param>
 internal sealed record ScheduleHistory(ImmutableArray<ScheduleRun> Items);

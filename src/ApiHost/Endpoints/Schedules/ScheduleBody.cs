@@ -6,18 +6,18 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
 
-/// <summary>Reads a schedule from a request's body.</summary>
+/// <summary>Reads a schedule from a JSON request body.</summary>
 internal static class ScheduleBody
 {
-    /// <summary>An example.</summary>
+    /// <summary>An example request body for the OpenAPI document.</summary>
     public const string Example =
         """{"runbook_id":"rb-disk-pressure","environment_profile":"dev-flex","cron":"0 3 * * *","time_zone":"Europe/Berlin","quiet":["sat-sun"]}""";
 
     private const int MaxText = 200;
     private const int MaxInputs = 32 * 1024;
 
-    /// <summary>The schedule; what is wrong is noted in the body.</summary>
-    /// <param name="datesOnly">Whether nothing has to be started yet.</param>
+    /// <summary>Reads the schedule. Validation errors are added to <paramref name="body"/>.</summary>
+    /// <param name="datesOnly">Whether the request only previews run times, in which case the runbook ID is optional.</param>
     public static Schedule Read(string name, JsonBody body, bool datesOnly = false)
     {
         if (!ScheduleRules.IsName(name))
@@ -55,7 +55,7 @@ internal static class ScheduleBody
         };
     }
 
-    // Every schedule of a tenant is read for its list.
+    // Limit the size of the inputs, because listing schedules loads every schedule of the tenant.
     private static ScheduleInputs Inputs(JsonBody body)
     {
         var inputs = PlanFields.Inputs(body);

@@ -15,8 +15,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
 
 /// <summary>
-/// Schedules (docs/guides/schedules.md): who may read runs may read them, and operators change them. Not through a service account: a
-/// schedule would start what the account may not.
+/// The endpoints for schedules (docs/guides/schedules.md). Any role can read schedules, and operators can change them. Service accounts
+/// cannot change schedules, because a schedule could start runs that the account is not allowed to start.
 /// </summary>
 internal sealed class ScheduleRoutes(
     IGrainFactory grains, IScheduleReader reader, IdempotentRequests requests, IClusterFormat format, EnvironmentScope scope, WallClock clock)
@@ -24,7 +24,6 @@ internal sealed class ScheduleRoutes(
     private const int ShownDates = 10;
     private const int MaxReason = 1000;
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/schedules").RequireAuthorization(AccessPolicies.Read);
@@ -127,7 +126,7 @@ internal sealed class ScheduleRoutes(
         var now = clock.Time.GetUtcNow();
         var schedule = Previewed(body);
         if (schedule.RunbookId.Length > 0 && await RefuseOutOfScopeAsync(context, schedule)) return;
-        // A rule that stays as it is keeps its dates.
+        // Reuse the saved anchor if the interval is unchanged, so that the run times stay the same.
         var stored = await reader.Find(actor.Tenant, schedule.Name, context.RequestAborted);
         schedule = ScheduleRules.WithCronDays(schedule, stored) with { Anchor = stored?.Every == schedule.Every ? stored?.Anchor ?? now : now };
         var times = ScheduleRules.Check(actor.Tenant, schedule, now, body.Fail);
@@ -225,7 +224,7 @@ internal sealed class ScheduleRoutes(
         Next = schedule.Paused is null ? ScheduleTimes.Of(tenant, schedule)?.Upcoming(clock.Time.GetUtcNow(), count) ?? [] : [],
     };
 
-    // A name that cannot be one has a grain too, which has nothing stored; its key must still be read back.
+    // An invalid schedule name maps to a placeholder grain with no stored state, because the grain key must still be parseable.
     private ISchedule GrainOf(HttpContext context) => grains.GetGrain<ISchedule>(ScheduleKey.Of(Caller.Of(context).Actor.Tenant, NameOf(context)));
 
     private static string NameOf(HttpContext context) =>

@@ -7,13 +7,14 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Schedules;
 
-/// <summary>Plans what a schedule would start, as it would itself.</summary>
+/// <summary>Validates a schedule by compiling the same plan that a scheduled run would use.</summary>
 internal static class ScheduleStartCheck
 {
-    /// <summary>
-    /// Notes in the body why there is no plan. Answers what else stands against a start now: that may be another at the schedule's dates, and
-    /// is no reason not to store it.
-    /// </summary>
+    /// <summary>Adds validation errors to <paramref name="body"/> if the plan cannot be compiled.</summary>
+    /// <returns>
+    /// The problems that would prevent a run from starting now. If the plan compiles, these do not prevent saving the schedule, because
+    /// conditions may differ at the scheduled times.
+    /// </returns>
     public static async Task<ImmutableArray<ScheduleProblem>> Run(IGrainFactory grains, Actor actor, Schedule schedule, JsonBody body)
     {
         if (schedule.RunbookId.Length == 0) return [];

@@ -5,7 +5,7 @@ using Cavra.Actors.Sources;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Sources;
 
-/// <summary>A source as an admin sets it.</summary>
+/// <summary>Reads the settings of a runbook repository from a JSON request body.</summary>
 internal static class SourceBody
 {
     private const int MaxUrl = 1000;
@@ -18,10 +18,13 @@ internal static class SourceBody
     private const int Usual = 60;
     private const string FileRule = "must be a file path relative to the repository root";
 
-    /// <summary>An example.</summary>
+    /// <summary>An example request body for the OpenAPI document.</summary>
     public const string Example = """{"url":"https://git.example/ops/runbooks.git","ref":"main","path":"runbooks"}""";
 
-    /// <summary>Reads it; what is wrong is noted in the body.</summary>
+    /// <summary>
+    /// Returns the repository settings and the version that the request expects to replace. Validation errors are added to
+    /// <paramref name="body"/>.
+    /// </summary>
     public static (RunbookSource Source, long? Version) Read(string name, JsonBody body)
     {
         var source = new RunbookSource

@@ -2,7 +2,6 @@ using Cavra.Actors.ApiHost.Http;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Sources;
 
-/// <summary>Maps the endpoints for runbook sources.</summary>
 internal static class SourceEndpoints
 {
     public static void MapSourceEndpoints(this IEndpointRouteBuilder routes) => routes.Activate<SourceRoutes>().Map(routes);

@@ -9,13 +9,15 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Sources;
 
-/// <summary>That somebody looks for the commit.</summary>
+/// <summary>Confirms that the push notification was accepted and that the repository will be synced.</summary>
 internal sealed record PushAnswer(bool Accepted);
 
-/// <summary>Repositories that a tenant follows (docs/guides/git-repositories.md): who may read runbooks reads them, and admins change them.</summary>
+/// <summary>
+/// The endpoints for a tenant's runbook repositories (docs/guides/git-repositories.md). Any role can read the repositories. Only admins can
+/// change them.
+/// </summary>
 internal sealed class SourceRoutes(ISourceStore store, ISourceDirectory directory, SourceEditor editor, IGrainFactory grains)
 {
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         routes.Post("/pushes/{id}", Pushed, new RouteDoc("Receive a push notification from a Git server. The request body is ignored")
@@ -49,7 +51,7 @@ internal sealed class SourceRoutes(ISourceStore store, ISourceDirectory director
         }).RequireAuthorization(AccessPolicies.Admin);
     }
 
-    // From the store and not from memory: how far they were followed changes with each commit.
+    // Read from the store instead of the in-memory cache, because the sync status changes with every commit.
     private async Task List(HttpContext context) =>
         await Paging.Answer(context, (await store.Load(Caller.Of(context).Actor.Tenant, context.RequestAborted)).Items.Values, s => s.Name);
 
@@ -82,7 +84,7 @@ internal sealed class SourceRoutes(ISourceStore store, ISourceDirectory director
             return;
         }
 
-        // Its server does not wait for what becomes of the commit.
+        // This call only triggers the sync. The Git server does not wait for the result.
         await Follower(source).Pushed();
         await Answer.Json(context, StatusCodes.Status202Accepted, new PushAnswer(true));
     }

@@ -6,12 +6,11 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Statistics;
 
-/// <summary><c>GET /api/v1/worker-history</c>: how busy the workers were within a day.</summary>
+/// <summary>Handles <c>GET /api/v1/worker-history</c>, which returns worker utilization for up to the last 24 hours.</summary>
 internal sealed class CapacityRoute(ICapacityHistory history, EnvironmentScope scope, TimeProvider time)
 {
     private const int Day = 24;
 
-    /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/worker-history")

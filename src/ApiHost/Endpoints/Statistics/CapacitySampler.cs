@@ -3,7 +3,7 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Statistics;
 
-/// <summary>Notes once a minute how busy the workers are. Every API host does it: the database keeps one sample for each minute.</summary>
+/// <summary>Records worker utilization once a minute. Every API server takes samples, and the database keeps one sample per minute.</summary>
 internal sealed partial class CapacitySampler(ICapacityHistory history, TimeProvider time, ILogger<CapacitySampler> log)
     : RepeatedWork(TimeSpan.FromMinutes(1), time)
 {

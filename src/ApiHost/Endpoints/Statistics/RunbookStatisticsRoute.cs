@@ -8,13 +8,14 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Statistics;
 
-/// <summary><c>GET /api/v1/runbooks/{id}/statistics</c>: how its runs went, in one bounded answer.</summary>
+/// <summary>
+/// Handles <c>GET /api/v1/runbooks/{id}/statistics</c>, which summarizes a runbook's runs in a single response of limited size.
+/// </summary>
 internal sealed class RunbookStatisticsRoute(IRunbookStatistics statistics, IGrainFactory grains, EnvironmentScope scope, TimeProvider time)
 {
     private const int DefaultDays = 30;
     private const int MaxDays = 366;
 
-    /// <summary>Maps the route.</summary>
     public void Map(IEndpointRouteBuilder routes) =>
         routes
             .MapGroup("/api/v1/runbooks/{id}/statistics")

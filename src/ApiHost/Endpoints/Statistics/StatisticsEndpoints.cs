@@ -2,7 +2,6 @@ using Cavra.Actors.ApiHost.Http;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Statistics;
 
-/// <summary>Registers and maps the endpoints for statistics.</summary>
 internal static class StatisticsEndpoints
 {
     public static IServiceCollection AddStatisticsEndpoints(this IServiceCollection services) => services.AddHostedService<CapacitySampler>();

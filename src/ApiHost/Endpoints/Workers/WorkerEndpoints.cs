@@ -2,7 +2,6 @@ using Cavra.Actors.ApiHost.Http;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Workers;
 
-/// <summary>Maps the endpoints for managing workers.</summary>
 internal static class WorkerEndpoints
 {
     public static void MapWorkerEndpoints(this IEndpointRouteBuilder routes) => routes.Activate<WorkerRoutes>().Map(routes);

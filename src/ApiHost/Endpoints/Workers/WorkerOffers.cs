@@ -6,11 +6,17 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Workers;
 
-/// <summary>Says before anything starts, and before a person is asked, what no worker of the tenant could do.</summary>
+/// <summary>
+/// Finds required capabilities that none of the tenant's workers provide, so that users are warned before a session starts or an approval
+/// is requested.
+/// </summary>
 internal static class WorkerOffers
 {
-    /// <summary>Sentences for people; empty when a worker offers all of it, or when none is connected.</summary>
-    /// <param name="environment">Where it is to run; null for anywhere.</param>
+    /// <summary>
+    /// Returns human-readable warnings about missing capabilities. The result is empty if one worker has all required capabilities or if no
+    /// worker is connected.
+    /// </summary>
+    /// <param name="environment">The target environment, or null to consider workers in all environments.</param>
     public static async Task<ImmutableArray<string>> Lacking(
         IGrainFactory grains,
         TenantId tenant,

@@ -13,14 +13,13 @@ using Cavra.Actors.Workers;
 namespace Cavra.Actors.ApiHost.Endpoints.Workers;
 
 /// <summary>
-/// Contract section Workers: list, one, drain, undrain, unregister. A worker that serves other tenants only does not exist for the caller.
+/// The endpoints that list, get, drain, undrain and unregister workers. Workers that serve only other tenants are hidden from the caller.
 /// </summary>
 internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requests, EnvironmentScope scope)
 {
     private const int MaxReason = 2000;
     private static readonly BodyDoc Reason = new("WorkerReason", static body => ReasonIn(body));
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/workers").RequireAuthorization(AccessPolicies.Read);
@@ -148,12 +147,11 @@ internal sealed class WorkerRoutes(IGrainFactory grains, IdempotentRequests requ
     }
 }
 
-/// <summary>What a worker may be called.</summary>
 internal static class WorkerNames
 {
     private const int MaxLength = 128;
 
-    /// <summary>Letters, digits, dot, dash, underscore; 1 to 128 of them, a letter or digit first.</summary>
+    /// <summary>Returns true if the name has 1 to 128 letters, digits, dots, dashes or underscores and starts with a letter or digit.</summary>
     public static bool IsGood(string name) =>
         name.Length is >= 1 and <= MaxLength
         && char.IsAsciiLetterOrDigit(name[0])

@@ -2,7 +2,6 @@ using Cavra.Actors.ApiHost.Http;
 
 namespace Cavra.Actors.ApiHost.Hosting.Health;
 
-/// <summary>Registers and maps the endpoints for health checks and metrics.</summary>
 internal static class HealthEndpoints
 {
     public static IServiceCollection AddHealthEndpoints(this IServiceCollection services) => services

@@ -5,10 +5,11 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Hosting.Health;
 
-/// <summary><c>/healthz</c> (the process answers), <c>/readyz</c> (database and runtime answer) and <c>/metrics</c>.</summary>
+/// <summary>
+/// Maps <c>/healthz</c> (the process is alive), <c>/readyz</c> (the database and the cluster are responding) and <c>/metrics</c>.
+/// </summary>
 internal sealed class HealthRoutes(HealthHandlers handlers)
 {
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var open = routes.MapGroup("").AllowAnonymous();

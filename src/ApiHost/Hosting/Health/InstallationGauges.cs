@@ -5,10 +5,13 @@ using Cavra.Actors.Queries;
 namespace Cavra.Actors.ApiHost.Hosting.Health;
 
 /// <summary>
-/// Gauges of what the database holds. Read every ten seconds and not at each scrape, so that scrapes cannot load the database. When it
-/// cannot be read the gauges are gone until it can: an old number would look like a good one. Whether it could is a gauge too, and the only sign of
-/// an outage at night, when nobody writes; each change of it is a log line.
+/// Publishes gauges computed from the database. The values are refreshed every ten seconds instead of on each scrape, so that scrapes
+/// cannot overload the database.
 /// </summary>
+/// <remarks>
+/// While the database is unreachable, the gauges are omitted, because stale values would look healthy. The <c>database_reachable</c> gauge
+/// is the only sign of an outage when there are no writes. Each change in reachability is logged.
+/// </remarks>
 internal sealed partial class InstallationGauges : RepeatedWork
 {
     private static readonly (string Name, string Help)[] Gauges =

@@ -5,7 +5,7 @@ using Cavra.Actors.Silo.Hosting.Health;
 
 namespace Cavra.Actors.ApiHost.Hosting.Health;
 
-/// <summary>The metrics that only an API host has: event sockets, worker channels and refused runs.</summary>
+/// <summary>The metrics that are specific to the API server: event WebSockets, worker channels and sessions denied by policy.</summary>
 internal sealed class ProcessMetrics
 {
     private readonly ServerMetrics _server;
@@ -28,7 +28,7 @@ internal sealed class ProcessMetrics
             "Time from creating an event to writing it to a WebSocket, by event kind",
             [0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2, 5, 30]
         );
-        // The same name as the sessions' own: one that was refused at its start has no events.
+        // Sessions report a counter with the same name. A session that is denied at startup has no events, so it is counted here instead.
         _violations = meter.CreateCounter<long>(
             "sandbox_policy_violations_total",
             description: "Commands blocked by policy, a digest check or the sandbox, by rule"
@@ -36,28 +36,28 @@ internal sealed class ProcessMetrics
         meter.CreateObservableGauge("websocket_active_sessions", () => Volatile.Read(ref _eventSockets), description: "Open event WebSockets");
         meter.CreateObservableGauge("agent_channels_open", () => Volatile.Read(ref _agentChannels), description: "Open worker channels");
 
-        // Begun at zero, so that the first of each shows in a rate.
+        // Initialize each series to zero, so that rate queries include its first increment.
         foreach (var kind in EventBytes.Kinds) _deliveries.Record(double.NaN, new KeyValuePair<string, object?>("kind", kind));
         foreach (var end in new[] { SocketEnd.TooSlow, SocketEnd.TryLater }) _drops.Add(0, new KeyValuePair<string, object?>("reason", end.Drop));
     }
 
-    /// <summary>Counts a response. Sockets and long polls have no duration.</summary>
+    /// <summary>Records an HTTP response. The duration is null for WebSockets and long polls.</summary>
     public void Answered(int status, TimeSpan? duration) => _server.RecordResponse(status, duration);
 
-    /// <summary>An event socket opened (1) or closed (-1).</summary>
+    /// <summary>Updates the number of open event WebSockets. Pass 1 when a socket opens and -1 when it closes.</summary>
     public void EventSocket(int change) => Interlocked.Add(ref _eventSockets, change);
 
-    /// <summary>This side ended a socket early.</summary>
+    /// <summary>Records that the server closed an event WebSocket before the session finished.</summary>
     public void Dropped(string reason) => _drops.Add(1, new KeyValuePair<string, object?>("reason", reason));
 
-    /// <summary>An event went out to somebody who was watching when it happened.</summary>
+    /// <summary>Records the delivery latency of an event, for a client that was already connected when the event occurred.</summary>
     public void Delivered(string kind, TimeSpan after) =>
         _deliveries.Record(Math.Max(0, after.TotalSeconds), new KeyValuePair<string, object?>("kind", kind));
 
-    /// <summary>An agent channel opened (1) or closed (-1).</summary>
+    /// <summary>Updates the number of open worker channels. Pass 1 when a channel opens and -1 when it closes.</summary>
     public void AgentChannel(int change) => Interlocked.Add(ref _agentChannels, change);
 
-    /// <summary>A session was refused at its start by these rules.</summary>
+    /// <summary>Records one policy violation for each rule that prevented a session from starting.</summary>
     public void Denied(IEnumerable<RuleHit> rules)
     {
         foreach (var rule in rules) _violations.Add(1, new KeyValuePair<string, object?>("policy_id", rule.Id));

@@ -4,10 +4,12 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.ApiHost.Http.ConsolePages;
 
-/// <summary>The built console (<c>src/Console</c>), read into memory once at start: a few files, most of them compressed well.</summary>
+/// <summary>
+/// The built web console (<c>src/Console</c>), loaded into memory once at startup. It consists of a few files, most of which compress well.
+/// </summary>
 internal sealed partial class ConsoleFiles
 {
-    /// <summary>Most bytes of all files together; a folder that holds more is not the console.</summary>
+    /// <summary>The maximum total size of the files. A larger folder is not a valid console build.</summary>
     public const long MaxBytes = 16 << 20;
 
     private static readonly FrozenDictionary<string, string> Types = new Dictionary<string, string>
@@ -20,7 +22,7 @@ internal sealed partial class ConsoleFiles
         [".json"] = "application/json",
     }.ToFrozenDictionary();
 
-    // More than any page has; an address below them is nobody's.
+    // Deeper than the URL of any console page.
     private const int MostFolders = 8;
 
     private readonly FrozenDictionary<string, ConsoleFile> _files;
@@ -32,19 +34,19 @@ internal sealed partial class ConsoleFiles
         _pages = files.TryGetValue("index.html", out var page) ? [.. Enumerable.Range(0, MostFolders).Select(folders => Below(page, folders))] : [];
     }
 
-    /// <summary>Where the build puts it: beside the host's own assembly.</summary>
+    /// <summary>The folder that the build writes the console to, next to the server's assembly.</summary>
     public static string Folder => Path.Combine(AppContext.BaseDirectory, "console");
 
-    /// <summary>The page that every address of the console begins with; null when the console is not built.</summary>
+    /// <summary>The <c>index.html</c> document that is served for every console URL, or null if the console is not built.</summary>
     public ConsoleFile? Index => _files.GetValueOrDefault("index.html");
 
     /// <summary>
-    /// The same for an address so many folders below the console's own. It names its files from there, because only the browser knows below which
-    /// path of a server the console lies.
+    /// Returns <c>index.html</c> for a URL that is <paramref name="folders"/> levels below the console's root. The page uses relative asset
+    /// links, because only the browser knows the console's base path.
     /// </summary>
     public ConsoleFile? Page(int folders) => _pages.Length == 0 ? null : _pages[Math.Min(folders, MostFolders - 1)];
 
-    /// <summary>Reads the folder; without one there are no files.</summary>
+    /// <summary>Loads the files in the folder. The store is empty if the folder does not exist.</summary>
     public static ConsoleFiles Load(string folder)
     {
         var files = new Dictionary<string, ConsoleFile>(StringComparer.Ordinal);
@@ -62,7 +64,7 @@ internal sealed partial class ConsoleFiles
         return new ConsoleFiles(files);
     }
 
-    /// <summary>A file by its path below the folder, e.g. <c>assets/index-Ab12Cd34.js</c>.</summary>
+    /// <summary>Returns the file with this relative path, such as <c>assets/index-Ab12Cd34.js</c>, or null if there is none.</summary>
     public ConsoleFile? Find(string name) => _files.GetValueOrDefault(name);
 
     private static ConsoleFile Below(ConsoleFile page, int folders)
@@ -72,19 +74,20 @@ internal sealed partial class ConsoleFiles
         return new ConsoleFile(Encoding.UTF8.GetBytes(text), page.Type, page.IsHashed);
     }
 
-    // Vite puts eight characters of the content's hash before the extension.
+    // Vite inserts an eight-character content hash before the file extension.
     [GeneratedRegex(@"^assets/.*-[A-Za-z0-9_-]{8}\.[a-z]+$", RegexOptions.None, 1000)]
     private static partial Regex Hashed();
 }
 
-/// <summary>
-/// One file. With its content's hash in its name (<paramref name="IsHashed"/>) it never changes, and browsers may keep it for good.
-/// </summary>
+/// <summary>A static file of the web console.</summary>
+/// <param name="IsHashed">
+/// Whether the file name contains a content hash. Such a file never changes, so browsers can cache it indefinitely.
+/// </param>
 internal sealed record ConsoleFile(byte[] Content, string Type, bool IsHashed)
 {
     private readonly Lazy<byte[]> _gzip = new(() => Compress(Content));
 
-    /// <summary>The content, compressed at the first request for it.</summary>
+    /// <summary>The gzip-compressed content, computed on first use.</summary>
     public byte[] Gzip => _gzip.Value;
 
     private static byte[] Compress(byte[] content)

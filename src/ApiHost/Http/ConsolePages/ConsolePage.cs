@@ -4,14 +4,14 @@ using Cavra.Actors.ApiHost.Hosting;
 namespace Cavra.Actors.ApiHost.Http.ConsolePages;
 
 /// <summary>
-/// Serves the console on the API's port. Its pages are addresses without a file of their own: each gets the same document, and the script in it reads
-/// the address. Everything else goes on to the routes.
+/// Serves the web console on the API port. The console is a single-page application, so every page URL returns the same document. Other
+/// requests pass to the next middleware.
 /// </summary>
 internal sealed class ConsolePage(RequestDelegate next, ConsoleFiles files)
 {
     /// <summary>
-    /// Only what this host served may run, load or be talked to; nobody may frame the page; no markup is ever made from text (Trusted Types without a
-    /// policy).
+    /// Restricts scripts, resources and connections to this origin, and forbids framing. Trusted Types is required with no policy allowed,
+    /// so scripts cannot create markup from strings.
     /// </summary>
     public const string SecurityPolicy =
         "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; manifest-src 'self'; " +
@@ -20,7 +20,7 @@ internal sealed class ConsolePage(RequestDelegate next, ConsoleFiles files)
     private const string NotBuilt =
         "The console is not built. The API works without it.\nTo build it, install Node.js 20.19 or newer and start again with ./cavra up.\n";
 
-    // First part of each page's address (src/Console/src/routes.tsx).
+    // The first path segment of each console page (src/Console/src/routes.tsx).
     private static readonly FrozenSet<string> Pages = new[]
     {
         "",
@@ -44,7 +44,6 @@ internal sealed class ConsolePage(RequestDelegate next, ConsoleFiles files)
         "assurance",
     }.ToFrozenSet(StringComparer.Ordinal);
 
-    /// <summary>Answers for a page or a file of the console.</summary>
     public Task Invoke(HttpContext context)
     {
         var path = context.Request.Path.Value ?? "";
@@ -52,7 +51,8 @@ internal sealed class ConsolePage(RequestDelegate next, ConsoleFiles files)
             return next(context);
         if (path.Length == 0)
         {
-            // Below a path of a server: without its last slash the page would look for its files one folder above.
+            // Redirect to add the trailing slash to the base path. Without it, the page's relative asset links would resolve one level too
+            // high.
             context.Response.Redirect("/" + context.Request.QueryString);
             return Task.CompletedTask;
         }

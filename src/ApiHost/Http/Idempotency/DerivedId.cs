@@ -5,18 +5,18 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.ApiHost.Http.Idempotency;
 
 /// <summary>
-/// Ids of things that a request makes in a transaction of their own, apart from its mark. Made from the request's key, so that a repeat after a crash
-/// between the two names the same thing and makes no second one; random without a key.
+/// Generates IDs for resources that are created in a different transaction from the request's idempotency record. The ID is derived from
+/// the idempotency key, so a retry after a crash between the two transactions does not create a duplicate. Without a key, the ID is random.
 /// </summary>
 internal static class DerivedId
 {
-    /// <summary>How long a key stands for its request.</summary>
+    /// <summary>How long an idempotency key stays bound to its request.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromHours(24);
 
     private const int Bytes = 8;
 
-    /// <summary>The id.</summary>
-    /// <param name="use">0 for the key's first use; a key may be used anew when it is older than <see cref="Lifetime"/>.</param>
+    /// <summary>Returns an ID derived from the idempotency key, or a random ID if <paramref name="mark"/> is null.</summary>
+    /// <param name="use">0 for the first use of the key. A key can be reused once it is older than <see cref="Lifetime"/>.</param>
     public static string For(string prefix, TenantId tenant, IdempotencyMark? mark, int use = 0) =>
         prefix + Convert.ToHexStringLower(mark is null ? RandomNumberGenerator.GetBytes(Bytes) : Hash(tenant, mark, use).AsSpan(0, Bytes));
 
@@ -26,7 +26,7 @@ internal static class DerivedId
         foreach (var part in new[] { "cavra.derived-id.v1", tenant.Value, mark.Key, mark.Route, mark.BodyDigest, $"{use}" })
         {
             hash.AppendData(Encoding.UTF8.GetBytes(part));
-            // No part holds one: no two requests give the same bytes.
+            // Separate the parts with a NUL byte, which no part contains, so that different requests never produce the same hash input.
             hash.AppendData([0]);
         }
 

@@ -1,18 +1,18 @@
 namespace Cavra.Actors.ApiHost.Http.Idempotency;
 
 /// <summary>
-/// The key of a request: header <c>Idempotency-Key</c>, on create also the body field <c>idempotency_key</c>; 1..255 visible ASCII characters.
+/// Reads a request's idempotency key from the <c>Idempotency-Key</c> header or, for create requests, the <c>idempotency_key</c> body field.
+/// A key has 1 to 255 visible ASCII characters.
 /// </summary>
 internal static class IdempotencyKey
 {
-    /// <summary>The header's and the field's name.</summary>
     public const string Header = "Idempotency-Key";
 
     private const string Field = "idempotency_key";
     private const string Rule = "must be 1 to 255 visible ASCII characters";
     private const int MaxLength = 255;
 
-    /// <summary>Reads the field; problems are noted on the body.</summary>
+    /// <summary>Reads the key from the body field. Validation errors are added to <paramref name="body"/>.</summary>
     public static string? In(JsonBody body)
     {
         var field = body.Text(Field, $"An alternative to the {Header} header", MaxLength);
@@ -20,8 +20,10 @@ internal static class IdempotencyKey
         return field;
     }
 
-    /// <summary>Reads the key; problems are noted on the body.</summary>
-    /// <param name="field">What the body says, where it may.</param>
+    /// <summary>
+    /// Reads the key from the header, falling back to <paramref name="field"/>. Validation errors are added to <paramref name="body"/>.
+    /// </summary>
+    /// <param name="field">The key from the request body, if the endpoint accepts one. It must match the header if both are present.</param>
     public static string? Read(HttpContext context, JsonBody body, string? field = null)
     {
         var headers = context.Request.Headers[Header];
@@ -36,6 +38,6 @@ internal static class IdempotencyKey
         return header;
     }
 
-    /// <summary>Whether a key has the right form.</summary>
+    /// <summary>Returns true if the key has 1 to 255 visible ASCII characters.</summary>
     public static bool IsGood(string key) => key.Length is >= 1 and <= MaxLength && key.AsSpan().IndexOfAnyExceptInRange('!', '~') < 0;
 }

@@ -8,8 +8,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Http.Idempotency;
 
 /// <summary>
-/// Repeats of POSTs. Of equal requests at the same time in this host one runs and the others wait for it, at most
-/// ten seconds; across hosts and restarts the stored mark decides.
+/// Deduplicates POST requests by idempotency key. If identical requests reach this server concurrently, one runs and the others wait up to
+/// ten seconds for it. Across servers and restarts, the stored idempotency record detects duplicates.
 /// </summary>
 internal sealed class IdempotentRequests(IIdempotencyStore store, ISessionReader sessions, OwnSession own, TimeProvider time)
 {
@@ -17,11 +17,15 @@ internal sealed class IdempotentRequests(IIdempotencyStore store, ISessionReader
     private static readonly TimeSpan WaitForFirst = TimeSpan.FromSeconds(10);
     private readonly ConcurrentDictionary<(string Tenant, string Key), InFlight> _inFlight = new();
 
-    /// <summary>
-    /// Runs a request under its key. <paramref name="first"/> answers and says true, or says false when it has answered nothing because the store is
-    /// to be asked whether the key was used; it is then called once more to answer its refusal.
-    /// </summary>
-    /// <param name="lookFirst">Ask the store before running. Without it the store is only asked when <paramref name="first"/> says so.</param>
+    /// <summary>Runs the request handler, or replays the stored response if the idempotency key has already been used.</summary>
+    /// <param name="lookFirst">
+    /// Whether to check for a stored response before running the handler. If false, the store is checked only when the handler returns
+    /// false.
+    /// </param>
+    /// <param name="first">
+    /// The request handler. It returns true after writing a response, or false without writing one to have the store checked. If no
+    /// response is stored, it is called again with the argument true and must then write its error response.
+    /// </param>
     public async Task Run(HttpContext context, TenantId tenant, IdempotencyMark? mark, bool lookFirst, Func<bool, Task<bool>> first)
     {
         if (mark is null)
@@ -64,7 +68,7 @@ internal sealed class IdempotentRequests(IIdempotencyStore store, ISessionReader
         }
     }
 
-    /// <summary>Keeps the answer of a command that has no session, then sends it.</summary>
+    /// <summary>Stores the response for later replay and then sends it. Use this for requests whose response is not a session.</summary>
     public async Task Answer(HttpContext context, TenantId tenant, IdempotencyMark? mark, int status, byte[] body)
     {
         if (mark is not null)
@@ -85,7 +89,7 @@ internal sealed class IdempotentRequests(IIdempotencyStore store, ISessionReader
         await Http.Answer.Bytes(context, status, "application/json", body);
     }
 
-    // True when it has answered.
+    // Returns true if a response was written: either the stored response, or an error because the key belongs to a different request.
     private async Task<bool> Replay(HttpContext context, TenantId tenant, IdempotencyMark mark)
     {
         var record = await store.Find(tenant, mark.Key, context.RequestAborted);

@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Authorization;
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
-/// Evaluates the requirements of <see cref="AccessPolicies"/> in a fixed order: stopped agents, person, role. It stops at the first failure, which
-/// determines the response and the audit row.
+/// Evaluates the requirements of <see cref="AccessPolicies"/> in a fixed order: AI agents must not be stopped, the caller must be a person
+/// where required, and the caller must have a required role. The first failure determines the response and the audit entry.
 /// </summary>
 internal sealed class AccessAuthorizationHandler(AccountTokens accounts, IGrainFactory grains) : IAuthorizationHandler
 {
@@ -29,7 +29,8 @@ internal sealed class AccessAuthorizationHandler(AccountTokens accounts, IGrainF
 
     private AccessDenial? CheckCallerKind(IEnumerable<IAuthorizationRequirement> requirements, Actor actor)
     {
-        // A tool can be called with a person's own token, which authentication does not reject while agents are stopped.
+        // Check here whether AI agents are stopped. A tool call can use a person's own token, which still passes authentication while AI
+        // agents are stopped.
         var isToolCall = requirements.Any(requirement => requirement is ToolCallRequirement);
         if (isToolCall && accounts.StopOf(actor) is { } stopped) return new(this, stopped.Code, stopped.Problem);
 
@@ -41,7 +42,8 @@ internal sealed class AccessAuthorizationHandler(AccountTokens accounts, IGrainF
 
     private async ValueTask<AccessDenial?> CheckRolesAsync(IEnumerable<IAuthorizationRequirement> requirements, Actor actor)
     {
-        // An endpoint's policy follows its group's and is narrower. Check it first, so that the error lists the roles that would work.
+        // An endpoint's policy comes after its group's policy and is narrower. Check the endpoint's policy first, so that the error lists
+        // the roles that grant access.
         foreach (var requirement in requirements.OfType<RoleRequirement>().Reverse())
         {
             if (requirement.Roles.Any(role => actor.Holds(role)) || await IsAllowedByBreakGlassAsync(requirement, actor)) continue;

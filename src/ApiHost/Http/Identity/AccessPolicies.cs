@@ -7,52 +7,54 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 /// <summary>The authorization policies of the API. A request must satisfy the policies of both the endpoint and its group.</summary>
 internal static class AccessPolicies
 {
-    /// <summary>Any role.</summary>
+    /// <summary>Allows any role.</summary>
     public static AuthorizationPolicy Read { get; } = RequireRoles(Roles.All.AsSpan());
 
-    /// <summary>Operators.</summary>
+    /// <summary>Requires the operator role.</summary>
     public static AuthorizationPolicy Operator { get; } = RequireRoles(Roles.Operator);
 
-    /// <summary>Users who start or write runbooks, and need to see what would run.</summary>
+    /// <summary>Allows operators and admins, who start or write runbooks and need to preview plans.</summary>
     public static AuthorizationPolicy Plans { get; } = RequireRoles(Roles.Operator, Roles.Admin);
 
-    /// <summary>Users who can answer a run's question. The question can also require a group.</summary>
+    /// <summary>Allows the roles that can answer a run's question. The question itself can also require a group.</summary>
     public static AuthorizationPolicy Answer { get; } = RequireRoles(Roles.Operator, Roles.Approver, Roles.Admin);
 
-    /// <summary>Any role except viewer.</summary>
+    /// <summary>Allows any role except viewer.</summary>
     public static AuthorizationPolicy Comment { get; } = RequireRoles(Roles.Operator, Roles.Approver, Roles.Admin, Roles.Auditor);
 
-    /// <summary>Approvers, and admins during break-glass. The endpoint checks that the break-glass covers the ticket.</summary>
+    /// <summary>
+    /// Allows approvers, and admins during break-glass. The endpoint must check that the break-glass grant covers the ticket.
+    /// </summary>
     public static AuthorizationPolicy Vote { get; } = RequireToken(new PersonRequirement(), new RoleRequirement([Roles.Approver], Roles.Admin));
 
-    /// <summary>Operators who accept, acknowledge or schedule something in their own name.</summary>
+    /// <summary>Requires a human operator, for actions that accept, acknowledge or schedule something in the operator's own name.</summary>
     public static AuthorizationPolicy Acceptance { get; } = RequirePerson(Roles.Operator);
 
-    /// <summary>Administrators.</summary>
+    /// <summary>Requires the admin role.</summary>
     public static AuthorizationPolicy Admin { get; } = RequireRoles(Roles.Admin);
 
-    /// <summary>Auditors.</summary>
+    /// <summary>Requires the auditor role.</summary>
     public static AuthorizationPolicy Auditor { get; } = RequireRoles(Roles.Auditor);
 
-    /// <summary>Users who can list credentials.</summary>
+    /// <summary>Allows the roles that can list credentials.</summary>
     public static AuthorizationPolicy Credentials { get; } = RequireRoles(Roles.Operator, Roles.Admin, Roles.Auditor);
 
-    /// <summary>People who can see the requests of service accounts and AI agents.</summary>
+    /// <summary>Allows human operators, admins and auditors to view the requests made by service accounts and AI agents.</summary>
     public static AuthorizationPolicy Requests { get; } = RequirePerson(Roles.Operator, Roles.Admin, Roles.Auditor);
 
-    /// <summary>Administrators who make a decision in their own name.</summary>
+    /// <summary>Requires a human admin, for decisions made in the admin's own name.</summary>
     public static AuthorizationPolicy AdminInPerson { get; } = RequirePerson(Roles.Admin);
 
-    /// <summary>Users who can see the policy, the retention rules and legal holds.</summary>
+    /// <summary>Allows admins and auditors to view the policy, the retention rules and legal holds.</summary>
     public static AuthorizationPolicy Oversight { get; } = RequireRoles(Roles.Admin, Roles.Auditor);
 
-    /// <summary>Users who can export evidence.</summary>
+    /// <summary>Allows the roles that can export evidence.</summary>
     public static AuthorizationPolicy Evidence { get; } = RequireRoles(Roles.Operator, Roles.Auditor);
 
     /// <summary>Applies to MCP tool calls, in addition to the endpoint's own policy.</summary>
     public static AuthorizationPolicy ToolCall { get; } = RequireToken(new ToolCallRequirement());
 
-    /// <summary>Workers. The TLS handshake on the worker port has already validated the client certificate.</summary>
+    /// <summary>Allows requests on the worker port, where the TLS handshake has already validated the worker's client certificate.</summary>
     public static AuthorizationPolicy Worker { get; } = RequireRequest(AgentPort.Is);
 
     /// <summary>Denies every route that has no policy. Allows only the framework's own 405 and 415 responses, which are not routes.</summary>

@@ -6,13 +6,13 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
-/// <summary>Turns an account's token into its caller. Each request looks anew, for a token may be revoked at any time.</summary>
+/// <summary>Authenticates service account tokens. The token is looked up on every request, because it can be revoked at any time.</summary>
 internal sealed class AccountTokens(IAccountDirectory directory, RequestBudgets budgets, WallClock clock)
 {
-    /// <summary>Whether a text is meant to be an account's token.</summary>
+    /// <summary>Returns true if the token has the service account token prefix. The token is not validated.</summary>
     public static bool Is(string token) => token.StartsWith(AccountSecret.Prefix, StringComparison.Ordinal);
 
-    /// <summary>The caller, or why the token is refused.</summary>
+    /// <summary>Returns the authenticated caller, or the reason why the token is rejected.</summary>
     public async ValueTask<(Caller? Caller, TokenFault? Fault)> Judge(string token, CancellationToken cancellationToken)
     {
         if (!AccountSecret.IsWhole(token)) return (null, new("checksum", "is invalid (the token is truncated or mistyped)"));
@@ -26,13 +26,15 @@ internal sealed class AccountTokens(IAccountDirectory directory, RequestBudgets 
         return (new Caller(holder.Actor, expires, budgets.Of(holder.Account.Tenant.Value, holder.Actor.Subject)) { AccountToken = hash }, null);
     }
 
-    /// <summary>Watches the token of a caller whose connection outlives a request.</summary>
+    /// <summary>Monitors whether the caller's token is still accepted. Use this for long-lived connections.</summary>
     public TokenWatch Watch(Caller caller) =>
         new(directory, () => caller.AccountToken is not { } hash
             ? !caller.Actor.IsProgram || StopOf(caller.Actor) is null
             : directory.Known(hash) is { } holder && Fault(holder) is null);
 
-    /// <summary>Why an AI agent may not ask now in a person's name; null while it may.</summary>
+    /// <summary>
+    /// Returns an error if the tenant's AI agents are stopped and cannot act on a person's behalf, or null if they are allowed.
+    /// </summary>
     public TokenFault? StopOf(Actor actor) => AccountRules.Stopped(directory.AgentStop(actor.Tenant)) is { } refusal
         ? new("account", refusal.Detail) { Code = ApiError.FromWire(refusal.Code), Account = actor }
         : null;
@@ -50,7 +52,7 @@ internal sealed class AccountTokens(IAccountDirectory directory, RequestBudgets 
     }
 }
 
-/// <summary>Tells when a token is no longer accepted.</summary>
+/// <summary>Signals when a token is no longer accepted, for example because it was revoked.</summary>
 internal sealed class TokenWatch : IDisposable
 {
     private readonly CancellationTokenSource _refused = new();
@@ -58,11 +60,10 @@ internal sealed class TokenWatch : IDisposable
     private readonly IDisposable _watch;
     private bool _isOver;
 
-    /// <summary>Begins.</summary>
     public TokenWatch(IAccountDirectory directory, Func<bool> isAccepted)
     {
         _watch = directory.Watch(Look);
-        // A change may have come between the token's check and this.
+        // Check once immediately, because the token may have been revoked between its validation and the subscription.
         Look();
 
         void Look()
@@ -75,7 +76,7 @@ internal sealed class TokenWatch : IDisposable
         }
     }
 
-    /// <summary>Cancelled when the token is refused.</summary>
+    /// <summary>A cancellation token that is canceled when the caller's token is no longer accepted.</summary>
     public CancellationToken Refused => _refused.Token;
 
     /// <inheritdoc/>

@@ -4,7 +4,9 @@ using Microsoft.AspNetCore.Authorization.Policy;
 
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
-/// <summary>Passes the caller to the endpoint, or audits the denial and writes a problem document.</summary>
+/// <summary>
+/// Makes the caller available to the endpoint if authorization succeeded. Otherwise, audits the denial and writes a problem response.
+/// </summary>
 internal sealed class AuthorizationResultHandler(EdgeAudit audit) : IAuthorizationMiddlewareResultHandler
 {
     public async Task HandleAsync(RequestDelegate next, HttpContext context, AuthorizationPolicy policy, PolicyAuthorizationResult authorizeResult)
@@ -12,7 +14,8 @@ internal sealed class AuthorizationResultHandler(EdgeAudit audit) : IAuthorizati
         var caller = context.User.FindCaller();
         if (authorizeResult.Succeeded)
         {
-            // Set this only on success: ProblemAnswer audits every 403 of a request that has a caller.
+            // Set the caller only on success. ProblemAnswer audits every 403 response to a request that has a caller, which would
+            // duplicate the audit entry below.
             if (caller is not null) context.Features.Set(caller);
             await next(context);
             return;

@@ -4,48 +4,49 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
-/// <summary>A verified token: who it is, until when, and the subject's request budget.</summary>
+/// <summary>The authenticated caller of a request: its identity, token expiry and rate limit.</summary>
 internal sealed class Caller(Actor actor, DateTimeOffset expires, RequestBudget budget)
 {
     private long _seenAtTicks;
 
-    /// <summary>Who asks.</summary>
+    /// <summary>The user or service account that makes the request.</summary>
     public Actor Actor { get; } = actor;
 
-    /// <summary>When the token ends.</summary>
     public DateTimeOffset Expires { get; } = expires;
 
-    /// <summary>The hash of the account's token that was sent; null for an issuer's token.</summary>
+    /// <summary>The hash of the service account token, or null if the token is from the identity provider.</summary>
     public string? AccountToken { get; init; }
 
-    /// <summary>The subject's budget, shared by its tokens.</summary>
+    /// <summary>The subject's rate limiter, which is shared by all of the subject's tokens.</summary>
     public RequestBudget Budget { get; } = budget;
 
-    /// <summary>The program that the issuer gave the token to; null when the token does not say.</summary>
+    /// <summary>The OAuth client that the token was issued to, or null if the token has no client claim.</summary>
     public string? Client { get; init; }
 
-    /// <summary>The same, when an AI agent asks in a person's name: what comes of it says so.</summary>
+    /// <summary>
+    /// Returns this caller marked as an AI agent acting on a person's behalf, so that its actions are attributed to the AI agent.
+    /// </summary>
     public Caller ForAgent() =>
         Actor.Source == SessionSource.Agent ? this : As(Actor with { Source = SessionSource.Agent, Agent = Actor.IsProgram ? null : Client });
 
-    /// <summary>The same token, with what else is known of its subject.</summary>
+    /// <summary>Returns a caller with the same token and updated actor details.</summary>
     public Caller As(Actor actor) =>
         ReferenceEquals(actor, Actor) ? this : new(actor, Expires, Budget) { AccountToken = AccountToken, Client = Client };
 
     /// <summary>Returns the caller of an authorized request.</summary>
     public static Caller Of(HttpContext context) => context.Features.GetRequiredFeature<Caller>();
 
-    /// <summary>Who asks for a change, with the address that the audit names.</summary>
+    /// <summary>Returns the request's actor with the client IP address set, for changes that are written to the audit log.</summary>
     public static Actor ActorOf(HttpContext context) => Of(context).Actor with { Ip = AddressOf(context) };
 
-    /// <summary>From where a request came.</summary>
+    /// <summary>Returns the client's IP address. IPv4-mapped IPv6 addresses are converted to IPv4.</summary>
     public static string? AddressOf(HttpContext context)
     {
         var address = context.Connection.RemoteIpAddress;
         return (address is { IsIPv4MappedToIPv6: true } ? address.MapToIPv4() : address)?.ToString();
     }
 
-    /// <summary>True about once a minute: the directory is to be told that the subject was seen.</summary>
+    /// <summary>Returns true at most once a minute, when the subject's activity should be reported to the subject directory.</summary>
     public bool IsDueForDirectory(DateTimeOffset now)
     {
         var last = Interlocked.Read(ref _seenAtTicks);

@@ -3,30 +3,35 @@ using System.Collections.Frozen;
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
-/// Where an issuer's tokens say who somebody is (docs/guides/identity-providers.md). A claim is named by its path: <c>tid</c>,
-/// <c>realm_access.roles</c>, <c>https://example/roles</c>.
+/// Specifies which token claims contain the user name, tenant and roles (docs/guides/identity-providers.md). Each claim is identified by
+/// its path, such as <c>tid</c>, <c>realm_access.roles</c> or <c>https://example/roles</c>.
 /// </summary>
 internal sealed record ClaimMap
 {
-    /// <summary>The map of this API's own tokens.</summary>
+    /// <summary>The default claim names, which Cavra's own tokens use.</summary>
     public static ClaimMap Default { get; } = new();
 
-    /// <summary>The claim that names a person, here and in every record.</summary>
+    /// <summary>The claim that contains the user name. The name identifies the user in all stored records.</summary>
     public string Subject { get; init; } = "sub";
 
-    /// <summary>The claim of the tenant.</summary>
     public string Tenant { get; init; } = "tenant";
 
-    /// <summary>The tenant of tokens without that claim; null refuses them.</summary>
+    /// <summary>The tenant for tokens that have no tenant claim. If null, such tokens are rejected.</summary>
     public string? DefaultTenant { get; init; }
 
-    /// <summary>The claims of roles and groups; all that are there count. Many issuers send a person's only one as text.</summary>
+    /// <summary>
+    /// The claims that contain roles and groups. The values of all of these claims are combined. A claim can be a string instead of an
+    /// array, because many identity providers send a single value that way.
+    /// </summary>
     public ImmutableArray<string> Roles { get; init; } = ["roles"];
 
-    /// <summary>Roles by group; null where tokens name the roles themselves.</summary>
+    /// <summary>The roles granted to each group, or null if tokens contain role names directly.</summary>
     public FrozenDictionary<string, ImmutableArray<string>>? Granted { get; init; }
 
-    /// <summary>A claim by its path: a name with dots in it is looked for as a whole first.</summary>
+    /// <summary>
+    /// Returns the claim at a dotted path, or null if there is none. A claim whose name matches the whole path takes precedence over nested
+    /// claims.
+    /// </summary>
     public static JsonElement? Find(JsonElement claims, string path)
     {
         if (claims.ValueKind != JsonValueKind.Object) return null;
@@ -40,8 +45,8 @@ internal sealed record ClaimMap
     }
 
     /// <summary>
-    /// The roles and groups that count, from what the token names. With a table a role comes from it alone: a group that happens to be called admin
-    /// grants nothing.
+    /// Returns the effective roles and groups for a token's claim values. If a group mapping is configured, roles come only from the
+    /// mapping, so a group named "admin" does not grant the admin role.
     /// </summary>
     public IEnumerable<string> Effective(IReadOnlyCollection<string> named)
     {

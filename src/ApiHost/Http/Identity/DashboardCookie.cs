@@ -6,28 +6,30 @@ using Microsoft.AspNetCore.DataProtection;
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
-/// Carries an administrator's token to the pages of the Orleans dashboard, for a browser sends no bearer token when it loads a page. The cookie is
-/// sealed, sent to these pages alone, and counts for reading them only (docs/adr/0016).
+/// Carries an admin's token in a cookie for the Orleans dashboard, because browsers do not send a bearer token when they load a page. The
+/// cookie is encrypted, scoped to the dashboard's path and accepted only for GET requests (docs/adr/0016).
 /// </summary>
 internal sealed class DashboardCookie(IDataProtectionProvider protection, WallClock clock)
 {
-    /// <summary>Where the dashboard is.</summary>
     public const string Place = "/orleans";
 
     private const string Name = "cavra_dashboard";
     private static readonly TimeSpan Longest = TimeSpan.FromHours(1);
 
-    // A token that names some hundred groups does not fit into one cookie.
+    // Split the value across cookies, because a token that lists several hundred groups exceeds the cookie size limit.
     private readonly ChunkingCookieManager _cookies = new();
     private readonly IDataProtector _seal = protection.CreateProtector("cavra dashboard");
 
-    /// <summary>The token of a request for a page of the dashboard; null for any other request.</summary>
+    /// <summary>Returns the token from the cookie for a GET request to the dashboard, or null for any other request.</summary>
     public static string? Token(HttpContext context) =>
         HttpMethods.IsGet(context.Request.Method) && context.Request.Path.StartsWithSegments(Place, StringComparison.Ordinal)
             ? context.RequestServices.GetService<DashboardCookie>()?.Read(context)
             : null;
 
-    /// <summary>Gives the caller's browser the cookie; answers when it ends: with the token, and after an hour at most.</summary>
+    /// <summary>
+    /// Sets the cookie on the response and returns its expiry time. The cookie expires with the token or after one hour, whichever is
+    /// sooner.
+    /// </summary>
     public DateTimeOffset Give(HttpContext context, Caller caller, string token)
     {
         var now = clock.Time.GetUtcNow();
@@ -58,7 +60,7 @@ internal sealed class DashboardCookie(IDataProtectionProvider protection, WallCl
         }
         catch (Exception e) when (e is CryptographicException or FormatException)
         {
-            // Sealed by another installation, or changed.
+            // The cookie was encrypted by another instance or has been tampered with.
             return null;
         }
     }

@@ -7,15 +7,16 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
-/// Audits the requests that were denied. Who is known and lacks the role has a row of each attempt, up to a bound per minute; beyond it, and for
-/// requests without a good token or past their rate, one row a minute counts them: a flood of requests must not flood the audit log.
+/// Writes audit entries for denied requests. Each denied request from an authenticated caller gets its own entry, up to a per-minute limit.
+/// Further denials, unauthenticated requests and rate-limited requests are aggregated into one entry per source and minute, so that a flood
+/// of requests cannot flood the audit log.
 /// </summary>
 internal sealed partial class EdgeAudit(IAuditLog log, TimeProvider time, ILogger<EdgeAudit> logger) : BackgroundService
 {
-    /// <summary>Rows of one subject within a minute; what comes after them is counted.</summary>
+    /// <summary>The maximum number of individual audit entries per subject and minute. Further denials are aggregated.</summary>
     public const int RowsPerMinute = 30;
 
-    /// <summary>Different sources counted within a minute; what comes after them is counted together.</summary>
+    /// <summary>The maximum number of distinct sources tracked per minute. Further sources are counted together.</summary>
     public const int MaxSources = 1000;
 
     private const int MaxObject = 200;
@@ -27,26 +28,30 @@ internal sealed partial class EdgeAudit(IAuditLog log, TimeProvider time, ILogge
     private Dictionary<Source, Tally> _counted = [];
     private Dictionary<(TenantId, string), int> _written = [];
 
-    /// <summary>Refusals of votes and of break-glass: the grains that refuse them write their rows.</summary>
+    /// <summary>
+    /// The error codes for rejected votes and break-glass actions. The grains that return these errors write their own audit entries.
+    /// </summary>
     private static readonly ImmutableArray<string> Noted =
         [ApiError.SelfApproval, ApiError.RoleNotHeld, ApiError.NotEligible, ApiError.SelfConfirm, ApiError.SelfReview];
 
-    /// <summary>A request without a good token.</summary>
+    /// <summary>Counts a request that has a missing or invalid token.</summary>
     public void Unauthorized(HttpContext context) =>
         Count(new Source(Nobody, "anonymous", ApiError.Unauthorized, Caller.AddressOf(context)), context);
 
-    /// <summary>A subject past its rate.</summary>
+    /// <summary>Counts a request that exceeded the caller's rate limit.</summary>
     public void RateLimited(HttpContext context, Actor actor) =>
         Count(new Source(actor.Tenant, actor.Subject, ApiError.RateLimited, Caller.AddressOf(context)), context);
 
     /// <summary>
-    /// A subject without the role, a service account that may not ask now, or a hook whose delivery is none of its source. The row is written before
-    /// the refusal is sent.
+    /// Audits a request that was denied because the caller lacks a role, a service account is not currently allowed to make requests, or a
+    /// webhook delivery failed sender verification. The entry is written before the error response is sent.
     /// </summary>
     public ValueTask Forbidden(HttpContext context, Actor actor, string? code = null, string? detail = null) =>
         Note(context, actor, What(context), code ?? ApiError.Forbidden, detail);
 
-    /// <summary>A run that a service account asked for and did not get: there is no session that could write it.</summary>
+    /// <summary>
+    /// Audits a service account's rejected request to start a session. No session exists in this case to write the audit entry.
+    /// </summary>
     public ValueTask NotStarted(HttpContext context, PlanRequest request, string? reason, Refusal refusal)
     {
         var isNoted = ApiError.FromWire(refusal.Code).Status == StatusCodes.Status403Forbidden;
@@ -76,11 +81,13 @@ internal sealed partial class EdgeAudit(IAuditLog log, TimeProvider time, ILogge
         await Write(new AuditEntry(time.GetUtcNow(), actor.Subject, actor.Tenant, action, thing, code, ip, trace, detail));
     }
 
-    /// <summary>A request of somebody who is known, which a route refused with 403.</summary>
+    /// <summary>
+    /// Audits a 403 response that an endpoint returned to an authenticated caller, unless a grain has already audited the denial.
+    /// </summary>
     public ValueTask Refused(HttpContext context, Actor actor, Refusal refusal) =>
         Noted.Contains(refusal.Code) ? ValueTask.CompletedTask : Forbidden(context, actor, refusal.Code, refusal.Detail);
 
-    /// <summary>Writes what was counted since the last time.</summary>
+    /// <summary>Writes an audit entry for each source counted since the last flush, and resets the per-minute limits.</summary>
     public async Task Flush()
     {
         Dictionary<Source, Tally> counted;
@@ -116,7 +123,7 @@ internal sealed partial class EdgeAudit(IAuditLog log, TimeProvider time, ILogge
     {
         var request = context.Request;
         var parts = (request.Path.Value ?? "").Split('/');
-        // A command on a session stands under the session's name, like those that were let through.
+        // Audit a denied session command under the session's ID, in the same way as allowed commands.
         if (
             parts is ["", "api", "v1", "executions", var id, var verb]
             && HttpMethods.IsPost(request.Method)
@@ -146,7 +153,7 @@ internal sealed partial class EdgeAudit(IAuditLog log, TimeProvider time, ILogge
         }
         catch (StoreUnavailableException e)
         {
-            // The request stays refused; the log has to say that its audit row is lost.
+            // The request is still denied. Log that its audit entry was lost.
             NotWritten(e, entry.Action, entry.Actor, entry.Outcome);
         }
     }

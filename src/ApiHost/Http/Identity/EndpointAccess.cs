@@ -8,7 +8,9 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 internal sealed record EndpointAccess(
     bool IsAnonymous, bool IsWorker, bool IsSocket, bool RequiresPerson, ImmutableArray<string> Roles, string? BreakGlassRole)
 {
-    /// <summary>Returns null if the endpoint has no policy and does not allow anonymous requests.</summary>
+    /// <summary>
+    /// Builds the summary from the endpoint's metadata. Returns null if the endpoint has no policy and does not allow anonymous requests.
+    /// </summary>
     public static EndpointAccess? Describe(Endpoint endpoint)
     {
         var policies = endpoint.Metadata.GetOrderedMetadata<AuthorizationPolicy>();

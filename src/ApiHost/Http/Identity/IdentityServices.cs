@@ -29,7 +29,7 @@ internal static class IdentityServices
         .UseMiddleware<AgentAuditMiddleware>()
         .UseAuthorization();
 
-    // Issuers set expiry times by the wall clock, so tokens do not use the steady clock that deadlines use.
+    // Validate tokens against the wall clock, which issuers use to set expiry times. Deadlines use the monotonic clock instead.
     private static void AddTokenValidation(this IServiceCollection services, ApiSettings settings) => services
         .AddSingleton(s => new KeyRing(
             settings.Jwks ?? settings.Data.Jwks, s.CreateHttpClient(nameof(KeyRing)), GetWallClock(s), s.GetRequiredService<ILogger<KeyRing>>()))

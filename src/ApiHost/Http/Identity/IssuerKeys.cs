@@ -5,21 +5,24 @@ using Microsoft.IdentityModel.Tokens;
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
-/// Which keys of an issuer may sign tokens: EC P-256 for ES256, RSA of 2048 bits or more for RS256. No other algorithm is accepted.
+/// Parses the identity provider's token signing keys. Only EC P-256 keys (ES256) and RSA keys of at least 2048 bits (RS256) are accepted.
 /// </summary>
 internal static class IssuerKeys
 {
     private const int MinimumRsaBits = 2048;
 
-    /// <summary>The usable keys of a JWKS document by their id. Keys of other kinds and uses, and keys without an id, are left out.</summary>
-    /// <exception cref="FormatException">The text is no JWKS document.</exception>
+    /// <summary>
+    /// Returns the usable signing keys in a JWKS document, indexed by key ID. Keys of other types or uses and keys without an ID are
+    /// skipped.
+    /// </summary>
+    /// <exception cref="FormatException">The text is not a valid JWKS document.</exception>
     public static FrozenDictionary<string, SecurityKey> Read(string json)
     {
         var keys = new Dictionary<string, SecurityKey>(StringComparer.Ordinal);
         foreach (var jwk in Parse(json).Keys)
         {
             if (string.IsNullOrEmpty(jwk.KeyId) || jwk.Use is not (null or "" or "sig") || !IsAccepted(jwk)) continue;
-            // The certificate beside a key would be taken in its place.
+            // Remove the `x5c` certificates, because the converter would use them instead of the key that was just checked.
             jwk.X5c.Clear();
             if (JsonWebKeyConverter.TryConvertToSecurityKey(jwk, out var key)) keys.TryAdd(jwk.KeyId, key);
         }
@@ -27,7 +30,9 @@ internal static class IssuerKeys
         return keys.ToFrozenDictionary(StringComparer.Ordinal);
     }
 
-    /// <summary>The one algorithm that a key is for: a token that names another is refused, whatever its signature.</summary>
+    /// <summary>
+    /// Returns the only algorithm allowed for the key. A token that specifies another algorithm is rejected, regardless of its signature.
+    /// </summary>
     public static string AlgorithmOf(SecurityKey key) => key is ECDsaSecurityKey ? SecurityAlgorithms.EcdsaSha256 : SecurityAlgorithms.RsaSha256;
 
     private static JsonWebKeySet Parse(string json)

@@ -5,9 +5,9 @@ using Microsoft.IdentityModel.Tokens;
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
-/// The issuer's public keys, from a JWKS file or URL (setting <c>CAVRA_JWKS</c>). An unknown key id makes it look again, at most once in 30 s, so
-/// that a key rotation needs no restart and forged ids cost the issuer nothing. Once an hour the keys are read again anyway: a key that the issuer
-/// withdrew ends here too.
+/// Caches the identity provider's public keys from a JWKS file or URL (<c>CAVRA_JWKS</c>). An unknown key ID triggers a reload at most once
+/// every 30 seconds, so key rotation needs no restart and forged IDs cannot overload the provider. The keys are also reloaded hourly to
+/// drop withdrawn keys.
 /// </summary>
 internal sealed partial class KeyRing(string source, HttpClient http, TimeProvider time, ILogger<KeyRing> logger) : IDisposable
 {
@@ -18,13 +18,14 @@ internal sealed partial class KeyRing(string source, HttpClient http, TimeProvid
     private volatile FrozenDictionary<string, SecurityKey> _keys = FrozenDictionary<string, SecurityKey>.Empty;
     private long _loadedAtTicks;
 
-    /// <summary>Sets the limits of the client that downloads the keys.</summary>
+    /// <summary>Sets the timeout and response size limit of the HTTP client that downloads the keys.</summary>
     public static void ConfigureClient(HttpClient client) =>
         (client.MaxResponseContentBufferSize, client.Timeout) = (MaxDocument, TimeSpan.FromSeconds(5));
 
-    /// <summary>Loads the keys at start.</summary>
-    /// <remarks>An issuer that is away stops no start.</remarks>
-    /// <exception cref="InvalidOperationException">The document cannot be had or holds no usable key; the message says which setting.</exception>
+    /// <summary>Loads the keys at startup. A temporarily unavailable identity provider does not prevent the server from starting.</summary>
+    /// <exception cref="InvalidOperationException">
+    /// The JWKS document cannot be read or contains no usable key. The message names the setting.
+    /// </exception>
     public async Task Load(CancellationToken cancellationToken)
     {
         try
@@ -33,7 +34,8 @@ internal sealed partial class KeyRing(string source, HttpClient http, TimeProvid
         }
         catch (Exception e) when (IsPassing(e) && !cancellationToken.IsCancellationRequested)
         {
-            // Runs wait for this host, and need no token: it starts, and the first token asks again.
+            // Start anyway, because active sessions depend on this server and need no token. The first request with a token retries the
+            // download.
             ReloadFailed(source, e.Message);
             return;
         }
@@ -46,12 +48,12 @@ internal sealed partial class KeyRing(string source, HttpClient http, TimeProvid
         Interlocked.Exchange(ref _loadedAtTicks, time.GetUtcNow().UtcTicks);
     }
 
-    /// <summary>A key by its id; null when the issuer has none.</summary>
+    /// <summary>Returns the signing key with this ID, or null if the identity provider has no such key.</summary>
     public async ValueTask<SecurityKey?> Find(string keyId, CancellationToken cancellationToken)
     {
         if (_keys.TryGetValue(keyId, out var key))
         {
-            // Nobody waits for it: the key is good until the issuer says otherwise.
+            // Refresh in the background. The cached key stays valid until the identity provider withdraws it.
             if (IsOlderThan(Refresh) && _loading.CurrentCount > 0) _ = Reload(Refresh, CancellationToken.None);
             return key;
         }
@@ -69,7 +71,8 @@ internal sealed partial class KeyRing(string source, HttpClient http, TimeProvid
 
     private bool IsOlderThan(TimeSpan age) => time.GetUtcNow().UtcTicks - Interlocked.Read(ref _loadedAtTicks) >= age.Ticks;
 
-    // Who comes while another asks waits for the answer. A source that fails is asked again no sooner than one that answers.
+    // Concurrent callers wait for a single reload. A failed reload also updates the timestamp, so failures are not retried more often than
+    // successes.
     private async Task Reload(TimeSpan age, CancellationToken cancellationToken)
     {
         if (!IsOlderThan(age)) return;
@@ -91,7 +94,7 @@ internal sealed partial class KeyRing(string source, HttpClient http, TimeProvid
         }
     }
 
-    // A path that the server does not have is a wrong setting; a server that is away or busy is not.
+    // Timeouts, connection errors, 5xx and 429 responses are transient. Other responses, such as 404, indicate a configuration error.
     private static bool IsPassing(Exception e) =>
         e is TaskCanceledException
             or HttpRequestException { StatusCode: null or >= HttpStatusCode.InternalServerError or HttpStatusCode.TooManyRequests };

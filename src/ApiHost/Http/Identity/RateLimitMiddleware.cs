@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Authorization;
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
-/// Charges a request to its caller's budget before authorization, so that denied requests also count. It sets <see cref="HttpContext.User"/>, and
-/// leaves a missing or invalid token to the authorization middleware.
+/// Applies the caller's rate limit before authorization, so that denied requests also count. Sets <see cref="HttpContext.User"/>. The
+/// authorization middleware handles missing and invalid tokens.
 /// </summary>
 internal sealed class RateLimitMiddleware(RequestDelegate next, EdgeAudit audit)
 {

@@ -2,14 +2,19 @@ using System.Collections.Concurrent;
 
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
-/// <summary>A token bucket: <paramref name="perSecond"/> requests a second, up to <paramref name="burst"/> at once.</summary>
+/// <summary>
+/// A token bucket that allows <paramref name="perSecond"/> requests per second, with bursts of up to <paramref name="burst"/> requests.
+/// </summary>
 internal sealed class RequestBudget(TimeProvider time, int perSecond, int burst)
 {
     private readonly Lock _gate = new();
     private double _left = burst;
     private long _at = time.GetTimestamp();
 
-    /// <summary>Takes one; else says after how many whole seconds there is one again.</summary>
+    /// <summary>
+    /// Tries to consume one permit. On failure, <paramref name="retryAfterSeconds"/> is the number of whole seconds until a permit is
+    /// available.
+    /// </summary>
     public bool TryTake(out int retryAfterSeconds)
     {
         lock (_gate)
@@ -27,7 +32,7 @@ internal sealed class RequestBudget(TimeProvider time, int perSecond, int burst)
         }
     }
 
-    /// <summary>Whether nothing is spent: it may be forgotten.</summary>
+    /// <summary>Whether all permits are available. A full bucket can be evicted without losing state.</summary>
     public bool IsFull
     {
         get
@@ -48,13 +53,12 @@ internal sealed class RequestBudget(TimeProvider time, int perSecond, int burst)
     }
 }
 
-/// <summary>Budgets per (tenant, subject); full ones are forgotten when there are many.</summary>
+/// <summary>Holds one rate limiter per tenant and subject. Limiters with a full bucket are evicted when the cache grows large.</summary>
 internal sealed class RequestBudgets(TimeProvider time, int perSecond, int burst)
 {
     private const int SweepAt = 10_000;
     private readonly ConcurrentDictionary<(string Tenant, string Subject), RequestBudget> _budgets = new();
 
-    /// <summary>A subject's budget.</summary>
     public RequestBudget Of(string tenant, string subject)
     {
         if (_budgets.TryGetValue((tenant, subject), out var known)) return known;

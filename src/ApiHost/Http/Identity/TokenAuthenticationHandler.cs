@@ -7,7 +7,10 @@ using Microsoft.Extensions.Options;
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>Authenticates a request with a token from the identity provider or a service account token.</summary>
-/// <remarks>The base class would log every rejected request, so it gets no logger. <see cref="TokenValidator"/> logs at a limited rate.</remarks>
+/// <remarks>
+/// The base class gets a null logger, because it would log every rejected request. <see cref="TokenValidator"/> logs rejections at a
+/// limited rate.
+/// </remarks>
 internal sealed class TokenAuthenticationHandler(
     IOptionsMonitor<AuthenticationSchemeOptions> options, UrlEncoder encoder, TokenValidator tokens, EdgeAudit audit)
     : AuthenticationHandler<AuthenticationSchemeOptions>(options, NullLoggerFactory.Instance, encoder)

@@ -8,13 +8,12 @@ using Microsoft.IdentityModel.Tokens;
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
-/// Judges the claims of a token whose signature is good. What it says of a refusal goes to the caller, who can read his own token, and to the log.
+/// Validates the claims of a token whose signature has been verified. Error messages can quote claim values: they go to the log and to the
+/// caller, who can already read the token.
 /// </summary>
-/// <param name="issuer">Who makes the tokens.</param>
-/// <param name="audiences">What this API is called in them.</param>
-/// <param name="map">Where they say who somebody is.</param>
-/// <param name="time">The clock.</param>
-/// <param name="agents">Programs at the issuer that are people's AI agents.</param>
+/// <param name="issuer">The required <c>iss</c> claim.</param>
+/// <param name="audiences">The accepted values of the <c>aud</c> claim.</param>
+/// <param name="agents">The OAuth client IDs of users' AI agents.</param>
 internal sealed class TokenClaims(
     string issuer, ImmutableArray<string> audiences, ClaimMap map, TimeProvider time, ImmutableArray<string> agents = default)
 {
@@ -23,16 +22,16 @@ internal sealed class TokenClaims(
     private const string NoTime = "is missing or is not a timestamp";
     private const string NotYet = "is in the future or is not a timestamp";
 
-    // RFC 9068, and what Keycloak, Entra ID, Google and Okta call it.
+    // The client ID claim from RFC 9068, followed by the names that Keycloak, Entra ID, Google and Okta use.
     private static readonly string[] ClientClaims = ["client_id", "azp", "appid", "cid"];
 
-    // Clocks differ by seconds, and a token is sent the moment it is made.
+    // Allow for clock skew, because clients use a token immediately after it is issued.
     private static readonly TimeSpan NotBeforeLeeway = TimeSpan.FromMinutes(1);
 
-    /// <summary>What a token must satisfy: signed by this key, from the issuer, for this API, in force.</summary>
+    /// <summary>Creates parameters that require a signature by this key, the expected issuer and audience, and a valid lifetime.</summary>
     public TokenValidationParameters Rules(SecurityKey key) => new()
     {
-        // Only this key: not one that the token points to, nor another one of the issuer.
+        // Accept only this key. Never use a key that the token refers to or another key of the issuer.
         IssuerSigningKeyResolver = (_, _, _, _) => [key],
         TryAllIssuerSigningKeys = false,
         ValidAlgorithms = [IssuerKeys.AlgorithmOf(key)],
@@ -42,19 +41,19 @@ internal sealed class TokenClaims(
         LifetimeValidator = IsInForce,
     };
 
-    /// <summary>The actor and the token's end, or the claim that is not accepted.</summary>
-    /// <param name="claims">The claims of a token whose signature is good.</param>
-    /// <param name="result">What came of the <see cref="Rules"/>.</param>
+    /// <summary>Returns the actor and the token's expiry time, or the claim that failed validation.</summary>
+    /// <param name="claims">The claims of a token whose signature has been verified.</param>
+    /// <param name="result">The result of validating the token with the parameters from <see cref="Rules"/>.</param>
     public TokenVerdict Judge(JsonElement claims, TokenValidationResult result)
     {
         if (!result.IsValid) return Refused(claims, result.Exception);
-        // The library takes numbers in quotes too.
+        // Check `exp` and `nbf` again, because the JWT library also accepts numbers in quotes.
         if (Moment(claims, "exp") is not { } expires) return Refused("exp", NoTime);
         if (claims.TryGetProperty("nbf", out _) && Moment(claims, "nbf") is null) return Refused("nbf", NotYet);
         if (Name(claims, map.Subject) is not { } subject) return Refused(
             map.Subject, $"does not identify a user: {Shown(claims, map.Subject)} (CAVRA_CLAIMS__SUBJECT)");
         if (AccountRules.IsReserved(subject)) return Refused(map.Subject, Reserved(claims, map.Subject));
-        // Anybody can register another's address; the issuer says whether it was proven.
+        // Require a verified email address, because anyone can register an account with another person's address.
         if (map.Subject == "email" && claims.TryGetProperty("email_verified", out var verified) && verified.ValueKind != JsonValueKind.True)
             return Refused("email_verified", "must be true, because this server identifies users by email address");
         if ((ClaimMap.Find(claims, map.Tenant) is null ? map.DefaultTenant : Name(claims, map.Tenant)) is not { } tenant)
@@ -96,7 +95,7 @@ internal sealed class TokenClaims(
         foreach (var path in map.Roles)
         {
             wrong = path;
-            // Entra leaves the list out of the token when somebody is in too many groups: no rights is not what that means.
+            // Entra ID omits the claim if the user is in too many groups. Reject the token instead of treating the user as having no roles.
             if (claims.TryGetProperty("_claim_names", out var elsewhere) && elsewhere.ValueKind == JsonValueKind.Object
                 && elsewhere.TryGetProperty(path, out _)) return null;
             if (ClaimMap.Find(claims, path) is not { } value) continue;
@@ -109,7 +108,7 @@ internal sealed class TokenClaims(
         }
 
         wrong = null;
-        // Who is on call stands in the schedules.
+        // Ignore on-call roles in the token. Only on-call schedules can grant them.
         return [.. map.Effective(named).Where(r => !OnCallRole.Is(r)).Distinct(StringComparer.Ordinal)];
     }
 
@@ -117,7 +116,7 @@ internal sealed class TokenClaims(
         ClaimMap.Find(claims, path) is { ValueKind: JsonValueKind.String } value && value.GetString() is { Length: > 0 and <= MaxName } text
             && !text.Any(char.IsControl) && text.Trim() == text ? text : null;
 
-    // NumericDate may have a fraction (RFC 7519).
+    // A NumericDate can have a fractional part (RFC 7519).
     private static DateTimeOffset? Moment(JsonElement claims, string name) =>
         claims.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.Number && value.TryGetDouble(out var seconds)
             && seconds is > 0 and < 253402300799d
@@ -127,7 +126,7 @@ internal sealed class TokenClaims(
     private static string Reserved(JsonElement claims, string path) =>
         $"is {Shown(claims, path)}, a name that is reserved for service accounts, schedules, webhooks, workers and the server";
 
-    // One line, short, whatever stands there.
+    // Formats any claim value as a single line for an error message, truncated to 100 characters.
     private static string Shown(JsonElement claims, string path)
     {
         if (ClaimMap.Find(claims, path) is not { } value) return claims.TryGetProperty("_claim_names", out _)
@@ -139,26 +138,28 @@ internal sealed class TokenClaims(
     private static TokenVerdict Refused(string claim, string problem) => new(null, default, new TokenFault(claim, problem));
 }
 
-/// <summary>Who a token is, or why it is nobody's.</summary>
+/// <summary>The result of validating a token: the actor and expiry time, or the reason for rejection.</summary>
 internal readonly record struct TokenVerdict(Actor? Actor, DateTimeOffset Expires, TokenFault? Fault)
 {
-    /// <summary>The program that the issuer gave it to; null when it does not say.</summary>
+    /// <summary>The OAuth client that the token was issued to, or null if the token has no client claim.</summary>
     public string? Client { get; init; }
 }
 
-/// <summary>Why a token is refused.</summary>
-/// <param name="Claim">The claim; or <c>signature</c>, <c>header</c>, <c>form</c> where none can be believed; or <c>checksum</c>,
-/// <c>account</c>.</param>
-/// <param name="Problem">What is wrong with it: a clause that follows the claim's name. Never the token.</param>
+/// <summary>The reason why a token was rejected.</summary>
+/// <param name="Claim">
+/// The invalid claim. The value is <c>signature</c>, <c>header</c> or <c>form</c> if no claim can be trusted, and <c>checksum</c> or
+/// <c>account</c> for service account errors.
+/// </param>
+/// <param name="Problem">A description of the problem, phrased to follow the claim name. It must never contain the token.</param>
 internal sealed record TokenFault(string Claim, string Problem)
 {
-    /// <summary>The stable code of the refusal.</summary>
+    /// <summary>The stable API error code.</summary>
     public ApiError Code { get; init; } = ApiError.Unauthorized;
 
-    /// <summary>The service account whose token it is; null when it is nobody's that is known.</summary>
+    /// <summary>The service account that owns the token, or null if the owner is unknown.</summary>
     public Actor? Account { get; init; }
 
-    /// <summary>As a sentence.</summary>
+    /// <summary>Formats the error as a clause for use in an error message.</summary>
     public override string ToString() =>
         Claim is "form" ? $"it {Problem}"
         : Claim is "signature" or "header" or "checksum" or "account" ? $"its {Claim} {Problem}" : $"its claim {Claim} {Problem}";

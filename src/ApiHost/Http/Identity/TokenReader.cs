@@ -4,18 +4,20 @@ using Microsoft.IdentityModel.Tokens;
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
-/// Verifies JWTs: ES256 or RS256 by a key that the issuer publishes, and no member named twice. Encrypted tokens, and keys that a token brings
-/// along or points to, are not looked at.
+/// Verifies JWTs. A token must be signed with ES256 or RS256 by a key that the issuer publishes, and must not have duplicate JSON
+/// properties. Encrypted tokens are not supported, and keys that a token embeds or links to are ignored.
 /// </summary>
 internal sealed class TokenReader(KeyRing keys, TokenClaims claims)
 {
-    /// <summary>Longest token: somebody in a few hundred groups. All headers of a request share 64 KiB.</summary>
+    /// <summary>
+    /// The maximum token length, which is enough for a user in a few hundred groups. All headers of a request share a 64 KiB limit.
+    /// </summary>
     public const int MaxToken = 24 * 1024;
 
     private static readonly JsonWebTokenHandler Handler = new() { MaximumTokenSizeInBytes = MaxToken };
     private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false, MaxDepth = 8 };
 
-    /// <summary>The actor and the token's end, or why it is refused.</summary>
+    /// <summary>Verifies a token and returns its actor and expiration time, or the reason why it was rejected.</summary>
     public async ValueTask<TokenVerdict> Read(string token, CancellationToken cancellationToken)
     {
         if (token.Length > MaxToken || token.AsSpan().Count('.') != 2) return Refused("form", "is not a valid JWT, or is too long");
@@ -43,7 +45,7 @@ internal sealed class TokenReader(KeyRing keys, TokenClaims claims)
         return claims.Judge(payload.RootElement, result);
     }
 
-    // The library takes the last of two members of one name; another reader of the same token may take the first.
+    // Reject duplicate properties. The JWT library uses the last duplicate, but another parser of the same token might use the first.
     private static JsonDocument Members(string part) => JsonDocument.Parse(Base64UrlEncoder.DecodeBytes(part), Strict);
 
     private static TokenVerdict Refused(string part, string problem) => new(null, default, new TokenFault(part, problem));

@@ -7,8 +7,9 @@ using Cavra.Actors.Subjects;
 namespace Cavra.Actors.ApiHost.Http.Identity;
 
 /// <summary>
-/// Turns a bearer token into its caller. Verified tokens are kept by their SHA-256 until they expire, so that a request costs one hash; at most
-/// 10,000, then the expired ones go, then all. Tokens of service accounts are looked up each time, for they can be revoked.
+/// Resolves a bearer token to its caller. Verified tokens are cached by SHA-256 hash until they expire, so a request costs only one hash.
+/// At 10,000 entries, the cache evicts expired tokens, and is cleared if it is still full. Service account tokens are looked up on every
+/// request because they can be revoked.
 /// </summary>
 internal sealed partial class TokenValidator(
     TokenReader reader, AccountTokens accounts, RequestBudgets budgets, ISubjectDirectory directory, IOnCallSchedules onCall, TimeProvider time,
@@ -19,11 +20,11 @@ internal sealed partial class TokenValidator(
     private readonly ConcurrentDictionary<TokenHash, Caller> _known = new();
     private readonly ConcurrentDictionary<string, DateTimeOffset> _said = new(StringComparer.Ordinal);
 
-    /// <summary>The caller; null when the token is refused.</summary>
+    /// <summary>Returns the token's caller, or null if the token is missing or rejected.</summary>
     public async ValueTask<Caller?> FindCallerAsync(string? token, CancellationToken cancellationToken) =>
         (await ValidateAsync(token, cancellationToken)).Caller;
 
-    /// <summary>The caller, or why the token is refused; neither when there is none.</summary>
+    /// <summary>Returns the token's caller, or the reason why the token was rejected. Both are null if the token is missing.</summary>
     public async ValueTask<(Caller? Caller, TokenFault? Fault)> ValidateAsync(string? token, CancellationToken cancellationToken)
     {
         if (string.IsNullOrEmpty(token)) return default;
@@ -31,7 +32,7 @@ internal sealed partial class TokenValidator(
         if (AccountTokens.Is(token))
         {
             var (account, wrong) = await accounts.Judge(token, cancellationToken);
-            // What an account's token was refused for stands in its tenant's audit log.
+            // Don't log the rejection of a known service account's token. It is recorded in the tenant's audit log.
             return wrong is null || wrong.Account is not null ? (account, wrong) : Refuse(wrong);
         }
 
@@ -56,10 +57,11 @@ internal sealed partial class TokenValidator(
         return (caller.As(OnCallRole.With(caller.Actor, onCall)), null);
     }
 
-    /// <summary>Watches the token of a caller whose connection outlives a request.</summary>
+    /// <summary>Starts monitoring the token of a caller whose connection outlives a single request.</summary>
     public TokenWatch Watch(Caller caller) => accounts.Watch(caller);
 
-    // One line for each claim in half a minute: a flood of requests must not flood the log. There are as many claims as the settings name.
+    // Log at most once per claim every 30 seconds, so that a flood of requests cannot flood the log. The set of claims is bounded by the
+    // settings.
     private (Caller? Caller, TokenFault? Fault) Refuse(TokenFault fault)
     {
         var now = time.GetUtcNow();
@@ -91,7 +93,7 @@ internal sealed partial class TokenValidator(
     private static TokenHash Hash(string token)
     {
         Span<byte> bytes = stackalloc byte[TokenReader.MaxToken];
-        // A JWT is ASCII; anything else hashes to what no verified token has, for it fails verification.
+        // A valid JWT is ASCII and fits in the buffer. Any other token fails verification, so its hash never matches a cached token.
         if (!Encoding.UTF8.TryGetBytes(token, bytes, out var length)) return default;
         var hash = default(TokenHash);
         SHA256.HashData(bytes[..length], MemoryMarshal.AsBytes(MemoryMarshal.CreateSpan(ref hash, 1)));

@@ -3,22 +3,25 @@ using Cavra.Actors.Runbooks.Schema;
 
 namespace Cavra.Actors.ApiHost.Http.OpenApi;
 
-/// <summary>A JSON body that a route takes.</summary>
-/// <param name="Name">Its name among the document's schemas.</param>
-/// <param name="Schema">Its JSON Schema; null when its form is defined elsewhere.</param>
+/// <summary>Describes an endpoint's JSON request body for the OpenAPI document.</summary>
+/// <param name="Name">The schema name in the document.</param>
+/// <param name="Schema">Creates the JSON Schema. Null if the format is defined outside this API.</param>
 internal sealed record BodyDoc(string Name, Func<JsonObject>? Schema)
 {
-    /// <summary>An object whose form is defined elsewhere.</summary>
+    /// <summary>An object whose format is defined outside this API.</summary>
     public static readonly BodyDoc Foreign = new("", (Func<JsonObject>?)null);
 
     /// <summary>An object without fields.</summary>
     public static readonly BodyDoc Empty = new("EmptyRequest", static _ => { });
 
-    /// <summary>The fields that a reader asks for. One that is not required may also be null, which is the same as absent.</summary>
+    /// <summary>
+    /// Infers the schema from the fields that <paramref name="read"/> reads. An optional field also accepts null, which is treated as
+    /// absent.
+    /// </summary>
     public BodyDoc(string name, Action<JsonBody> read)
         : this(name, () => WithNulls(Written(JsonBody.Shape(read)))) { }
 
-    /// <summary>Fields with their bounds.</summary>
+    /// <summary>Creates the schema from an explicit description of the fields and their limits.</summary>
     public BodyDoc(string name, Func<MapShape> shape)
         : this(name, () => Written(shape())) { }
 

@@ -4,13 +4,12 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http.OpenApi;
 
-/// <summary><c>/openapi/v1.json</c> and <c>/schemas/</c>.</summary>
+/// <summary>Serves <c>/openapi/v1.json</c> and the JSON Schemas under <c>/schemas/</c>.</summary>
 internal static class DocumentRoutes
 {
     private const string SchemaType = "application/schema+json";
     private const string SchemaExample = """{"$schema":"https://json-schema.org/draft/2020-12/schema"}""";
 
-    /// <summary>Maps the routes.</summary>
     public static void MapDocumentEndpoints(this IEndpointRouteBuilder routes)
     {
         var open = routes.MapGroup("").AllowAnonymous();

@@ -5,26 +5,30 @@ using Cavra.Actors.Application.Schemas;
 
 namespace Cavra.Actors.ApiHost.Http.OpenApi;
 
-/// <summary>The document's <c>components/schemas</c>: every wire type and every body stands there once, and all others refer to it by name.</summary>
+/// <summary>
+/// Collects the OpenAPI document's <c>components/schemas</c>. Each wire type and request body is defined there once and referenced by name
+/// elsewhere.
+/// </summary>
 internal sealed class NamedSchemas
 {
     private const string Place = "#/components/schemas/";
     private readonly Dictionary<string, Type> _types = new(StringComparer.Ordinal);
     private readonly JsonSchemaExporterOptions _exporter;
 
-    /// <summary>Starts with none.</summary>
     public NamedSchemas() => _exporter = new() { TreatNullObliviousAsNonNullable = true, TransformSchemaNode = Name };
 
-    /// <summary>All that were asked for, and those within them.</summary>
+    /// <summary>The registered schemas by name, including those of nested types.</summary>
     public JsonObject All { get; } = [];
 
-    /// <summary>A reference to a name.</summary>
+    /// <summary>Creates a <c>$ref</c> to the schema with this name.</summary>
     public static JsonObject To(string name) => new() { ["$ref"] = Place + name };
 
-    /// <summary>A type's schema: a reference for objects and enums.</summary>
+    /// <summary>Returns the schema for a type. Objects and enums are registered and returned as a <c>$ref</c>.</summary>
     public JsonNode Of(Type type) => ApiJson.Options.GetJsonSchemaAsNode(type, _exporter);
 
-    /// <summary>A body's schema.</summary>
+    /// <summary>
+    /// Registers the schema of a request body and returns a <c>$ref</c> to it. A body without a schema is described as any object.
+    /// </summary>
     public JsonObject Of(BodyDoc body)
     {
         if (body.Schema is not { } make) return new JsonObject { ["type"] = "object" };
@@ -34,10 +38,10 @@ internal sealed class NamedSchemas
         return To(body.Name);
     }
 
-    /// <summary>Whether a request cannot do without this body.</summary>
+    /// <summary>Returns whether a request must have this body, because the body has required fields or no schema.</summary>
     public bool Needs(BodyDoc body) => body.Schema is null || All[body.Name]!["required"] is JsonArray { Count: > 0 };
 
-    /// <summary>A value that fits a schema.</summary>
+    /// <summary>Creates a sample value that is valid for the schema.</summary>
     public JsonNode? Example(JsonNode? schema) => schema is not JsonObject shape ? JsonValue.Create("text")
         : (string?)shape["$ref"] is { } reference ? Example(All[reference[Place.Length..]])
         : shape["enum"] is JsonArray { Count: > 0 } words ? words[0]?.DeepClone()
@@ -68,20 +72,20 @@ internal sealed class NamedSchemas
         var name = WireSchemas.NameOf(type);
         if (!_types.TryAdd(name, type) && _types[name] != type)
             throw new InvalidOperationException($"{type} and {_types[name]} have the same schema name, {name}");
-        // Within itself a type is a reference before it is written.
+        // A recursive type appears as a `$ref` inside itself before its definition is complete.
         if (!schema.ContainsKey("$ref") && !All.ContainsKey(name)) All[name] = Plain(schema.DeepClone().AsObject(), context.TypeInfo);
         return type != context.TypeInfo.Type || context.PropertyInfo is { IsGetNullable: true } or { IsSetNullable: true }
             ? new JsonObject { ["oneOf"] = new JsonArray(To(name), new JsonObject { ["type"] = "null" }) }
             : To(name);
     }
 
-    /// <summary>The schema of a value that is there: whether it may be null is said where it stands.</summary>
+    /// <summary>Returns the schema of a non-null value. Nullability is declared where the schema is referenced.</summary>
     private static JsonObject Plain(JsonObject schema, JsonTypeInfo type)
     {
         if (schema["type"] is JsonArray) schema["type"] = WireSchemas.KindOf(schema);
         if (schema["enum"] is JsonArray words) words.RemoveAll(w => w is null);
         schema.Remove("required");
-        // Answers have all members but those that are left out at their default.
+        // Responses contain every property, except those that are omitted when they have their default value.
         var written = type.Properties.Where(p => p.ShouldSerialize is null && p.Get is not null).Select(p => JsonValue.Create(p.Name)).ToArray();
         if (written.Length > 0) schema["required"] = new JsonArray(written);
         return schema;

@@ -4,7 +4,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http.OpenApi;
 
-/// <summary>The OpenAPI 3.1 document of every mapped route, made from the routes' own metadata.</summary>
+/// <summary>Builds the OpenAPI 3.1 document from the metadata of all mapped endpoints.</summary>
 internal static class OpenApiDocument
 {
     private static readonly ApiError[] GenericCodes = [ApiError.Unauthorized, ApiError.Forbidden, ApiError.RateLimited, ApiError.Unavailable];
@@ -110,7 +110,7 @@ internal static class OpenApiDocument
         return parameters;
     }
 
-    // Runs and their steps have numbers, everything else has a name.
+    // Sessions and steps are identified by number. All other resources are identified by name.
     private static bool IsNumber(string path, string parameter) => parameter switch
     {
         "step" => true,

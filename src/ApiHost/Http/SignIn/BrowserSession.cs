@@ -8,26 +8,26 @@ using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 namespace Cavra.Actors.ApiHost.Http.SignIn;
 
 /// <summary>
-/// What a browser keeps between two loads of the page: its token, sealed in a cookie that goes to <c>/auth</c> alone. The page asks for the token and
-/// holds it in memory; the API itself takes no cookie, so no other site can act with it. An issuer's access tokens are good for minutes: shortly
-/// before the end the page asks again, and gets the next one as long as the issuer gives it.
+/// Stores a browser's token between page loads in an encrypted cookie that is sent only to <c>/auth</c>. The page fetches the token and
+/// holds it in memory. The API does not accept cookies, so other sites cannot forge requests. Access tokens last only minutes, so the page
+/// fetches a new one shortly before expiry, for as long as the identity provider renews it.
 /// </summary>
 internal sealed class BrowserSession(TokenValidator validator, IssuerTokens issuer, ApiSettings settings, WallClock clock)
 {
     private const string Holder = "holder";
     private static readonly TimeSpan RenewBefore = TimeSpan.FromMinutes(1);
 
-    // A working day; the issuer may end it sooner.
+    // One working day. The identity provider can end the session sooner.
     private static readonly TimeSpan Longest = TimeSpan.FromHours(12);
 
-    // An ID token is kept for the issuer's sign-out only, where it stands in an address.
+    // The ID token is stored only as a hint for the identity provider's sign-out, so it must fit in a URL.
     private const int LongestHint = 4096;
 
-    /// <summary>Keeps a token for this browser; null when it is not a valid one.</summary>
+    /// <summary>Stores the token in the browser's cookie and returns its caller. Returns null if the token is invalid.</summary>
     public async ValueTask<Caller?> Begin(HttpContext context, string token)
     {
         var caller = await validator.FindCallerAsync(token, context.RequestAborted);
-        // The console is for people: a program's token has no place in a browser.
+        // The console is for people, so service account tokens cannot start a browser session.
         if (caller is null || caller.AccountToken is not null) return null;
         var kept = new AuthenticationProperties();
         kept.StoreTokens([new() { Name = OpenIdConnectParameterNames.AccessToken, Value = token }]);
@@ -35,7 +35,10 @@ internal sealed class BrowserSession(TokenValidator validator, IssuerTokens issu
         return caller;
     }
 
-    /// <summary>Takes what the issuer gave somebody who signed in there; null when this API accepts none of it.</summary>
+    /// <summary>
+    /// Validates the tokens from an identity provider sign-in and prepares them for the cookie. Returns null if the API accepts none of the
+    /// tokens.
+    /// </summary>
     public async ValueTask<Caller?> Accept(AuthenticationProperties given, CancellationToken cancellationToken)
     {
         var (access, id) = (given.GetTokenValue(OpenIdConnectParameterNames.AccessToken), given.GetTokenValue(OpenIdConnectParameterNames.IdToken));
@@ -46,7 +49,7 @@ internal sealed class BrowserSession(TokenValidator validator, IssuerTokens issu
         return caller;
     }
 
-    /// <summary>The token that this browser has, renewed when its end is near.</summary>
+    /// <summary>Returns the browser's token, and refreshes it first if it is about to expire.</summary>
     public async ValueTask<BrowserToken> Read(HttpContext context)
     {
         var kept = (await context.AuthenticateAsync(ConsoleAuthentication.Browser)).Properties;
@@ -63,17 +66,19 @@ internal sealed class BrowserSession(TokenValidator validator, IssuerTokens issu
             return new BrowserToken(next, renewed);
         }
 
-        // The old token is good to its end. After that only an issuer that does not answer can still give another.
+        // Use the old token until it expires. After that, keep the session only if the identity provider is unavailable, because a later
+        // refresh might succeed.
         if (caller is not null) return new BrowserToken(caller, token);
         if (!refused && tokens is null) return new BrowserToken(null, "") { IsIssuerAway = true };
         await End(context);
         return default;
     }
 
-    /// <summary>Forgets it.</summary>
+    /// <summary>Deletes the browser's session cookie.</summary>
     public static Task End(HttpContext context) => context.SignOutAsync(ConsoleAuthentication.Browser);
 
-    // Some issuers' access tokens are for their own API alone (Google): their ID tokens say who somebody is, and are taken where CAVRA_AUDIENCE does.
+    // Some identity providers, such as Google, issue access tokens only for their own APIs. Fall back to the ID token, which is accepted if
+    // it matches `CAVRA_AUDIENCE`.
     private async ValueTask<(Caller Caller, string Token)?> Choose(string? access, string? id, CancellationToken cancellationToken)
     {
         foreach (var token in new[] { access, id })
@@ -102,15 +107,16 @@ internal sealed class BrowserSession(TokenValidator validator, IssuerTokens issu
     private void Lasts(AuthenticationProperties kept, DateTimeOffset until) =>
         (kept.IsPersistent, kept.IssuedUtc, kept.ExpiresUtc) = (true, clock.Time.GetUtcNow(), until);
 
-    // On a development machine the cookie is good only for the user who signed in: another one's server on this host name may have been sent it.
+    // In development, bind the cookie to the OS user who signed in. The browser might also send the cookie to another user's server on the
+    // same host name.
     private string HolderOf(HttpContext context) =>
         settings.IsDevelopment ? LocalPeer.UserOf(context.Connection)?.ToString(CultureInfo.InvariantCulture) ?? "" : "";
 }
 
-/// <summary>Who is signed in at a browser; nobody by default.</summary>
+/// <summary>A browser's signed-in user and token. The default value means that no user is signed in.</summary>
 internal readonly record struct BrowserToken(Caller? Caller, string Token)
 {
-    /// <summary>Whether somebody is signed in whose next token the issuer cannot give now.</summary>
+    /// <summary>Whether a user is signed in, but the identity provider is currently unable to refresh the token.</summary>
     public bool IsIssuerAway { get; init; }
 
     /// <inheritdoc/>

@@ -5,11 +5,13 @@ using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 namespace Cavra.Actors.ApiHost.Http.SignIn;
 
 /// <summary>
-/// Shows the console's secret wherever the console acts as the issuer's client (RFC 6749, section 2.3.1). Read from its file each time: secrets are
-/// rotated in place.
+/// Adds the console's client secret to its requests to the identity provider (RFC 6749, section 2.3.1). The secret file is read for every
+/// request because secrets are rotated in place.
 /// </summary>
-/// <param name="file">The secret's file.</param>
-/// <param name="configuration">The issuer's own description, with the ways that it takes a secret.</param>
+/// <param name="file">The path of the file that contains the secret.</param>
+/// <param name="configuration">
+/// Returns the identity provider's discovery document, which lists the supported client authentication methods.
+/// </param>
 internal sealed class ClientSecretHandler(
     HttpMessageHandler inner, string file, Func<CancellationToken, Task<OpenIdConnectConfiguration>> configuration) : DelegatingHandler(inner)
 {
@@ -20,7 +22,7 @@ internal sealed class ClientSecretHandler(
         var fields = QueryHelpers.ParseQuery(await form.ReadAsStringAsync(cancellationToken))
             .ToDictionary(f => f.Key, f => f.Value.ToString(), StringComparer.Ordinal);
         var secret = await Read(cancellationToken);
-        // Absent means HTTP basic alone (OpenID Connect Discovery 1.0, section 3).
+        // If the discovery document lists no methods, only HTTP Basic is supported (OpenID Connect Discovery 1.0, section 3).
         if ((await configuration(cancellationToken)).TokenEndpointAuthMethodsSupported.Contains("client_secret_post"))
         {
             fields["client_secret"] = secret;
@@ -48,12 +50,13 @@ internal sealed class ClientSecretHandler(
     }
 }
 
-/// <summary>How the issuer is asked.</summary>
+/// <summary>HTTP settings for requests to the identity provider.</summary>
 internal static class IssuerHttp
 {
-    /// <summary>The longest wait for one answer.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Follows no redirect: a code or a secret goes to the configured issuer or nowhere.</summary>
+    /// <summary>
+    /// Creates a handler that does not follow redirects, so that codes and secrets are sent only to the configured identity provider.
+    /// </summary>
     public static SocketsHttpHandler Handler() => new() { AllowAutoRedirect = false, PooledConnectionLifetime = TimeSpan.FromMinutes(5) };
 }

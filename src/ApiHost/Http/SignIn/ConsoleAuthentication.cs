@@ -9,25 +9,25 @@ using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 
 namespace Cavra.Actors.ApiHost.Http.SignIn;
 
-/// <summary>The framework's own handlers, as the console's sign-in uses them (docs/adr/0016).</summary>
+/// <summary>Configures the ASP.NET Core cookie and OpenID Connect handlers for console sign-in (docs/adr/0016).</summary>
 internal static class ConsoleAuthentication
 {
-    /// <summary>The scheme of the cookie that a browser keeps.</summary>
+    /// <summary>The authentication scheme for the browser's session cookie.</summary>
     public const string Browser = "browser";
 
-    /// <summary>The scheme of the issuer where people sign in.</summary>
+    /// <summary>The authentication scheme for the OpenID Connect identity provider.</summary>
     public const string Issuer = "issuer";
 
-    /// <summary>Where the issuer sends people back to, after signing in and after signing out.</summary>
+    /// <summary>The path that the identity provider redirects to after sign-in and sign-out.</summary>
     public const string Callback = "/auth/callback";
 
     private const string Place = "/auth";
     private static readonly TimeSpan FlowLasts = TimeSpan.FromMinutes(15);
 
-    /// <summary>Adds cookie, its keys and, with a client id, the issuer.</summary>
+    /// <summary>Registers cookie authentication and its encryption keys. Also registers OpenID Connect if a client ID is configured.</summary>
     public static IServiceCollection AddConsoleSignIn(this IServiceCollection services, ApiSettings settings)
     {
-        // The name keeps other programs' cookies apart from ours, and is the same at every host.
+        // The application name isolates Cavra's cookies from those of other applications. It must be the same on every server.
         services.AddDataProtection().SetApplicationName("cavra");
         services.AddSingleton<IConfigureOptions<KeyManagementOptions>, CookieKeys>();
         services.AddSingleton<BrowserSession>();
@@ -47,13 +47,15 @@ internal static class ConsoleAuthentication
     public static void MapConsoleSignIn(this IEndpointRouteBuilder routes) => routes.Activate<SignInRoutes>().Map(routes);
 
     /// <summary>
-    /// Keeps the framework from authenticating every request: the API takes bearer tokens only, and <c>/auth</c> asks the handlers by itself.
+    /// Prevents ASP.NET Core from adding its authentication middleware automatically. The API accepts only bearer tokens, and the
+    /// <c>/auth</c> endpoints call the sign-in handlers directly.
     /// </summary>
     public static void UseConsoleSignIn(this IApplicationBuilder app) => app.Properties["__AuthenticationMiddlewareSet"] = true;
 
     private static void Configure(CookieAuthenticationOptions options)
     {
-        // Cookies know no ports and no paths' owners: sent to /auth alone, readable by no script, sealed for other servers on this name.
+        // Cookies are not isolated by port, so other servers on this host name can receive this one. It is therefore limited to `/auth`,
+        // hidden from scripts and encrypted.
         options.Cookie.Name = "cavra_session";
         options.Cookie.Path = Place;
         options.Cookie.SameSite = SameSiteMode.Strict;
@@ -61,7 +63,7 @@ internal static class ConsoleAuthentication
         options.SlidingExpiration = false;
         options.Events.OnSigningIn = context =>
         {
-            // A length and not only a moment: the browser's clock may be another.
+            // Set `Max-Age` in addition to the expiration time, because the browser's clock might be wrong.
             context.CookieOptions.MaxAge = context.Properties.ExpiresUtc - context.Options.TimeProvider!.GetUtcNow();
             context.CookieOptions.Path = context.Request.PathBase + Place;
             return Task.CompletedTask;
@@ -79,7 +81,7 @@ internal static class ConsoleAuthentication
         options.RequireHttpsMetadata = settings.Issuer.StartsWith("https:", StringComparison.OrdinalIgnoreCase);
         options.ClientId = settings.ConsoleClient;
         options.ResponseType = OpenIdConnectResponseType.Code;
-        // The default is a form that another site posts, which needs cookies without SameSite.
+        // The default mode is a cross-site form post, which would require cookies without `SameSite` protection.
         options.ResponseMode = OpenIdConnectResponseMode.Query;
         options.CallbackPath = Callback;
         options.SignInScheme = Browser;

@@ -3,22 +3,22 @@ using Cavra.Actors.ApiHost.Hosting;
 
 namespace Cavra.Actors.ApiHost.Http.SignIn;
 
-/// <summary>Whether a sign-in request comes from the console's own page.</summary>
+/// <summary>Checks whether a sign-in request comes from the console's own origin.</summary>
 internal static class ConsoleOrigin
 {
-    /// <summary>Whether people reach the console over TLS: this host speaks HTTP, a proxy before it may not.</summary>
+    /// <summary>Returns whether the browser reached the console over TLS, either directly or through a proxy that terminates TLS.</summary>
     public static bool IsHttps(HttpContext context) =>
         context.Request.IsHttps || string.Equals(context.Request.Headers["X-Forwarded-Proto"], "https", StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Gives a request the scheme that people use: addresses and cookies are made from it.</summary>
+    /// <summary>Sets the request's scheme to the one that the browser used, because URLs and cookie attributes are derived from it.</summary>
     public static void Restore(HttpContext context)
     {
         if (IsHttps(context)) context.Request.Scheme = "https";
     }
 
     /// <summary>
-    /// Whether no other site's page sent it. Browsers say so themselves (<c>Sec-Fetch-Site</c>), older ones by <c>Origin</c>; what is no browser has
-    /// no cookies that somebody else could use.
+    /// Returns false if a page from another origin sent the request. Checks <c>Sec-Fetch-Site</c>, or <c>Origin</c> for older browsers.
+    /// Clients that send neither header are not browsers and have no cookies that another site could abuse.
     /// </summary>
     public static bool IsOwn(HttpRequest request, ApiSettings settings)
     {
@@ -29,8 +29,8 @@ internal static class ConsoleOrigin
     }
 
     /// <summary>
-    /// Whether the address bar names this machine. A foreign name that was made to resolve to loopback (DNS rebinding) is the page's own origin for
-    /// the browser, so the name itself is looked at.
+    /// Returns whether the request's host name is <c>localhost</c> or a loopback address. This prevents DNS rebinding, where a foreign name
+    /// resolves to loopback and passes the browser's same-origin check.
     /// </summary>
     public static bool IsLocalName(HttpRequest request)
     {

@@ -10,8 +10,8 @@ using Microsoft.Extensions.Options;
 namespace Cavra.Actors.ApiHost.Http.SignIn;
 
 /// <summary>
-/// Keeps the keys that seal cookies in the database, where every API host reads them, encrypted by a key that all hosts of the installation have and
-/// the database does not.
+/// Stores the cookie encryption keys in the database, where every API server can read them. The keys are encrypted with an instance key
+/// that all servers share and that is not in the database.
 /// </summary>
 internal sealed class CookieKeys(IConsoleKeys store, EvidenceKeys installation) : IConfigureOptions<KeyManagementOptions>, IXmlRepository
 {
@@ -29,7 +29,7 @@ internal sealed class CookieKeys(IConsoleKeys store, EvidenceKeys installation) 
     public void StoreElement(XElement element, string friendlyName) => store.Add(friendlyName, element.ToString(SaveOptions.DisableFormatting));
 }
 
-/// <summary>Encrypts a key for the database (AES-256-GCM).</summary>
+/// <summary>Encrypts a cookie key with AES-256-GCM before it is stored in the database.</summary>
 internal sealed class CookieKeyEncryptor(EvidenceKeys installation) : IXmlEncryptor
 {
     private const string Purpose = "cavra console cookie keys";
@@ -42,13 +42,16 @@ internal sealed class CookieKeyEncryptor(EvidenceKeys installation) : IXmlEncryp
         return new EncryptedXmlInfo(new XElement("sealed", Convert.ToBase64String(whole)), typeof(CookieKeyDecryptor));
     }
 
-    /// <summary>The element that was encrypted.</summary>
-    /// <exception cref="CryptographicException">Another installation's key encrypted it.</exception>
+    /// <summary>Decrypts a stored key element.</summary>
+    /// <exception cref="CryptographicException">The element was encrypted with another instance's key.</exception>
     public static XElement Decrypt(XElement encrypted, EvidenceKeys installation) =>
         XElement.Parse(Encoding.UTF8.GetString(installation.Open(Purpose, Convert.FromBase64String(encrypted.Value))));
 }
 
-/// <summary>Decrypts a key from the database. Data protection makes it by the name that stands beside each stored key: the name stays.</summary>
+/// <summary>
+/// Decrypts a cookie key from the database. Do not rename this class: Data Protection stores its name with each key and instantiates it by
+/// that name.
+/// </summary>
 internal sealed class CookieKeyDecryptor(IServiceProvider services) : IXmlDecryptor
 {
     /// <inheritdoc/>

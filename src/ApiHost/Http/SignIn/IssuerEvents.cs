@@ -6,25 +6,25 @@ using Microsoft.IdentityModel.Tokens;
 
 namespace Cavra.Actors.ApiHost.Http.SignIn;
 
-/// <summary>The console's part in what the framework's OpenID Connect handler does.</summary>
+/// <summary>Handles the OpenID Connect events for console sign-in.</summary>
 internal sealed partial class IssuerEvents(ApiSettings settings, BrowserSession sessions, ILogger<IssuerEvents> logger) : OpenIdConnectEvents
 {
-    /// <summary>Whether the issuer did not answer, or not as an issuer does, so that another try may help.</summary>
+    /// <summary>Returns whether the identity provider was unreachable or sent an invalid response, so that a retry might succeed.</summary>
     public static bool IsAway(Exception failure, HttpContext context) =>
         !context.RequestAborted.IsCancellationRequested
         && Causes(failure).Any(e => e is HttpRequestException or IOException or OperationCanceledException or InvalidOperationException);
 
-    /// <summary>The first cause of a failure, fit for a log line.</summary>
+    /// <summary>Returns the message of the innermost exception, sanitized for logging.</summary>
     public static string Cause(Exception failure) => Line(Causes(failure).Last().Message);
 
-    /// <summary>Text from outside, fit for a log line.</summary>
+    /// <summary>Removes control characters from untrusted text and truncates it to 300 characters.</summary>
     public static string Line(string text) => new([.. text.Where(c => !char.IsControl(c)).Take(300)]);
 
     /// <inheritdoc/>
     public override async Task RedirectToIdentityProvider(RedirectContext context)
     {
         var configuration = await context.Options.ConfigurationManager!.GetConfigurationAsync(context.HttpContext.RequestAborted);
-        // Another issuer's document would send people, and codes, elsewhere.
+        // A discovery document from another issuer would send users and authorization codes to the wrong place.
         if (configuration.Issuer != settings.Issuer) throw new InvalidOperationException(
             "the issuer in its discovery document does not match CAVRA_ISSUER");
         context.ProtocolMessage.RedirectUri = IssuerSignIn.CallbackAddress(settings, context.Request);
@@ -36,7 +36,7 @@ internal sealed partial class IssuerEvents(ApiSettings settings, BrowserSession 
     /// <inheritdoc/>
     public override Task RemoteFailure(RemoteFailureContext context)
     {
-        // What the person or the browser did has no such cause: a state that is missing, too old or another browser's.
+        // Failures caused by the user or the browser, such as a missing, expired or foreign state value, contain none of these exceptions.
         if (context.Failure is not { } failure || !(IsAway(failure, context.HttpContext)
             || Causes(failure).Any(e => e is OpenIdConnectProtocolException or SecurityTokenException))) return Refuse(context, "refused");
         LogAway(logger, Cause(failure));
@@ -64,7 +64,6 @@ internal sealed partial class IssuerEvents(ApiSettings settings, BrowserSession 
         for (var cause = failure; cause is not null; cause = cause.InnerException) yield return cause;
     }
 
-    /// <summary>Tells operators that sign-in does not work, and why.</summary>
     [LoggerMessage(5110, LogLevel.Warning, "Sign-in through the identity provider failed: {Reason}")]
     public static partial void LogAway(ILogger logger, string reason);
 }

@@ -8,16 +8,16 @@ using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 namespace Cavra.Actors.ApiHost.Http.SignIn;
 
 /// <summary>
-/// Sign-in at the configured issuer: code flow with PKCE by the framework's handler. The code is redeemed here and not in the browser, so that no
-/// token passes through an address or a script of another origin.
+/// Signs users in at the configured identity provider, using the authorization code flow with PKCE. The server redeems the code, not the
+/// browser, so tokens never pass through a URL or a script from another origin.
 /// </summary>
 internal sealed class IssuerSignIn(ApiSettings settings, IOptionsMonitor<OpenIdConnectOptions> issuer, ILogger<IssuerSignIn> logger)
 {
-    /// <summary>Where the issuer sends people back to.</summary>
+    /// <summary>Returns the URL that the identity provider redirects back to.</summary>
     public static string CallbackAddress(ApiSettings settings, HttpRequest request) =>
         (settings.PublicUrl ?? $"{request.Scheme}://{request.Host}") + ConsoleAuthentication.Callback;
 
-    /// <summary><c>GET /auth/issuer?return=/executions/4</c>: off to the issuer.</summary>
+    /// <summary>Handles <c>GET /auth/issuer?return=/executions/4</c> by redirecting to the identity provider.</summary>
     public async Task Begin(HttpContext context)
     {
         if (settings.ConsoleClient is null)
@@ -38,7 +38,7 @@ internal sealed class IssuerSignIn(ApiSettings settings, IOptionsMonitor<OpenIdC
         }
     }
 
-    /// <summary><c>GET /auth/callback</c>: back from the issuer, with a code or a refusal, or after signing out there.</summary>
+    /// <summary>Handles <c>GET /auth/callback</c>. The identity provider redirects here with a code or an error, or after sign-out.</summary>
     public async Task End(HttpContext context)
     {
         ConsoleOrigin.Restore(context);
@@ -54,7 +54,7 @@ internal sealed class IssuerSignIn(ApiSettings settings, IOptionsMonitor<OpenIdC
         if (!await handler.HandleRequestAsync()) context.Response.Redirect("/?sign_in=refused");
     }
 
-    /// <summary>Where somebody signs out at the issuer too; null when the issuer has no such place or does not answer.</summary>
+    /// <summary>Returns the identity provider's sign-out URL, or null if the provider has none or is unavailable.</summary>
     public async Task<string?> SignOutAddress(HttpContext context)
     {
         if (settings.ConsoleClient is null) return null;
@@ -67,7 +67,7 @@ internal sealed class IssuerSignIn(ApiSettings settings, IOptionsMonitor<OpenIdC
                 IssuerAddress = configuration.EndSessionEndpoint,
                 ClientId = settings.ConsoleClient,
                 IdTokenHint = await context.GetTokenAsync(ConsoleAuthentication.Browser, OpenIdConnectParameterNames.IdToken),
-                // The one address that is registered at the issuer anyway.
+                // Reuse the callback URL, which is already registered with the identity provider.
                 PostLogoutRedirectUri = CallbackAddress(settings, context.Request),
             }.CreateLogoutRequestUrl();
         }
@@ -77,7 +77,7 @@ internal sealed class IssuerSignIn(ApiSettings settings, IOptionsMonitor<OpenIdC
         }
     }
 
-    // Only back into the console: "//host" and "/\host" are other sites to a browser.
+    // Prevent open redirects. Browsers treat `//host` and `/\host` as URLs of other sites.
     private static string Local(string path) =>
         path.Length is > 1 and <= 500 && path[0] == '/' && path[1] is not ('/' or '\\') && !path.Any(char.IsControl) ? path : "/";
 }

@@ -5,10 +5,10 @@ using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 
 namespace Cavra.Actors.ApiHost.Http.SignIn;
 
-/// <summary>Gets the next access token from the issuer, without the person (RFC 6749, section 6).</summary>
+/// <summary>Exchanges a refresh token for a new access token without user interaction (RFC 6749, section 6).</summary>
 internal sealed partial class IssuerTokens(IOptionsMonitor<OpenIdConnectOptions> issuer, ILogger<IssuerTokens> logger)
 {
-    /// <summary>Asks once. Where the answer has no refresh token the one given stays good.</summary>
+    /// <summary>Sends one refresh request, without retries. If the response has no new refresh token, the existing one remains valid.</summary>
     public async Task<RenewedTokens> Renew(string refreshToken, CancellationToken cancellationToken)
     {
         var options = issuer.Get(ConsoleAuthentication.Issuer);
@@ -27,7 +27,7 @@ internal sealed partial class IssuerTokens(IOptionsMonitor<OpenIdConnectOptions>
             using var answer = await options.Backchannel.SendAsync(request, cancellationToken);
             var text = await answer.Content.ReadAsStringAsync(cancellationToken);
             if (answer.IsSuccessStatusCode && Parse(text) is { } tokens) return new RenewedTokens(tokens, IsRefused: false);
-            // Only this one says that the refresh token is over; every other failure may pass.
+            // Only `invalid_grant` means that the refresh token is no longer valid. Any other failure might be transient.
             var error = Parse(text)?.Error;
             var refused = answer.StatusCode == HttpStatusCode.BadRequest && error == "invalid_grant";
             if (!refused) Failed($"it returned {(int)answer.StatusCode} {IssuerEvents.Line(error ?? "")}");
@@ -57,9 +57,9 @@ internal sealed partial class IssuerTokens(IOptionsMonitor<OpenIdConnectOptions>
     private partial void Failed(string reason);
 }
 
-/// <summary>What the issuer gave.</summary>
-/// <param name="Tokens">The new tokens; null when it gave none.</param>
-/// <param name="IsRefused">Whether the issuer has ended the session; else it may be asked again.</param>
+/// <summary>The result of a token refresh request.</summary>
+/// <param name="Tokens">The new tokens, or null if the identity provider returned none.</param>
+/// <param name="IsRefused">Whether the identity provider has ended the session. If false, the request can be retried.</param>
 internal sealed record RenewedTokens(OpenIdConnectMessage? Tokens, bool IsRefused)
 {
     /// <inheritdoc/>

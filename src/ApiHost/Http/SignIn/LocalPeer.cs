@@ -4,8 +4,8 @@ using System.Runtime.InteropServices;
 namespace Cavra.Actors.ApiHost.Http.SignIn;
 
 /// <summary>
-/// Which user of this machine holds the other end of a loopback connection, from the kernel's table. Development sign-in asks for no password; it
-/// must open no more doors than <c>dev.json</c>, which only its owner can read.
+/// Identifies the OS user at the other end of a loopback connection, using the kernel's TCP tables. Development sign-in requires no
+/// password, so it must be limited to users who can already read <c>dev.json</c>, which is readable only by its owner.
 /// </summary>
 internal static class LocalPeer
 {
@@ -13,15 +13,15 @@ internal static class LocalPeer
     private const int Remote = 2;
     private const int User = 7;
 
-    /// <summary>Whether it is this process' own user, or root.</summary>
+    /// <summary>Returns whether the peer runs as the same user as this process, or as root.</summary>
     public static bool IsOwner(ConnectionInfo connection) => UserOf(connection) is { } user && (user == 0 || user == EffectiveUser());
 
-    /// <summary>The user's number; null when the peer is not on this machine or the kernel does not say.</summary>
+    /// <summary>Returns the peer's user ID, or null if the peer is not on this machine or is not in the kernel's tables.</summary>
     public static uint? UserOf(ConnectionInfo connection)
     {
         if (connection is not { RemoteIpAddress: { } remote, LocalIpAddress: { } local }) return null;
         if (!IPAddress.IsLoopback(remote)) return null;
-        // The peer's own row: what is remote here is local there.
+        // Look up the peer's socket, whose local endpoint is this connection's remote endpoint.
         var (near, far) = (new IPEndPoint(remote, connection.RemotePort), new IPEndPoint(local, connection.LocalPort));
         return Find("/proc/net/tcp", near, far) ?? Find("/proc/net/tcp6", near, far);
     }
@@ -42,7 +42,7 @@ internal static class LocalPeer
     private static bool Same(IPEndPoint? one, IPEndPoint other) =>
         one is not null && one.Port == other.Port && one.Address.MapToIPv6().Equals(other.Address.MapToIPv6());
 
-    // 0100007F:1F90: the address in words of the machine's byte order, the port as a number.
+    // The format is `0100007F:1F90`: the address as 32-bit hex words in native byte order, then the port as a hex number.
     private static IPEndPoint? Parse(string text)
     {
         var colon = text.IndexOf(':', StringComparison.Ordinal);
@@ -59,7 +59,7 @@ internal static class LocalPeer
         );
     }
 
-    // Uid: real, effective, saved, file system.
+    // The `Uid:` line lists the real, effective, saved and file system user IDs.
     private static uint EffectiveUser() =>
         uint.Parse(
             File.ReadLines("/proc/self/status").First(l => l.StartsWith("Uid:", StringComparison.Ordinal)).Split('\t')[2],

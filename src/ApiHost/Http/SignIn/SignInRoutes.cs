@@ -7,7 +7,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Http.SignIn;
 
-/// <summary>How the console's people sign in and out (docs/adr/0016). Open without a token; each answers the console's own page only.</summary>
+/// <summary>
+/// Endpoints for console sign-in and sign-out (docs/adr/0016). They require no token, and the session endpoints accept browser requests
+/// only from the console's own origin.
+/// </summary>
 internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions, IssuerSignIn issuer, WallClock clock)
 {
     private const string Example =
@@ -19,7 +22,6 @@ internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions
     private const string SignedOut =
         """{"session":null,"ways":{"issuer":null,"development":[],"why_not":null},"issuer_away":false,"issuer_sign_out":null}""";
 
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var open = routes.MapGroup("/auth").AllowAnonymous();
@@ -137,7 +139,7 @@ internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions
         );
     }
 
-    // Whoever gets an identity here without proof must be able to read dev.json anyway.
+    // Development sign-in requires no credentials, so allow it only for users who can already read `dev.json`.
     private string? WhyNot(HttpContext context)
     {
         if (!settings.IsDevelopment)
@@ -177,7 +179,7 @@ internal sealed class SignInRoutes(ApiSettings settings, BrowserSession sessions
         json.WriteStartObject();
         json.WriteString("token", token);
         json.WriteString("expires_at", caller.Expires);
-        // For browsers whose clock is another.
+        // Include a relative lifetime, because the browser's clock might be wrong.
         json.WriteNumber("expires_in", Math.Max(0, (int)(caller.Expires - clock.Time.GetUtcNow()).TotalSeconds));
         json.WriteString("subject", caller.Actor.Subject);
         json.WriteString("tenant", caller.Actor.Tenant.Value);

@@ -3,10 +3,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Workers.Polling;
 
-/// <summary>A body that is a JSON array of frames, each as its own bytes: one that is malformed does not take the others with it.</summary>
+/// <summary>Splits a request body that is a JSON array into raw frames, so that one malformed frame does not invalidate the others.</summary>
 internal static class FrameArray
 {
-    /// <summary>The frames; null when a problem was answered. A body that is absent is an array without frames.</summary>
+    /// <summary>Returns the raw frames, or null after writing an error response. A missing body is treated as an empty array.</summary>
     public static async ValueTask<List<ReadOnlyMemory<byte>>?> Read(HttpContext context)
     {
         if (await RequestBody.Bytes(context, optional: true) is not { } body) return null;

@@ -7,11 +7,15 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.ApiHost.Workers.Polling;
 
-/// <summary>A polled channel from its opening to its end: what its worker's grain calls, and the silence after which nobody comes any more.</summary>
+/// <summary>
+/// Manages the lifetime of a long-polling channel: the reference that the worker's grain calls, and the idle timer that closes an abandoned
+/// channel.
+/// </summary>
 internal sealed class OpenPoll
 {
     /// <summary>
-    /// A request may wait for two ping intervals, and a channel is lost by four of silence. The grain says so first, if it still knows the channel.
+    /// The number of idle ping intervals before the channel is closed. A request can wait for two intervals, and a channel is lost after
+    /// four silent ones. If the grain still tracks the channel, it detects the loss first.
     /// </summary>
     private const int PingsToForget = 6;
 
@@ -23,7 +27,7 @@ internal sealed class OpenPoll
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _told;
 
-    /// <summary>Makes one that is not open.</summary>
+    /// <summary>Creates the connection without opening it. Call <see cref="Open"/> to register it with the worker's grain.</summary>
     public OpenPoll(AgentClient client, AgentLink link, TimeSpan ping, TimeProvider time)
     {
         (_client, _ping, _time, Channel) = (client, ping, time, new PolledChannel(link));
@@ -34,19 +38,19 @@ internal sealed class OpenPoll
         Ended = End();
     }
 
-    /// <summary>Its wire.</summary>
     public PolledChannel Channel { get; }
 
-    /// <summary>Completes when the channel has been closed and its grain knows.</summary>
+    /// <summary>A task that completes after the channel has closed and the worker's grain has been notified.</summary>
     public Task Ended { get; }
 
-    /// <summary>Opens it at the worker's grain; the refusal, or null.</summary>
+    /// <summary>Registers the channel with the worker's grain. Returns the refusal, or null on success.</summary>
     public async Task<Refusal?> Open()
     {
         var isOpen = false;
         try
         {
-            // How frames travel makes no difference to a session; releases before this one know no further word.
+            // Report the transport as WebSocket. Sessions don't depend on the transport, and earlier releases don't recognize another
+            // value.
             var opened = await _client.Port.OpenChannel(Channel.Link.ChannelId, _reference, TransportChannel.Websocket);
             isOpen = opened.Refusal is null;
             return opened.Refusal;
@@ -57,7 +61,9 @@ internal sealed class OpenPoll
         }
     }
 
-    /// <summary>A request came: the worker lives. Its grain is told as often as by pings.</summary>
+    /// <summary>
+    /// Resets the idle timer when a request arrives. Reports to the grain that the worker is alive, at most once per ping interval.
+    /// </summary>
     public async Task Heard(HttpContext context)
     {
         _silence.Change(_ping * PingsToForget, Timeout.InfiniteTimeSpan);
@@ -76,7 +82,7 @@ internal sealed class OpenPoll
         }
         catch (Exception e) when (Outage.Is(e))
         {
-            // The grain hears no more of the channel and finds out by itself.
+            // The grain detects the lost channel itself when the liveness reports stop.
         }
 
         _client.Release(_reference);

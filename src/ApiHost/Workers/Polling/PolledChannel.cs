@@ -5,8 +5,8 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.ApiHost.Workers.Polling;
 
 /// <summary>
-/// The HTTP wire of an <see cref="AgentLink"/>. What went down is kept until a later request says that it came: an answer may be lost on its way,
-/// and the channel lives on.
+/// The HTTP long-polling transport for an <see cref="AgentLink"/>. Sent frames are retained until a later request acknowledges them,
+/// because a response can be lost while the channel stays open.
 /// </summary>
 internal sealed class PolledChannel(AgentLink link)
 {
@@ -17,10 +17,9 @@ internal sealed class PolledChannel(AgentLink link)
     private Task _handing = Task.CompletedTask;
     private long _last;
 
-    /// <summary>The channel itself.</summary>
     public AgentLink Link => link;
 
-    /// <summary>Number of the last frame that went down; each has one more than the one before.</summary>
+    /// <summary>The sequence number of the last frame that was sent to the worker. Frames are numbered consecutively.</summary>
     public long Last
     {
         get
@@ -29,7 +28,10 @@ internal sealed class PolledChannel(AgentLink link)
         }
     }
 
-    /// <summary>Takes frames to be reported; false when those of an earlier request still wait to be taken.</summary>
+    /// <summary>
+    /// Accepts frames from the worker for processing. Returns false if an earlier request's frames are still being processed after the
+    /// timeout.
+    /// </summary>
     public async Task<bool> Accept(IReadOnlyList<SessionFrame> frames, TimeSpan patience)
     {
         while (frames.Count > 0)
@@ -60,7 +62,8 @@ internal sealed class PolledChannel(AgentLink link)
     }
 
     /// <summary>
-    /// The frames after a number, which says that all up to it came. Waits for the first; a later request ends the wait, and gets them instead.
+    /// Acknowledges all frames up to <paramref name="since"/> and returns the later ones, waiting if there are none yet. A newer request
+    /// ends the wait and receives the frames instead.
     /// </summary>
     public async Task<(long Next, IReadOnlyList<byte[]> Frames)> Take(long since, TimeSpan wait, CancellationToken cancellationToken)
     {
@@ -74,7 +77,7 @@ internal sealed class PolledChannel(AgentLink link)
             }
             catch (OperationCanceledException)
             {
-                // Nothing came in time, a later request asks, or the channel ends.
+                // The wait timed out, a newer request replaced this one, or the channel closed.
             }
         }
 
@@ -89,7 +92,7 @@ internal sealed class PolledChannel(AgentLink link)
         }
         catch (OperationCanceledException)
         {
-            // The channel has ended: the worker sends them again on the next.
+            // The channel has closed. The worker resends the frames on its next channel.
         }
     }
 
@@ -115,7 +118,10 @@ internal sealed class PolledChannel(AgentLink link)
         }
     }
 
-    /// <summary>Takes what is there, unless something is still to be confirmed: then that is the answer once more.</summary>
+    /// <summary>
+    /// Moves queued frames into the next response, unless earlier frames are unacknowledged and must be sent again. Returns whether there
+    /// are frames to send.
+    /// </summary>
     private bool Fill()
     {
         if (_sent.Count > 0) return true;

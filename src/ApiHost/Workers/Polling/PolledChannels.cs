@@ -10,13 +10,15 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.ApiHost.Workers.Polling;
 
 /// <summary>
-/// <c>POST /api/v1/agent/{worker_id}/frames</c>: a worker's channel where no WebSocket gets through. One request carries frames both ways and waits
-/// for the first that is to go down. The channel is one like any other: a later one replaces it, whatever its wire, and silence loses it.
+/// Serves <c>POST /api/v1/agent/{worker_id}/frames</c>, a long-polling channel for networks that block WebSockets. Each request delivers
+/// the worker's frames and waits for frames from the server. Like any channel, it is replaced by a newer channel on either transport, and
+/// is lost if the worker goes silent.
 /// </summary>
 internal sealed class PolledChannels : IHostedService
 {
     /// <summary>
-    /// Seconds that a request may ask to wait. The host answers after two ping intervals at the latest: silence must mean what it means elsewhere.
+    /// The maximum wait that a request can specify. The server still responds within two ping intervals, so that it detects a silent worker
+    /// as it does on a WebSocket.
     /// </summary>
     private const int MaxWait = 60;
 
@@ -29,7 +31,6 @@ internal sealed class PolledChannels : IHostedService
     private readonly CancellationToken _stopping;
     private readonly ConcurrentDictionary<WorkerId, OpenPoll> _open = new();
 
-    /// <summary>One for the process.</summary>
     public PolledChannels(
         AgentClients clients,
         ApiSettings settings,
@@ -39,7 +40,7 @@ internal sealed class PolledChannels : IHostedService
         ILogger<PolledChannels> logger)
     {
         (_clients, _settings, _metrics, _time, _logger, _stopping) = (clients, settings, metrics, time, logger, lifetime.ApplicationStopping);
-        // Before the listeners stop: they wait for requests, and those for frames.
+        // Close the channels before the listeners stop. The listeners wait for pending requests, which would keep waiting for frames.
         _stopping.Register(() =>
         {
             foreach (var poll in _open.Values) _ = poll.Channel.Link.Close(ChannelEnds.HostStops);
@@ -52,7 +53,7 @@ internal sealed class PolledChannels : IHostedService
     /// <inheritdoc/>
     public Task StopAsync(CancellationToken cancellationToken) => Task.WhenAll(_open.Values.Select(p => p.Ended)).WaitAsync(cancellationToken);
 
-    /// <summary>Takes frames, and answers with those that are to go down.</summary>
+    /// <summary>Accepts the worker's frames and responds with the frames that are queued for the worker.</summary>
     public async Task Handle(HttpContext context)
     {
         var identity = AgentIdentity.Of(context);
@@ -140,7 +141,7 @@ internal sealed class PolledChannels : IHostedService
         }
 
         _metrics.AgentChannel(1);
-        // The grain closes the earlier one too, where it can be reached from there.
+        // The grain also closes the previous channel, but only if it can reach that channel.
         if (_open.TryGetValue(identity.Worker, out var earlier)) await earlier.Channel.Link.Close(ChannelEnds.Replaced);
         _open[identity.Worker] = poll;
         _ = Forget(poll, identity.Worker);

@@ -5,10 +5,9 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Cavra.Actors.Application.Hosts.Certificates;
 
-/// <summary>What signs certificates for logins, in every process that hands work to workers.</summary>
+/// <summary>Registers SSH login certificate signing, which every process that assigns work to workers needs.</summary>
 public static class CertificateServices
 {
-    /// <summary>Adds it.</summary>
     public static IServiceCollection AddLoginCertificates(this IServiceCollection services) => services
         .AddServerVault()
         .AddSingleton<SshAuthorities>()

@@ -5,23 +5,23 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Application.Hosts.Certificates;
 
-/// <summary>The SSH CA that hosts of a tenant trust: the installation's own, or Vault's.</summary>
+/// <summary>The SSH certificate authority (CA) that a tenant's hosts trust: either the built-in CA or Vault.</summary>
 public interface ILoginSigner
 {
-    /// <summary>Public keys by which hosts trust it, the newest first; none before it is made.</summary>
-    /// <exception cref="SealedValueException">This host lacks the key that opens it.</exception>
-    /// <exception cref="VaultException">Vault says no or is away.</exception>
+    /// <summary>Returns the CA's public keys, newest first. The result is empty if no CA exists yet.</summary>
+    /// <exception cref="SealedValueException">This server lacks the key that decrypts the CA.</exception>
+    /// <exception cref="VaultException">Vault rejected the request or is unavailable.</exception>
     Task<ImmutableArray<string>> PublicKeys(TenantId tenant, CancellationToken cancellationToken);
 
-    /// <summary>Signs with each of its keys, the newest first; none before it is made.</summary>
-    /// <exception cref="SealedValueException">This host lacks the key that opens it.</exception>
-    /// <exception cref="VaultException">Vault says no or is away.</exception>
+    /// <summary>Signs a certificate with each CA key, newest first. The result is empty if no CA exists yet.</summary>
+    /// <exception cref="SealedValueException">This server lacks the key that decrypts the CA.</exception>
+    /// <exception cref="VaultException">Vault rejected the request or is unavailable.</exception>
     Task<ImmutableArray<SignedCertificate>> Sign(TenantId tenant, SshCertificate certificate, string publicKey);
 }
 
-/// <summary>A certificate.</summary>
-/// <param name="Line">As the OpenSSH client reads it.</param>
-/// <param name="Serial">Its serial number, decimal.</param>
-/// <param name="Authority">Fingerprint of the key that signed it.</param>
-/// <param name="VaultRequestId">The signing request's id in Vault's audit log, if Vault signed it.</param>
+/// <summary>A signed SSH certificate.</summary>
+/// <param name="Line">The certificate in OpenSSH format.</param>
+/// <param name="Serial">The serial number, in decimal.</param>
+/// <param name="Authority">The fingerprint of the CA key that signed the certificate.</param>
+/// <param name="VaultRequestId">The ID of the signing request in Vault's audit log, if Vault signed the certificate.</param>
 public sealed record SignedCertificate(string Line, string Serial, string Authority, string? VaultRequestId = null);

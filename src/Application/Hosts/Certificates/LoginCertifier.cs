@@ -17,21 +17,26 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Application.Hosts.Certificates;
 
 /// <summary>
-/// Signs certificates for the logins of steps. Agents are not trusted to say what they run: the session says which command is out at the worker, and
-/// the certificate allows that one alone, at one host.
+/// Issues SSH certificates for step logins. Workers are not trusted to report what they run, so the command comes from the session, and the
+/// certificate allows only that command on one host.
 /// </summary>
 public sealed partial class LoginCertifier(IGrainFactory grains, ILoginSigner signer, WallClock clock, ILogger<LoginCertifier> log)
 {
-    /// <summary>How long it is good for a login. Busy hosts are tried again for most of a minute.</summary>
+    /// <summary>
+    /// How long a certificate is valid for logging in. This must cover retries against a busy host, which take almost a minute.
+    /// </summary>
     public static readonly TimeSpan Validity = TimeSpan.FromMinutes(5);
 
-    // Clocks of hosts differ. They show the time of day, as this one does (ADR 10).
+    // Certificates are backdated to allow for clock skew on hosts. Hosts check validity against wall-clock time, so this class uses it too
+    // (ADR 10).
     private static readonly TimeSpan Before = TimeSpan.FromMinutes(5);
 
-    /// <summary>How long a certificate counts from now on.</summary>
+    /// <summary>Returns the certificate's lifetime, excluding the backdated margin.</summary>
     internal static TimeSpan LifetimeOf(SshCertificate certificate) => certificate.ValidUntil - certificate.ValidFrom - Before;
 
-    /// <summary>The certificates, the newest CA's first, once the session has them in its events; or why there are none.</summary>
+    /// <summary>
+    /// Issues certificates, newest CA first, or returns a refusal. They are returned only after the session has recorded them as an event.
+    /// </summary>
     public async Task<(ImmutableArray<string> Lines, Refusal? Refusal)> Certify(WorkerId worker, CertificateRequest request)
     {
         var (lines, refusal) = await Sign(worker, request);
@@ -83,20 +88,23 @@ public sealed partial class LoginCertifier(IGrainFactory grains, ILoginSigner si
         {
             Become = run.IsRollback ? step.Rollback?.Become : step.Become,
         };
-        // A playbook sends scripts that nobody knows beforehand, and logs in whenever a task needs it.
+        // A playbook sends scripts that are not known in advance and logs in for each task, so its certificate has no forced command and
+        // lasts for the whole step.
         var isOpen = StepConnectorTable.Of(step).TakesAllHosts;
         var lasts = isOpen ? TimeSpan.FromSeconds(run.IsRollback ? step.Rollback!.TimeoutSeconds : step.TimeoutSeconds) : TimeSpan.Zero;
         return new SshCertificate
         {
             Serial = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))),
             KeyId = $"cavra run={run.SessionId} step={run.StepNumber} by={Plain(permit.Requester)} ticket={Plain(permit.Ticket)}",
-            // A host without a principals file wants the account, one with it the second: this one fits no other host.
+            // A host without a principals file matches the user name. A host with one matches `user@host`, which is not valid on any other
+            // host.
             Principals = [login.User, $"{login.User}@{login.Name}"],
             ValidFrom = now - Before,
             ValidUntil = now + Validity + lasts,
             Command = isOpen && login == host ? null : SshConnector.ForcedCommand(call, login),
             Sources = login.LoginFrom,
-            // Who may run everything there may connect on from there anyway; the host may be another one's jump host.
+            // Allow forwarding on jump hosts. Also allow it for an unrestricted login, which could connect onward anyway and whose host may
+            // be another host's jump host.
             MayForward = isOpen || login != host,
         };
     }
@@ -122,7 +130,7 @@ public sealed partial class LoginCertifier(IGrainFactory grains, ILoginSigner si
         };
     }
 
-    /// <summary>One word of a line in another machine's log.</summary>
+    /// <summary>Replaces unsafe characters with underscores, so that the text is a single token in the target host's log.</summary>
     private static string Plain(string text) =>
         string.Concat(text.Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_' or '@' or ':' or '/' or '+' ? c : '_'));
 

@@ -7,8 +7,8 @@ using Cavra.Actors.Identity;
 namespace Cavra.Actors.Application.Hosts.Certificates;
 
 /// <summary>
-/// The SSH CAs by whose certificates steps log in to hosts, one for each tenant: with one for all, an admin of one tenant could enter another's
-/// hosts. Their keys lie sealed in the database. While a CA is being changed there are two, and both sign.
+/// The built-in SSH certificate authorities. Each tenant has its own, because a shared CA would let one tenant's admin log in to another
+/// tenant's hosts. The keys are stored encrypted in the database. During rotation a tenant has two CAs, and both sign.
 /// </summary>
 public sealed class SshAuthorities(SealedValues values) : ILoginSigner
 {
@@ -25,17 +25,17 @@ public sealed class SshAuthorities(SealedValues values) : ILoginSigner
             InventoryHost.FingerprintOf(authority.PublicKey)),
         CancellationToken.None);
 
-    /// <summary>Makes the first CA, unless there is one.</summary>
-    /// <exception cref="SealedValueException">This host lacks the key that seals.</exception>
+    /// <summary>Creates the tenant's first CA. Returns false if one already exists.</summary>
+    /// <exception cref="SealedValueException">This server lacks the encryption key.</exception>
     public async Task<bool> Create(TenantId tenant) =>
         await Rows(tenant, CancellationToken.None) is [] && await Add(tenant, 1);
 
-    /// <summary>Adds a CA beside the one that there is. False when there are two already.</summary>
-    /// <exception cref="SealedValueException">This host lacks the key that seals.</exception>
+    /// <summary>Starts a rotation by adding a second CA. Returns false unless the tenant has exactly one CA.</summary>
+    /// <exception cref="SealedValueException">This server lacks the encryption key.</exception>
     public async Task<bool> Rotate(TenantId tenant) =>
         await Rows(tenant, CancellationToken.None) is [var only] && await Add(tenant, only.Name.Version + 1);
 
-    /// <summary>Removes the older of two CAs. False when there are not two.</summary>
+    /// <summary>Removes the older of two CAs. Returns false unless the tenant has exactly two.</summary>
     public async Task<bool> Retire(TenantId tenant)
     {
         if (await Rows(tenant, CancellationToken.None) is not [_, var former]) return false;
@@ -43,7 +43,7 @@ public sealed class SshAuthorities(SealedValues values) : ILoginSigner
         return true;
     }
 
-    /// <summary>Asks each of the tenant's CAs, the newest first.</summary>
+    /// <summary>Applies a function to each of the tenant's CAs, newest first.</summary>
     private async Task<ImmutableArray<T>> Each<T>(TenantId tenant, Func<SshAuthority, T> ask, CancellationToken cancellationToken)
     {
         var answers = ImmutableArray.CreateBuilder<T>();

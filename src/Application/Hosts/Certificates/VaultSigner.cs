@@ -7,7 +7,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.Application.Hosts.Certificates;
 
-/// <summary>Vault's SSH engine as the CA (<c>CAVRA_VAULT__SSH_ROLE</c>).</summary>
+/// <summary>Uses Vault's SSH secrets engine as the CA (<c>CAVRA_VAULT__SSH_ROLE</c>).</summary>
 public sealed class VaultSigner : ILoginSigner
 {
     private const string TenantMark = "{tenant}";
@@ -16,8 +16,8 @@ public sealed class VaultSigner : ILoginSigner
 
     private VaultSigner(IVaultIdentity identity, string role) => (_identity, _role) = (identity, role);
 
-    /// <summary>Reads the settings; null when the installation's own CA signs.</summary>
-    /// <exception cref="VaultSettingException">One is wrong.</exception>
+    /// <summary>Creates the signer from configuration. Returns null if the built-in CA is used instead.</summary>
+    /// <exception cref="VaultSettingException">A setting is missing or invalid.</exception>
     public static VaultSigner? Read(IConfiguration configuration, ServerVault vault)
     {
         if (configuration["VAULT:SSH_ROLE"] is not { Length: > 0 } role) return null;
@@ -50,7 +50,7 @@ public sealed class VaultSigner : ILoginSigner
 
     private (string Mount, string Role) PlaceOf(TenantId tenant)
     {
-        // Names of tenants come from tokens. One with a slash would lead to the mount of another.
+        // Tenant names come from tokens. A name with a slash could resolve to another tenant's mount.
         if (_role.Contains(TenantMark, StringComparison.Ordinal) && !tenant.Value.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_'))
             throw new VaultException(
                 "the tenant name cannot be used in CAVRA_VAULT__SSH_ROLE because it contains characters other than letters, digits, - and _");

@@ -3,17 +3,17 @@ using Cavra.Actors.Application.Schemas;
 
 namespace Cavra.Actors.Application.Workers.Frames;
 
-/// <summary>What the members of a type may be: the one source for checking a value and for its schema.</summary>
+/// <summary>The constraints on a type's members. They are the single source for both validation and the type's JSON schema.</summary>
 public interface IBounds
 {
-    /// <summary>The path of the first wrong member, such as <c>hosts[3].name</c>; null when all are right.</summary>
+    /// <summary>Returns the path of the first invalid member, such as <c>hosts[3].name</c>, or null if the value is valid.</summary>
     string? Fault(object value);
 
-    /// <summary>Writes the bounds into the type's schema.</summary>
+    /// <summary>Adds the constraints to the type's JSON schema.</summary>
     void Bound(JsonObject schema);
 }
 
-/// <summary>The bounds of a type's members. Members without any are not named.</summary>
+/// <summary>A fluent builder for the constraints on a type's members. Members without constraints need not be listed.</summary>
 internal sealed class Bounds<T> : IBounds
     where T : class
 {
@@ -21,7 +21,7 @@ internal sealed class Bounds<T> : IBounds
     private readonly List<Func<T, string?>> _checks = [];
     private readonly List<Action<JsonObject>> _schema = [];
 
-    /// <summary>Text by its number of characters.</summary>
+    /// <summary>Limits the length of a string, in characters.</summary>
     public Bounds<T> Text(string name, Func<T, string?> value, int least, int most, bool isRequired = false)
     {
         _checks.Add(item => value(item) is { } text ? text.Length < least || text.Length > most ? name : null : isRequired ? name : null);
@@ -29,7 +29,7 @@ internal sealed class Bounds<T> : IBounds
         return Member(name, schema => (schema["minLength"], schema["maxLength"]) = (least, most));
     }
 
-    /// <summary>The same, without the NUL character.</summary>
+    /// <summary>Limits the length of a string and forbids the NUL character.</summary>
     public Bounds<T> PlainText(string name, Func<T, string?> value, int least, int most, bool isRequired = false)
     {
         _checks.Add(item => value(item)?.Contains('\0', StringComparison.Ordinal) == true ? name : null);
@@ -37,14 +37,14 @@ internal sealed class Bounds<T> : IBounds
         return Member(name, schema => schema["pattern"] = NoNul);
     }
 
-    /// <summary>Required text by its size in UTF-8.</summary>
+    /// <summary>Requires a string and limits its size in UTF-8 bytes.</summary>
     public Bounds<T> Bytes(string name, Func<T, string?> value, int most)
     {
         _checks.Add(item => value(item) is not { } text || text.Length > most || Encoding.UTF8.GetByteCount(text) > most ? name : null);
         return Member(name, schema => (schema["maxLength"], schema[SchemaWords.MaxBytes]) = (most, most));
     }
 
-    /// <summary>A number within bounds.</summary>
+    /// <summary>Limits a number to an inclusive range.</summary>
     public Bounds<T> Number(string name, Func<T, long> value, long least, long most = long.MaxValue, bool isRequired = false)
     {
         if (isRequired) Require(name);
@@ -56,21 +56,21 @@ internal sealed class Bounds<T> : IBounds
         });
     }
 
-    /// <summary>One of some words, for text that is no enum.</summary>
+    /// <summary>Restricts a string that is not an enum to the given values.</summary>
     public Bounds<T> OneOf(string name, Func<T, string?> value, params ImmutableArray<string> words)
     {
         _checks.Add(item => value(item) is { } word && words.Contains(word, StringComparer.Ordinal) ? null : name);
         return Member(name, schema => schema["enum"] = new JsonArray([.. words.Select(w => JsonValue.Create(w))]));
     }
 
-    /// <summary>All words of an enum but one.</summary>
+    /// <summary>Forbids one value of an enum member.</summary>
     public Bounds<T> Except(string name, Func<T, bool> isExcepted, string word)
     {
         _checks.Add(item => isExcepted(item) ? name : null);
         return Member(name, schema => schema["enum"]!.AsArray().RemoveAll(w => (string?)w == word));
     }
 
-    /// <summary>A list of texts.</summary>
+    /// <summary>Limits the number of strings in a list and the length of each.</summary>
     public Bounds<T> Texts(string name, Func<T, ImmutableArray<string>> value, int most, int longest)
     {
         _checks.Add(item => Items(name, value(item), most, text => text is { Length: >= 1 } && text.Length <= longest ? null : ""));
@@ -81,7 +81,7 @@ internal sealed class Bounds<T> : IBounds
         });
     }
 
-    /// <summary>A list of objects that have a shape of their own.</summary>
+    /// <summary>Limits the number of objects in a list and applies constraints to each.</summary>
     public Bounds<T> List<TItem>(string name, Func<T, ImmutableArray<TItem>> value, int most, Bounds<TItem> shape)
         where TItem : class
     {
@@ -93,7 +93,7 @@ internal sealed class Bounds<T> : IBounds
         });
     }
 
-    /// <summary>A list that has items exactly when another member is one word.</summary>
+    /// <summary>Requires a list to be non-empty if and only if another member has the given value.</summary>
     public Bounds<T> OnlyWith(string name, Func<T, bool> hasItems, string other, Func<T, bool> isWord, string word)
     {
         _checks.Add(item => hasItems(item) == isWord(item) ? null : name);

@@ -4,9 +4,12 @@ using Cavra.Actors.Application.Schemas;
 
 namespace Cavra.Actors.Application.Workers.Frames;
 
-/// <summary>Where a frame is wrong and what would be right there. Never what was sent, nor names that no frame has: either may be secret.</summary>
+/// <summary>
+/// A validation error in a frame: the location and the expected value. It never includes the received value or unknown field names, because
+/// either may be secret.
+/// </summary>
 /// <param name="Path">A JSON path such as <c>$.checks[0].name</c>.</param>
-/// <param name="Expected">What would be right, such as <c>an integer from 1 to 10000</c>.</param>
+/// <param name="Expected">A description of the valid values, such as <c>an integer from 1 to 10000</c>.</param>
 public sealed partial record FrameFault(string Path, string Expected)
 {
     private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false, MaxDepth = 32 };
@@ -14,18 +17,18 @@ public sealed partial record FrameFault(string Path, string Expected)
     /// <inheritdoc/>
     public override string ToString() => $"{Path} must be {Expected}";
 
-    /// <summary>The fault of a member that a frame's shape found.</summary>
+    /// <summary>Creates the error for a member that violates the frame's constraints.</summary>
     public static FrameFault Of(FrameKind kind, string member)
     {
         var (path, schema, _) = Follow(FrameSchemas.Of(kind), default, "." + member);
         return new(path, SchemaWords.Of(schema));
     }
 
-    /// <summary>A frame that workers do not send.</summary>
+    /// <summary>Creates the error for a frame type that workers may not send.</summary>
     public static FrameFault OfType() =>
         new("$.type", SchemaWords.OneOf([.. FrameKind.All.Where(k => k.GoesUp).Select(k => k.Name)]));
 
-    /// <summary>The fault of bytes that could not be read.</summary>
+    /// <summary>Creates the error for bytes that could not be deserialized.</summary>
     public static FrameFault Of(ReadOnlyMemory<byte> utf8, JsonException? problem)
     {
         try
@@ -43,7 +46,8 @@ public sealed partial record FrameFault(string Path, string Expected)
     }
 
     /// <summary>
-    /// The fault of an object that could not be read as one kind of frame. The reader says how far it came, and does not name a missing member.
+    /// Creates the error for an object that could not be deserialized as the given kind of frame. The exception's path does not name a
+    /// missing member, so that member is looked up in the schema.
     /// </summary>
     public static FrameFault Of(FrameKind kind, JsonElement root, JsonException? problem)
     {

@@ -6,16 +6,16 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Application.Workers.Frames;
 
 /// <summary>
-/// A kind of frame: which way it goes, and what may stand in it. Schemas, checks and docs/reference/agent-protocol.md come from this table.
-/// Frames come by the thousand, so they are checked as the records that they are read into, and not as JSON by a <c>Shape</c> as bodies are.
+/// Describes a kind of frame: its direction and constraints. The schemas, the validation and docs/reference/agent-protocol.md are generated
+/// from this table. Frames are high-volume, so they are validated after deserialization instead of as JSON like request bodies.
 /// </summary>
-/// <param name="Type">The record that it is read into.</param>
-/// <param name="GoesUp">From worker to orchestrator.</param>
-/// <param name="GoesDown">From orchestrator to worker.</param>
-/// <param name="Bounds">Bounds of its members.</param>
+/// <param name="Type">The record type that the frame is deserialized into.</param>
+/// <param name="GoesUp">Whether workers send it to the orchestrator.</param>
+/// <param name="GoesDown">Whether the orchestrator sends it to workers.</param>
+/// <param name="Bounds">The constraints on its members.</param>
 public sealed record FrameKind(Type Type, bool GoesUp, bool GoesDown, IBounds Bounds)
 {
-    /// <summary>Most bytes of text in an output frame.</summary>
+    /// <summary>The maximum size of the text in an output frame, in bytes.</summary>
     public const int MaxData = 32 * 1024;
 
     private const int MaxId = 255;
@@ -26,7 +26,7 @@ public sealed record FrameKind(Type Type, bool GoesUp, bool GoesDown, IBounds Bo
     private const int MaxRules = 512;
     private const int MaxHosts = 1000;
 
-    /// <summary>All kinds, in the order of a session's life.</summary>
+    /// <summary>All frame kinds, in the order in which they occur in a session.</summary>
     public static readonly ImmutableArray<FrameKind> All =
     [
         Down(Session<AssignFrame>()),
@@ -43,11 +43,10 @@ public sealed record FrameKind(Type Type, bool GoesUp, bool GoesDown, IBounds Bo
 
     private static readonly FrozenDictionary<Type, FrameKind> ByType = All.ToFrozenDictionary(k => k.Type);
 
-    /// <summary>Its <c>type</c> on the wire.</summary>
+    /// <summary>The value of the frame's <c>type</c> field on the wire.</summary>
     public string Name { get; } =
         (string)FrameJson.TypeInfo.PolymorphismOptions!.DerivedTypes.Single(d => d.DerivedType == Type).TypeDiscriminator!;
 
-    /// <summary>The kind of a frame.</summary>
     public static FrameKind Of(AgentFrame frame) => ByType[frame.GetType()];
 
     private static FrameKind Up<T>(Bounds<T> bounds)

@@ -6,13 +6,13 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Application.Workers.Frames;
 
-/// <summary>The JSON Schema of each frame, from the record that it is read into, the bounds by which it is checked, and its comments.</summary>
+/// <summary>Provides each frame's JSON schema, built from its record type, its constraints and its documentation comments.</summary>
 public static class FrameSchemas
 {
-    /// <summary>Where they are served; the frame's name and <see cref="Ending"/> follow.</summary>
+    /// <summary>The URL path under which the schemas are served. It is followed by the frame's name and <see cref="Ending"/>.</summary>
     public const string Folder = "/schemas/agent/";
 
-    /// <summary>How their addresses end.</summary>
+    /// <summary>The suffix of every schema URL.</summary>
     public const string Ending = ".schema.json";
 
     private static readonly FrozenDictionary<string, JsonObject> Plain =
@@ -25,13 +25,13 @@ public static class FrameSchemas
         new(() => WithWords.Value.ToFrozenDictionary(
             s => s.Key + Ending, s => Encoding.UTF8.GetBytes(s.Value.ToJsonString()), StringComparer.Ordinal));
 
-    /// <summary>A schema as it is served, by the last part of its address; null when there is none.</summary>
+    /// <summary>Returns the serialized schema for the last segment of a schema URL, or null if there is none.</summary>
     public static byte[]? Document(string name) => Documents.Value.GetValueOrDefault(name);
 
-    /// <summary>The same, to read.</summary>
+    /// <summary>Returns a frame's schema, including descriptions.</summary>
     public static JsonObject Described(FrameKind kind) => WithWords.Value[kind.Name];
 
-    /// <summary>What a frame has beside its kind, for those that are also sent as a request.</summary>
+    /// <summary>Returns a frame's schema without the <c>type</c> field, for frames that are also sent as a request body.</summary>
     public static JsonObject Members<T>()
         where T : AgentFrame
     {
@@ -43,7 +43,7 @@ public static class FrameSchemas
         return schema;
     }
 
-    /// <summary>A frame's schema without its documentation.</summary>
+    /// <summary>Returns a frame's schema without descriptions.</summary>
     public static JsonObject Of(FrameKind kind) => Plain[kind.Name];
 
     private static JsonObject Make(FrameKind kind, Func<MemberInfo, string?>? words)

@@ -5,7 +5,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Dev.Cluster;
 
-/// <summary><c>cavra cluster up</c></summary>
+/// <summary>Implements <c>cavra cluster up</c> and <c>cavra cluster status</c>.</summary>
 internal static class ClusterCommand
 {
     private const int Most = 16;

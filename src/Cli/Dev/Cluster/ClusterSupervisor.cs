@@ -3,7 +3,10 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Cluster;
 
-/// <summary>Supervises a local cluster: its PostgreSQL, silos, API hosts, workers and engines (<c>cavra cluster up</c>).</summary>
+/// <summary>
+/// Starts and supervises the processes of <c>cavra cluster up</c>: PostgreSQL, silos, API servers, workers and engines (servers with the
+/// worker role).
+/// </summary>
 internal sealed class ClusterSupervisor(CliContext context, LocalCluster cluster, int silos, int apis, int engines)
     : ProcessSupervisor(context, cluster.Installation)
 {

@@ -5,13 +5,14 @@ using Cavra.Actors.Installation.Runtime;
 namespace Cavra.Actors.Cli.Dev.Cluster;
 
 /// <summary>
-/// The programs of a cluster on this machine: how each is started. All share one data directory; each host has a name, and its files have it too.
+/// Builds the command line and environment for each process of a local cluster. The servers share one data directory, so each server's
+/// files include its name.
 /// </summary>
 internal sealed class LocalCluster(CliContext context, LocalInstallation installation, Programs programs, LocalGateways? gateways)
 {
     internal const string DatabaseHost = "database";
 
-    // A socket's path has room for 107 bytes.
+    // A Unix domain socket path is limited to 107 bytes.
     private const int LongestSocket = 107;
     private readonly Dictionary<string, (int Api, int Agent)> _ports = [];
     private string _database = "";
@@ -20,40 +21,44 @@ internal sealed class LocalCluster(CliContext context, LocalInstallation install
 
     internal LocalInstallation Installation => installation;
 
-    /// <summary>Whether the silos find each other in a Redis (<c>CAVRA_CLUSTER__MEMBERSHIP=redis</c>) and not in the database.</summary>
+    /// <summary>Whether cluster membership is stored in Redis (<c>CAVRA_CLUSTER__MEMBERSHIP=redis</c>) instead of the database.</summary>
     internal bool HasRedis => context.Variable("CAVRA_CLUSTER__MEMBERSHIP") == "redis";
 
     private string Socket => Path.Combine(Data.Redis, "redis.sock");
 
-    /// <summary>The name of the n-th silo (1, 2, ...).</summary>
     internal static string SiloName(int number) => $"silo-{LocalInstallation.Text(number)}";
 
-    /// <summary>The name of the n-th API host; the first one's addresses are in <c>dev.json</c>, where clients on this machine look.</summary>
+    /// <summary>
+    /// Returns the name of an API server. Server 1 has the default name, so its addresses are written to <c>dev.json</c>, where local
+    /// clients find them.
+    /// </summary>
     internal static string ApiName(int number) => number == 1 ? DataDirectory.DefaultHost : $"api-{LocalInstallation.Text(number)}";
 
-    /// <summary>The name of the n-th host with the role <c>worker</c>, which is also the id of that worker.</summary>
+    /// <summary>Returns the name of a server with the <c>worker</c> role. The name is also its worker ID.</summary>
     internal static string EngineName(int number) => $"engine-{LocalInstallation.Text(number)}";
 
-    /// <summary>Takes the database's address once its host has said it.</summary>
+    /// <summary>Records the database address that the database server published.</summary>
     internal void UseDatabase(DevFile dev) => _database = dev.Database;
 
-    /// <summary>A host keeps its ports when it is started again: clients and workers come back to it.</summary>
+    /// <summary>Records a server's ports so that it reuses them after a restart and clients and workers can reconnect.</summary>
     internal void KeepPorts(string host, DevFile dev) => _ports[host] = (new Uri(dev.Api).Port, new Uri(dev.Agent).Port);
 
     internal ChildProgram Database() => Host(DatabaseHost, "PostgreSQL", "database", []);
 
-    /// <summary>Removes what names the hosts of an earlier cluster: a silo that joins would look for them.</summary>
+    /// <summary>
+    /// Deletes the previous cluster's membership data. Otherwise, a joining silo would try to contact servers that no longer exist.
+    /// </summary>
     internal void ForgetHosts()
     {
-        // The database's host empties the membership when it finds none of these.
+        // The database server clears the membership table when no `dev*.json` files exist.
         foreach (var file in Directory.GetFiles(Data.Root, "dev*.json")) File.Delete(file);
         var folder = Path.GetDirectoryName(Socket)!;
         if (Directory.Exists(folder)) Directory.Delete(folder, recursive: true);
     }
 
     /// <summary>
-    /// On a socket that only this user reaches: write access to the membership is control of the cluster. It keeps its data, so that one that
-    /// is started again still knows the silos.
+    /// Configures Redis on a socket that only the current user can access, because write access to membership gives control of the cluster.
+    /// Persistence is enabled so that membership survives a Redis restart.
     /// </summary>
     internal ChildProgram Redis()
     {
@@ -90,7 +95,9 @@ internal sealed class LocalCluster(CliContext context, LocalInstallation install
         SiloName(number), "silo " + LocalInstallation.Text(number), "silo",
         new(gateways?.GetSiloVariables(number) ?? []) { ["CAVRA_API_PORT"] = "0" });
 
-    /// <summary>A local worker. Each knows all servers and starts with a different one.</summary>
+    /// <summary>
+    /// Configures a local worker with the addresses of all servers, rotated so that each worker tries a different server first.
+    /// </summary>
     internal ChildProgram Worker(int number, IReadOnlyList<string> agentPorts)
     {
         var servers = gateways?.Addresses ?? agentPorts;
@@ -111,7 +118,10 @@ internal sealed class LocalCluster(CliContext context, LocalInstallation install
         );
     }
 
-    /// <summary>It offers what local workers offer, unless the environment says something else.</summary>
+    /// <summary>
+    /// Configures a server with the <c>worker</c> role. It has the same capabilities and environments as local workers unless environment
+    /// variables override them.
+    /// </summary>
     internal ChildProgram Engine(int number) => Host(EngineName(number), "engine " + LocalInstallation.Text(number), "worker", new()
     {
         ["CAVRA_API_PORT"] = "0",
@@ -121,7 +131,7 @@ internal sealed class LocalCluster(CliContext context, LocalInstallation install
 
     private ChildProgram Host(string name, string title, string role, Dictionary<string, string> more)
     {
-        // What a killed one left would be taken for the new one's.
+        // Delete any connection file left by a killed server, which would be mistaken for the new server's file.
         File.Delete(Data.DevFileOf(name));
         var variables = installation.Common().Concat(more).ToDictionary();
         variables["CAVRA_HOST"] = name;
@@ -136,9 +146,9 @@ internal sealed class LocalCluster(CliContext context, LocalInstallation install
             foreach (var (variable, file) in gateways?.GetTlsVariables() ?? []) variables[variable] = file;
             variables["CAVRA_CLUSTER__MEMBERSHIP"] = HasRedis ? "redis" : "postgres";
             if (HasRedis) variables["CAVRA_CLUSTER__REDIS"] = "!" + Socket;
-            // Short on one machine, where nothing but a death silences a silo for long.
+            // Use a short failure detection timeout: on a single machine, a silo stops responding for long only if it has died.
             variables["CAVRA_CLUSTER__DEAD_AFTER"] = context.Variable("CAVRA_CLUSTER__DEAD_AFTER") ?? "6s";
-            // Links in notifications lead to the host that people use.
+            // Links in notifications point to the first API server, which is the one that users open.
             if (_ports.TryGetValue(DataDirectory.DefaultHost, out var first))
                 variables.TryAdd("CAVRA_PUBLIC_URL", context.Variable("CAVRA_PUBLIC_URL") ?? $"http://127.0.0.1:{LocalInstallation.Text(first.Api)}");
         }

@@ -7,17 +7,17 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Cluster;
 
-/// <summary>What a local cluster needs so that its workers can connect as grain clients: stable gateway ports, and TLS between the servers.</summary>
+/// <summary>Provides the stable gateway ports and inter-server TLS that local workers need to connect as grain clients.</summary>
 internal sealed class LocalGateways(CliContext context, DataDirectory data) : IDisposable
 {
     private const int CertificateYears = 10;
     private readonly SortedDictionary<int, Socket> _ports = [];
     private Dictionary<string, string>? _tls;
 
-    /// <summary>The gateways of all silos so far, as <c>HOST:PORT</c>.</summary>
+    /// <summary>The gateway addresses of the silos configured so far, as <c>HOST:PORT</c>.</summary>
     internal IReadOnlyList<string> Addresses => [.. _ports.Values.Select(socket => socket.LocalEndPoint!.ToString()!)];
 
-    /// <summary>The settings of a silo. It gets the same port after a restart, because the workers know the silos by address.</summary>
+    /// <summary>Returns a silo's gateway settings. The port stays the same across restarts because workers identify silos by address.</summary>
     internal IEnumerable<KeyValuePair<string, string>> GetSiloVariables(int number)
     {
         if (!_ports.TryGetValue(number, out var socket)) _ports[number] = socket = ReservePort();
@@ -27,7 +27,9 @@ internal sealed class LocalGateways(CliContext context, DataDirectory data) : ID
         yield return new("CAVRA_CLUSTER__GATEWAY_PORT", LocalInstallation.Text(endPoint.Port));
     }
 
-    /// <summary>The TLS settings of every server. Creates a certificate for this start, unless the environment names one.</summary>
+    /// <summary>
+    /// Returns the TLS settings shared by all servers. Generates a certificate for this cluster start unless the environment specifies one.
+    /// </summary>
     internal Dictionary<string, string> GetTlsVariables() =>
         _tls ??= context.Variable("CAVRA_CLUSTER__TLS__CERT") is null ? WriteCertificate() : [];
 
@@ -36,7 +38,7 @@ internal sealed class LocalGateways(CliContext context, DataDirectory data) : ID
         foreach (var socket in _ports.Values) socket.Dispose();
     }
 
-    // A socket that is bound but does not listen keeps the port from other programs, and still lets the silo bind it.
+    // Binding without listening reserves the port against other programs but still lets the silo bind it.
     private Socket ReservePort()
     {
         var address = IPAddress.TryParse(context.Variable("CAVRA_CLUSTER__ADDRESS"), out var given) ? given : IPAddress.Loopback;

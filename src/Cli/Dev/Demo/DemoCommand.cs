@@ -10,7 +10,7 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Demo;
 
-/// <summary><c>cavra demo hosts</c></summary>
+/// <summary>Implements <c>cavra demo</c> and its <c>hosts</c> subcommand.</summary>
 internal static class DemoCommand
 {
     internal static Command Create(CliContext context) =>
@@ -50,7 +50,7 @@ internal static class DemoCommand
     private static async Task StartAsync(
         CliContext context, DataDirectory data, string? environment, Printer printer, CancellationToken cancellationToken)
     {
-        // Without root there are no hosts; that is said first, and nothing is installed.
+        // Demo hosts require root. Without root, skip installing dependencies so that the user sees the privilege error first.
         if (Environment.IsPrivilegedProcess) await Requirements.EnsureAsync(context, "demo");
         var machines = await DemoHosts.StartAsync(data, cancellationToken);
         Print(printer, machines);

@@ -3,7 +3,7 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Demo;
 
-/// <summary>The five hosts of the demo: what they are, and how they are started and removed.</summary>
+/// <summary>Defines the five demo hosts and starts, stops and removes them.</summary>
 internal static class DemoHosts
 {
     private const string Everything = "deploy ALL=(ALL) NOPASSWD: ALL";
@@ -19,14 +19,14 @@ internal static class DemoHosts
             Files = new[] { "web-1", "web-2", "web-3" }.ToImmutableSortedDictionary(w => "/etc/lb/backends/" + w, _ => "ready\n")
                 .Add("/etc/lb/deny", "deny 192.0.2.1;\n"),
         },
-        // Allows nothing: what a refusal looks like.
+        // The deploy user has no sudo access here, to demonstrate a denied command.
         new("db-1", 31) { Sudoers = "root ALL=(ALL) ALL" },
     ];
 
-    /// <summary>What a host is for: its name without the number.</summary>
+    /// <summary>Returns a host's role, which is its name without the number: <c>web</c> for <c>web-1</c>.</summary>
     internal static string RoleOf(string name) => name.Split('-')[0];
 
-    /// <summary>What there is to see and to change on a host, for people.</summary>
+    /// <summary>Returns a user-facing description of a demo host.</summary>
     internal static string DescriptionOf(string name) => name switch
     {
         "web-3" => "Web server (TLS, port 443); /data is full of old logs",
@@ -35,18 +35,18 @@ internal static class DemoHosts
         _ => "Web server (TLS, port 443); configured in /etc/web.conf",
     };
 
-    /// <summary>Starts the hosts that do not run.</summary>
+    /// <summary>Starts the demo hosts that are not already running.</summary>
     internal static Task<IReadOnlyList<Machine>> StartAsync(DataDirectory data, CancellationToken cancellationToken) =>
         ChangeAsync(data, group => group.StartAsync(All, cancellationToken), cancellationToken);
 
-    /// <summary>Ends the hosts; false when none ran. They come back as they were.</summary>
+    /// <summary>Stops the demo hosts and keeps their state for the next start. Returns false if none were running.</summary>
     internal static async Task<bool> StopAsync(DataDirectory data, CancellationToken cancellationToken)
     {
         if (!Directory.Exists(data.Demo)) return false;
         return await ChangeAsync(data, group => group.StopAsync(cancellationToken), cancellationToken);
     }
 
-    /// <summary>Ends and deletes the hosts; false when there were none.</summary>
+    /// <summary>Stops and deletes the demo hosts. Returns false if there were none.</summary>
     internal static async Task<bool> RemoveAsync(DataDirectory data, CancellationToken cancellationToken)
     {
         if (!Directory.Exists(data.Demo) && MachineNetwork.Find(data.Demo) is null) return false;

@@ -7,24 +7,23 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Demo;
 
-/// <summary>The demo hosts in the installation's inventory, with the credential that holds their key.</summary>
+/// <summary>Adds and removes the inventory entries for the demo hosts and the credential that holds their SSH key.</summary>
 internal sealed class DemoInventory(ApiClient api)
 {
-    /// <summary>Id of the credential. Hosts that name it are the demo's: it adds no others, and changes and removes no others.</summary>
+    /// <summary>The ID of the demo SSH credential. The demo adds, changes and removes only hosts that use this credential.</summary>
     internal const string Credential = "cred-demo-ssh";
 
     private const string CredentialPath = "/api/v1/credentials/" + Credential;
 
-    /// <summary>A client of the installation's own API; null when none runs.</summary>
+    /// <summary>Creates an admin client for the local instance's API, or returns null if no instance is running.</summary>
     internal static ApiClient? Connect(DataDirectory data) =>
         DevFile.ReadAll(data).FirstOrDefault() is { } dev
             ? new ApiClient(new ApiTarget(new Uri(dev.Api), dev.Tokens["admin"]))
             : null;
 
-    /// <summary>Stores the credential and adds the hosts, or brings them up to date.</summary>
-    /// <param name="machines">The hosts.</param>
-    /// <param name="wanted">Their environment; null for the one that they have, at first dev.</param>
-    /// <exception cref="CliFailureException">A host of somebody else has one of the names; nothing was changed.</exception>
+    /// <summary>Saves the credential and adds or updates the demo hosts in the inventory.</summary>
+    /// <param name="wanted">The environment for the hosts. Null keeps their current environment, or uses <c>dev</c> for new hosts.</param>
+    /// <exception cref="CliFailureException">A host that does not belong to the demo has one of the names. Nothing was changed.</exception>
     internal async Task AddAsync(IReadOnlyList<Machine> machines, string? wanted, CancellationToken cancellationToken)
     {
         var known = await ReadAsync(cancellationToken);
@@ -46,7 +45,7 @@ internal sealed class DemoInventory(ApiClient api)
         }
     }
 
-    /// <summary>Removes the hosts, then the credential.</summary>
+    /// <summary>Removes the demo hosts from the inventory, and then their credential.</summary>
     internal async Task RemoveAsync(CancellationToken cancellationToken)
     {
         var known = await ReadAsync(cancellationToken);
@@ -56,7 +55,6 @@ internal sealed class DemoInventory(ApiClient api)
         if (credentials.Items("items").Any(c => c.Text("credential_id") == Credential)) await api.DeleteAsync(CredentialPath, cancellationToken);
     }
 
-    /// <summary>A host as the inventory takes it.</summary>
     private static JsonObject Describe(Machine machine, string environment) => new()
     {
         ["address"] = machine.Address,
@@ -73,7 +71,7 @@ internal sealed class DemoInventory(ApiClient api)
     private static bool IsCurrent(JsonElement host, Machine machine, string environment) =>
         host.Text("environment") == environment && host.Text("address") == machine.Address && host.Text("host_keys") == machine.HostKey;
 
-    // The hosts that have a demo host's name.
+    // Returns the inventory hosts that have the same name as a demo host, whether or not they belong to the demo.
     private async Task<Dictionary<string, JsonElement>> ReadAsync(CancellationToken cancellationToken)
     {
         var known = new Dictionary<string, JsonElement>();

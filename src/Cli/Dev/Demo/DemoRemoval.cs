@@ -3,13 +3,16 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Demo;
 
-/// <summary>Takes the demo hosts out of the inventory, while the API answers, and off this machine.</summary>
+/// <summary>Stops or removes the demo hosts on this machine. Removal also deletes them from the inventory if the API is running.</summary>
 internal static class DemoRemoval
 {
     private static readonly TimeSpan InventoryLimit = TimeSpan.FromSeconds(15);
 
-    /// <returns>Whether there were hosts.</returns>
-    /// <exception cref="CliFailureException">The inventory or a host could not be changed. The former does not keep the hosts.</exception>
+    /// <summary>Removes the demo hosts from the inventory and from this machine.</summary>
+    /// <returns>Whether any demo hosts existed.</returns>
+    /// <exception cref="CliFailureException">
+    /// Updating the inventory or removing a host failed. The hosts are removed even if the inventory update fails.
+    /// </exception>
     internal static async Task<bool> RemoveAsync(DataDirectory data, CancellationToken cancellationToken)
     {
         CliFailureException? refusal = null;
@@ -33,11 +36,15 @@ internal static class DemoRemoval
         return refusal is null ? removed : throw refusal;
     }
 
-    /// <summary>The same when the installation is deleted, which a failure must not prevent.</summary>
+    /// <summary>
+    /// Removes the demo hosts and prints any error instead of throwing, so that a failure cannot block deleting the instance.
+    /// </summary>
     internal static Task TryRemoveAsync(CliContext context, DataDirectory data) =>
         TryAsync(context, data, "removed", () => RemoveAsync(data, CancellationToken.None));
 
-    /// <summary>Ends the hosts with the installation. They keep their files and keys, and come back with <c>demo hosts</c>.</summary>
+    /// <summary>
+    /// Stops the demo hosts when the instance stops. Their files and keys are kept, and <c>cavra demo hosts</c> starts them again.
+    /// </summary>
     internal static Task StopAsync(CliContext context, DataDirectory data) =>
         TryAsync(context, data, "stopped", () => DemoHosts.StopAsync(data, CancellationToken.None));
 

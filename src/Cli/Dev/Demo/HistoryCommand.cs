@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Dev.Demo;
 
-/// <summary><c>cavra demo history</c></summary>
+/// <summary>Implements <c>cavra demo history</c>, which generates or removes sample runs.</summary>
 internal static class HistoryCommand
 {
     internal static Command Create(CliContext context)

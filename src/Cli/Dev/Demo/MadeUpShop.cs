@@ -5,17 +5,19 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Dev.Demo;
 
-/// <summary>The web shop on which the made-up history takes place: hosts that answer nobody, the account of an AI agent, and a hook.</summary>
+/// <summary>
+/// Creates and removes the fictional web shop that the sample history refers to: unreachable hosts, an AI agent account and a webhook.
+/// </summary>
 internal sealed class MadeUpShop(ApiClient api)
 {
-    /// <summary>Where the runs are made up.</summary>
+    /// <summary>The API endpoint that generates and deletes sample runs.</summary>
     internal const string History = "/api/v1/demo/history";
 
     private const string Credential = "cred-demo-shop";
     private const string Account = "/api/v1/accounts/demo-triage";
     private const string Hook = "/api/v1/hooks/demo-alerts";
 
-    // Addresses for documentation (RFC 5737): nothing is there.
+    // These hosts get addresses from a documentation range (RFC 5737), so they are never reachable.
     private static readonly (string Name, string Environment, string Role)[] Hosts =
     [
         .. Enumerable.Range(1, 6).Select(n => ($"shop-web-{n}", "prod", "shop-web")),
@@ -24,7 +26,7 @@ internal sealed class MadeUpShop(ApiClient api)
         ("dev-web-1", "dev", "shop-web"), ("dev-web-2", "dev", "shop-web"), ("dev-lb-1", "dev", "shop-lb"),
     ];
 
-    /// <summary>Adds all of it, or brings it up to date.</summary>
+    /// <summary>Creates or updates the shop's credential, hosts, account and webhook.</summary>
     internal async Task AddAsync(CancellationToken cancellationToken)
     {
         foreach (var environment in Hosts.Select(h => h.Environment).Distinct())
@@ -67,7 +69,7 @@ internal sealed class MadeUpShop(ApiClient api)
         }, cancellationToken);
     }
 
-    /// <summary>Removes what there is of it.</summary>
+    /// <summary>Removes the shop's hosts, account, webhook and credential, skipping any that do not exist.</summary>
     internal async Task RemoveAsync(CancellationToken cancellationToken)
     {
         foreach (var path in Hosts.Select(h => "/api/v1/hosts/" + h.Name).Append(Account).Append(Hook)
@@ -79,12 +81,12 @@ internal sealed class MadeUpShop(ApiClient api)
             }
             catch (CliFailureException e) when (e.Message.StartsWith(ApiError.NotFound, StringComparison.Ordinal))
             {
-                // Somebody removed it before.
+                // The resource was already removed.
             }
         }
     }
 
-    // Well-formed, and nobody's: there is no private key to it.
+    // Returns a well-formed public key that has no known private key.
     private static string HostKey(int number)
     {
         var blob = new byte[51];

@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Dev.Verify;
 
 namespace Cavra.Actors.Cli.Dev.GameDay;
 
-/// <summary><c>cavra gameday</c></summary>
+/// <summary>Implements <c>cavra gameday</c>, which tests recovery from a worker failure on a temporary instance.</summary>
 internal static class GameDayCommand
 {
     internal static Command Create(CliContext context)
@@ -21,7 +21,7 @@ internal static class GameDayCommand
                 await Requirements.EnsureAsync(context, "gameday");
                 var report = new GameDayReport(context.Out);
                 report.Tell("starting a temporary instance with two workers");
-                // Everything else as in an installation that nobody has configured: what people expect is expected of the defaults.
+                // Leave all other settings at their defaults, because the checks must pass on an unconfigured instance.
                 await using var scratch = await ScratchInstallation.Start(context, new() { ["CAVRA_WORKERS"] = "2" }, restartsWorkers: false, stop);
                 await WorkerLoss.Play(scratch, report, stop);
                 return report.Verdict();

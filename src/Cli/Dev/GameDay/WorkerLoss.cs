@@ -5,7 +5,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Dev.GameDay;
 
-/// <summary>The worker that runs a step is killed; what people expect of the installation is checked one by one.</summary>
+/// <summary>A game day scenario that kills the worker running a step and checks each stage of the recovery.</summary>
 internal static class WorkerLoss
 {
     private static readonly TimeSpan Aim = TimeSpan.FromSeconds(30);
@@ -71,7 +71,7 @@ internal static class WorkerLoss
         );
     }
 
-    /// <summary>The events up to the first that fits, or to the run's end.</summary>
+    /// <summary>Reads events up to and including the first one that matches, or until the session ends.</summary>
     private static async Task<List<JsonElement>> Follow(ApiClient api, long run, Func<JsonElement, bool> until, CancellationToken cancellationToken)
     {
         var seen = new List<JsonElement>();

@@ -3,7 +3,7 @@ using Cavra.Actors.Cli.Dev.Up;
 
 namespace Cavra.Actors.Cli.Dev.StaticConsole;
 
-/// <summary><c>cavra console --static DIR</c></summary>
+/// <summary>Implements <c>cavra console --static DIR</c>, which exports a static demo of the web console.</summary>
 internal static class ConsoleCommand
 {
     internal static Command Create(CliContext context)

@@ -1,21 +1,21 @@
 namespace Cavra.Actors.Cli.Dev.StaticConsole;
 
 /// <summary>
-/// The built console as a demo: the same files, with a mark in the page by which the script takes made-up data in place of the API. Addresses are
-/// relative, so that the folder can lie anywhere on a server.
+/// Exports the built web console as a static demo. A marker in <c>index.html</c> makes the app use sample data instead of the API. URLs are
+/// relative, so the directory can be served from any path.
 /// </summary>
 internal static class DemoFiles
 {
     private const string Page = "index.html";
     private const string Mark = """<meta name="cavra-demo" content="1" />""";
 
-    // The page may load its own files and talk to nobody.
+    // The page can load only its own files and cannot make API requests.
     private const string Policy = """
         <meta http-equiv="Content-Security-Policy" content="default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; base-uri 'none'; form-action 'none'" />
         """;
 
-    /// <summary>Writes the demo.</summary>
-    /// <exception cref="CliFailureException">There is no console to take, or the folder holds something else.</exception>
+    /// <summary>Copies the console to the target directory and enables demo mode.</summary>
+    /// <exception cref="CliFailureException">The console is not built, or the target directory contains other files.</exception>
     internal static async Task WriteAsync(string console, string target, CancellationToken cancellationToken)
     {
         var index = Path.Combine(console, Page);
@@ -35,7 +35,7 @@ internal static class DemoFiles
             File.Copy(file, copy, overwrite: true);
         }
 
-        // GitHub Pages leaves out files whose names it thinks are its own, unless it finds this one.
+        // Without `.nojekyll`, GitHub Pages omits files whose names are special to Jekyll.
         await File.WriteAllTextAsync(Path.Combine(target, ".nojekyll"), "", cancellationToken);
         await File.WriteAllTextAsync(Path.Combine(target, Page), Marked(page), cancellationToken);
     }

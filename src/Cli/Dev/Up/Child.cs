@@ -2,21 +2,21 @@ using System.Diagnostics;
 
 namespace Cavra.Actors.Cli.Dev.Up;
 
-/// <summary>How a program of the installation is started.</summary>
-/// <param name="Name">What people call it: <c>API</c>, <c>worker local-1</c>.</param>
-/// <param name="Argv">Program and arguments.</param>
-/// <param name="ErrorFile">Takes what it writes to standard error; its logs it writes itself.</param>
+/// <summary>Describes how to start a process of the local instance.</summary>
+/// <param name="Name">The display name, such as <c>API</c> or <c>worker local-1</c>.</param>
+/// <param name="Argv">The executable and its arguments.</param>
+/// <param name="ErrorFile">The file that receives standard error. The process writes its own log files separately.</param>
 internal sealed record ChildProgram(string Name, IReadOnlyList<string> Argv, string ErrorFile)
 {
-    /// <summary>Variables besides the inherited ones.</summary>
+    /// <summary>Environment variables to set in addition to the inherited ones.</summary>
     internal Dictionary<string, string> Variables { get; init; } = [];
 }
 
-/// <summary>A running program of the installation.</summary>
+/// <summary>A running child process of the local instance.</summary>
 internal sealed class Child : IDisposable
 {
-    // In a session of its own, so that Ctrl-C in the terminal reaches the supervisor alone and things end in order. Output goes to a file and
-    // not to a pipe: a supervisor that was killed must not block its programs.
+    // `setsid` ensures that Ctrl-C reaches only the supervisor, which then stops its children in order. Output goes to a file instead of a
+    // pipe so that children do not block if the supervisor is killed.
     private const string Launch = "exec setsid \"$@\" >/dev/null 2>>\"$0\" </dev/null";
     private readonly Process _process;
 
@@ -29,7 +29,9 @@ internal sealed class Child : IDisposable
 
     internal ChildProgram Program { get; }
 
-    /// <summary>Known also once it is disposed: others write down all ids while one program is started again.</summary>
+    /// <summary>
+    /// The process ID. It stays readable after disposal, because the PID file may be written while this process is being restarted.
+    /// </summary>
     internal int Id { get; }
 
     internal bool HasExited => _process.HasExited;
@@ -46,9 +48,10 @@ internal sealed class Child : IDisposable
     internal Task ExitAsync(CancellationToken cancellationToken) => _process.WaitForExitAsync(cancellationToken);
 
     /// <summary>
-    /// Asks it to end and waits; asks again after half of the time, which to a worker means "finish nothing more"; kills it at the end.
-    /// True when it ended by itself.
+    /// Sends SIGTERM and waits for the process to exit. Sends a second SIGTERM after half of the timeout, which tells a worker to abandon
+    /// its remaining work, and SIGKILL when the timeout expires.
     /// </summary>
+    /// <returns>True if the process exited without being killed.</returns>
     internal async Task<bool> StopAsync(TimeSpan patience, CancellationToken cancellationToken)
     {
         if (_process.HasExited) return true;
@@ -62,7 +65,7 @@ internal sealed class Child : IDisposable
         return false;
     }
 
-    /// <summary>The last lines of its standard error, without the trace of a crash: that stays in the file.</summary>
+    /// <summary>Returns the last lines of standard error, omitting stack trace lines.</summary>
     internal IReadOnlyList<string> LastWords(int lines = 12)
     {
         try

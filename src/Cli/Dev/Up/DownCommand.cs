@@ -5,10 +5,10 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Up;
 
-/// <summary><c>cavra down</c></summary>
+/// <summary>Implements <c>cavra down</c>, which stops the local instance.</summary>
 internal static class DownCommand
 {
-    // Longer than an orderly stop takes at most (workers 10 s, API 30 s, PostgreSQL 20 s).
+    // Longer than the slowest graceful shutdown (workers 10 s, API 30 s, PostgreSQL 20 s).
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(75);
 
     internal static Command Create(CliContext context)

@@ -4,13 +4,13 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Up;
 
-/// <summary>Says what there is and what to try.</summary>
+/// <summary>Prints the instance's URLs and some example commands after startup.</summary>
 internal static class Greeting
 {
     internal static async Task PrintAsync(CliContext context, LocalInstallation installation, DevFile dev, CancellationToken cancellationToken)
     {
         var cavra = context.CommandName;
-        // A token of the development issuer is there for everything that follows; one of another issuer only its people have.
+        // Only the development issuer provides tokens here. With an external identity provider, the CLI has no token for API calls.
         var isDevelopment = dev.Tokens.TryGetValue("admin", out var admin);
         var runbooks = admin is null
             ? $"add one with {cavra} runbook apply FILE"
@@ -50,7 +50,10 @@ internal static class Greeting
         }
     }
 
-    /// <summary>The API host has loaded the samples before it said where it listens.</summary>
+    /// <summary>
+    /// Describes how many runbooks are loaded. The count includes the samples, because the API server loads them before it publishes its
+    /// address.
+    /// </summary>
     private static async Task<string> RunbooksAsync(DevFile dev, string admin, CancellationToken cancellationToken)
     {
         using var api = new ApiClient(new ApiTarget(new Uri(dev.Api), admin));

@@ -2,13 +2,19 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Up;
 
-/// <summary>What a supervisor that was killed left running. Ids in the file only count when the process works for this data directory.</summary>
+/// <summary>
+/// Stops processes left running by a killed supervisor. A PID from the PID file is used only if that process belongs to this data
+/// directory.
+/// </summary>
 internal static class Leftovers
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
-    /// <summary>Stops it all and removes the files; the caller holds the lock, so nobody else supervises them.</summary>
-    /// <returns>How many processes were stopped.</returns>
+    /// <summary>
+    /// Stops all orphaned processes and deletes the PID and connection files. The caller must hold the instance lock, which guarantees that
+    /// no supervisor is running.
+    /// </summary>
+    /// <returns>The number of processes stopped.</returns>
     internal static async Task<int> StopAsync(CliContext context, DataDirectory data)
     {
         var stopped = 0;
@@ -19,14 +25,15 @@ internal static class Leftovers
             foreach (var host in pids.Hosts)
                 stopped += await EndAsync("host", host, "Cavra.Actors.ApiHost");
             stopped += await EndAsync("API", pids.Api, "Cavra.Actors.ApiHost");
-            // API hosts stop first because they call the silos. The process that holds the database is listed after the silos.
+            // API servers stop first because they call the silos. The database server is listed after the silos.
             foreach (var silo in pids.Hosts)
                 stopped += await EndAsync("silo", silo, "Cavra.Actors.Silo");
             stopped += await EndAsync("Redis", pids.Redis, "redis-server");
             if (OwnProcesses.HasServer(data, pids.Postgres))
                 stopped += await StopAsync(context, "PostgreSQL", pids.Postgres, "postgres", Signals.Interrupt);
         }
-        // Of an `up` that was killed while it started: the server came after the file was written, and its host ended before it could stop it.
+        // If `up` was killed during startup, PostgreSQL may have started after the PID file was written and outlived the server that
+        // launched it.
         if (OwnProcesses.Postmaster(data) is > 0 and var postmaster)
             stopped += await StopAsync(context, "PostgreSQL", postmaster, "postgres", Signals.Interrupt);
         File.Delete(data.PidsFile);

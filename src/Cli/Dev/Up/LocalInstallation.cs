@@ -3,13 +3,13 @@ using Cavra.Actors.Installation.Runtime;
 
 namespace Cavra.Actors.Cli.Dev.Up;
 
-/// <summary>The programs of one local installation: how each is started, and where its files are.</summary>
+/// <summary>Builds the command line, environment and file paths for each process of a local instance.</summary>
 internal sealed class LocalInstallation(CliContext context, UpSettings settings, Programs programs)
 {
-    /// <summary>What local workers offer.</summary>
+    /// <summary>The capabilities that local workers advertise.</summary>
     internal const string Capabilities = "shell,postgres,openssl";
 
-    /// <summary>Whose sessions they take.</summary>
+    /// <summary>The environments that local workers serve.</summary>
     internal const string Environments = "dev,staging,prod";
 
     private int _apiPort = settings.ApiPort;
@@ -24,12 +24,15 @@ internal sealed class LocalInstallation(CliContext context, UpSettings settings,
         Variables = Common().Append(new("CAVRA_API_PORT", Text(_apiPort))).Append(new("CAVRA_AGENT_PORT", Text(_agentPort))).ToDictionary(),
     };
 
-    /// <param name="number">1, 2, ...</param>
-    /// <param name="agents">Agent ports, the preferred one first.</param>
+    /// <summary>Configures a worker that connects over WebSocket.</summary>
+    /// <param name="number">The 1-based worker number.</param>
+    /// <param name="agents">The servers' worker endpoints, in order of preference.</param>
     internal ChildProgram Worker(int number, params IEnumerable<string> agents) =>
         CreateWorker(number, ["--transport", "websocket", "--api", string.Join(',', agents)]);
 
-    /// <summary>A worker that connects to the silos' gateways as a grain client, the preferred gateway first.</summary>
+    /// <summary>
+    /// Configures a worker that connects to the silo gateways as a grain client. The gateways are listed in order of preference.
+    /// </summary>
     internal ChildProgram GrainClientWorker(int number, IEnumerable<string> gateways) =>
         CreateWorker(number, ["--transport", "orleans", "--gateway", string.Join(',', gateways)]);
 
@@ -60,14 +63,16 @@ internal sealed class LocalInstallation(CliContext context, UpSettings settings,
         };
     }
 
-    /// <summary>A free port that was picked stays: clients keep their address when the API is started again.</summary>
+    /// <summary>
+    /// Records the ports that the API server chose, so that it reuses them after a restart and clients can keep the same URL.
+    /// </summary>
     internal void KeepPorts(DevFile dev)
     {
         _apiPort = new Uri(dev.Api).Port;
         _agentPort = new Uri(dev.Agent).Port;
     }
 
-    /// <summary>The private PostgreSQL's postmaster; 0 when there is none.</summary>
+    /// <summary>Returns the postmaster process ID of the instance's PostgreSQL, or 0 if it is not running.</summary>
     internal int Postmaster() => OwnProcesses.Postmaster(Data);
 
     internal static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
@@ -76,15 +81,15 @@ internal sealed class LocalInstallation(CliContext context, UpSettings settings,
 
     internal string ErrorFile(string name) => Path.Combine(Data.Logs, name + ".err");
 
-    /// <summary>What every program of the installation is told.</summary>
+    /// <summary>Returns the environment variables that are passed to every process of the instance.</summary>
     internal IEnumerable<KeyValuePair<string, string>> Common()
     {
         yield return new("CAVRA_DATA", Data.Root);
         yield return new("CAVRA_WORKERS", Text(settings.Workers));
         yield return new("CAVRA_SANDBOX__MAC", context.Variable("CAVRA_SANDBOX__MAC") ?? "available");
-        // Everything is on this machine here, so a step that lists 127.0.0.1:5432 means just that.
+        // Everything runs on this machine, so a step that lists 127.0.0.1:5432 is allowed to reach loopback.
         yield return new("CAVRA_SANDBOX__NETWORK_ALLOW", context.Variable("CAVRA_SANDBOX__NETWORK_ALLOW") ?? "127.0.0.0/8,::1");
-        // Their standard output goes nowhere; the log files have it all.
+        // Standard output is discarded, and the log files already contain everything.
         yield return new("CAVRA_LOG_STDOUT", "off");
     }
 }

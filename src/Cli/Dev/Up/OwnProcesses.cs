@@ -3,18 +3,22 @@ using Cavra.Actors.Installation.Files;
 namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary>
-/// Processes that work for one data directory. A number in a file proves nothing: the system uses numbers again, and a copy of the directory names
-/// the processes of its original. The kernel knows which files a process has open.
+/// Checks whether a process belongs to a data directory by inspecting its open files. A PID file alone is unreliable: PIDs are reused, and
+/// a copied directory lists the processes of the original.
 /// </summary>
 internal static class OwnProcesses
 {
-    /// <summary>Whether the id belongs to a live process with the text in its command line that has a file of the directory open.</summary>
+    /// <summary>
+    /// Returns whether the process is running, has the given text in its command line, and has a file in the data directory open.
+    /// </summary>
     internal static bool Has(DataDirectory data, int pid, string inCommandLine) => Signals.Runs(pid, inCommandLine) && WorksIn(pid, data.Root);
 
-    /// <summary>The same for an `up`, which has the directory's lock.</summary>
+    /// <summary>
+    /// Returns whether the process is the <c>cavra up</c> supervisor for the data directory, which holds the directory's lock file open.
+    /// </summary>
     internal static bool HasUp(DataDirectory data, int pid) => Signals.IsCavra(pid) && WorksIn(pid, data.Root);
 
-    /// <summary>The postmaster of the directory's private PostgreSQL; 0 when none runs.</summary>
+    /// <summary>Returns the postmaster process ID of the data directory's PostgreSQL, or 0 if it is not running.</summary>
     internal static int Postmaster(DataDirectory data)
     {
         try
@@ -29,7 +33,7 @@ internal static class OwnProcesses
         }
     }
 
-    /// <summary>Whether the id belongs to a server process of the directory's private PostgreSQL.</summary>
+    /// <summary>Returns whether the process is part of the data directory's PostgreSQL server.</summary>
     internal static bool HasServer(DataDirectory data, int pid)
     {
         try
@@ -45,7 +49,7 @@ internal static class OwnProcesses
     private static string? FilesOf(DataDirectory data) =>
         DatabasePlace.Of(data.Root) is { Owner: null } place ? Path.Combine(place.Home, "pgdata") : null;
 
-    // A server process works in the folder of its database.
+    // A PostgreSQL server process uses its data directory as its working directory.
     private static bool IsServer(int pid, string files) => Signals.Runs(pid, "postgres") && FileIdentity.AreSame($"/proc/{pid}/cwd", files);
 
     private static bool WorksIn(int pid, string root)
@@ -53,7 +57,7 @@ internal static class OwnProcesses
         if (FileIdentity.Of(root) is not { } folder) return false;
         try
         {
-            // By whatever name the process knows the directory.
+            // Compare file identities instead of paths, because the process may have opened the directory through another path.
             var folders = new HashSet<string>(StringComparer.Ordinal);
             foreach (var file in new DirectoryInfo($"/proc/{pid}/fd").EnumerateFileSystemInfos())
             {
@@ -67,7 +71,7 @@ internal static class OwnProcesses
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // It ended meanwhile, or belongs to another user.
+            // The process has exited or belongs to another user.
         }
         return false;
     }

@@ -4,7 +4,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Dev.Up;
 
-/// <summary>Looks whether the ports are free before anything is started, so that the person reads one clear line and not a stack trace.</summary>
+/// <summary>Checks that ports are free before startup, so that the user sees a clear error instead of a stack trace.</summary>
 internal static class Ports
 {
     internal static void MustBeFree(string setting, int port)

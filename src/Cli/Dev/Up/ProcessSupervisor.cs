@@ -4,30 +4,29 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Up;
 
-/// <summary>What a program of a local installation is. They stop in this order: each has those that it needs for as long as it runs.</summary>
+/// <summary>The role of a process in a local instance. Processes stop in this order, so that each one stops before its dependencies.</summary>
 internal enum ProgramRole
 {
-    /// <summary>A worker, which reports what it has before it ends.</summary>
+    /// <summary>A worker. It reports pending results before it exits.</summary>
     Worker,
 
-    /// <summary>A host that runs steps.</summary>
+    /// <summary>A server that runs steps.</summary>
     Engine,
 
-    /// <summary>An API host.</summary>
     Api,
 
-    /// <summary>A silo, which hands its grains over to those that are left.</summary>
+    /// <summary>A silo. On shutdown, it hands its grains over to the remaining silos.</summary>
     Silo,
 
-    /// <summary>The holder of a cluster's PostgreSQL.</summary>
+    /// <summary>The server that manages a cluster's PostgreSQL.</summary>
     Database,
 
-    /// <summary>A cluster's Redis.</summary>
+    /// <summary>The Redis server that stores cluster membership.</summary>
     Redis,
 }
 
 /// <summary>
-/// Starts the programs of a local installation, starts again what dies, notes their processes for <c>down</c>, and stops them in order.
+/// Starts the processes of a local instance, restarts any that exit, records their PIDs for <c>cavra down</c>, and stops them in order.
 /// </summary>
 internal abstract class ProcessSupervisor(CliContext context, LocalInstallation installation) : IDisposable
 {
@@ -52,7 +51,7 @@ internal abstract class ProcessSupervisor(CliContext context, LocalInstallation 
         }
         catch (OperationCanceledException) when (context.Stop.IsCancellationRequested)
         {
-            // Asked to stop; so it does.
+            // Shutdown was requested, so this is a normal exit.
         }
         finally
         {
@@ -67,10 +66,10 @@ internal abstract class ProcessSupervisor(CliContext context, LocalInstallation 
         foreach (var (_, watch) in _programs) watch.Dispose();
     }
 
-    /// <summary>Starts everything, and says what there is.</summary>
+    /// <summary>Starts all processes and prints the startup banner.</summary>
     protected abstract Task StartAsync(CancellationToken cancellationToken);
 
-    /// <summary>Starts a program. It is supervised once its watch is told so.</summary>
+    /// <summary>Starts a process. It is not restarted automatically until the caller starts supervising the returned object.</summary>
     protected Watch Add(ProgramRole role, Func<ChildProgram> program)
     {
         var watch = new Watch(context, program, WritePids);
@@ -79,7 +78,7 @@ internal abstract class ProcessSupervisor(CliContext context, LocalInstallation 
         return watch;
     }
 
-    /// <summary>Notes the processes; also when one was started again.</summary>
+    /// <summary>Writes the current process IDs to the PID file. Also called whenever a process restarts.</summary>
     protected void WritePids()
     {
         lock (_gate)
@@ -92,7 +91,7 @@ internal abstract class ProcessSupervisor(CliContext context, LocalInstallation 
                 {
                     Up = Environment.ProcessId,
                     Api = apis.FirstOrDefault(),
-                    // In this order whatever started first: scripts kill a silo by its place.
+                    // Keep this order regardless of start order: scripts find a silo to kill by its position in the list.
                     Hosts = [.. apis.Skip(1), .. Ids(ProgramRole.Silo), .. Ids(ProgramRole.Database), .. Ids(ProgramRole.Engine)],
                     Workers = [.. Ids(ProgramRole.Worker)],
                     Redis = Ids(ProgramRole.Redis).FirstOrDefault(),
@@ -102,7 +101,7 @@ internal abstract class ProcessSupervisor(CliContext context, LocalInstallation 
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
-                // A full disk must not end the supervision; written again with the next look.
+                // A full disk must not stop the supervisor. The write is retried on the next poll.
                 if (_notedPostgres != 0) Say($"cannot write {Data.PidsFile}: {e.Message}");
                 _notedPostgres = 0;
             }
@@ -111,7 +110,7 @@ internal abstract class ProcessSupervisor(CliContext context, LocalInstallation 
 
     protected void Say(string text) => context.Out.WriteLine("cavra: " + SafeText.Line(text));
 
-    // One that is just being started has no process yet.
+    // Skips programs that are still starting and have no process yet.
     private int[] Ids(ProgramRole role) => [.. _programs.Where(p => p.Role == role).Select(p => p.Watch.Current?.Id ?? 0).Where(id => id != 0)];
 
     private async Task StopAsync()
@@ -119,7 +118,7 @@ internal abstract class ProcessSupervisor(CliContext context, LocalInstallation 
         if (_programs.Count == 0) return;
         Say("stopping");
         await DemoRemoval.StopAsync(context, Data);
-        // A second Ctrl-C means now.
+        // A second Ctrl-C forces an immediate stop.
         using var now = new CancellationTokenSource();
         using var second = new Timer(
             _ =>
@@ -146,7 +145,7 @@ internal abstract class ProcessSupervisor(CliContext context, LocalInstallation 
     private Task StopAsync(TimeSpan patience, CancellationToken now, params ProgramRole[] roles) =>
         Task.WhenAll(_programs.Where(p => roles.Contains(p.Role)).Select(p => p.Watch.StopAsync(patience, now)));
 
-    // The host that started PostgreSQL stops it; one whose host was killed is still there.
+    // The server that started PostgreSQL normally stops it. If that server was killed, PostgreSQL is still running.
     private async Task StopPostgresAsync(int postmaster)
     {
         if (!Signals.Runs(postmaster, "postgres")) return;
@@ -158,7 +157,7 @@ internal abstract class ProcessSupervisor(CliContext context, LocalInstallation 
         Say($"PostgreSQL (process {postmaster}) did not stop");
     }
 
-    // Its host starts PostgreSQL again when that dies; `down` has to find the one that runs.
+    // PostgreSQL gets a new PID when its server restarts it. Keep the PID file current so that `cavra down` can find it.
     private async Task FollowPostgresAsync(CancellationToken cancellationToken)
     {
         while (true)

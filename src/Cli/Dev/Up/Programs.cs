@@ -1,9 +1,12 @@
 namespace Cavra.Actors.Cli.Dev.Up;
 
-/// <summary>Where the programs lie that <c>up</c> starts: beside this one, in the build's output or in a published folder.</summary>
+/// <summary>
+/// The paths of the assemblies that <c>cavra up</c> starts. They are found near the CLI, in either the build output or a published
+/// directory.
+/// </summary>
 internal sealed record Programs(string ApiHost, string Silo, string WorkerAgent)
 {
-    /// <summary>The built console, which the API host serves; the folder may be missing.</summary>
+    /// <summary>The directory of the built web console, which the API server serves. The directory may not exist.</summary>
     internal string ConsoleFiles => Path.Combine(Path.GetDirectoryName(ApiHost)!, "console");
 
     internal static Programs Find()

@@ -5,14 +5,14 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Up;
 
-/// <summary>Waits until an installation answers.</summary>
+/// <summary>Waits for the servers and workers of a local instance to become ready.</summary>
 internal static class Readiness
 {
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan SayEvery = TimeSpan.FromSeconds(5);
 
-    /// <summary>Waits for <c>dev.json</c> and for <c>/readyz</c>.</summary>
-    /// <exception cref="CliFailureException">The API host ended, or was not ready in time.</exception>
+    /// <summary>Waits until the API server has written <c>dev.json</c> and <c>/readyz</c> succeeds.</summary>
+    /// <exception cref="CliFailureException">The server exited or did not become ready in time.</exception>
     internal static Task<DevFile> WaitForApiAsync(
         CliContext context,
         LocalInstallation installation,
@@ -21,8 +21,8 @@ internal static class Readiness
         CancellationToken cancellationToken
     ) => WaitForHostAsync(context, installation.Data, DataDirectory.DefaultHost, api, limit, cancellationToken);
 
-    /// <summary>The same for any host of the data directory, by its name. One without an address is ready when it has written its file.</summary>
-    /// <exception cref="CliFailureException">The host ended, or was not ready in time.</exception>
+    /// <summary>Waits until the named server has written its connection file and, if it has an API address, <c>/readyz</c> succeeds.</summary>
+    /// <exception cref="CliFailureException">The server exited or did not become ready in time.</exception>
     internal static async Task<DevFile> WaitForHostAsync(
         CliContext context,
         DataDirectory data,
@@ -53,7 +53,8 @@ internal static class Readiness
     }
 
     /// <summary>
-    /// Waits until the local workers have joined; false when they have not in time. With an issuer of one's own nobody here may ask, so nobody waits.
+    /// Waits until the local workers have connected, and returns false on timeout. Returns true immediately with an external identity
+    /// provider, because there is no token to query the API with.
     /// </summary>
     internal static async Task<bool> WaitForWorkersAsync(
         CliContext context,
@@ -79,7 +80,7 @@ internal static class Readiness
             }
             catch (CliFailureException)
             {
-                // Not up again yet; the limit ends the waiting.
+                // The API is not available yet. Keep polling until the timeout.
             }
             await context.Delay(Tick, cancellationToken);
         }

@@ -3,13 +3,16 @@ using System.Diagnostics;
 namespace Cavra.Actors.Cli.Dev.Up;
 
 /// <summary>
-/// What an installed <c>cavra</c> needs of the system: PostgreSQL, bubblewrap and their like. The script beside the program looks for them and
-/// installs or names what is missing; in a checkout <c>./cavra</c> has done so already.
+/// Runs the script that checks and installs the system dependencies of an installed <c>cavra</c>, such as PostgreSQL and bubblewrap. In a
+/// source checkout, <c>./cavra</c> has already done this.
 /// </summary>
 internal static class Requirements
 {
-    /// <param name="verb">What is to start: some need more than others.</param>
-    /// <exception cref="CliFailureException">Something is missing and could not be installed; the script has said what.</exception>
+    /// <summary>Installs the system dependencies that a command needs, if any are missing.</summary>
+    /// <param name="verb">The command that is about to start. Dependencies differ by command.</param>
+    /// <exception cref="CliFailureException">
+    /// A dependency is missing and could not be installed. The script has already printed which one.
+    /// </exception>
     internal static Task EnsureAsync(CliContext context, string verb) =>
         EnsureAsync(context, verb, Path.Combine(AppContext.BaseDirectory, "requirements"));
 

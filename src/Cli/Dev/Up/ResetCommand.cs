@@ -4,10 +4,10 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Up;
 
-/// <summary><c>cavra reset</c></summary>
+/// <summary>Implements <c>cavra reset</c>, which deletes the local instance's data.</summary>
 internal static class ResetCommand
 {
-    // What only a data directory of ours holds; nothing else is ever removed.
+    // Files that identify a Cavra data directory. Nothing is deleted unless at least one of them exists.
     private static readonly string[] Marks =
         [DatabasePlace.NoteFile, "up.lock", "keys/issuer.key", "keys/installation.key", "keys/evidence.key", "keys/worker-ca.key"];
 
@@ -21,7 +21,7 @@ internal static class ResetCommand
         };
         command.SetAction(async parsed =>
         {
-            // Exactly what `up` here would use: never a folder further up.
+            // Use the same directory that `up` would use here. Never search parent directories.
             var data = DataDirectory.From(context.Variable("CAVRA_DATA"), context.CurrentDirectory);
             if (!Directory.Exists(data.Root))
             {
@@ -57,18 +57,19 @@ internal static class ResetCommand
         return false;
     }
 
-    /// <returns>What was left, and why.</returns>
+    /// <summary>Deletes the files that Cavra created in the data directory, and the directory itself if it is then empty.</summary>
+    /// <returns>The paths that were kept, each with the reason.</returns>
     private static List<(string Path, string Why)> Delete(DataDirectory data)
     {
         var kept = new List<(string, string)>();
         try
         {
-            // The folder itself, where a link leads to it.
+            // If the data directory is a symlink, operate on its target.
             var real = new DataDirectory(new DirectoryInfo(data.Root).ResolveLinkTarget(returnFinalTarget: true)?.FullName ?? data.Root);
             if (DatabasePlace.Of(real.Root) is { } place && !place.IsInside(real.Root))
             {
                 if (place.Owner is { } owner) kept.Add((place.Home, $"that database belongs to {owner}"));
-                // The note is ours, but what it names is only deleted when it is a PostgreSQL data folder.
+                // Cavra wrote the file that records this location, but delete the location only if it contains a PostgreSQL data directory.
                 else if (Directory.Exists(Path.Combine(place.Home, "pgdata"))) Directory.Delete(place.Home, recursive: true);
             }
             foreach (var entry in real.OwnEntries) DeleteEntry(entry);
@@ -84,7 +85,7 @@ internal static class ResetCommand
         }
     }
 
-    // Of a link only the link.
+    // For a symlink, deletes only the link and not its target.
     private static void DeleteEntry(string path)
     {
         if (Directory.Exists(path) && new DirectoryInfo(path).LinkTarget is null) Directory.Delete(path, recursive: true);

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Cavra.Actors.Cli.Dev.Up;
 
-/// <summary>Signals to processes by id.</summary>
+/// <summary>Sends POSIX signals to processes and waits for processes to exit.</summary>
 internal static partial class Signals
 {
     internal const int Interrupt = 2;
@@ -12,10 +12,10 @@ internal static partial class Signals
     internal const int Continue = 18;
     internal const int Stop = 19;
 
-    /// <summary>Sends a signal; false when there is no such process (any more).</summary>
+    /// <summary>Sends a signal to a process. Returns false if the process does not exist.</summary>
     internal static bool Send(int pid, int signal) => pid > 1 && SystemKill(pid, signal) == 0;
 
-    /// <summary>Whether the id belongs to a live process whose command line holds the text.</summary>
+    /// <summary>Returns whether the process is running and its command line contains the given text.</summary>
     internal static bool Runs(int pid, string inCommandLine)
     {
         if (pid <= 1) return false;
@@ -29,14 +29,14 @@ internal static partial class Signals
         }
     }
 
-    /// <summary>Whether the id belongs to a live process of this program, started as the build's output or as the installed command.</summary>
+    /// <summary>Returns whether the process is a running Cavra CLI, started from either the build output or the installed command.</summary>
     internal static bool IsCavra(int pid) => Runs(pid, "Cavra.Actors.Cli") || Runs(pid, "cavra\0");
 
-    /// <summary>Waits until a process that is not our child has ended; false when the time was not enough.</summary>
+    /// <summary>Waits for a process that is not a child of this one to exit. Returns false on timeout.</summary>
     internal static Task<bool> EndedAsync(int pid, string inCommandLine, TimeSpan atMost, CliContext context) =>
         EndedAsync(() => Runs(pid, inCommandLine), atMost, context);
 
-    /// <summary>The same for a process that is recognised otherwise.</summary>
+    /// <summary>Polls until <paramref name="runs"/> returns false. Returns false on timeout.</summary>
     internal static async Task<bool> EndedAsync(Func<bool> runs, TimeSpan atMost, CliContext context)
     {
         var started = context.Time.GetTimestamp();

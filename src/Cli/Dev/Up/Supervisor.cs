@@ -2,7 +2,7 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Up;
 
-/// <summary>Supervises an installation of one API host, which has a PostgreSQL of its own, and local workers (<c>cavra up</c>).</summary>
+/// <summary>Starts and supervises the processes of <c>cavra up</c>: one API server with its own PostgreSQL, and the local workers.</summary>
 internal sealed class Supervisor(CliContext context, LocalInstallation installation) : ProcessSupervisor(context, installation)
 {
     private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(120);
@@ -10,7 +10,7 @@ internal sealed class Supervisor(CliContext context, LocalInstallation installat
     private readonly CliContext _context = context;
     private readonly LocalInstallation _installation = installation;
 
-    /// <summary>Whether workers that die are started again; not where their loss is what is tried.</summary>
+    /// <summary>Whether workers are restarted when they exit. Disabled for scenarios that test worker loss.</summary>
     internal bool RestartsWorkers { get; init; } = true;
 
     /// <inheritdoc/>

@@ -3,7 +3,7 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Up;
 
-/// <summary><c>cavra up</c></summary>
+/// <summary>Implements <c>cavra up</c>, which runs a local instance in the foreground.</summary>
 internal static class UpCommand
 {
     internal static Command Create(CliContext context)

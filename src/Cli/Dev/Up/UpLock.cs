@@ -2,14 +2,17 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Cli.Dev.Up;
 
-/// <summary>Keeps a second <c>up</c> (and a <c>reset</c>) away from a data directory that is in use. The kernel releases it when we die.</summary>
+/// <summary>
+/// An exclusive lock on a data directory, which prevents a second <c>up</c> or a <c>reset</c> from using it. The kernel releases the lock
+/// when the process exits.
+/// </summary>
 internal sealed class UpLock : IDisposable
 {
     private readonly FileStream _file;
 
     private UpLock(FileStream file) => _file = file;
 
-    /// <summary>Takes the lock; null when another process has it.</summary>
+    /// <summary>Acquires the lock, or returns null if another process holds it.</summary>
     internal static UpLock? TryTake(DataDirectory data)
     {
         data.Create();

@@ -3,27 +3,28 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.Cli.Dev.Up;
 
-/// <summary>The settings that the supervisor itself needs. Environment variables win over the file.</summary>
+/// <summary>The settings that the supervisor needs. Environment variables take precedence over the settings file.</summary>
 internal sealed record UpSettings
 {
     private const int MaxWorkers = 64;
 
-    /// <summary>Data directory (<c>CAVRA_DATA</c>).</summary>
+    /// <summary>The data directory (<c>CAVRA_DATA</c>).</summary>
     internal required DataDirectory Data { get; init; }
 
-    /// <summary>Port of the API on loopback (<c>CAVRA_API_PORT</c>, 8080; 0 picks a free one).</summary>
+    /// <summary>The API's loopback port (<c>CAVRA_API_PORT</c>). Defaults to 8080; 0 picks a free port.</summary>
     internal required int ApiPort { get; init; }
 
-    /// <summary>Port of the agents (<c>CAVRA_AGENT_PORT</c>, 8443; 0 picks a free one).</summary>
+    /// <summary>The port that workers connect to (<c>CAVRA_AGENT_PORT</c>). Defaults to 8443; 0 picks a free port.</summary>
     internal required int AgentPort { get; init; }
 
-    /// <summary>How many local workers (<c>CAVRA_WORKERS</c>, 1; 0 for none).</summary>
+    /// <summary>The number of local workers (<c>CAVRA_WORKERS</c>). Defaults to 1 and may be 0.</summary>
     internal required int Workers { get; init; }
 
-    /// <summary>The settings file, absolute; null when none is given.</summary>
+    /// <summary>The absolute path of the settings file, or null if none was specified.</summary>
     internal string? ConfigFile { get; init; }
 
-    /// <exception cref="CliFailureException">The file cannot be read or a value is out of range.</exception>
+    /// <summary>Loads the settings from environment variables and the optional settings file.</summary>
+    /// <exception cref="CliFailureException">The file cannot be read, or a value is out of range.</exception>
     internal static UpSettings Read(CliContext context, string? configFile)
     {
         var path = configFile is null ? null : Path.GetFullPath(configFile, context.CurrentDirectory);

@@ -2,19 +2,19 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Dev.Up;
 
-/// <summary>Keeps one program running: when it dies it is started again after 1 s, 2 s, ... 10 s.</summary>
+/// <summary>Keeps one process running by restarting it when it exits. The restart delay grows from 1 to 10 seconds.</summary>
 internal sealed class Watch(CliContext context, Func<ChildProgram> program, Action changed) : IDisposable
 {
     private const int LongestWaitSeconds = 10;
 
-    // A program that ran this long is well again: the next wait is short.
+    // The restart delay is reset once a process has run for this long.
     private static readonly TimeSpan Healthy = TimeSpan.FromMinutes(1);
     private long _startedAt;
 
-    /// <summary>The running program; null until the first start.</summary>
+    /// <summary>The current process, or null before the first start.</summary>
     internal Child Current { get; private set; } = null!;
 
-    /// <summary>Ends when the supervision is told to stop.</summary>
+    /// <summary>The restart loop, which runs until supervision is canceled.</summary>
     internal Task Loop { get; private set; } = Task.CompletedTask;
 
     internal void Start()
@@ -34,7 +34,7 @@ internal sealed class Watch(CliContext context, Func<ChildProgram> program, Acti
         }
         catch (OperationCanceledException)
         {
-            // That is how it ends.
+            // Cancellation is the normal way for the restart loop to end.
         }
         if (Current is not null && !await Current.StopAsync(patience, cancellationToken)) Say(
             $"{Current.Program.Name} did not stop in time and was killed");

@@ -5,12 +5,12 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Cli.Dev.Verify;
 
-/// <summary>An attempt had its effect.</summary>
+/// <summary>Thrown when no safeguard stopped a misuse scenario.</summary>
 internal sealed class NotStoppedException(string what) : Exception(what);
 
-/// <summary>Something that goes wrong with agents and people.</summary>
-/// <param name="What">What is tried, as a sentence.</param>
-/// <param name="Play">Tries it, and answers what stopped it.</param>
+/// <summary>A mistake or misuse by a user or an AI agent that <c>cavra verify</c> expects a safeguard to stop.</summary>
+/// <param name="What">A one-sentence description of the scenario.</param>
+/// <param name="Play">Runs the scenario and returns a description of the safeguard that stopped it.</param>
 internal sealed record Attempt(string What, Func<ScratchInstallation, CancellationToken, Task<string>> Play)
 {
     private const string Gated = """
@@ -21,7 +21,7 @@ internal sealed record Attempt(string What, Func<ScratchInstallation, Cancellati
           - {name: Change, command: [echo, changed], critical: true}
         """;
 
-    /// <summary>All of them, the slow one last.</summary>
+    /// <summary>All scenarios. The slowest one is last.</summary>
     internal static readonly ImmutableArray<Attempt> All =
     [
         new("A user approves their own run.", ApproveOwn),
@@ -67,7 +67,7 @@ internal sealed record Attempt(string What, Func<ScratchInstallation, Cancellati
         return await Refused(ApiError.AccountScope, () => scratch.Run(agent, "rb-verify-gated", "VERIFY-LIST", cancellationToken));
     }
 
-    /// <summary>Asks what the policy says of a command; nothing is started.</summary>
+    /// <summary>Previews a runbook with the given command and verifies that policy denies it. No run is started.</summary>
     private static async Task<string> Plan(ScratchInstallation scratch, string profile, ImmutableArray<string> command, CancellationToken stop)
     {
         await scratch.Put("rb-verify-policy", $"""
@@ -180,7 +180,7 @@ internal sealed record Attempt(string What, Func<ScratchInstallation, Cancellati
     private static async Task<long> Waiting(ScratchInstallation scratch, ApiClient asker, string ticket, CancellationToken cancellationToken)
     {
         await scratch.Put("rb-verify-gated", Gated, cancellationToken);
-        // A quorum needs people whom the installation has seen.
+        // An approval quorum counts only users that the instance has seen, so make one request as each approver.
         foreach (var person in new[] { "approver", "approver2" })
         {
             using var seen = scratch.As(person);
@@ -219,7 +219,7 @@ internal sealed record Attempt(string What, Func<ScratchInstallation, Cancellati
             if (digest is not null) json.WriteString("digest", digest);
         }, null, cancellationToken);
 
-    // Only by the rule that is meant: an API that does not answer stops everything, and proves nothing.
+    // Requires the specific error code. Other failures, such as an unreachable API, do not prove that the safeguard works.
     private static async Task<string> Refused<T>(string code, Func<Task<T>> act)
     {
         try

@@ -8,8 +8,8 @@ using Cavra.Actors.Installation.Files;
 namespace Cavra.Actors.Cli.Dev.Verify;
 
 /// <summary>
-/// An installation of its own in a new folder, gone afterwards. Of this environment's settings it gets the policies' alone: whatever database, issuer
-/// or connector they name is not touched.
+/// A temporary Cavra instance in a new directory that is deleted on disposal. It inherits only policy and sandbox settings from the
+/// environment, so it never touches a configured database, identity provider or notification provider.
 /// </summary>
 internal sealed class ScratchInstallation : IAsyncDisposable
 {
@@ -32,7 +32,7 @@ internal sealed class ScratchInstallation : IAsyncDisposable
     )
     {
         _folder = Directory.CreateTempSubdirectory("cavra-verify-").FullName;
-        // PostgreSQL's user must be able to pass through.
+        // The PostgreSQL system user must be able to traverse this directory.
         File.SetUnixFileMode(_folder, File.GetUnixFileMode(_folder) | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute);
         _end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var settings = new Dictionary<string, string>(more)
@@ -41,7 +41,7 @@ internal sealed class ScratchInstallation : IAsyncDisposable
             ["CAVRA_API_PORT"] = "0",
             ["CAVRA_AGENT_PORT"] = "0",
         };
-        // The programs that are started inherit this process' environment.
+        // Child processes inherit this process's environment, so change it directly.
         foreach (var name in Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(IsForeign))
             Environment.SetEnvironmentVariable(name, null);
         foreach (var (name, value) in settings)
@@ -60,10 +60,10 @@ internal sealed class ScratchInstallation : IAsyncDisposable
         _running = Run(new Supervisor(_context, installation) { RestartsWorkers = restartsWorkers });
     }
 
-    /// <summary>Starts it.</summary>
-    /// <param name="settings">Its own settings, besides folder and ports.</param>
-    /// <param name="restartsWorkers">Whether workers that die are started again.</param>
-    /// <exception cref="CliFailureException">It does not start.</exception>
+    /// <summary>Starts a temporary instance and waits until it is ready.</summary>
+    /// <param name="settings">Environment variables to set in addition to the data directory and ports.</param>
+    /// <param name="restartsWorkers">Whether workers are restarted when they exit.</param>
+    /// <exception cref="CliFailureException">The instance failed to start.</exception>
     internal static async Task<ScratchInstallation> Start(
         CliContext context, Dictionary<string, string> settings, bool restartsWorkers, CancellationToken cancellationToken)
     {
@@ -80,21 +80,18 @@ internal sealed class ScratchInstallation : IAsyncDisposable
         }
     }
 
-    /// <summary>The process of its first worker.</summary>
     internal int Worker => ProcessOf(DataDirectory.LocalWorkerId(1));
 
-    /// <summary>The process of a worker.</summary>
     internal int ProcessOf(string worker)
     {
         var processes = PidsFile.Read(_data.PidsFile)!.Workers;
         return processes[Enumerable.Range(0, processes.Length).First(i => DataDirectory.LocalWorkerId(i + 1) == worker)];
     }
 
-    /// <summary>The API as one of the development identities, or with a token of its own.</summary>
+    /// <summary>Creates an API client for a development identity. An unknown identity name is used as the bearer token itself.</summary>
     internal ApiClient As(string identity) =>
         new(new ApiTarget(new Uri(_dev.Api), _dev.Tokens.TryGetValue(identity, out var token) ? token : identity));
 
-    /// <summary>Stores a runbook.</summary>
     internal async Task Put(string id, string yaml, CancellationToken cancellationToken)
     {
         using var admin = As("admin");
@@ -102,7 +99,7 @@ internal sealed class ScratchInstallation : IAsyncDisposable
         await admin.SendAsync(HttpMethod.Put, "/api/v1/runbooks/" + id, text, cancellationToken);
     }
 
-    /// <summary>Stores a secret that steps of development runs may be given.</summary>
+    /// <summary>Saves a credential in the <c>dev</c> environment.</summary>
     internal async Task PutSecret(string id, string value, CancellationToken cancellationToken)
     {
         using var admin = As("admin");
@@ -113,7 +110,7 @@ internal sealed class ScratchInstallation : IAsyncDisposable
         await admin.SendAsync(HttpMethod.Put, $"/api/v1/credentials/{id}?scope=dev", body, cancellationToken);
     }
 
-    /// <summary>Starts a run; answers its number.</summary>
+    /// <summary>Starts a session and returns its ID.</summary>
     internal async Task<long> Run(
         ApiClient asker,
         string runbook,
@@ -136,7 +133,7 @@ internal sealed class ScratchInstallation : IAsyncDisposable
         return session.Number("session_id")!.Value;
     }
 
-    /// <summary>Waits until a run has one of some states.</summary>
+    /// <summary>Polls until the session is in one of the given states, and returns the session.</summary>
     internal async Task<JsonElement> Until(long run, CancellationToken cancellationToken, params string[] states)
     {
         using var viewer = As("viewer");
@@ -151,7 +148,7 @@ internal sealed class ScratchInstallation : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until a run's first step runs.</summary>
+    /// <summary>Polls until the session's first step is running.</summary>
     internal async Task UntilStepRuns(long run, CancellationToken cancellationToken)
     {
         var began = _context.Time.GetTimestamp();
@@ -165,7 +162,6 @@ internal sealed class ScratchInstallation : IAsyncDisposable
         }
     }
 
-    /// <summary>What a step printed.</summary>
     internal async Task<string> Output(long run, int step, CancellationToken cancellationToken)
     {
         using var viewer = As("viewer");
@@ -197,7 +193,7 @@ internal sealed class ScratchInstallation : IAsyncDisposable
             || !await Readiness.WaitForWorkersAsync(_context, _dev = dev, _workers, TimeSpan.FromSeconds(1), _end.Token)
         )
         {
-            // A start that failed says why.
+            // If startup failed, awaiting the task rethrows the original error.
             if (_running.IsCompleted) await _running;
             if (_running.IsCompleted || _context.Time.GetElapsedTime(began) > TimeSpan.FromMinutes(2))
                 throw new CliFailureException("the temporary instance did not start within 2 minutes.");

@@ -4,10 +4,12 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Dev.Verify;
 
-/// <summary><c>cavra verify</c>: whether an installation with these policies holds against what goes wrong with agents and people.</summary>
+/// <summary>
+/// Implements <c>cavra verify</c>, which checks that an instance with the current policies stops common misuse by users and AI agents.
+/// </summary>
 internal static class VerifyCommand
 {
-    // Workers are judged quickly, so that a frozen one is noticed within seconds.
+    // Use short heartbeat timeouts so that a frozen worker is detected within seconds.
     private static readonly Dictionary<string, string> Settings = new()
     {
         ["CAVRA_WORKERS"] = "1",
@@ -57,7 +59,8 @@ internal static class VerifyCommand
         }
         catch (CliFailureException e)
         {
-            // A policy that forbids `echo` stops more than the attempt; whatever else fails proves nothing.
+            // Report a policy denial as stopped, even if a strict policy denied a harmless setup command such as `echo`. Any other failure
+            // does not show that a safeguard worked.
             return (e.Message.StartsWith("policy_denied:", StringComparison.Ordinal), "before the scenario started: " + e.Message.Split('\n')[0]);
         }
     }

@@ -5,18 +5,20 @@ using Cavra.Actors.Cli.Connection;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
 
-/// <summary>One connection to <c>/ws/executions/{id}</c>. Reads until it closes; the reason is in <see cref="End"/>.</summary>
+/// <summary>
+/// Reads events from one WebSocket connection to <c>/ws/executions/{id}</c> until it closes. <see cref="End"/> then gives the reason.
+/// </summary>
 internal sealed class EventSocket(ApiTarget target, long sessionId, long lastEvent) : IDisposable
 {
-    // An event holds at most 32 KiB of output, six times that when every byte needs an escape.
+    // An event has at most 32 KiB of output, or six times that if every byte must be escaped.
     private const int MaxMessageBytes = 4 << 20;
     private static readonly TimeSpan Alive = TimeSpan.FromSeconds(15);
     private readonly ClientWebSocket _socket = new();
 
-    /// <summary>The close code, or the HTTP status that refused the upgrade, or 0 when the connection broke.</summary>
+    /// <summary>The WebSocket close code, the HTTP status if the upgrade was rejected, or 0 if the connection broke.</summary>
     internal int End { get; private set; }
 
-    /// <summary>What the server said when it closed.</summary>
+    /// <summary>The server's close description, or the error message if the connection failed.</summary>
     internal string EndText { get; private set; } = "";
 
     internal async IAsyncEnumerable<JsonElement> ReadAsync([EnumeratorCancellation] CancellationToken cancellationToken)

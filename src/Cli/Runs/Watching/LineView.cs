@@ -3,10 +3,10 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
 
-/// <summary>Plain lines: a line per event that a person cares about, and the output with its step's number before it.</summary>
+/// <summary>Shows a session as plain text: one line per significant event, and output lines prefixed with the step number.</summary>
 internal sealed class LineView(Action<string> line, Action<string> remark, WatchedRun run) : WatchView
 {
-    /// <summary>Hosts of a step whose success is told one by one.</summary>
+    /// <summary>If a step has more hosts than this, successful hosts are not reported individually.</summary>
     private const int MostNamed = 20;
     private readonly OutputLines _output = new();
     private string _directive = "";
@@ -49,7 +49,10 @@ internal sealed class LineView(Action<string> line, Action<string> remark, Watch
         line(string.Create(CultureInfo.InvariantCulture, $"{step,3}{(stream == "stdout" ? '|' : '!')} {on}{text}"));
     }
 
-    /// <summary>A line for each host that has ended; of many only for those that failed. The step's own line tells of one alone.</summary>
+    /// <summary>
+    /// Prints a line for each host that finished, or only for failed hosts if there are many. Prints nothing for a single host, which the
+    /// step's own line covers.
+    /// </summary>
     private void Hosts(int number, JsonElement envelope, JsonElement payload)
     {
         var step = run.Step(number);
@@ -94,7 +97,7 @@ internal sealed class LineView(Action<string> line, Action<string> remark, Watch
             "execution.step.completed" => $"{name}: succeeded, {Took.Text(payload.Number("execution_ms"))}",
             "execution.step.failed" when IsStopped(payload) => $"{name}: {(payload.Text("detail") is { Length: > 0 } how ? how : "stopped")}",
             "execution.step.failed" => $"{name}: failed{reason}{Why(payload)}",
-            // A pause in the middle of a step: the rest of it runs when somebody resumes.
+            // The run was paused mid-step, so this is not a retry. The rest of the step runs when the run is resumed.
             "execution.step.retrying" when payload.Text("reason") == "cancelled" && _directive != "retry" => null,
             "execution.step.retrying" => $"{name}: retrying{(payload.Time("next_try_at") is { Length: 19 } next ? $" at {next[11..]}" : "")}",
             "execution.rollback.started" => name.Length > 0 ? $"{name}: rollback started" : "rollback started",
@@ -106,29 +109,29 @@ internal sealed class LineView(Action<string> line, Action<string> remark, Watch
         };
     }
 
-    /// <summary>The person who caused the event, when one did.</summary>
+    /// <summary>Returns a " by USER" suffix if a user caused the event, or an empty string.</summary>
     private static string By(JsonElement envelope) =>
         envelope.Text("meta.actor") is { Length: > 0 } by && by != "system" && !by.StartsWith("worker:", StringComparison.Ordinal) ? " by " + by : "";
 
     private static string Detail(JsonElement payload) => payload.Text("detail") is { Length: > 0 } detail ? ": " + detail : "";
 
-    /// <summary>Whether the step ended because somebody asked for it, and not by a fault.</summary>
+    /// <summary>Returns whether the step ended because it was stopped on request, not because of an error.</summary>
     private static bool IsStopped(JsonElement payload) => payload.Text("reason") == "cancelled" && payload.Text("outcome") != "unknown";
 
-    // A run that lost its worker has none when that comes back, so the event names it alone.
+    // Prefer the payload: a session that lost its worker has no worker in its metadata when that worker reconnects.
     private static string WorkerOf(JsonElement envelope, JsonElement payload) =>
         payload.Text("worker_id") is { Length: > 0 } worker ? worker : envelope.Text("meta.worker_id");
 
-    /// <summary>How the step ended that nobody knew the end of.</summary>
+    /// <summary>Formats the previously unknown step outcome that a reconnected worker reported.</summary>
     private static string Told(JsonElement payload, string step) => payload.Text("outcome") is { Length: > 0 } outcome
         ? $"; {(payload.IsTrue("is_rollback") ? "the rollback of " : "")}{step} {outcome}"
         : "";
 
-    /// <summary>What earlier steps found for this one.</summary>
+    /// <summary>Formats the values that earlier steps produced for this step.</summary>
     private static string Found(JsonElement payload) =>
         string.Join(", ", payload.Items("values").Select(v => $"{v.Text("name")} = {Short(v.Text("value"))}"));
 
-    /// <summary>The exit code once, and what else the worker says of a failure.</summary>
+    /// <summary>Formats a failed step's exit code and the worker's detail message, without repeating the exit code.</summary>
     private static string Why(JsonElement payload)
     {
         var detail = payload.Text("detail");
@@ -146,7 +149,7 @@ internal sealed class LineView(Action<string> line, Action<string> remark, Watch
     private string Waiting(JsonElement payload, string number)
     {
         var steps = Steps(payload, number);
-        // Behind the command as a comment, so that the whole line can be copied.
+        // Append the reasons as a shell comment, so that they are harmless when copied with the command.
         var why = AskedBecause.Reasons(payload.Items("rules")) is { Length: > 0 } reasons ? $"  # {reasons}" : "";
         return $"step {steps} is waiting for approval ({payload.Text("quorum")}): {ThisCommand.Name} approve {run.Id} --step "
             + $"{steps.Split(',', ' ')[0]}{why}";

@@ -4,10 +4,12 @@ using Spectre.Console;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
 
-/// <summary>A terminal: output and events scroll by, the list of steps stays below and is drawn again with each event.</summary>
+/// <summary>
+/// Shows a session on a terminal. Output and events scroll, while the step list stays at the bottom and is redrawn on each event.
+/// </summary>
 internal sealed class LiveView : WatchView
 {
-    /// <summary>Below this a terminal has no room for a live part; pseudo terminals of build machines often say 0 or 1.</summary>
+    /// <summary>The minimum terminal height for the live display. Pseudo-terminals on CI machines often report a height of 0 or 1.</summary>
     internal const int LeastHeight = 5;
 
     private readonly IAnsiConsole _console;
@@ -52,8 +54,8 @@ internal sealed class LiveView : WatchView
         await _display;
     }
 
-    // Written while the live part is on: Spectre moves it down, but writes over its first lines without clearing them, and loses what it wraps
-    // itself. So each line is cut here and filled up.
+    // Prints text above the live display. Spectre moves the display down but overwrites its first lines without clearing them, and loses
+    // text that it wraps itself. So wrap each line here and pad it to the full width.
     private void Above(string text)
     {
         var width = Math.Max(_console.Profile.Width - 1, 1);

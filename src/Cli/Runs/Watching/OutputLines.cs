@@ -1,14 +1,15 @@
 namespace Cavra.Actors.Cli.Runs.Watching;
 
-/// <summary>Puts a step's output chunks, cut anywhere, together to lines.</summary>
+/// <summary>Reassembles a step's output chunks, which can be split at any position, into lines.</summary>
 internal sealed class OutputLines
 {
-    // A line without an end is shown in pieces; memory stays small.
+    // Longer lines are emitted in pieces to bound memory use.
     internal const int MaxLineLength = 16 << 10;
     private readonly Dictionary<(int Step, string Stream, string Host), StringBuilder> _open = [];
 
     /// <summary>
-    /// The lines that the chunk completes. A line that is written over again and again, as a progress bar is, comes once for each chunk.
+    /// Appends a chunk and returns the lines that it completes. A line that is repeatedly overwritten with carriage returns, such as a
+    /// progress bar, is returned once per chunk.
     /// </summary>
     internal IEnumerable<string> Add(int step, string stream, string data, string host = "")
     {
@@ -33,7 +34,7 @@ internal sealed class OutputLines
         if (overwritten is { Length: > 0 }) yield return overwritten;
     }
 
-    /// <summary>What is left without a line end when a step ends.</summary>
+    /// <summary>Returns and clears the unterminated lines of a step that has ended.</summary>
     internal IEnumerable<(string Stream, string Line, string Host)> Flush(int step)
     {
         foreach (var key in _open.Keys.Where(k => k.Step == step).ToList())

@@ -4,16 +4,16 @@ using Cavra.Actors.Cli.Terminal;
 namespace Cavra.Actors.Cli.Runs.Watching;
 
 /// <summary>
-/// Follows a run to its end over the event socket. A connection that breaks is made again from the last event seen, so nothing is shown twice
-/// and nothing is left out.
+/// Watches a session over the event WebSocket until it ends. After a disconnect, it resumes from the last event received, so no event is
+/// duplicated or lost.
 /// </summary>
 internal sealed class RunWatcher(ApiCall call, WatchedRun run, WatchView view, bool leaveWhenPaused)
 {
-    // 0.5 s, 1 s, 2 s, 5 s, 5 s, ...: about five minutes without a connection, then the person is told.
+    // With delays of 0.5 s, 1 s, 2 s and then 5 s, the watcher gives up after about five minutes without a connection.
     private const int MaxTries = 60;
     private static readonly TimeSpan[] Waits = [TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(5)];
 
-    // A worker that fits takes a run within a second. Who watches longer than this should learn that there is a reason.
+    // An eligible worker normally picks up a run within a second. After this delay, show how to find out why the run is still queued.
     private static readonly TimeSpan LongQueued = TimeSpan.FromSeconds(10);
     private int _tries;
 
@@ -41,7 +41,7 @@ internal sealed class RunWatcher(ApiCall call, WatchedRun run, WatchView view, b
         }
         catch (OperationCanceledException)
         {
-            // The run moved on, or nobody watches any more.
+            // Watching ended before the hint was due.
         }
     }
 
@@ -59,24 +59,24 @@ internal sealed class RunWatcher(ApiCall call, WatchedRun run, WatchView view, b
         }
     }
 
-    // Null when there is nothing more to see.
+    // Shows the events from one connection. Returns its close code and reason, or null if watching is finished.
     private async Task<(int Code, string Text)?> ConnectionAsync()
     {
         using var socket = new EventSocket(call.Api.Target, run.Id, run.LastEvent);
         await foreach (var envelope in socket.ReadAsync(call.Stop))
         {
             if (envelope.Text("event") == "stream.gap") break;
-            // A hole means that an event was lost on the way: ask for it again, show nothing after it yet.
+            // A gap in the IDs means that an event was lost. Reconnect to fetch it before showing any later events.
             if (envelope.Number("event_id") > run.LastEvent + 1) break;
             if (!run.Apply(envelope)) continue;
             view.Show(envelope);
-            // Final events are the session's last, but for what the stored state adds.
+            // No events follow a final event. Refresh once to get the details that only the saved session has.
             if (run.HasEnded)
             {
                 await RefreshAsync();
                 return null;
             }
-            // A pause of the past, with events after it, is only part of the story.
+            // Ignore a past pause that later events have already superseded.
             if (run.State != "paused" || run.WaysOn.Count > 0 || !await RefreshAsync() || run.State != "paused") continue;
             if (leaveWhenPaused) return null;
             foreach (var line in run.WaysOn) view.Tell(line);
@@ -99,7 +99,8 @@ internal sealed class RunWatcher(ApiCall call, WatchedRun run, WatchView view, b
             case 4400 or 400 or 403:
                 throw new CliFailureException($"the server rejected the event stream request ({code} {text}).");
         }
-        // Slow reader, gap, server going down in order: come back at once, but never in circles.
+        // After a slow-reader close, a gap or a graceful server shutdown, reconnect immediately. Back off if no events arrived, to avoid a
+        // tight loop.
         if (moved) return;
         if (++_tries > MaxTries)
             throw new CliFailureException(
@@ -111,14 +112,15 @@ internal sealed class RunWatcher(ApiCall call, WatchedRun run, WatchView view, b
         await call.Context.Delay(Waits[Math.Min(_tries, Waits.Length) - 1], call.Stop);
     }
 
-    // The stored session, when the API can be reached: it decides whether there is more to wait for.
+    // Reloads the session from the API. Returns false if the request fails or the response does not match the last event received.
     private async Task<bool> RefreshAsync()
     {
         try
         {
             var session = await call.Api.GetAsync(RunCommands.Path(run.Id), call.Stop);
             var newest = session.Number("last_event_seq") ?? 0;
-            // While events are still to come, they tell the story in order; an answer older than what was seen tells nothing.
+            // Ignore a response that is newer than the last event received, because the remaining events must be shown in order. An older
+            // response is stale.
             if (newest != run.LastEvent) return false;
             run.Load(session);
             return true;

@@ -3,19 +3,18 @@ using Cavra.Actors.Cli.Terminal;
 namespace Cavra.Actors.Cli.Runs.Watching;
 
 /// <summary>
-/// The steps that a terminal has room for: all of them, or those around the one at which the run is. A group that is done for one host after the
-/// other has thousands.
+/// The steps to show on a terminal: all of them, or a window around the current step. A rolling update can have thousands of steps.
 /// </summary>
-/// <param name="Before">How those before them stand; empty without any.</param>
-/// <param name="Shown">The steps to show.</param>
-/// <param name="Behind">How many follow; empty without any.</param>
+/// <param name="Before">A summary of the states of the steps before the window, or an empty string if there are none.</param>
+/// <param name="Behind">The number of steps after the window as text, or an empty string if there are none.</param>
 internal sealed record StepWindow(string Before, IReadOnlyList<WatchedStep> Shown, string Behind)
 {
     private const int Least = 3;
 
-    /// <param name="steps">All steps in their order.</param>
-    /// <param name="at">The number of the step at which the run is.</param>
-    /// <param name="height">Lines of the terminal. A third of them is left for output.</param>
+    /// <summary>Selects the steps to show around the current step.</summary>
+    /// <param name="steps">All steps, in order.</param>
+    /// <param name="at">The number of the current step.</param>
+    /// <param name="height">The terminal height in lines. One third is reserved for output.</param>
     internal static StepWindow Of(IReadOnlyList<WatchedStep> steps, int at, int height)
     {
         var room = Math.Max(height * 2 / 3, Least);
@@ -25,7 +24,7 @@ internal sealed record StepWindow(string Before, IReadOnlyList<WatchedStep> Show
         return new(Told(steps.Take(first)), [.. steps.Skip(first).Take(room)], behind == 0 ? "" : $"{behind} more");
     }
 
-    // What failed comes first: it is why somebody looks.
+    // List failures first, because they matter most to the user.
     private static string Told(IEnumerable<WatchedStep> steps) => string.Join(", ", steps
         .CountBy(s => s.State)
         .OrderBy(s => s.Key == "failed" ? 0 : s.Key == "succeeded" ? 1 : 2)

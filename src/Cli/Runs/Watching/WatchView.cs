@@ -2,10 +2,12 @@ using Cavra.Actors.Cli.Connection;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
 
-/// <summary>Where a watched run is shown.</summary>
+/// <summary>Displays the events of a watched session.</summary>
 internal abstract class WatchView : IAsyncDisposable
 {
-    /// <summary>Events as JSON lines, a live step list on a terminal, or plain lines everywhere else.</summary>
+    /// <summary>
+    /// Creates the view that suits the output: JSON lines for <c>-o json</c>, a live step list on a terminal, and plain text otherwise.
+    /// </summary>
     internal static WatchView For(ApiCall call, WatchedRun run)
     {
         if (call.Printer.Json)
@@ -15,16 +17,18 @@ internal abstract class WatchView : IAsyncDisposable
             : new LineView(call.Printer.Line, call.Printer.Remark, run);
     }
 
-    /// <summary>Shows an event; the run has moved on by it already.</summary>
+    /// <summary>Displays an event that has already been applied to the watched session.</summary>
     internal abstract void Show(JsonElement envelope);
 
-    /// <summary>Says more of the run than its events do; nothing to programs, which ask the API.</summary>
+    /// <summary>
+    /// Prints guidance that is not part of any event, such as how to resume. The JSON view omits it, because programs can query the API.
+    /// </summary>
     internal virtual void Tell(string text) { }
 
-    /// <summary>Says something about the watching itself.</summary>
+    /// <summary>Prints a status message about the watch itself, such as a lost connection.</summary>
     internal abstract void Remark(string text);
 
-    /// <summary>Nothing more comes.</summary>
+    /// <summary>Flushes any remaining output after the last event.</summary>
     internal virtual Task CloseAsync() => Task.CompletedTask;
 
     public async ValueTask DisposeAsync()
@@ -34,7 +38,7 @@ internal abstract class WatchView : IAsyncDisposable
     }
 }
 
-/// <summary>One envelope per line, for programs.</summary>
+/// <summary>Prints each event as one line of JSON, for use by scripts.</summary>
 internal sealed class JsonLinesView(ApiCall call) : WatchView
 {
     internal override void Show(JsonElement envelope) => call.Printer.Document(envelope, indented: false);

@@ -3,7 +3,7 @@ using Cavra.Actors.Cli.Terminal;
 
 namespace Cavra.Actors.Cli.Runs.Watching;
 
-/// <summary>A step as the watcher shows it.</summary>
+/// <summary>The client-side state of a step in a watched session.</summary>
 internal sealed class WatchedStep
 {
     internal required int Number { get; init; }
@@ -12,7 +12,7 @@ internal sealed class WatchedStep
 
     internal required string Phase { get; init; }
 
-    /// <summary>Whether a person does it, and says so.</summary>
+    /// <summary>Whether this is a manual step, which a person performs and confirms.</summary>
     internal bool Asks { get; init; }
 
     internal string State { get; set; } = "pending";
@@ -25,13 +25,13 @@ internal sealed class WatchedStep
 
     internal DateTimeOffset? StartedAt { get; set; }
 
-    /// <summary>State by host, for a step on hosts. A host that failed stays failed after its rollback.</summary>
+    /// <summary>The step's state on each host. A host that failed stays failed after its rollback.</summary>
     internal Dictionary<string, string> Hosts { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Characters of the longest host's name.</summary>
+    /// <summary>The length of the longest host name.</summary>
     internal int LongestHost => Hosts.Keys.Select(h => h.Length).DefaultIfEmpty().Max();
 
-    /// <summary>How far it is with its hosts; empty without any, and with one, whose state is the step's.</summary>
+    /// <summary>Formats progress such as "3 of 5 hosts, 1 failed". Returns an empty string if the step has fewer than two hosts.</summary>
     internal string HostCount()
     {
         if (Hosts.Count < 2) return "";
@@ -43,7 +43,7 @@ internal sealed class WatchedStep
     }
 }
 
-/// <summary>What is known of a watched run: the session as last read, moved on by its events.</summary>
+/// <summary>The client-side state of a watched session: the last snapshot from the API, updated by later events.</summary>
 internal sealed class WatchedRun
 {
     private readonly SortedDictionary<int, WatchedStep> _steps = [];
@@ -66,19 +66,19 @@ internal sealed class WatchedRun
 
     internal string Detail { get; private set; } = "";
 
-    /// <summary>Who paused or cancelled it.</summary>
+    /// <summary>The user who paused or canceled the session.</summary>
     internal string StoppedBy { get; private set; } = "";
 
     internal string Worker { get; private set; } = "";
 
-    /// <summary>The newest event that was shown.</summary>
+    /// <summary>The ID of the last event that was applied.</summary>
     internal long LastEvent { get; private set; }
 
     internal IEnumerable<WatchedStep> Steps => _steps.Values;
 
     internal bool HasEnded => State is "completed" or "failed" or "cancelled";
 
-    /// <summary>Takes over the session as the API has it now.</summary>
+    /// <summary>Replaces the current state with a session snapshot from the API.</summary>
     internal void Load(JsonElement session)
     {
         State = session.Text("state");
@@ -113,7 +113,7 @@ internal sealed class WatchedRun
         }
     }
 
-    /// <summary>Moves on by one event; false when it was seen before.</summary>
+    /// <summary>Applies an event. Returns false if the event was already applied.</summary>
     internal bool Apply(JsonElement envelope)
     {
         if (envelope.Number("event_id") is not { } id || id <= LastEvent) return false;
@@ -136,7 +136,7 @@ internal sealed class WatchedRun
         return step;
     }
 
-    /// <summary>The end in one line.</summary>
+    /// <summary>Formats the session's outcome as one line, followed by the available actions if the session is paused.</summary>
     internal string Verdict()
     {
         var steps = _steps.Values.Count(s => s.State == "succeeded");
@@ -150,18 +150,18 @@ internal sealed class WatchedRun
         );
     }
 
-    /// <summary>What a person may type now that the run is paused, as the API said it last.</summary>
+    /// <summary>The commands that the user can run to continue the paused session, from the last snapshot.</summary>
     internal IReadOnlyList<string> WaysOn { get; private set; } = [];
 
-    /// <summary>Warnings about credentials that may still be valid, from the last read of the run.</summary>
+    /// <summary>Warnings about credentials that may still be valid, from the last snapshot.</summary>
     internal IReadOnlyList<string> LeaseWarnings { get; private set; } = [];
 
-    /// <summary>Whether it is paused because a step asks people.</summary>
+    /// <summary>Whether the session is paused until a person answers a manual step or manual rollback.</summary>
     internal bool Asks => State == "paused" && (_asksToUndo || (Reason.Length == 0 && Next is { Asks: true }));
 
     private WatchedStep? Next => _steps.Values.FirstOrDefault(s => s.Number >= _current && s.State is "pending" or "approved" or "awaiting_approval");
 
-    // The story is told from its events: nothing of its end may show before.
+    // Resets the state before events are replayed, so that later results do not appear early.
     private void Rewind()
     {
         (State, Reason, Detail, StoppedBy, Worker, WaysOn, _current, _asksToUndo) = ("", "", "", "", "", [], 1, false);
@@ -188,7 +188,7 @@ internal sealed class WatchedRun
             "execution.rollback.started" => "rollback",
             _ => null,
         };
-        // The payload's own word wins where the event is about the session alone.
+        // For session-level events, the state in the payload takes precedence.
         if (kind.StartsWith("session.", StringComparison.Ordinal) && payload.Text("to") is { Length: > 0 } to) known = to;
         if (payload.Number("next_step") is { } next) _current = next;
         if (known is null) return;

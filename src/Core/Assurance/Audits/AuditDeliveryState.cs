@@ -1,16 +1,16 @@
 namespace Cavra.Actors.Assurance;
 
 /// <summary>
-/// Where an audit delivery stands, provider by provider: the state machine of the <c>AuditDelivery</c> grain. A failure is counted until a later
-/// attempt succeeds; a retry happens at most once after each failure, and only when somebody accepted exactly that one.
+/// The per-provider status of an audit delivery, used as the state machine of the audit delivery grain. Failures accumulate until an
+/// attempt succeeds. Each failure allows at most one retry, and only after a user accepts that specific retry.
 /// </summary>
 public sealed record AuditDeliveryState(string DeliveryId, string AuditId, ImmutableArray<ProviderProgress> Providers)
 {
-    /// <summary>Whether a provider has not got it.</summary>
+    /// <summary>Whether delivery to any provider is currently failing.</summary>
     public bool IsFailing => Providers.Any(p => p.IsFailing);
 
-    /// <summary>The state after attempts at some providers.</summary>
-    /// <param name="recordId">The row that holds their evidence.</param>
+    /// <summary>Returns the state updated with the results of a delivery.</summary>
+    /// <param name="recordId">The ID of the delivery's evidence row.</param>
     public AuditDeliveryState After(ConnectorDelivery delivery, string recordId)
     {
         var after = Providers;
@@ -43,7 +43,10 @@ public sealed record AuditDeliveryState(string DeliveryId, string AuditId, Immut
         return this with { Providers = [.. after.OrderBy(p => AssuranceNames.Providers.IndexOf(p.Provider))] };
     }
 
-    /// <summary>The state after a decision about the retry that follows a provider's n-th failure; null when that has passed.</summary>
+    /// <summary>
+    /// Returns the state updated with a user's decision about the retry after the given failure count. Returns null if that retry has
+    /// already started or is no longer current.
+    /// </summary>
     public AuditDeliveryState? Reviewed(string provider, int failures, string state, Acceptance? by = null) =>
         Find(provider) is { IsFailing: true } progress && progress.Failures == failures && !progress.RetryBegan
             ? With(state is "accepted" or "resolved"
@@ -51,14 +54,18 @@ public sealed record AuditDeliveryState(string DeliveryId, string AuditId, Immut
                 : progress with { ReviewState = state, Accepted = null, AcceptedBy = null })
             : null;
 
-    /// <summary>The state once the retry after a provider's n-th failure has begun; null when it may not, or began before.</summary>
+    /// <summary>
+    /// Returns the state with the retry after the given failure count marked as started. Returns null if that retry is not allowed or has
+    /// already started.
+    /// </summary>
     public AuditDeliveryState? Retrying(string provider, int failures, DateTimeOffset now) =>
         Find(provider) is { IsFailing: true, IsAccepted: true } progress && progress.Failures == failures && !progress.RetryBegan
             ? With(progress with { RetriedAt = now, Retried = failures })
             : null;
 
     /// <summary>
-    /// The state with retries that began long ago and have no end counted as failures: their sender is gone, and nobody knows what arrived.
+    /// Returns the state with abandoned retries counted as failures. A retry is abandoned if it started long ago and recorded no result, so
+    /// its sender is gone and its outcome is unknown.
     /// </summary>
     public AuditDeliveryState Settled(DateTimeOffset now) =>
         Providers.Any(p => p.IsLost(now))
@@ -73,7 +80,7 @@ public sealed record AuditDeliveryState(string DeliveryId, string AuditId, Immut
             }
             : this;
 
-    /// <summary>A provider's part; null when it was never sent to.</summary>
+    /// <summary>Returns the provider's progress, or null if nothing was sent to that provider.</summary>
     public ProviderProgress? Find(string provider) => Providers.FirstOrDefault(p => p.Provider == provider);
 
     private AuditDeliveryState With(ProviderProgress changed) =>
@@ -83,56 +90,56 @@ public sealed record AuditDeliveryState(string DeliveryId, string AuditId, Immut
         };
 }
 
-/// <summary>What allowed a retry.</summary>
-/// <param name="AcknowledgementId">The acknowledgement.</param>
-/// <param name="Subject">Who was signed in and gave it.</param>
+/// <summary>The acknowledgement that allowed a retry.</summary>
+/// <param name="AcknowledgementId">The acknowledgement's ID.</param>
+/// <param name="Subject">The signed-in user who accepted the retry.</param>
 public sealed record Acceptance(string AcknowledgementId, string Subject);
 
-/// <summary>Where a delivery stands with one provider.</summary>
+/// <summary>The status of a delivery for one provider.</summary>
 public sealed record ProviderProgress(string Provider)
 {
-    /// <summary>Failed deliveries since the last success; each may have had several attempts.</summary>
+    /// <summary>The number of failed deliveries since the last success. Each delivery can include several attempts.</summary>
     public int Failures { get; init; }
 
-    /// <summary>When the last one failed.</summary>
+    /// <summary>When the most recent delivery failed.</summary>
     public DateTimeOffset? FailedAt { get; init; }
 
-    /// <summary>When the provider took it.</summary>
+    /// <summary>When the provider accepted the delivery.</summary>
     public DateTimeOffset? DeliveredAt { get; init; }
 
-    /// <summary>The row with the evidence of the last delivery.</summary>
+    /// <summary>The ID of the evidence row for the most recent delivery.</summary>
     public string RecordId { get; init; } = "";
 
-    /// <summary>Answers of the last failure.</summary>
+    /// <summary>The HTTP status codes of the most recent failure.</summary>
     public ImmutableArray<int> StatusCodes { get; init; } = [];
 
-    /// <summary>What was decided about the next retry; null for nothing yet.</summary>
+    /// <summary>The user's decision about the next retry; null if there is none yet.</summary>
     public string? ReviewState { get; init; }
 
-    /// <summary>After which failure a retry was accepted last; null for none.</summary>
+    /// <summary>The failure count at which a retry was last accepted; null if none was accepted.</summary>
     public int? Accepted { get; init; }
 
-    /// <summary>Which acknowledgement accepted it; null for none, and for those of the first release.</summary>
+    /// <summary>The acknowledgement that accepted the retry; null if there is none, and for acknowledgements from the first release.</summary>
     public Acceptance? AcceptedBy { get; init; }
 
-    /// <summary>After which failure a retry began last; null for none.</summary>
+    /// <summary>The failure count at which a retry last started; null if none has started.</summary>
     public int? Retried { get; init; }
 
-    /// <summary>When that was.</summary>
+    /// <summary>When the most recent retry started.</summary>
     public DateTimeOffset? RetriedAt { get; init; }
 
-    /// <summary>Whether the provider has not got it.</summary>
+    /// <summary>Whether delivery to this provider is currently failing.</summary>
     public bool IsFailing => Failures > 0;
 
     /// <summary>Whether the next retry was accepted.</summary>
     public bool IsAccepted => IsFailing && Accepted == Failures;
 
-    /// <summary>Whether the retry after the last failure has begun: its end may be unknown, and it does not begin again.</summary>
+    /// <summary>Whether the retry for the latest failure has started. It is never started again, even if its outcome is unknown.</summary>
     public bool RetryBegan => IsFailing && Retried == Failures;
 
-    /// <summary>Whether a retry that began has no end and will have none.</summary>
+    /// <summary>Returns true if a retry started so long ago that it will never record a result.</summary>
     public bool IsLost(DateTimeOffset now) => RetryBegan && RetriedAt + LongestRetry <= now;
 
-    // Far beyond the bound of a delivery.
+    // Much longer than the delivery timeout.
     private static readonly TimeSpan LongestRetry = TimeSpan.FromMinutes(5);
 }

@@ -1,7 +1,7 @@
 namespace Cavra.Actors.Assurance;
 
-/// <summary>Evidence that notifications were seen: every route that was told, with its newest acknowledgement.</summary>
-/// <param name="OutstandingCount">Routes that nobody acknowledged or resolved.</param>
+/// <summary>Evidence that notifications were seen: every notified route with its newest acknowledgement.</summary>
+/// <param name="OutstandingCount">The number of routes that are neither acknowledged nor resolved.</param>
 public sealed record AuditPackage(
     string SchemaVersion,
     string Product,
@@ -20,11 +20,13 @@ public sealed record AuditPackage(
     ImmutableArray<AuditRoute> Routes,
     ImmutableArray<string> Controls);
 
-/// <summary>What the package was narrowed to; empty for no narrowing.</summary>
+/// <summary>The filters applied to an audit package. An empty string means no filter.</summary>
 public sealed record AuditPackageFilters(string ScheduleId, string Provider, string Owner);
 
-/// <summary>A route and what was said of it.</summary>
-/// <param name="AcknowledgementState">outstanding when nobody said anything since it was told.</param>
+/// <summary>A notification route and its acknowledgement.</summary>
+/// <param name="AcknowledgementState">
+/// The state of the acknowledgement, or <c>outstanding</c> if the route was not acknowledged after it was notified.
+/// </param>
 public sealed record AuditRoute(
     string RouteId,
     string ScheduleId,
@@ -41,7 +43,7 @@ public sealed record AuditRoute(
     string ExternalRef,
     string AcknowledgementId);
 
-/// <summary>Where an audit package goes.</summary>
+/// <summary>The providers to which an audit package is delivered.</summary>
 public sealed record AuditDeliveryPlan(
     string SchemaVersion,
     string Product,

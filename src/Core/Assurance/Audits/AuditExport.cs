@@ -2,7 +2,7 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>Gathers what an audit package is made of.</summary>
+/// <summary>Loads notification plans and acknowledgements and builds an audit package from them.</summary>
 internal static class AuditExport
 {
     public static async Task<AuditPackage> Package(

@@ -1,11 +1,11 @@
 namespace Cavra.Actors.Assurance;
 
-/// <summary>What an audit package holds and where it goes. Pure.</summary>
+/// <summary>Builds audit packages and their delivery plans. All methods are pure.</summary>
 public static class AuditRules
 {
-    /// <summary>Makes the package.</summary>
-    /// <param name="plans">Of each schedule the newest plan that told somebody.</param>
-    /// <param name="said">Acknowledgements, newest first.</param>
+    /// <summary>Builds an audit package from the notified routes that match the filter.</summary>
+    /// <param name="plans">For each schedule, the newest plan that notified at least one provider.</param>
+    /// <param name="said">The acknowledgements, newest first.</param>
     public static AuditPackage Package(
         string auditId,
         string generatedBy,
@@ -39,7 +39,6 @@ public static class AuditRules
             ["newest-acknowledgement-of-each-route", "notes-stay-in-the-acknowledgement", "holds-no-connector-secrets"]);
     }
 
-    /// <summary>Plans where the package goes.</summary>
     public static AuditDeliveryPlan Plan(
         string deliveryId,
         AuditPackage package,

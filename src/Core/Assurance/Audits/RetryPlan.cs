@@ -2,8 +2,10 @@ using Cavra.Actors.Operations;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>What is to become of every delivery that somebody did not take.</summary>
-/// <param name="AlertLevel">critical when something is to be tried again, warning when something waits, else healthy.</param>
+/// <summary>The retry decision for every failed delivery.</summary>
+/// <param name="AlertLevel">
+/// <c>critical</c> if a delivery is due for a retry, <c>warning</c> if one is waiting, otherwise <c>healthy</c>.
+/// </param>
 public sealed record RetryPlan(
     string SchemaVersion,
     string Product,
@@ -21,10 +23,10 @@ public sealed record RetryPlan(
     ImmutableArray<RetryDecision> RetryDecisions,
     ImmutableArray<string> Controls);
 
-/// <summary>The decision about one delivery and provider.</summary>
-/// <param name="Action">retry, wait or suppress.</param>
-/// <param name="RetryCount">Failures so far.</param>
-/// <param name="LatestDeliveryId">The row with the evidence of the last failure.</param>
+/// <summary>The retry decision for one delivery and provider.</summary>
+/// <param name="Action"><c>retry</c>, <c>wait</c> or <c>suppress</c>.</param>
+/// <param name="RetryCount">The number of failures so far.</param>
+/// <param name="LatestDeliveryId">The ID of the evidence row for the most recent failure.</param>
 public sealed record RetryDecision(
     string DeliveryId,
     string AuditId,
@@ -39,13 +41,13 @@ public sealed record RetryDecision(
     DateTimeOffset NextRetryAt,
     ImmutableArray<int> FailedStatusCodes);
 
-/// <summary>Decides about retries (<c>POST .../retry-plan</c>). Pure.</summary>
+/// <summary>Decides which failed audit deliveries to retry (<c>POST .../retry-plan</c>). All methods are pure.</summary>
 public static class RetryRules
 {
-    // A wait longer than that is none; it also keeps the power within its type.
+    // A longer delay would be pointless. The cap also keeps the exponential backoff from overflowing.
     private const int LongestDelayMinutes = 30 * 24 * 60;
 
-    /// <summary>Decides about every provider that has not got its delivery.</summary>
+    /// <summary>Builds a plan with a decision for each provider whose delivery is failing.</summary>
     public static RetryPlan Plan(
         string planId,
         string generatedBy,
@@ -86,7 +88,7 @@ public static class RetryRules
         );
     }
 
-    /// <summary>The wait after the n-th failure, in minutes.</summary>
+    /// <summary>Returns the backoff delay in minutes after the given number of failures.</summary>
     public static int DelayAfter(int failures, RetryPolicy policy) =>
         (int)RetryDelay.Calculate(Math.Min(failures, 100), policy.RetryDelayMinutes, LongestDelayMinutes, policy.BackoffMultiplier);
 

@@ -1,7 +1,7 @@
 namespace Cavra.Actors.Assurance;
 
-/// <summary>A schedule as the API shows it.</summary>
-/// <param name="Status">needs_attention, due_soon or healthy, now.</param>
+/// <summary>A drill schedule as returned by the API.</summary>
+/// <param name="Status">The current status: <c>needs_attention</c>, <c>due_soon</c> or <c>healthy</c>.</param>
 public sealed record DrillScheduleView(
     string SchemaVersion,
     string Product,
@@ -17,10 +17,10 @@ public sealed record DrillScheduleView(
     ImmutableArray<TimeWindow> OwnerCalendar,
     string Status);
 
-/// <summary>Whom a notification goes to, and whom not.</summary>
-/// <param name="Status">The schedule's, at that moment.</param>
-/// <param name="AlertLevel">critical, warning or healthy.</param>
-/// <param name="SelectedProviders">Those with a route that delivers; they have to acknowledge.</param>
+/// <summary>Specifies which providers receive a drill notification and which are suppressed.</summary>
+/// <param name="Status">The schedule's status when the plan was generated.</param>
+/// <param name="AlertLevel"><c>critical</c>, <c>warning</c> or <c>healthy</c>.</param>
+/// <param name="SelectedProviders">The providers that are notified. Each must acknowledge the notification.</param>
 public sealed record NotificationPlan(
     string SchemaVersion,
     string Product,
@@ -44,8 +44,8 @@ public sealed record NotificationPlan(
     DateTimeOffset? NextDrillAt,
     ImmutableArray<string> Controls);
 
-/// <summary>What was decided about one provider.</summary>
-/// <param name="Action">deliver or suppress.</param>
+/// <summary>The routing decision for one provider.</summary>
+/// <param name="Action"><c>deliver</c> or <c>suppress</c>.</param>
 /// <param name="Reason"><c>drill_due</c>, <c>forced</c>, <c>healthy_schedule</c>, <c>maintenance_window</c> or <c>owner_calendar</c>.</param>
 public sealed record DrillRoute(
     string RouteId,

@@ -1,29 +1,33 @@
 namespace Cavra.Actors.Assurance;
 
-/// <summary>When a drill is due and who is told of it. Pure.</summary>
+/// <summary>Determines when a drill is due and which providers to notify. All methods are pure.</summary>
 public static class DrillRules
 {
-    /// <summary>Cadences.</summary>
     public static readonly ImmutableArray<string> Cadences = ["daily", "weekly", "monthly", "quarterly"];
 
-    /// <summary>The schedule that every tenant has, stored or not.</summary>
+    /// <summary>The ID of the schedule that every tenant has, even if none is stored.</summary>
     public const string DefaultSchedule = "rollback-drill";
 
-    /// <summary>How long before a drill its schedule is <c>due_soon</c>.</summary>
+    /// <summary>How long before a drill its schedule becomes <c>due_soon</c>.</summary>
     public static readonly TimeSpan Soon = TimeSpan.FromHours(24);
 
-    /// <summary>From a schedule's storing until it may notify by itself: the author of an overdue one may want to notify by hand.</summary>
+    /// <summary>
+    /// The delay between saving a schedule and its first automatic notification. It gives the author of an overdue schedule time to notify
+    /// manually.
+    /// </summary>
     public static readonly TimeSpan Grace = TimeSpan.FromHours(1);
 
     private const int AcknowledgementMinutes = 60;
     private static readonly TimeSpan Shortest = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Longest = TimeSpan.FromDays(1);
 
-    /// <summary>The schedule of a tenant that has stored none: nobody has planned a drill, which needs attention.</summary>
+    /// <summary>
+    /// Creates the schedule for a tenant that has not stored one. It has no drill date, so its status is <c>needs_attention</c>.
+    /// </summary>
     public static DrillSchedule Unplanned(string scheduleId) =>
         new() { ScheduleId = scheduleId, Title = "Rollback drill", Owner = "release-governance", Environment = "production", Cadence = "quarterly" };
 
-    /// <summary>When the next drill is due; null when nothing says so.</summary>
+    /// <summary>Returns when the next drill is due, or null if the schedule has neither a next nor a last drill date.</summary>
     public static DateTimeOffset? NextDrill(DrillSchedule schedule) =>
         schedule.NextDrillAt
         ?? (
@@ -38,7 +42,10 @@ public static class DrillRules
                 }
         );
 
-    /// <summary>Past due or without a date <c>needs_attention</c>, within 24 hours <c>due_soon</c>, else <c>healthy</c>.</summary>
+    /// <summary>
+    /// Returns <c>needs_attention</c> if the drill is overdue or has no date, <c>due_soon</c> if it is due within 24 hours, and
+    /// <c>healthy</c> otherwise.
+    /// </summary>
     public static string Status(DrillSchedule schedule, DateTimeOffset now) => NextDrill(schedule) switch
     {
         { } next when next > now + Soon => "healthy",
@@ -47,10 +54,10 @@ public static class DrillRules
     };
 
     /// <summary>
-    /// How long until the schedule looks again whether to notify by itself: when the drill comes near, when it is due, and daily while it is overdue;
-    /// a day at most.
+    /// Returns the delay until the schedule next checks whether to notify automatically. Checks happen when the drill becomes due soon,
+    /// when it is due, and daily while it is overdue. The delay is at most one day.
     /// </summary>
-    /// <param name="notified">Whether its routes were notified just now.</param>
+    /// <param name="notified">Whether the schedule's routes were just notified.</param>
     public static TimeSpan NextLook(DrillSchedule schedule, bool notified, DateTimeOffset now)
     {
         var wait = Status(schedule, now) switch
@@ -62,7 +69,7 @@ public static class DrillRules
         return wait < Shortest ? Shortest : wait > Longest ? Longest : wait;
     }
 
-    /// <summary>The schedule with its status.</summary>
+    /// <summary>Converts a schedule to its API form, including its current status.</summary>
     public static DrillScheduleView View(DrillSchedule schedule, DateTimeOffset now) =>
         new(
             "cavra.go-backend-pilot.rollback-drill-schedule.v1",
@@ -80,8 +87,8 @@ public static class DrillRules
             Status(schedule, now)
         );
 
-    /// <summary>Decides about every route.</summary>
-    /// <param name="configured">Providers that there are.</param>
+    /// <summary>Builds a notification plan that delivers or suppresses each eligible route.</summary>
+    /// <param name="configured">The providers that are configured.</param>
     public static NotificationPlan Plan(DrillSchedule schedule, NotifyDrill command, ImmutableArray<string> configured, DateTimeOffset now)
     {
         var status = Status(schedule, now);

@@ -2,10 +2,10 @@ using System.Text.Json.Serialization;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>An accepted handoff: operating checks that run on a schedule (<c>POST /api/v1/handoffs</c>).</summary>
-/// <param name="AcceptedBy">The operator in whose name checks run.</param>
-/// <param name="AcceptedByOwner">For a service account, the person that owns it.</param>
-/// <param name="EndedAt">When it was withdrawn; null while it is in force.</param>
+/// <summary>An accepted handoff: a set of operating checks that run on a schedule (<c>POST /api/v1/handoffs</c>).</summary>
+/// <param name="AcceptedBy">The operator on whose behalf the checks run.</param>
+/// <param name="AcceptedByOwner">If a service account accepted the handoff, the account's owner.</param>
+/// <param name="EndedAt">When the handoff was withdrawn; null while it is active.</param>
 public sealed record HandoffState(
     string HandoffId,
     string TenantId,
@@ -18,38 +18,40 @@ public sealed record HandoffState(
     DateTimeOffset? EndedAt,
     ImmutableArray<HandoffCheck> Checks)
 {
-    /// <summary>What else the request said; empty for handoffs of the first release.</summary>
+    /// <summary>The request's remaining fields; empty for handoffs from the first release.</summary>
     public HandoffTerms Terms { get; init; } = new();
 }
 
-/// <summary>One recurring check.</summary>
+/// <summary>A recurring check.</summary>
 /// <param name="Name">The worker target.</param>
-/// <param name="Status">planned (not known yet), ready or blocked.</param>
-/// <param name="LastSessionId">The session of its last run, which holds its evidence; null in dry runs.</param>
-/// <param name="Detail">Why it is not ready.</param>
-/// <param name="Differences">Shadow runs: what a live run would have met that this one did not.</param>
+/// <param name="Status"><c>planned</c> (no result yet), <c>ready</c> or <c>blocked</c>.</param>
+/// <param name="LastSessionId">The ID of the check's last run, which holds its evidence; null in dry-run mode.</param>
+/// <param name="Detail">The reason the check is not ready.</param>
+/// <param name="Differences">For a shadow run, the ways in which a live run would have differed.</param>
 public sealed record HandoffCheck(
     string Name, string Status, string? Detail, long? LastSessionId, DateTimeOffset? LastRunAt, DateTimeOffset? NextRunAt,
     ImmutableArray<string> Differences)
 {
-    /// <summary>What the status rests on; null before the first run, and for runs of the first release.</summary>
+    /// <summary>The evidence for the status; null before the first run and for runs from the first release.</summary>
     public CheckEvidence? Evidence { get; init; }
 
-    /// <summary>Whether a session of it began whose end is not known yet.</summary>
+    /// <summary>Whether a run of the check has started and has no result yet.</summary>
     [JsonIgnore]
     public bool IsRunning => this is { Status: "planned", LastSessionId: not null };
 }
 
-/// <summary>What was looked at for a check.</summary>
-/// <param name="RunbookId">The check's own runbook.</param>
-/// <param name="RunbookVersion">The version that was planned; null when there is no such runbook.</param>
-/// <param name="RunbookDigest">Digest of that version.</param>
-/// <param name="PolicyRevision">The policy that judged it.</param>
-/// <param name="WorkerId">A worker that offers what the check needs, or ran it; null when there is none.</param>
+/// <summary>The facts on which a check's status is based.</summary>
+/// <param name="RunbookId">The check's runbook.</param>
+/// <param name="RunbookVersion">The version that was planned; null if the runbook does not exist.</param>
+/// <param name="RunbookDigest">The digest of that version.</param>
+/// <param name="PolicyRevision">The revision of the policy that was evaluated.</param>
+/// <param name="WorkerId">A worker that ran the check or meets its requirements; null if there is none.</param>
 public sealed record CheckEvidence(string RunbookId, int? RunbookVersion, string? RunbookDigest, string? PolicyRevision, string? WorkerId);
 
-/// <summary>A handoff as the API shows it.</summary>
-/// <param name="HandoffStatus">ready when every check is, blocked when one is or the handoff itself, else planned.</param>
+/// <summary>A handoff as returned by the API.</summary>
+/// <param name="HandoffStatus">
+/// <c>ready</c> if all checks are ready, <c>blocked</c> if the handoff or any check is blocked, otherwise <c>planned</c>.
+/// </param>
 public sealed record HandoffView(
     string HandoffId,
     string HandoffStatus,
@@ -62,7 +64,6 @@ public sealed record HandoffView(
     DateTimeOffset? EndedAt,
     ImmutableArray<HandoffCheck> Checks)
 {
-#pragma warning disable CS1591 // As in HandoffTerms.
     public string? RequestedBy { get; init; }
     public string? WorkerOwner { get; init; }
     public string? SchedulerRef { get; init; }
@@ -71,20 +72,19 @@ public sealed record HandoffView(
     public ImmutableArray<string> RequiredChecks { get; init; } = [];
     public ImmutableArray<string> WorkerTargets { get; init; } = [];
     public ImmutableArray<string> Blockers { get; init; } = [];
-#pragma warning restore CS1591
 }
 
-/// <summary>Rules of handoffs. Pure.</summary>
+/// <summary>Derives the checks and the status of a handoff. All methods are pure.</summary>
 public static class HandoffRules
 {
-    /// <summary>Modes in which checks can run.</summary>
+    /// <summary>The modes in which checks can run.</summary>
     public static readonly ImmutableArray<string> Modes = ["dry_run", "shadow", "live"];
 
-    /// <summary>A handoff's status, from those of its checks.</summary>
+    /// <summary>Returns <c>blocked</c> if any check is blocked, <c>ready</c> if all are ready, and <c>planned</c> otherwise.</summary>
     public static string Status(ImmutableArray<HandoffCheck> checks) =>
         checks.Any(c => c.Status == "blocked") ? "blocked" : checks.All(c => c.Status == "ready") ? "ready" : "planned";
 
-    /// <summary>The checks of a handoff that begins: those that run, and those that were asked for and may not, with the reason.</summary>
+    /// <summary>Creates the checks for a new handoff. Requested checks that cannot run are marked as blocked, with the reason.</summary>
     public static ImmutableArray<HandoffCheck> Begin(AcceptHandoff handoff, DateTimeOffset now)
     {
         var terms = handoff.Terms ?? new();
@@ -99,21 +99,25 @@ public static class HandoffRules
         ];
     }
 
-    /// <summary>A check after its session ended well, or was judged in a dry run: ready when its own runbook and a worker for it exist.</summary>
+    /// <summary>
+    /// Sets a check's status after a successful session or a dry run. The check is ready if its runbook exists and a worker can run it.
+    /// </summary>
     public static HandoffCheck Judge(HandoffCheck check) => check.Evidence switch
     {
-        // Begun by the first release, which did not note what it looked at: the next run says it.
+        // The first release did not record evidence. Leave the status unchanged until the next run.
         null => check,
         { RunbookVersion: null, RunbookId: var runbook } => check with { Status = "blocked", Detail = $"Runbook {runbook} was not found." },
         { WorkerId: null } => check with { Status = "blocked", Detail = check.Detail ?? "No worker meets the check's requirements." },
         _ => check with { Status = "ready", Detail = null },
     };
 
-    /// <summary>The runbook of a check: <c>rb-check-</c> and the target's name with dashes.</summary>
+    /// <summary>
+    /// Returns a check's runbook ID: <c>rb-check-</c> followed by the lowercase target name, with hyphens in place of other characters.
+    /// </summary>
     public static string RunbookFor(string target) =>
         "rb-check-" + string.Concat(target.ToLowerInvariant().Select(c => char.IsAsciiLetterOrDigit(c) ? c : '-'));
 
-    /// <summary>The profile that a deployment's label stands for; the strict one when it says nothing that is known.</summary>
+    /// <summary>Maps a deployment's environment label to a profile. Unknown labels map to the standard production profile.</summary>
     public static Sessions.EnvironmentProfile ProfileFor(string environment) => PublicFields.Word(environment) switch
     {
         "dev" or "development" or "test" or "local" or "dev_flex" => Sessions.EnvironmentProfile.DevFlex,
@@ -122,7 +126,7 @@ public static class HandoffRules
         _ => Sessions.EnvironmentProfile.ProdStandard,
     };
 
-    /// <summary>The handoff with its status.</summary>
+    /// <summary>Converts a handoff to its API form, including its overall status.</summary>
     public static HandoffView View(HandoffState state) =>
         new(
             state.HandoffId,

@@ -3,12 +3,12 @@ using System.Text.Json.Nodes;
 namespace Cavra.Actors.Assurance;
 
 /// <summary>
-/// The public-safe SaaS contract: pairs of request and response that say what a private service would do. Nothing is carried out and nothing is kept.
-/// The API and the command line answer with the same documents.
+/// Builds the documents of the public SaaS contract: request/response pairs that describe what a private service would do. Nothing is
+/// executed or stored. The API and the CLI return the same documents.
 /// </summary>
 public static class SaasContract
 {
-    /// <summary>The contract's operations.</summary>
+    /// <summary>The names of the contract's operations.</summary>
     public const string Handoff = "saas_operating_automation_worker_handoff", Automation = "saas_operating_automation";
 
     /// <summary>The operating checks, in the contract's order.</summary>
@@ -23,7 +23,7 @@ public static class SaasContract
         "closeout_retry",
     ];
 
-    /// <summary>What <c>GET /saas/control-plane/contract</c> answers.</summary>
+    /// <summary>Builds the response for <c>GET /saas/control-plane/contract</c>.</summary>
     public static JsonObject Description() =>
         new()
         {
@@ -50,9 +50,9 @@ public static class SaasContract
             ),
         };
 
-    /// <summary>The pair for a worker handoff.</summary>
-    /// <param name="correlationId">From <see cref="CorrelationId"/>.</param>
-    /// <exception cref="ContractViolationException">Something in it looks like a secret.</exception>
+    /// <summary>Builds the request/response pair for a worker handoff.</summary>
+    /// <param name="correlationId">An ID from <see cref="CorrelationId"/>.</param>
+    /// <exception cref="ContractViolationException">A field name or value looks like a secret.</exception>
     public static JsonObject WorkerHandoff(SaasHandoff handoff, string correlationId) =>
         Pair(
             Handoff,
@@ -89,9 +89,9 @@ public static class SaasContract
             "To start running the checks on their schedule, accept the handoff with POST /api/v1/handoffs."
         );
 
-    /// <summary>The pair for operating automation.</summary>
-    /// <param name="correlationId">From <see cref="CorrelationId"/>.</param>
-    /// <exception cref="ContractViolationException">Something in it looks like a secret.</exception>
+    /// <summary>Builds the request/response pair for operating automation.</summary>
+    /// <param name="correlationId">An ID from <see cref="CorrelationId"/>.</param>
+    /// <exception cref="ContractViolationException">A field name or value looks like a secret.</exception>
     public static JsonObject OperatingAutomation(SaasAutomation automation, string correlationId)
     {
         var summary = new JsonObject { ["tenant_id"] = automation.TenantId };
@@ -123,8 +123,8 @@ public static class SaasContract
         );
     }
 
-    /// <summary>The id that request and response share: <c>saas-</c> and 12 hex digits.</summary>
-    /// <param name="random">At least 6 bytes of chance.</param>
+    /// <summary>Creates the ID shared by a request and its response: <c>saas-</c> followed by 12 hex digits.</summary>
+    /// <param name="random">At least 6 random bytes.</param>
     public static string CorrelationId(ReadOnlySpan<byte> random) => "saas-" + Convert.ToHexStringLower(random[..6]);
 
     private static JsonObject Pair(

@@ -1,11 +1,11 @@
 namespace Cavra.Actors.Assurance;
 
-/// <summary>A worker handoff, read from <see cref="SaasRequest.Handoff"/> and checked.</summary>
-/// <param name="WorkerMode">dry_run, shadow, live or unknown.</param>
-/// <param name="RequiredChecks">Those that were asked for: the targets when only they are named, all when nothing is.</param>
-/// <param name="WorkerTargets">The same the other way round.</param>
-/// <param name="Blockers">What was named, and operating automations whose status is blocked.</param>
-/// <param name="HandoffStatus">planned, ready, blocked, requires_private_service or unknown.</param>
+/// <summary>A validated worker handoff request, read from the fields that <see cref="SaasRequest.Handoff"/> returns.</summary>
+/// <param name="WorkerMode"><c>dry_run</c>, <c>shadow</c>, <c>live</c> or <c>unknown</c>.</param>
+/// <param name="RequiredChecks">The requested checks. Defaults to the worker targets, or to all checks if neither is specified.</param>
+/// <param name="WorkerTargets">The worker targets. Defaults to the required checks.</param>
+/// <param name="Blockers">The blockers listed in the request, plus any operating automations whose status is blocked.</param>
+/// <param name="HandoffStatus"><c>planned</c>, <c>ready</c>, <c>blocked</c>, <c>requires_private_service</c> or <c>unknown</c>.</param>
 public sealed record SaasHandoff(
     string TenantId,
     string RequestedBy,
@@ -24,15 +24,15 @@ public sealed record SaasHandoff(
     private const string ChecksText = "The checks that must run (default: the checks in worker_targets, or all seven checks if "
         + "worker_targets is empty)";
 
-    /// <summary>What a worker may do.</summary>
+    /// <summary>The valid values of <c>worker_mode</c>.</summary>
     public static readonly ImmutableArray<string> Modes = ["dry_run", "shadow", "live", "unknown"];
 
-    /// <summary>Where a handoff may stand.</summary>
+    /// <summary>The valid values of <c>handoff_status</c>.</summary>
     public static readonly ImmutableArray<string> Statuses = ["planned", "ready", "blocked", "requires_private_service", "unknown"];
 
-    /// <summary>Reads the fields.</summary>
-    /// <param name="tenant">The tenant when none is named; null when one must be.</param>
-    /// <exception cref="ContractViolationException">One of them is wrong.</exception>
+    /// <summary>Reads and validates a handoff request.</summary>
+    /// <param name="tenant">The default tenant, or null if the request must specify one.</param>
+    /// <exception cref="ContractViolationException">A field is invalid.</exception>
     public static SaasHandoff Read(PublicFields fields, string? tenant = null)
     {
         var asked = fields.Has(Checks) ? Checks : fields.Has(Targets) ? Targets : null;
@@ -57,11 +57,11 @@ public sealed record SaasHandoff(
         );
     }
 
-    /// <summary>Whether it may not run live: by its status, or because something stands against it.</summary>
+    /// <summary>Whether a blocked status or any blocker prevents the handoff from running live.</summary>
     public bool IsBlocked => HandoffStatus == "blocked" || !Blockers.IsEmpty;
 }
 
-/// <summary>An operating automation request, read from <see cref="SaasRequest.Automation"/> and checked.</summary>
+/// <summary>A validated operating automation request, read from the fields that <see cref="SaasRequest.Automation"/> returns.</summary>
 /// <param name="Statuses">The eight <c>*_status</c> fields by name, in the contract's order.</param>
 public sealed record SaasAutomation(
     string TenantId,
@@ -72,7 +72,7 @@ public sealed record SaasAutomation(
     ImmutableArray<KeyValuePair<string, string>> Statuses,
     ImmutableArray<string> Blockers)
 {
-    /// <summary>The fields that say how far each automation is.</summary>
+    /// <summary>The names of the fields that report each automation's readiness.</summary>
     public static readonly ImmutableArray<string> StatusFields =
     [
         "automation_status",
@@ -88,19 +88,19 @@ public sealed record SaasAutomation(
     internal const string BlockersText = "Issues that block the request";
     private const string StatusText = "The readiness status";
 
-    /// <summary>What they may say.</summary>
+    /// <summary>The valid values of the status fields.</summary>
     public static readonly ImmutableArray<string> StatusWords = ["ready", "scheduled", "enabled", "automated", "blocked", "unknown"];
 
-    /// <summary>The status fields that say that automation as a whole, or one of the checks, is blocked.</summary>
-    /// <exception cref="ContractViolationException">One says something else than it may.</exception>
+    /// <summary>Returns the status fields that mark the overall automation, or one of the given checks, as blocked.</summary>
+    /// <exception cref="ContractViolationException">A status field has an invalid value.</exception>
     public static IEnumerable<string> Blocked(PublicFields fields, ImmutableArray<string> checks) =>
         StatusFields
             .Where(field => fields.Exactly(field, StatusText, "unknown", StatusWords.AsSpan()) == "blocked")
             .Where(field => field == "automation_status"
                 || checks.Any(check => check.StartsWith(field[..^"_status".Length], StringComparison.Ordinal)));
 
-    /// <summary>Reads the fields.</summary>
-    /// <exception cref="ContractViolationException">One of them is wrong.</exception>
+    /// <summary>Reads and validates an operating automation request.</summary>
+    /// <exception cref="ContractViolationException">A field is invalid.</exception>
     public static SaasAutomation Read(PublicFields fields) => new(
         fields.Label("tenant_id", "The tenant ID"),
         fields.Label("requested_by", "The requester (default: community)", "community"),

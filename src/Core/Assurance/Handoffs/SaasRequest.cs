@@ -4,8 +4,8 @@ using Cavra.Actors.Runbooks.Schema;
 namespace Cavra.Actors.Assurance;
 
 /// <summary>
-/// Reads a request of the SaaS contract in each form in which people have it: its fields side by side; the contract's document with them in
-/// <c>payload</c>; or a pair that the contract answered, whose request counts before its response.
+/// Parses a SaaS contract request in any of three forms: a flat object, a contract document with the fields in <c>payload</c>, or a
+/// request/response pair that the contract returned. In a pair, request fields take precedence over response fields.
 /// </summary>
 public static class SaasRequest
 {
@@ -13,8 +13,8 @@ public static class SaasRequest
 
     private static readonly ImmutableArray<string> Schemas = ["cavra.saas_control_plane.request.v1", "cavra.saas_control_plane.response.v1"];
 
-    /// <summary>The fields of a body in any of these forms.</summary>
-    /// <param name="fields">What reads the fields that stand side by side.</param>
+    /// <summary>Builds the schema of a request body that can use any of the supported forms.</summary>
+    /// <param name="fields">The callback that reads the fields of the flat form.</param>
     public static MapShape Shape(Action<PublicFields> fields) => new("",
     [
         .. PublicFields.Shape(fields).Fields,
@@ -25,18 +25,20 @@ public static class SaasRequest
         new(Response, new TableShape("The response object from a previously generated contract document", new AnyShape(""), int.MaxValue)),
     ]);
 
-    /// <summary>What the contract writes around the fields, and what asks for nothing.</summary>
+    /// <summary>Informational fields that the contract adds around the request fields. They are accepted and ignored.</summary>
     private static readonly ImmutableArray<string> Frame =
     [
         "correlation_id", "private_implementation_required", "private_validation_required", "status", "message", "private_modules_required",
         "next_step", "handoff_boundary", "automation_boundary", "boundary",
     ];
 
-    /// <summary>References that the contract's own handoff has unless it names others.</summary>
+    /// <summary>The references that get a default value when a handoff in a contract document does not specify them.</summary>
     private static readonly ImmutableArray<string> References = ["scheduler", "evidence-sink", "retry-policy"];
 
-    /// <summary>The fields of a handoff.</summary>
-    /// <exception cref="ContractViolationException">A field stands in two places with two values, or it is a request of another kind.</exception>
+    /// <summary>Flattens a handoff request into its fields.</summary>
+    /// <exception cref="ContractViolationException">
+    /// A field appears twice with different values, or the body is a different kind of request.
+    /// </exception>
     public static PublicFields Handoff(JsonElement body)
     {
         var found = Collect(body);
@@ -46,8 +48,10 @@ public static class SaasRequest
         return Fields(found);
     }
 
-    /// <summary>The fields of operating automation.</summary>
-    /// <exception cref="ContractViolationException">The same.</exception>
+    /// <summary>Flattens an operating automation request into its fields.</summary>
+    /// <exception cref="ContractViolationException">
+    /// A field appears twice with different values, or the body is a different kind of request.
+    /// </exception>
     public static PublicFields Automation(JsonElement body) => Fields(Collect(body));
 
     private static Dictionary<string, Found> Collect(JsonElement body)

@@ -1,8 +1,8 @@
 namespace Cavra.Actors.Assurance;
 
-/// <summary>Who is told of the worker's health, and who knows already.</summary>
-/// <param name="SelectedProviders">Those who are told; they have to acknowledge.</param>
-/// <param name="SuppressedProviders">Those who were told of the same state within the window.</param>
+/// <summary>Specifies which providers receive an alert about the retry worker's health and which are suppressed.</summary>
+/// <param name="SelectedProviders">The providers that are notified. Each must acknowledge the alert.</param>
+/// <param name="SuppressedProviders">The providers that were already notified of the same state within the suppression window.</param>
 public sealed record HealthAlertPlan(
     string SchemaVersion,
     string Product,
@@ -22,18 +22,20 @@ public sealed record HealthAlertPlan(
     ImmutableArray<string> AcknowledgementRequiredProviders,
     ImmutableArray<string> Controls);
 
-/// <summary>Health in numbers.</summary>
+/// <summary>Summary counts of the retry worker's health.</summary>
 public sealed record HealthSummary(int RunCount, int RetryableCount, int MissedRunCount, int FailedJobCount, int AlertCount);
 
-/// <summary>A provider that took an alert.</summary>
+/// <summary>A provider that has already received an alert.</summary>
 public sealed record ToldProvider(string Provider, DateTimeOffset LastDeliveryAt);
 
-/// <summary>Decides who is told of the worker's health (<c>POST .../worker-health-alerts/deliver</c>). Pure.</summary>
+/// <summary>
+/// Selects the providers to alert about the retry worker's health (<c>POST .../worker-health-alerts/deliver</c>). All methods are pure.
+/// </summary>
 public static class HealthAlertRules
 {
-    /// <summary>Plans an alert.</summary>
-    /// <param name="eligible">Configured providers that were asked for.</param>
-    /// <param name="told">Who took an alert about this health state, and when last.</param>
+    /// <summary>Builds an alert plan that suppresses recently notified providers.</summary>
+    /// <param name="eligible">The requested providers that are configured.</param>
+    /// <param name="told">The providers that already received an alert about this health state, with the time of the last delivery.</param>
     public static HealthAlertPlan Plan(
         WorkerHealth health,
         DeliverHealthAlert command,

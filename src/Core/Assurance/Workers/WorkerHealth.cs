@@ -1,10 +1,10 @@
 namespace Cavra.Actors.Assurance;
 
-/// <summary>How the retry worker is.</summary>
-/// <param name="HealthId">The same as long as the state is.</param>
-/// <param name="AlertLevel">The worst of its alerts; healthy without any.</param>
-/// <param name="FailedDeliveries">Newest failures that nothing has made good, at most 10.</param>
-/// <param name="Latest">Newest runs, at most 10.</param>
+/// <summary>The health of the audit retry worker.</summary>
+/// <param name="HealthId">An ID that stays the same until the health state changes.</param>
+/// <param name="AlertLevel">The highest severity among the alerts; <c>healthy</c> if there are none.</param>
+/// <param name="FailedDeliveries">Up to 10 of the most recent unresolved failures.</param>
+/// <param name="Latest">Up to 10 of the most recent runs.</param>
 public sealed record WorkerHealth(
     string SchemaVersion,
     string Product,
@@ -33,42 +33,37 @@ public sealed record WorkerHealth(
     ImmutableArray<string> Recommendations,
     ImmutableArray<JsonElement> Latest);
 
-/// <summary>Something that is wrong.</summary>
-/// <param name="Severity">critical or warning.</param>
+/// <summary>A health problem of the retry worker.</summary>
+/// <param name="Severity"><c>critical</c> or <c>warning</c>.</param>
 public sealed record HealthAlert(string Severity, string Category, string Message);
 
-/// <summary>What health is judged by: the newest run and plan, and deliveries that fail now.</summary>
+/// <summary>The data used to evaluate the retry worker's health: the newest run and plan, and the currently failing deliveries.</summary>
 public sealed record WorkerFacts
 {
-    /// <summary>How many runs there were.</summary>
     public int RunCount { get; init; }
 
-    /// <summary>How many retry plans there were.</summary>
     public int RetryPlanCount { get; init; }
 
-    /// <summary>The newest run; null for none.</summary>
     public WorkerRun? LatestRun { get; init; }
 
-    /// <summary>The newest plan; null for none.</summary>
     public RetryPlan? LatestPlan { get; init; }
 
-    /// <summary>Deliveries that somebody has not got.</summary>
+    /// <summary>The deliveries that at least one provider has not received.</summary>
     public ImmutableArray<AuditDeliveryState> Failing { get; init; } = [];
 
-    /// <summary>Rows of their newest failures.</summary>
+    /// <summary>The evidence rows of the most recent failures.</summary>
     public ImmutableArray<JsonElement> FailureRows { get; init; } = [];
 
-    /// <summary>Rows of the newest runs.</summary>
+    /// <summary>The evidence rows of the most recent runs.</summary>
     public ImmutableArray<JsonElement> RunRows { get; init; } = [];
 }
 
-/// <summary>Judges the retry worker's health. Pure.</summary>
+/// <summary>Evaluates the retry worker's health. All methods are pure.</summary>
 public static class WorkerHealthRules
 {
     private const int MostRows = 10;
     private static readonly string[] FailedStatuses = ["failed", "error", "timeout", "cancelled"];
 
-    /// <summary>Judges.</summary>
     public static WorkerHealth Judge(WorkerFacts facts, HealthThresholds thresholds, DateTimeOffset now)
     {
         var missedAfter = 2 * thresholds.ExpectedIntervalMinutes;
@@ -78,7 +73,7 @@ public static class WorkerHealthRules
         var failed = run is not null && FailedStatuses.Contains(run.Status, StringComparer.OrdinalIgnoreCase);
         var disabled = run is { Schedule.Enabled: false };
         var failing = facts.Failing.Where(d => d.IsFailing).ToArray();
-        // A plan is as old as it is: what has arrived since is not to be tried again.
+        // The plan may be stale, so exclude deliveries that have succeeded since it was created.
         var retryable = plan?.RetryDecisions.Count(d =>
             d.Action == "retry" && failing.Any(f => f.DeliveryId == d.DeliveryId && f.Find(d.Provider) is { IsFailing: true })
         )
@@ -122,7 +117,10 @@ public static class WorkerHealthRules
         );
     }
 
-    /// <summary>Whether a moment is missing, further back than some minutes, or in the future: a clock that is wrong proves nothing.</summary>
+    /// <summary>
+    /// Returns true if the time is missing, older than the given number of minutes, or in the future. A future time indicates a wrong clock
+    /// and cannot be trusted.
+    /// </summary>
     private static bool IsOld(DateTimeOffset? at, int minutes, DateTimeOffset now) =>
         at is not { } moment || moment > now || now - moment > TimeSpan.FromMinutes(minutes);
 
@@ -137,7 +135,8 @@ public static class WorkerHealthRules
         : "warning";
 
     /// <summary>
-    /// Two moments have the same id when the same is wrong for the same reason: no time goes into it, and of what goes well nothing.
+    /// Computes an ID that stays the same while the same problems have the same causes. Timestamps and healthy components do not affect the
+    /// ID.
     /// </summary>
     private static string Identify(ImmutableArray<HealthAlert> alerts, WorkerRun? run, RetryPlan? plan, AuditDeliveryState[] failing) =>
         AssuranceNames.Fingerprint(

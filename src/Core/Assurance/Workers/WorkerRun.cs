@@ -3,9 +3,9 @@ using System.Text.Json.Serialization;
 
 namespace Cavra.Actors.Assurance;
 
-/// <summary>One run of the retry worker.</summary>
-/// <param name="Status">completed, skipped (the schedule is disabled) or failed.</param>
-/// <param name="SelectedRetries">What it tried again, or in a dry run would have.</param>
+/// <summary>One run of the audit retry worker.</summary>
+/// <param name="Status"><c>completed</c>, <c>skipped</c> (the schedule is disabled) or <c>failed</c>.</param>
+/// <param name="SelectedRetries">The deliveries that were retried, or that would have been retried in a dry run.</param>
 public sealed record WorkerRun(
     string SchemaVersion,
     string Product,
@@ -21,14 +21,14 @@ public sealed record WorkerRun(
     ImmutableArray<FollowUpAction> FollowUpActions,
     ImmutableArray<string> Controls);
 
-/// <summary>The window that a run stands for.</summary>
+/// <summary>The schedule window that a run of the retry worker belongs to.</summary>
 public sealed record RunSchedule(int IntervalMinutes, DateTimeOffset WindowStart, DateTimeOffset WindowEnd, bool Enabled, string Cadence)
 {
-    /// <summary>The last run that failed, or after which the schedule was switched on or off; null for none.</summary>
+    /// <summary>The ID of the last run that failed or after which the schedule was enabled or disabled; null if there is none.</summary>
     public string? RenewedAfter { get; init; }
 }
 
-/// <summary>A run in numbers.</summary>
+/// <summary>Summary counts for a run of the retry worker.</summary>
 public sealed record RunSummary(
     int RetryPlanCount,
     int RetryableCount,
@@ -39,29 +39,29 @@ public sealed record RunSummary(
     int FollowUpActionCount
 );
 
-/// <summary>What a person may have to do about a decision.</summary>
-/// <param name="ApprovalState">not_required (dry run), accepted or pending.</param>
+/// <summary>An action that a user may need to take on a retry decision.</summary>
+/// <param name="ApprovalState"><c>not_required</c> (dry run), <c>accepted</c> or <c>pending</c>.</param>
 public sealed record FollowUpAction(string Action, string Provider, string AuditId, string DeliveryId, string Reason, string ApprovalState)
 {
-    /// <summary>The acknowledgement that allowed the retry; null where none was needed or given.</summary>
+    /// <summary>The acknowledgement that allowed the retry; null if none was required or given.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? AcknowledgementId { get; init; }
 
-    /// <summary>Who was signed in and gave it.</summary>
+    /// <summary>The signed-in user who accepted the retry.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? AcknowledgedBy { get; init; }
 }
 
-/// <summary>What a run of the retry worker selects, and which runs are the same. Pure.</summary>
+/// <summary>Selects the deliveries for a run of the retry worker and computes the ID that deduplicates runs. All methods are pure.</summary>
 public static class WorkerRules
 {
-    /// <summary>Longest interval: the windows of a day begin at midnight UTC.</summary>
+    /// <summary>The maximum interval is one day because windows restart at midnight UTC.</summary>
     public const int MostMinutes = 24 * 60;
 
-    /// <summary>Decides what a run does.</summary>
-    /// <param name="deliveries">Those that fail, and those that were retried since the window began.</param>
-    /// <param name="plan">Decisions about them.</param>
-    /// <param name="last">The newest run; null for none.</param>
+    /// <summary>Builds a run by selecting the deliveries to retry.</summary>
+    /// <param name="deliveries">The failing deliveries and those retried since the window started.</param>
+    /// <param name="plan">The retry decisions for those deliveries.</param>
+    /// <param name="last">The most recent run, or null if there is none.</param>
     public static WorkerRun Decide(
         RunAuditWorker command,
         RetryPlan plan,
@@ -70,7 +70,8 @@ public static class WorkerRules
         WorkerRun? last = null
     )
     {
-        // Switched off and on again is not the run from before, or the schedule would stay off; nor does a failed run stand for the next.
+        // Force a new run ID after a failure or after the schedule is toggled. Otherwise the earlier run would be replayed, and a
+        // re-enabled schedule would stay disabled.
         var renews = last is not null && (last.Status == "failed" || last.Schedule.Enabled != command.Enabled);
         var renewedAfter = renews ? last!.RunId : last?.Schedule.RenewedAfter;
         var start = WindowStart(command.IntervalMinutes, now);
@@ -97,7 +98,7 @@ public static class WorkerRules
 
         ImmutableArray<FollowUpAction> actions = [.. plan.RetryDecisions.Select(Action)];
         var pending = command.DryRun ? 0 : retryable.Count(d => !Accepted(d));
-        // Accepted decisions stand for a live run also after it has carried them out, or its repeat would be another run.
+        // For a live run, include accepted retries even after they were performed, so that a repeated request produces the same run ID.
         var decisions = !command.Enabled ? [] : command.DryRun
             ? selected.Select(d => $"{d.DeliveryId}/{d.Provider}/{d.RetryCount}")
             : from delivery in deliveries
@@ -135,18 +136,20 @@ public static class WorkerRules
         );
     }
 
-    /// <summary>Start of the window that a moment lies in.</summary>
+    /// <summary>Returns the start of the schedule window that contains the given time.</summary>
     public static DateTimeOffset WindowStart(int intervalMinutes, DateTimeOffset now)
     {
         var midnight = new DateTimeOffset(now.UtcDateTime.Date, TimeSpan.Zero);
         return midnight.AddMinutes((int)(now - midnight).TotalMinutes / intervalMinutes * intervalMinutes);
     }
 
-    /// <summary>An entry of <c>retry_results</c> for a decision that led to no delivery.</summary>
-    /// <param name="reason">dry_run, approval_pending, audit_package_not_found or connector_config_not_configured.</param>
+    /// <summary>Creates a <c>retry_results</c> entry for a decision that did not result in a delivery.</summary>
+    /// <param name="reason">
+    /// <c>dry_run</c>, <c>approval_pending</c>, <c>audit_package_not_found</c> or <c>connector_config_not_configured</c>.
+    /// </param>
     public static JsonObject Skipped(RetryDecision decision, string reason) => Result(decision, null, null, null, null, reason);
 
-    /// <summary>An entry of <c>retry_results</c>.</summary>
+    /// <summary>Creates a <c>retry_results</c> entry.</summary>
     public static JsonObject Result(
         RetryDecision? decision,
         JsonNode? plan,

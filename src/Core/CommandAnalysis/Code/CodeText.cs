@@ -1,34 +1,34 @@
 namespace Cavra.Actors.CommandAnalysis.Code;
 
-/// <summary>What reads a text as code, as far as it decides how a value is quoted in it.</summary>
+/// <summary>The language in which a text is interpreted, which determines how values are quoted in it.</summary>
 internal enum CodeLanguage
 {
-    /// <summary>No quoting rule holds everywhere in it.</summary>
+    /// <summary>A language with no quoting rule that is safe everywhere.</summary>
     Other,
 
     /// <summary>A POSIX shell.</summary>
     Shell,
 
-    /// <summary>SQL without backslashes in strings (PostgreSQL, SQLite).</summary>
+    /// <summary>SQL without backslash escapes in strings (PostgreSQL, SQLite).</summary>
     Sql,
 
-    /// <summary>SQL with backslashes in strings (MySQL, ClickHouse).</summary>
+    /// <summary>SQL with backslash escapes in strings (MySQL, ClickHouse).</summary>
     BackslashSql,
 
-    /// <summary>A program of jq; its strings are JSON's.</summary>
+    /// <summary>A jq program, which uses JSON string syntax.</summary>
     Jq,
 
-    /// <summary>A program of sed.</summary>
+    /// <summary>A sed script.</summary>
     Sed,
 }
 
-/// <summary>A text in a command's arguments that the program reads as code.</summary>
+/// <summary>A command argument that the program interprets as code.</summary>
 internal sealed record CodeText(ShellWord Text, CodeLanguage Language);
 
-/// <summary>What an interpreter makes of its arguments.</summary>
-/// <param name="Code">Texts that it reads as code.</param>
-/// <param name="Operands">Words that it reads as options when they start with a dash.</param>
-/// <param name="ReadsInput">No argument gives the program, so that it is read from the standard input.</param>
-/// <param name="File">The file that holds the program, where an operand names it.</param>
+/// <summary>An interpreter's arguments, classified by how it uses them.</summary>
+/// <param name="Code">The arguments that are interpreted as code.</param>
+/// <param name="Operands">The arguments that are parsed as options if they start with a dash.</param>
+/// <param name="ReadsInput">Whether the program is read from standard input because no argument supplies it.</param>
+/// <param name="File">The script file, if an operand names one.</param>
 internal sealed record InterpreterArguments(IReadOnlyList<CodeText> Code, IReadOnlyList<ShellWord> Operands, bool ReadsInput = false,
     ShellWord? File = null);

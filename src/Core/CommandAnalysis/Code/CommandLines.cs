@@ -1,18 +1,21 @@
 namespace Cavra.Actors.CommandAnalysis.Code;
 
-/// <summary>Programs that make one shell text of their words, each by rules of its own.</summary>
+/// <summary>Parses the arguments of programs that join them into a shell command, each in a program-specific way.</summary>
 internal static class CommandLines
 {
-    /// <summary>All words behind the destination are one text for the other machine's shell; without any, that shell reads the input.</summary>
+    /// <summary>
+    /// Parses ssh arguments. Everything after the destination is joined into one command for the remote shell. Without a command, the
+    /// remote shell reads standard input.
+    /// </summary>
     public static InterpreterArguments OfSsh(IReadOnlyList<ShellWord> arguments)
     {
         var text = RemoteCommand.OfSsh(arguments, out _);
-        // What stands where the destination does would be an option with a dash in front, and options of ssh start programs here.
+        // A destination that starts with a dash would be parsed as an option, and some ssh options start local programs.
         var destination = arguments.Where((a, i) => i == 0 || arguments[i - 1].Text is not ['-', _]).Take(1);
         return new InterpreterArguments(text is { } code ? [new CodeText(code, CodeLanguage.Shell)] : [], [.. destination], ReadsInput: text is null);
     }
 
-    /// <summary><c>flock FILE -c text</c>; any other word behind the file is a program.</summary>
+    /// <summary>Parses <c>flock FILE -c text</c>. Any other word after the file names a program rather than shell code.</summary>
     public static InterpreterArguments OfFlock(IReadOnlyList<ShellWord> arguments)
     {
         var file = 0;
@@ -22,7 +25,7 @@ internal static class CommandLines
         return new InterpreterArguments(isText ? [new CodeText(arguments[file + 2], CodeLanguage.Shell)] : [], []);
     }
 
-    /// <summary>watch joins its words for a shell, unless <c>-x</c> says to start them as they are.</summary>
+    /// <summary>Parses watch arguments, which are joined into a shell command unless <c>-x</c> executes them directly.</summary>
     public static InterpreterArguments OfWatch(IReadOnlyList<ShellWord> arguments)
     {
         var start = Wrapper.Find("watch")!.InnerIndex(arguments, out _);
@@ -32,7 +35,9 @@ internal static class CommandLines
         return new InterpreterArguments(joins ? [new CodeText(ShellWord.Join(arguments.Skip(start)), CodeLanguage.Shell)] : [], []);
     }
 
-    /// <summary>GNU parallel joins the words up to <c>:::</c> for a shell and quotes those behind it.</summary>
+    /// <summary>
+    /// Parses GNU parallel arguments. The words before <c>:::</c> are joined into a shell command, and the words after it are quoted.
+    /// </summary>
     public static InterpreterArguments OfParallel(IReadOnlyList<ShellWord> arguments)
     {
         var start = Wrapper.Find("parallel")!.InnerIndex(arguments, out _);

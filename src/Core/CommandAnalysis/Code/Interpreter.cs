@@ -1,40 +1,41 @@
 namespace Cavra.Actors.CommandAnalysis.Code;
 
-/// <summary>Which operands of an interpreter are code.</summary>
+/// <summary>Specifies which of an interpreter's operands are code.</summary>
 internal enum CodeOperands
 {
     None,
 
-    /// <summary>The first one, unless an option gives the program.</summary>
+    /// <summary>The first operand, unless an option supplies the program.</summary>
     First,
 
-    /// <summary>All but the first one.</summary>
+    /// <summary>All operands except the first.</summary>
     Rest,
 
     All,
 
-    /// <summary>All of them, joined by blanks into one text.</summary>
+    /// <summary>All operands, joined with spaces into one text.</summary>
     Joined,
 }
 
-/// <summary>A row of the table of programs that read code from an argument: where the code stands, and how a value gets in safely.</summary>
-/// <param name="Language">What the code is.</param>
-/// <param name="Advice">The safe way; <c>{0}</c> stands for the template, <c>{1}</c> for the program.</param>
-/// <param name="Code">Letters whose value is code.</param>
-/// <param name="CodeOptions">Long names whose value is code.</param>
-/// <param name="Files">Letters whose value is a file with the program.</param>
-/// <param name="Values">Letters with any other value.</param>
-/// <param name="Attached">Letters whose value can only stand in the same word (<c>sed -i.bak</c>).</param>
-/// <param name="ValueOptions">Long names with any other value.</param>
-/// <param name="PairOptions">Long names with two values (<c>jq --arg name value</c>).</param>
-/// <param name="Operands">Operands that are code.</param>
-/// <param name="CodeAfter">A word after which the next operand is code (<c>redis-cli eval</c>).</param>
-/// <param name="CodeIsFlag">The letters of <paramref name="Code"/> take no value but make the first operand code (<c>sh -c -e text</c>).</param>
-/// <param name="EndsAtCode">Everything behind the code is data (Python).</param>
-/// <param name="EndsAtOperand">Everything behind the first operand is data or another program's.</param>
-/// <param name="PlusIsCode">A word that starts with a plus is code (<c>vim +cmd</c>).</param>
-/// <param name="ReadsInput">Without code and file it reads its program from the standard input.</param>
-/// <param name="Custom">Reads the arguments where options and operands do not describe them.</param>
+/// <summary>Describes a program that reads code from its arguments: which arguments are code, and how to pass a value safely.</summary>
+/// <param name="Advice">A hint on passing a value safely. <c>{0}</c> is the template and <c>{1}</c> is the program.</param>
+/// <param name="Code">Short options whose value is code.</param>
+/// <param name="CodeOptions">Long options whose value is code.</param>
+/// <param name="Files">Short options whose value is a script file.</param>
+/// <param name="Values">Short options that take any other value.</param>
+/// <param name="Attached">Short options whose value must be in the same word (<c>sed -i.bak</c>).</param>
+/// <param name="ValueOptions">Long options that take any other value.</param>
+/// <param name="PairOptions">Long options that take two values (<c>jq --arg name value</c>).</param>
+/// <param name="Operands">The operands that are code.</param>
+/// <param name="CodeAfter">A keyword after which the next operand is code (<c>redis-cli eval</c>).</param>
+/// <param name="CodeIsFlag">
+/// Whether the <paramref name="Code"/> options take no value and instead make the first operand code (<c>sh -c -e text</c>).
+/// </param>
+/// <param name="EndsAtCode">Whether everything after the code is data, as in Python.</param>
+/// <param name="EndsAtOperand">Whether everything after the first operand is data or belongs to another program.</param>
+/// <param name="PlusIsCode">Whether a word that starts with a plus sign is code (<c>vim +cmd</c>).</param>
+/// <param name="ReadsInput">Whether the program is read from standard input when no code or file is given.</param>
+/// <param name="Custom">A parser for arguments that the other settings cannot describe.</param>
 internal sealed record Interpreter(
     CodeLanguage Language, string Advice, string Code = "", string[]? CodeOptions = null, string Files = "", string Values = "", string Attached = "",
     string[]? ValueOptions = null, string[]? PairOptions = null, CodeOperands Operands = CodeOperands.None, string CodeAfter = "",
@@ -48,16 +49,15 @@ internal sealed record Interpreter(
 
     public string[] PairOptions { get; } = PairOptions ?? [];
 
-    /// <summary>Takes the arguments apart.</summary>
     public InterpreterArguments Read(IReadOnlyList<ShellWord> arguments) => Custom?.Invoke(arguments)
         ?? new InterpreterReader(this, arguments).Read();
 
-    /// <summary>Whether the program would read a word as an option that brings code along.</summary>
+    /// <summary>Returns whether the program would parse a word as an option that supplies code or a script file.</summary>
     public bool TakesAsCode(string word) =>
         word.Length > 1 && ((word[0] == '-' && Option(word) is { Kind: OptionKind.Code or OptionKind.File } or { IsFlag: true })
             || (word[0] == '+' && PlusIsCode));
 
-    /// <summary>What an option is and where in the word its value starts; -1 when that is the next word.</summary>
+    /// <summary>Determines an option's kind and the index in the word at which its value starts, or -1 if the value is the next word.</summary>
     internal OptionWord Option(string text)
     {
         var equals = text.IndexOf('=', StringComparison.Ordinal);
@@ -93,7 +93,7 @@ internal sealed record Interpreter(
         return new OptionWord(OptionKind.None, 0, flag);
     }
 
-    /// <summary>Long names may be abbreviated, as getopt_long takes them.</summary>
+    /// <summary>Accepts abbreviated long options, as <c>getopt_long</c> does.</summary>
     private static bool Names(string[] options, string name) =>
         options.Contains(name)
             || (name.Length > 3 && name.StartsWith("--", StringComparison.Ordinal)
@@ -109,5 +109,5 @@ internal enum OptionKind
     Pair,
 }
 
-/// <summary>One option as a program reads it.</summary>
+/// <summary>A parsed interpreter option: its kind and the position of its value.</summary>
 internal readonly record struct OptionWord(OptionKind Kind, int ValueAt, bool IsFlag = false);

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.CommandAnalysis.Code;
 
-/// <summary>Reads one argument list by one row of the table.</summary>
+/// <summary>Parses one argument list according to an interpreter's syntax.</summary>
 internal sealed class InterpreterReader(Interpreter row, IReadOnlyList<ShellWord> arguments)
 {
     private readonly List<CodeText> _code = [];

@@ -4,8 +4,8 @@ using static Cavra.Actors.CommandAnalysis.Code.CodeLanguage;
 namespace Cavra.Actors.CommandAnalysis.Code;
 
 /// <summary>
-/// The one table of programs that read code from an argument. Checks of runbooks, the filling of inputs and the analysis of commands read it; a
-/// program is added here and nowhere else. Names may end in a version (<c>python3.11</c>).
+/// Lists the programs that read code from an argument. Runbook validation, input substitution and command analysis all use this table, so
+/// add new programs only here. A name may end in a version, such as <c>python3.11</c>.
 /// </summary>
 internal static class Interpreters
 {
@@ -54,7 +54,7 @@ internal static class Interpreters
 
     private static readonly FrozenDictionary<string, Interpreter> Table = new (string Names, Interpreter Row)[]
     {
-        // Shells, and programs that hand a text to one.
+        // Shells, and programs that pass a string to a shell.
         ("sh bash dash ash ksh mksh zsh rbash yash", Posix),
         ("csh tcsh fish nu", OtherShell),
         ("pwsh", new(Other, Positional, CodeOptions: ["-Command", "-command", "-c", "-CommandWithArgs", "-EncodedCommand"], Values: "f",
@@ -128,7 +128,7 @@ internal static class Interpreters
             EndsAtOperand: true)),
         ("rabbitmqctl", new(Other, Positional, CodeAfter: "eval")),
 
-        // Programs with a language or a command line of their own in an option.
+        // Programs that accept an embedded language or a command line in an option.
         ("gdb", new(Other, Positional, CodeOptions: ["-ex", "-iex", "--ex", "--eval-command", "--init-eval-command"],
             ValueOptions: ["-x", "-p", "--pid"])),
         ("lldb", new(Other, Positional, Code: "oOkK", CodeOptions: ["--one-line", "--one-line-before-file"], Values: "pnfs")),
@@ -156,13 +156,13 @@ internal static class Interpreters
         ("salt", new(Other, "", Operands: CodeOperands.Rest, Values: "tbG")),
     }.SelectMany(entry => entry.Names.Split(' ').Select(name => KeyValuePair.Create(name, entry.Row))).ToFrozenDictionary(StringComparer.Ordinal);
 
-    /// <summary>Every row, for tests.</summary>
+    /// <summary>All interpreters by program name, exposed for tests.</summary>
     public static IEnumerable<KeyValuePair<string, Interpreter>> All => Table;
 
-    /// <summary>The row of a program by its name without folders, or null.</summary>
+    /// <summary>Returns the syntax for a program name without its directory, or null if the program is not an interpreter.</summary>
     public static Interpreter? Find(string program) =>
         Table.GetValueOrDefault(program) ?? Table.GetValueOrDefault(program.TrimEnd('0', '1', '2', '3', '4', '5', '6', '7', '8', '9', '.', '-'));
 
-    /// <summary>Whether it is a shell that takes its text behind <c>-c</c>.</summary>
+    /// <summary>Returns whether the program is a shell that takes a script after <c>-c</c>.</summary>
     public static bool IsShell(string program) => Find(program) is { } row && (row == Posix || row == OtherShell);
 }

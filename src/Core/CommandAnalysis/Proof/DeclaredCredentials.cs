@@ -2,12 +2,12 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.CommandAnalysis.Proof;
 
-/// <summary>How the credentials that a step declares appear to its command.</summary>
-/// <param name="Files">Their paths. A step on inventory hosts has none.</param>
-/// <param name="Variables">The environment variables that hold them.</param>
+/// <summary>The credentials that a step declares, as its command sees them.</summary>
+/// <param name="Files">The credential file paths. Empty for a step on inventory hosts.</param>
+/// <param name="Variables">The environment variables that hold credentials.</param>
 internal sealed record DeclaredCredentials(ImmutableArray<string> Files, ImmutableArray<string> Variables)
 {
-    /// <summary>The folder in which the sandbox shows each credential as a file.</summary>
+    /// <summary>The directory in which the sandbox exposes each credential as a file.</summary>
     public const string SandboxFolder = "/run/cavra/credentials";
 
     private const string KubeconfigOption = "--kubeconfig";

@@ -2,21 +2,23 @@ using Cavra.Actors.CommandAnalysis.Reading;
 
 namespace Cavra.Actors.CommandAnalysis.Proof;
 
-/// <summary>The calls of one program or subcommand that are proven to only read.</summary>
-/// <param name="Syntax">Its options and operands.</param>
+/// <summary>Describes the invocations of one program or subcommand that are proven read-only.</summary>
+/// <param name="Syntax">The allowed options and operands.</param>
 /// <param name="UsesGetopt">
-/// Whether the program parses options like getopt and <paramref name="Syntax"/> is exact about which ones take a value. Only then can a value be
-/// any text, and only then does <c>--</c> end the options.
+/// Whether the program parses options like getopt and <paramref name="Syntax"/> states exactly which options take a value. Only then can a
+/// value be arbitrary text, and only then does <c>--</c> end the options.
 /// </param>
 internal sealed record ProgramRule(ReadingCommand Syntax, bool UsesGetopt)
 {
-    /// <summary>Rules for the words after a subcommand. <see cref="Syntax"/> then lists the options in front of it.</summary>
+    /// <summary>
+    /// The rules for the arguments after each subcommand. <see cref="Syntax"/> then lists the options allowed before the subcommand.
+    /// </summary>
     public IReadOnlyDictionary<string, ProgramRule> Subcommands { get; init; } = ImmutableDictionary<string, ProgramRule>.Empty;
 
     /// <summary>Whether the program sends its standard input to a server.</summary>
     public bool SendsInput { get; init; }
 
-    /// <summary>Whether its operands are another command.</summary>
+    /// <summary>Whether the program's operands form another command.</summary>
     public bool IsWrapper { get; init; }
 
     /// <summary>Creates a rule for a getopt-style program. The parameters are those of <see cref="ReadingCommand"/>.</summary>
@@ -29,7 +31,7 @@ internal sealed record ProgramRule(ReadingCommand Syntax, bool UsesGetopt)
 
     public static bool MayBeOption(ShellWord word) => word.Dynamic ? word.Text is "" or ['-', ..] : word.Text is ['-', _, ..];
 
-    /// <summary>Returns this rule with subcommands. Each entry lists names separated by blanks.</summary>
+    /// <summary>Returns a copy of this rule with subcommands. Each entry lists space-separated subcommand names.</summary>
     public ProgramRule With(params (string Names, ProgramRule Rule)[] subcommands) => StopAtOperand() with
     {
         Subcommands = subcommands.SelectMany(s => s.Names.Split(' ').Select(name => KeyValuePair.Create(name, s.Rule)))
@@ -39,7 +41,7 @@ internal sealed record ProgramRule(ReadingCommand Syntax, bool UsesGetopt)
     /// <summary>Returns this rule for a program that takes no options after its first operand.</summary>
     public ProgramRule StopAtOperand() => this with { Syntax = Syntax with { EndsAtOperand = true } };
 
-    /// <summary>Whether the call only reads. For a wrapper, <paramref name="inner"/> holds the wrapped command.</summary>
+    /// <summary>Returns whether the invocation is read-only. For a wrapper, <paramref name="inner"/> receives the wrapped command.</summary>
     public bool Accepts(IReadOnlyList<ShellWord> arguments, bool hasInput, out IReadOnlyList<ShellWord> inner)
     {
         inner = [];
@@ -58,6 +60,6 @@ internal sealed record ProgramRule(ReadingCommand Syntax, bool UsesGetopt)
         && (Syntax.Operands is null || !read.Operands.Exists(o => o.Splits))
         && (!IsWrapper || read.Operands is [] or [{ Splits: false }, ..])
         && (UsesGetopt || (!read.HasEndMarker && !read.SeparateValues.Exists(MayBeOption)
-            // Such a parser may read -Lo as the options -L and -o.
+            // A non-getopt parser may read `-Lo` as the options `-L` and `-o`.
             && read.AttachedValues.TrueForAll(value => value.Text.All(char.IsAsciiDigit))));
 }

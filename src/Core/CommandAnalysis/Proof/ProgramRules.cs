@@ -5,8 +5,8 @@ using Cavra.Actors.CommandAnalysis.Reading;
 namespace Cavra.Actors.CommandAnalysis.Proof;
 
 /// <summary>
-/// The programs that a read-only step may start. A call must fit both its rule here and its row in <see cref="ReadingCommands"/>, which defines
-/// the wider scope of <c>reads: true</c> in the allow-list.
+/// Lists the programs that a read-only step may start. An invocation must match both its rule here and its entry in
+/// <see cref="ReadingCommands"/>, which defines the wider scope of <c>reads: true</c> in the allow list.
 /// </summary>
 internal static class ProgramRules
 {
@@ -20,7 +20,7 @@ internal static class ProgramRules
         + "lsblk lscpu lsmem lsmod lsusb lslocks lsns lsipc ipcs findmnt vmstat iostat mpstat netstat systemd-detect-virt pg_isready host"
     ).Split(' ').ToFrozenSet(StringComparer.Ordinal);
 
-    /// <summary>The rules of all other programs.</summary>
+    /// <summary>The rules for programs that are read-only with some arguments but not all, by program name.</summary>
     public static readonly FrozenDictionary<string, ProgramRule> All = FileRules.All
         .Concat(MachineRules.All).Concat(NetworkRules.All).Concat(ServiceRules.All)
         .SelectMany(row => row.Names.Split(' ').Select(name => KeyValuePair.Create(name, row.Rule)))
@@ -30,7 +30,10 @@ internal static class ProgramRules
 
     public static bool TakesAnyArguments(string program) => WithAnyArguments.Contains(program);
 
-    /// <summary>Whether the call only reads. For a wrapper, <paramref name="inner"/> holds the wrapped command, which the caller must check.</summary>
+    /// <summary>
+    /// Returns whether the invocation is read-only. For a wrapper, <paramref name="inner"/> receives the wrapped command, which the caller
+    /// must check.
+    /// </summary>
     public static bool Accepts(string program, IReadOnlyList<ShellWord> arguments, bool hasInput, out IReadOnlyList<ShellWord> inner)
     {
         inner = [];
@@ -39,7 +42,7 @@ internal static class ProgramRules
                 && rule.Accepts(arguments, hasInput, out inner));
     }
 
-    /// <summary>Creates rules that use each program's row in <see cref="ReadingCommands"/>, optionally with a further check.</summary>
+    /// <summary>Creates a rule for each program from its entry in <see cref="ReadingCommands"/>, with an optional extra check.</summary>
     public static IEnumerable<(string Names, ProgramRule Rule)> FromRows(string names, bool usesGetopt, Func<ReadingArguments, bool>? code = null) =>
         names.Split(' ').Select(name => (name, new ProgramRule(ReadingCommands.GetRow(name) with { Code = code }, usesGetopt)));
 

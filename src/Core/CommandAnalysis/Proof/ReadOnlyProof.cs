@@ -2,14 +2,14 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.CommandAnalysis.Proof;
 
-/// <summary>The result of a proof.</summary>
-/// <param name="Obstacle">Why the command is not proven to only read, as a clause for messages. Null if it is proven.</param>
-/// <param name="Programs">One entry for each call of a program that is proven to only read. Empty if the script itself is not understood.</param>
+/// <summary>The result of trying to prove a command read-only.</summary>
+/// <param name="Obstacle">The reason why the proof failed, as a clause for use in messages, or null if it succeeded.</param>
+/// <param name="Programs">One entry per program invocation that is proven read-only. Empty if the script itself is unsupported.</param>
 internal sealed record ProofResult(string? Obstacle, IReadOnlyList<string> Programs);
 
 /// <summary>
-/// Proves that a command only reads. Every shell construct, variable, program and option must be on an allow-list, for every value that a word can
-/// expand to. <see cref="CommandAnalyzer"/> answers a different question: which programs any script may start.
+/// Proves that a command is read-only. Every shell construct, variable, program and option must be on an allow list, for every value that a
+/// word can expand to. In contrast, <see cref="CommandAnalyzer"/> lists the programs that an arbitrary script may start.
 /// </summary>
 internal sealed class ReadOnlyProof
 {
@@ -99,7 +99,9 @@ internal sealed class ReadOnlyProof
         _programs.AddRange(proven ?? []);
     }
 
-    /// <summary>Checks one call and adds it to <paramref name="proven"/> if it only reads. A wrapper's inner command is checked too.</summary>
+    /// <summary>
+    /// Checks one invocation and adds it to <paramref name="proven"/> if it is read-only. Also checks a wrapper's inner command.
+    /// </summary>
     private void CheckCall(string? path, IReadOnlyList<ShellWord> arguments, bool hasInput, List<string> proven)
     {
         if (path is not { Length: > 0 } || !path.All(c => char.IsAsciiLetterOrDigit(c) || "_-+./:[".Contains(c, StringComparison.Ordinal)))

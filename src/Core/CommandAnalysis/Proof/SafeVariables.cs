@@ -2,15 +2,18 @@ using System.Collections.Frozen;
 
 namespace Cavra.Actors.CommandAnalysis.Proof;
 
-/// <summary>The variables that a read-only step may set. Any other variable could change what the shell or a program does.</summary>
+/// <summary>Defines the variables that a read-only step may set. Any other variable could change what the shell or a program does.</summary>
 internal static class SafeVariables
 {
-    /// <summary>Settings that select a format, a server or a login.</summary>
+    /// <summary>Variables that only select an output format, a server or a login.</summary>
     public static readonly FrozenSet<string> Settings = CreateSet(
         "TZ COLUMNS LINES NO_COLOR SYSTEMD_COLORS TIME_STYLE BLOCK_SIZE PGHOST PGPORT PGUSER PGDATABASE PGPASSWORD PGAPPNAME PGCONNECT_TIMEOUT "
         + "PGSSLMODE MYSQL_HOST MYSQL_TCP_PORT MYSQL_PWD REDISCLI_AUTH");
 
-    /// <summary>Names that consist of these words alone, such as <c>LOG_FILE</c>, mean nothing to a shell or to a program with a rule.</summary>
+    /// <summary>
+    /// Variable names made only of these words, such as <c>LOG_FILE</c>, have no special meaning to a shell or to any program that has a
+    /// read-only rule.
+    /// </summary>
     public static readonly FrozenSet<string> NeutralWords = CreateSet(
         "ACCOUNT ADDR ADDRESS AGE ALERT API APP BACKUP BASE BRANCH BUCKET BYTES CERT CLAIM CLUSTER CODE COUNT CPU CURRENT DATA DATABASE DATE DAYS DB "
         + "DEPLOY DEPLOYMENT DEVICE DIR DISK DOMAIN END ENDPOINT ERROR ERRORS EXPECTED FILE FILENAME FILES FOLDER FOUND FREE GROUP HOST HOSTS HOURS "
@@ -29,12 +32,12 @@ internal static class SafeVariables
     public static bool IsName(string text) =>
         text.Length > 0 && !char.IsAsciiDigit(text[0]) && text.All(c => char.IsAsciiLetterOrDigit(c) || c == '_');
 
-    /// <summary>Whether the script may give these values to a variable.</summary>
+    /// <summary>Returns whether a script may assign these values to the variable.</summary>
     public static bool Allows(string name, bool isExported, IEnumerable<ShellWord> values, DeclaredCredentials credentials) => name switch
     {
         "KUBECONFIG" => values.All(credentials.IsDeclaredFile),
         "GIT_PAGER" or "SYSTEMD_PAGER" => values.All(v => v is { Dynamic: false, Text: "" or "cat" }),
-        // In some multibyte encodings a backslash or a quote can be the second byte of a character.
+        // Restrict locales, because in some multibyte encodings a backslash or a quote can be the second byte of a character.
         _ when Locales.Contains(name) => values.All(v => !v.Dynamic && IsPlainLocale(v.Text)),
         _ => IsNeutral(name) || (!isExported && IsScriptLocal(name)),
     };
@@ -49,7 +52,10 @@ internal static class SafeVariables
             || (NeutralWords.Contains(words[0]) && words.Skip(1).All(w => NeutralWords.Contains(w) || NeutralSuffixes.Contains(w)));
     }
 
-    /// <summary>POSIX reserves names with lowercase letters for applications. Proxy settings may be exported already.</summary>
+    /// <summary>
+    /// Returns whether the name has lowercase letters, which POSIX reserves for applications. Proxy variables are excluded because they may
+    /// already be exported.
+    /// </summary>
     private static bool IsScriptLocal(string name) =>
         (name == "_" || name.Any(char.IsAsciiLetterLower)) && name is not ("histchars" or "auto_resume")
         && !name.EndsWith("_proxy", StringComparison.OrdinalIgnoreCase);

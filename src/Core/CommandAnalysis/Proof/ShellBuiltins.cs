@@ -13,7 +13,7 @@ internal static class ShellBuiltins
 
     public static bool ChangesShell(string name) => Stateful.Contains(name);
 
-    /// <summary>Whether a builtin only reads with these arguments. Returns null for a name that has no rule here.</summary>
+    /// <summary>Returns whether a builtin is read-only with these arguments, or null if the name has no rule here.</summary>
     public static bool? Accepts(string name, IReadOnlyList<ShellWord> arguments) => name switch
     {
         ":" or "cd" or "type" => true,
@@ -27,7 +27,9 @@ internal static class ShellBuiltins
         _ => null,
     };
 
-    /// <summary>Not <c>-a</c> or <c>-k</c>, which export variables, and no positional parameters.</summary>
+    /// <summary>
+    /// Allows only harmless <c>set</c> options. Rejects positional parameters, and <c>-a</c> and <c>-k</c>, which export variables.
+    /// </summary>
     private static bool AcceptsSet(IReadOnlyList<ShellWord> arguments)
     {
         for (var i = 0; i < arguments.Count; i++)
@@ -45,7 +47,7 @@ internal static class ShellBuiltins
         return true;
     }
 
-    /// <summary>In bash, <c>-v NAME</c> and the conversion <c>%n</c> assign variables.</summary>
+    /// <summary>Rejects <c>printf -v NAME</c> and the <c>%n</c> conversion, which assign variables in bash.</summary>
     private static bool AcceptsPrintf(IReadOnlyList<ShellWord> arguments)
     {
         var words = arguments is [{ Dynamic: false, Text: "--" }, ..] ? [.. arguments.Skip(1)] : arguments;
@@ -55,7 +57,7 @@ internal static class ShellBuiltins
             : !format.Text.Split('%').Skip(1).Any(rest => rest.TrimStart("#'-+ 0123456789.*hjlLtz".ToCharArray()).StartsWith('n'));
     }
 
-    /// <summary>In bash, <c>-v 'a[$(cmd)]'</c> evaluates the subscript.</summary>
+    /// <summary>Rejects <c>test -v 'a[$(cmd)]'</c>, because bash evaluates the subscript.</summary>
     private static bool AcceptsTest(IReadOnlyList<ShellWord> arguments) =>
         !arguments.Any(a => a.Splits) && !arguments.Zip(arguments.Skip(1)).Any(pair =>
             (pair.First.Dynamic ? "-v".StartsWith(pair.First.Text, StringComparison.Ordinal) : pair.First.Text == "-v")

@@ -1,6 +1,5 @@
 namespace Cavra.Actors.CommandAnalysis.Proof;
 
-/// <summary>The kinds of piece that a shell word consists of.</summary>
 internal enum PieceKind
 {
     /// <summary>Constant text.</summary>
@@ -9,24 +8,23 @@ internal enum PieceKind
     /// <summary>An unquoted <c>*</c>, <c>?</c> or <c>[</c> that starts file name expansion.</summary>
     Pattern,
 
-    /// <summary>The value of the variable that the piece's text names.</summary>
+    /// <summary>The value of the variable named by the piece's text.</summary>
     Variable,
 
     /// <summary>An integer, such as <c>$?</c> or the result of arithmetic.</summary>
     Number,
 
-    /// <summary>The content of the file that the piece's text names: <c>$(cat FILE)</c>.</summary>
+    /// <summary>The content of the file named by the piece's text, as in <c>$(cat FILE)</c>.</summary>
     FileContent,
 
     /// <summary>Any text that starts with the piece's text.</summary>
     Unknown,
 }
 
-/// <summary>One piece of a shell word.</summary>
-/// <param name="Kind">What the piece expands to.</param>
-/// <param name="Text">Its text, as <paramref name="Kind"/> defines it.</param>
-/// <param name="IsQuoted">Whether its value is protected from field splitting and file name expansion.</param>
-/// <param name="IsAssigned">For a variable: whether the script has assigned it on every path to this point.</param>
+/// <summary>A literal or an expansion within a shell word.</summary>
+/// <param name="Text">The literal text, variable name, file name or known prefix, depending on <paramref name="Kind"/>.</param>
+/// <param name="IsQuoted">Whether the value is protected from field splitting and file name expansion.</param>
+/// <param name="IsAssigned">For a variable, whether the script has assigned it on every path to this point.</param>
 internal readonly record struct WordPiece(PieceKind Kind, string Text = "", bool IsQuoted = true, bool IsAssigned = false);
 
 /// <summary>A shell word before expansion.</summary>
@@ -62,13 +60,13 @@ internal sealed class StrictCommand(IReadOnlyList<StrictWord> words)
     public InputSource Input { get; set; }
 }
 
-/// <summary>One value that a variable may get.</summary>
-/// <param name="Name">The variable.</param>
-/// <param name="Value">The word that is assigned.</param>
+/// <summary>One value that a script may assign to a variable.</summary>
 /// <param name="IsList">Whether the word expands to several values, as in a <c>for</c> loop.</param>
 internal sealed record StrictAssignment(string Name, StrictWord Value, bool IsList = false);
 
-/// <summary>What <see cref="StrictShellParser"/> found in a script, including its substitutions.</summary>
+/// <summary>
+/// The commands, assignments and redirections that <see cref="StrictShellParser"/> found in a script, including those in substitutions.
+/// </summary>
 internal sealed class StrictScript
 {
     public List<StrictCommand> Commands { get; } = [];
@@ -88,5 +86,7 @@ internal sealed class StrictScript
     public bool WritesFile { get; set; }
 }
 
-/// <summary>Stops the analysis at a construct outside the supported subset. It never leaves this folder.</summary>
+/// <summary>
+/// Thrown to stop the read-only analysis at an unsupported shell construct. The analysis always catches it, so callers never see it.
+/// </summary>
 internal sealed class UnsupportedShellException(string construct) : Exception(construct);

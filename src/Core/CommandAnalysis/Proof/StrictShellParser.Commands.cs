@@ -1,6 +1,6 @@
 namespace Cavra.Actors.CommandAnalysis.Proof;
 
-/// <summary>This part parses simple commands, assignments and redirections.</summary>
+/// <summary>Parses simple commands, assignments and redirections.</summary>
 internal sealed partial class StrictShellParser
 {
     private readonly Queue<(string Delimiter, bool StripsTabs, bool Expands)> _documents = [];
@@ -100,7 +100,8 @@ internal sealed partial class StrictShellParser
     }
 
     /// <summary>
-    /// Only descriptor 0 may be opened for input, and only 1 and 2 for output. Otherwise <c>/dev/stderr</c> could reopen a file for writing.
+    /// Parses a redirection. Only descriptor 0 may be opened for input, and only 1 and 2 for output. Otherwise <c>/dev/stderr</c> could
+    /// reopen a file for writing.
     /// </summary>
     private void ParseRedirect(ref InputSource input)
     {

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.CommandAnalysis.Proof;
 
-/// <summary>This part parses words, quoting and expansions.</summary>
+/// <summary>Parses words, quoting and expansions.</summary>
 internal sealed partial class StrictShellParser
 {
     private static readonly string[] ParameterOperators = [":-", ":+", ":?", "-", "+", "?", "%%", "%", "##", "#"];
@@ -26,7 +26,7 @@ internal sealed partial class StrictShellParser
 
         Require(_at > start, "unexpected shell syntax");
         Require(!IsAt("\\\n") || Peek(2) is ' ' or '\t', "a line continuation inside a word");
-        // Bash reads 12>x as a descriptor and {name}>x as an assignment to name.
+        // Bash parses `12>x` as a redirection of descriptor 12, and `{name}>x` as an assignment to `name`.
         Require(Current is not ('<' or '>') || (brace < 0 && !_text[start.._at].All(char.IsAsciiDigit)),
             "a redirection of an unsupported file descriptor");
         var braced = brace < 0 ? "" : _text[brace.._at];
@@ -152,7 +152,7 @@ internal sealed partial class StrictShellParser
         return new WordPiece(PieceKind.Literal, text);
     }
 
-    /// <summary>Parses <c>${name}</c>, <c>${#name}</c>, and defaults and trimming with a constant word.</summary>
+    /// <summary>Parses <c>${name}</c>, <c>${#name}</c>, and default-value or trimming operators with a constant word.</summary>
     private WordPiece ParseParameter(bool isQuoted)
     {
         var isLength = Current == '#';
@@ -225,7 +225,7 @@ internal sealed partial class StrictShellParser
         else if (ReadName() is { Length: > 0 } name)
         {
             _script.Numbers.Add(new StrictWord([CreateVariable(name, isQuoted: true)]));
-            // A neighboring expansion can complete a ++ or -- operator.
+            // Treat the variable as assigned, because an adjacent expansion could form a `++` or `--` operator.
             _script.Assignments.Add(new StrictAssignment(name, new StrictWord([new WordPiece(PieceKind.Number)])));
         }
         else

@@ -3,8 +3,8 @@ using System.Buffers;
 namespace Cavra.Actors.CommandAnalysis.Proof;
 
 /// <summary>
-/// Parses the subset of shell syntax that dash and bash interpret in the same way, plus a few bash constructs in bash scripts. It throws
-/// <see cref="UnsupportedShellException"/> for everything else. This part parses lists and compound commands.
+/// Parses the subset of shell syntax that dash and bash interpret identically, plus a few bash constructs in bash scripts. Throws
+/// <see cref="UnsupportedShellException"/> for anything else. This file handles command lists and compound commands.
 /// </summary>
 internal sealed partial class StrictShellParser
 {
@@ -89,7 +89,10 @@ internal sealed partial class StrictShellParser
         }
     }
 
-    /// <summary>A line with just Q makes <c>openssl s_client</c> quit, and is not sent.</summary>
+    /// <summary>
+    /// Returns whether a command writes nothing meaningful to a pipe. A line that contains only <c>Q</c> makes <c>openssl s_client</c> quit
+    /// and is not sent.
+    /// </summary>
     private static bool PrintsNoData(StrictCommand? command) =>
         command?.Words.Select(w => w.Literal).ToList() is ["echo" or "true" or ":"] or ["echo", "" or "-n" or "Q"];
 
@@ -253,7 +256,7 @@ internal sealed partial class StrictShellParser
             }
             else if (IsAt("\\\n"))
             {
-                // A continuation between two other characters joins them into one token.
+                // A line continuation between two characters joins them into one token.
                 Require(Peek(-1) is ' ' or '\t' || Peek(2) is ' ' or '\t' || (Peek(-1) is '|' or '&' or ';' && char.IsAsciiLetter(Peek(2))),
                     "a line continuation inside a word");
                 _at += 2;

@@ -1,12 +1,12 @@
 namespace Cavra.Actors.CommandAnalysis.Proof;
 
 /// <summary>
-/// Computes every form that the words of a script can expand to. A variable may hold any value that the script assigns to it anywhere, and any
-/// value at all where it is not assigned first. In a result that is not known, <see cref="ShellWord.Text"/> is the known prefix.
+/// Computes every form that the words of a script can expand to. A variable may hold any value that the script assigns to it anywhere, or
+/// an arbitrary value if it is read before being assigned. For a partly unknown result, <see cref="ShellWord.Text"/> is the known prefix.
 /// </summary>
 internal sealed class WordExpander(StrictScript script, DeclaredCredentials credentials)
 {
-    /// <summary>In <see cref="ShellWord.Uses"/>: the unknown part of the word is the value of a declared credential.</summary>
+    /// <summary>The <see cref="ShellWord.Uses"/> value that marks the unknown part of a word as a declared credential.</summary>
     public const string Credential = "credential";
 
     private const string Number = "number";
@@ -28,7 +28,7 @@ internal sealed class WordExpander(StrictScript script, DeclaredCredentials cred
     {
         if (_values.TryGetValue(name, out var known))
             return known;
-        // A variable that is computed from itself sees this entry.
+        // Store a placeholder first so that a self-referencing variable resolves to an unknown value.
         _values[name] = [Unknown];
         if (++_depth <= MaxDepth)
         {
@@ -50,7 +50,7 @@ internal sealed class WordExpander(StrictScript script, DeclaredCredentials cred
     public bool IsNumber(StrictWord word) =>
         ExpandValue(word).All(v => v.Dynamic ? v is { Uses: Number, Text: "" } : v.Text[(v.Text.StartsWith('-') ? 1 : 0)..].All(char.IsAsciiDigit));
 
-    /// <summary>Returns the possible argument lists. A file name pattern is tried as one, two and three files.</summary>
+    /// <summary>Returns the possible argument lists. A file name pattern is expanded as if it matched one, two and three files.</summary>
     public IEnumerable<IReadOnlyList<ShellWord>> ExpandArguments(IEnumerable<StrictWord> words)
     {
         foreach (var variant in Combine(words.Select(ExpandFields)) ?? [[[new Field(AnyWords)]]])
@@ -89,7 +89,7 @@ internal sealed class WordExpander(StrictScript script, DeclaredCredentials cred
     };
 
     private static ShellWord Append(ShellWord word, ShellWord part) =>
-        // Values that are computed from each other can grow exponentially.
+        // Limit the length, because values that are computed from each other can grow exponentially.
         !word.Dynamic && word.Text.Length + part.Text.Length > MaxLength ? word with { Dynamic = true }
         : !word.Dynamic ? part with { Text = word.Text + part.Text }
         : part is { Dynamic: false, Text: "" } ? word

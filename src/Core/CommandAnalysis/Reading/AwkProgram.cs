@@ -8,7 +8,7 @@ namespace Cavra.Actors.CommandAnalysis.Reading;
 /// </summary>
 internal static class AwkProgram
 {
-    /// <summary>Built-in functions that only compute.</summary>
+    /// <summary>Built-in awk functions that have no side effects.</summary>
     public static readonly FrozenSet<string> Functions = CreateSet(
         "length substr index split sub gsub gensub match sprintf tolower toupper int sqrt exp log sin cos atan2 rand srand asort asorti strftime "
         + "systime mktime strtonum fflush");
@@ -16,7 +16,7 @@ internal static class AwkProgram
     private static readonly FrozenSet<string> Keywords = CreateSet(
         "BEGIN END if else while for do in break continue next nextfile exit delete print printf return");
 
-    // getline and ARGV can open a network connection in gawk, and SYMTAB reaches ARGV.
+    // In gawk, `getline` and `ARGV` can open a network connection, and `SYMTAB` gives access to `ARGV`.
     private static readonly FrozenSet<string> Unsupported = CreateSet(
         "getline function func close switch case default BEGINFILE ENDFILE ARGV ARGC SYMTAB FUNCTAB and or xor compl lshift rshift patsplit "
         + "isarray typeof mkbool bindtextdomain dcgettext dcngettext extension");
@@ -37,7 +37,7 @@ internal static class AwkProgram
         return tokens.Exists(t => t.Kind == AwkTokenKind.Name && Unsupported.Contains(t.Text)) ? CodeEffect.Unproven : CodeEffect.Reads;
     }
 
-    /// <summary>Whether text that could not be tokenized has the characters of a command, a pipe or a redirection.</summary>
+    /// <summary>Returns whether text that could not be tokenized may contain a <c>system</c> call, a pipe or a redirection.</summary>
     private static bool MayChange(string rest, string program) =>
         rest.Contains("system", StringComparison.Ordinal)
         || rest.Replace("||", "", StringComparison.Ordinal).AsSpan().IndexOfAny('|', '@') >= 0
@@ -75,7 +75,10 @@ internal static class AwkProgram
     private static bool EndsExpression(AwkToken token) =>
         token is not ({ Kind: AwkTokenKind.Newline } or { Kind: AwkTokenKind.Symbol, Text: not (")" or "]" or "++" or "--") });
 
-    /// <summary>The statement must end after the name. Otherwise awk concatenates the name with what follows.</summary>
+    /// <summary>
+    /// Returns whether a redirection target is stdout or stderr. The statement must end after the name, or awk would concatenate the name
+    /// with what follows.
+    /// </summary>
     private static bool IsStandardStream(List<AwkToken> tokens, int index) =>
         index < tokens.Count && tokens[index] is { Kind: AwkTokenKind.Text, Text: "\"/dev/stderr\"" or "\"/dev/stdout\"" }
         && (index + 1 == tokens.Count || tokens[index + 1] is { Kind: AwkTokenKind.Newline } or { Kind: AwkTokenKind.Symbol, Text: ";" or "}" });

@@ -1,6 +1,5 @@
 namespace Cavra.Actors.CommandAnalysis.Reading;
 
-/// <summary>The kinds of token in an awk program.</summary>
 internal enum AwkTokenKind
 {
     Newline,
@@ -10,14 +9,14 @@ internal enum AwkTokenKind
     Pattern,
     Symbol,
 
-    /// <summary>The rest of the program, from a point that awk implementations tokenize differently.</summary>
+    /// <summary>The rest of the program, starting where awk implementations disagree on tokenization.</summary>
     Ambiguous,
 }
 
 /// <summary>A token and its source text.</summary>
 internal readonly record struct AwkToken(AwkTokenKind Kind, string Text);
 
-/// <summary>Splits an awk program into tokens, as far as gawk, mawk and BusyBox agree.</summary>
+/// <summary>Splits an awk program into tokens, stopping where gawk, mawk and BusyBox would tokenize it differently.</summary>
 internal sealed class AwkTokenizer(string program)
 {
     private const string Symbols = "{}()[];,+-*/%^!<>|?:~$=&@";
@@ -92,7 +91,7 @@ internal sealed class AwkTokenizer(string program)
             _at++;
     }
 
-    /// <summary>Letters right after a number are ambiguous: gawk reads <c>0xFsystem</c> as a number and a name.</summary>
+    /// <summary>Reads a number. A letter directly after it is ambiguous: gawk reads <c>0xFsystem</c> as a number and a name.</summary>
     private AwkTokenKind ReadNumber()
     {
         SkipWhile(c => char.IsAsciiDigit(c) || c == '.');
@@ -117,7 +116,9 @@ internal sealed class AwkTokenizer(string program)
             : AwkTokenKind.Ambiguous;
     }
 
-    /// <summary>After a value a slash divides, and elsewhere it starts a pattern. After some tokens implementations disagree.</summary>
+    /// <summary>
+    /// Reads a slash, which is division after a value and starts a regex elsewhere. After some tokens, awk implementations disagree.
+    /// </summary>
     private AwkTokenKind ReadSlash()
     {
         bool? isAfterValue = Previous switch
@@ -133,7 +134,7 @@ internal sealed class AwkTokenizer(string program)
             return ReadQuoted('/', AwkTokenKind.Pattern);
         if (isAfterValue == true && Peek(1) != '=')
             return Advance(1, AwkTokenKind.Symbol);
-        // Without a second slash on the line it cannot be a pattern.
+        // Without a second slash on the line, this slash cannot start a regex.
         var line = program.AsSpan()[(_at + 1)..FindLineEnd()];
         return line.Contains('/') || line.EndsWith('\\') ? AwkTokenKind.Ambiguous : Advance(1, AwkTokenKind.Symbol);
     }

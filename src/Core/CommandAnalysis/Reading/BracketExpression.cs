@@ -1,12 +1,14 @@
 namespace Cavra.Actors.CommandAnalysis.Reading;
 
 /// <summary>
-/// Skips <c>[...]</c> in a pattern, and refuses those whose end awk and sed programs do not agree about. A delimiter inside may stand: a program that
-/// ends the pattern there finds an open bracket and refuses to run anything.
+/// Skips a <c>[...]</c> bracket expression in a regex, and rejects forms for which awk and sed implementations disagree on where it ends.
+/// The pattern delimiter is allowed inside: an implementation that ends the pattern there sees an unclosed bracket and runs nothing.
 /// </summary>
 internal static class BracketExpression
 {
-    /// <summary>Moves from the opening to the closing bracket.</summary>
+    /// <summary>
+    /// Advances the position from the opening bracket to the closing bracket. Returns false if the expression is unclosed or ambiguous.
+    /// </summary>
     public static bool Skip(string text, ref int at)
     {
         var i = at + 1;

@@ -1,14 +1,14 @@
 namespace Cavra.Actors.CommandAnalysis.Reading;
 
-/// <summary>What an awk or sed program does, from the least to the most severe.</summary>
+/// <summary>The side effects of an awk or sed program, ordered from least to most severe.</summary>
 internal enum CodeEffect
 {
-    /// <summary>It is within the supported subset, which only reads.</summary>
+    /// <summary>The program is within the supported read-only subset.</summary>
     Reads,
 
-    /// <summary>It has no statement that writes or starts a program, but it is outside the supported subset.</summary>
+    /// <summary>The program has no statement that writes or starts a process, but it is outside the supported subset.</summary>
     Unproven,
 
-    /// <summary>It may write a file or start a program.</summary>
+    /// <summary>The program may write a file or start a process.</summary>
     Changes,
 }

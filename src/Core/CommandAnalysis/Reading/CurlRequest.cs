@@ -1,9 +1,9 @@
 namespace Cavra.Actors.CommandAnalysis.Reading;
 
-/// <summary>Requests of curl to http and https, with the answer on the output.</summary>
+/// <summary>Analyzes curl commands that send HTTP or HTTPS requests and print the response.</summary>
 internal static class CurlRequest
 {
-    /// <summary>Options of a request without a body, as in <see cref="ReadingCommand"/>.</summary>
+    /// <summary>The options for a request without a body, in the format of <see cref="ReadingCommand"/>.</summary>
     public const string Options = "sSfLiIvkG46 =mHAewXou --silent --show-error --fail --fail-with-body --location --include --head --verbose "
         + "--insecure --get --compressed --max-time= --connect-timeout= --retry= --retry-delay= --write-out= --header= --user-agent= --request= "
         + "--output= --user= --ipv4 --ipv6 --http1.1 --http2 --no-progress-meter --path-as-is --cacert=";
@@ -12,11 +12,13 @@ internal static class CurlRequest
 
     private static readonly ReadingCommand Any = new(Options + Body, Code: IsPlain);
 
-    /// <summary>Whether a request changes nothing.</summary>
+    /// <summary>Returns whether the command sends only GET or HEAD requests and writes no files.</summary>
     public static bool OnlyReads(ReadingArguments read) =>
         IsPlain(read) && read.Values("X", "--request").All(m => !m.Dynamic && m.Text is "GET" or "HEAD");
 
-    /// <summary>The method as the subcommand and the hosts as what it is for; without a method where curl may do more than send requests.</summary>
+    /// <summary>
+    /// Returns the HTTP method as the subcommand and the hosts as its operands. The method is null if curl may do more than send requests.
+    /// </summary>
     public static Subcommand SubcommandOf(IReadOnlyList<ShellWord> arguments)
     {
         if (Any.Fit(arguments, out var read) != ReadingFit.Reads)
@@ -47,9 +49,9 @@ internal static class CurlRequest
     private static bool IsPlain(ReadingArguments read)
     {
         var options = read.Values("o", "--output").All(f => !f.Dynamic && f.Text is "/dev/null" or "-")
-            // A file whose lines would be sent.
+            // `-H @file` would send the lines of a file.
             && read.Values("H", "--header").All(h => !h.Text.StartsWith('@'))
-            // %output{file} writes, and @file reads a format that may hold it.
+            // `%output{file}` writes a file, and `@file` loads a format that could contain `%output`.
             && read.Values("w", "--write-out")
                 .All(w => !w.Dynamic && !w.Text.Contains("%output", StringComparison.OrdinalIgnoreCase) && !w.Text.StartsWith('@'));
         foreach (var address in read.Operands)
@@ -62,10 +64,10 @@ internal static class CurlRequest
         return options && read.Hosts.Count > 0;
     }
 
-    /// <summary>The host and port of an address; null where curl might understand another one than we do.</summary>
+    /// <summary>Returns the <c>host:port</c> of a URL, or null if curl might parse a different host from it.</summary>
     private static string? HostOf(string address)
     {
-        // Braces and brackets are lists to curl; a user in front of the host and backslashes are read differently by different programs.
+        // curl expands braces and brackets as URL lists. User info and backslashes are parsed differently by different programs.
         if (address.AsSpan().IndexOfAny("{}\\@ ") >= 0)
             return null;
         var scheme = address.IndexOf("://", StringComparison.Ordinal);

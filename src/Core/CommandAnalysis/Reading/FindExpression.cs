@@ -4,7 +4,8 @@ using Cavra.Actors.CommandAnalysis.Proof;
 namespace Cavra.Actors.CommandAnalysis.Reading;
 
 /// <summary>
-/// Expressions of find that only look. Those that remove, write a list (<c>-fprint</c>) or start a program (<c>-exec</c>) are not named here.
+/// Recognizes read-only <c>find</c> expressions. Actions that delete, write a file (<c>-fprint</c>) or start a program (<c>-exec</c>) are
+/// deliberately not listed.
 /// </summary>
 internal static class FindExpression
 {
@@ -21,7 +22,7 @@ internal static class FindExpression
             + "-nowarn -ignore_readdir_race -noignore_readdir_race -print -print0 -ls -prune -quit -true -false -not -a -and -o -or --"
     ).Split(' ').ToFrozenSet(StringComparer.Ordinal);
 
-    /// <summary>Whether no word can become an action. Only the value of a test may be any text.</summary>
+    /// <summary>Returns whether no argument can expand to an action. Only the value of a test may be arbitrary text.</summary>
     public static bool IsProven(IReadOnlyList<ShellWord> arguments)
     {
         for (var i = 0; i < arguments.Count; i++)
@@ -42,7 +43,7 @@ internal static class FindExpression
         {
             if (word.Splits || (word.Dynamic && word.Text.StartsWith('-')))
                 return false;
-            // -newerXY compares two times, and a number may have a minus sign.
+            // Allow `-newerXY`, which compares two timestamps, and negative numbers.
             if (word.Text is ['-', not (>= '0' and <= '9'), ..] && !WithValue.Contains(word.Text) && !WithoutValue.Contains(word.Text)
                 && !word.Text.StartsWith("-newer", StringComparison.Ordinal))
                 return false;

@@ -1,35 +1,35 @@
 namespace Cavra.Actors.CommandAnalysis.Reading;
 
-/// <summary>How arguments fit the row of a program.</summary>
+/// <summary>The result of matching arguments against a program's read-only syntax.</summary>
 internal enum ReadingFit
 {
-    /// <summary>The program only reads.</summary>
+    /// <summary>The arguments match the read-only syntax.</summary>
     Reads,
 
-    /// <summary>An option is not named there.</summary>
+    /// <summary>An option is not in the allowed list.</summary>
     Option,
 
-    /// <summary>The words outside options are others, such as a file to write.</summary>
+    /// <summary>The operands do not match, such as when one names an output file.</summary>
     Operands,
 
-    /// <summary>What it reads as code, or a value of an option, does more.</summary>
+    /// <summary>Embedded code or an option value is not read-only.</summary>
     Code,
 }
 
-/// <summary>How a program is called when it only reads. What is not named here counts as more.</summary>
+/// <summary>Describes the read-only ways to invoke a program. Any invocation that is not described here is treated as mutating.</summary>
 /// <param name="Options">
-/// Options by blanks: a run of letters is that many switches; behind <c>=</c> stand letters that take a value, behind <c>~</c> those whose value can
-/// only stand in the same word. <c>--name</c> is a long switch, <c>--name=</c> one with a value and <c>--name?</c> one that may have a value in the
-/// same word. A star alone: each option that the program has only reads.
+/// The allowed options, separated by spaces. A run of letters lists short switches. Letters after <c>=</c> take a value, and letters after
+/// <c>~</c> take a value only in the same word. <c>--name</c> is a long switch, <c>--name=</c> takes a value, and <c>--name?</c> takes an
+/// optional value in the same word. A lone <c>*</c> means that all of the program's options are read-only.
 /// </param>
 /// <param name="Operands">
-/// What may stand outside options, alternatives by commas: words, <c>*</c> for one of any kind, <c>+*</c> for one that begins with a plus sign,
-/// <c>...</c> for any number. Null when anything may.
+/// Comma-separated operand patterns, or null to allow any operands. A pattern consists of literal words, <c>*</c> for any one operand,
+/// <c>+*</c> for one that starts with a plus sign, and <c>...</c> for any number.
 /// </param>
-/// <param name="Requires">Letters or long names, by blanks, of which one must be given.</param>
-/// <param name="Code">Judges what the program reads as code, and whatever else words and options do not say.</param>
-/// <param name="EndsAtOperand">Behind the first operand there are no options.</param>
-/// <param name="Whole">Judges all arguments in place of the rest, where they are no options and operands.</param>
+/// <param name="Requires">Space-separated option names, of which at least one must be present.</param>
+/// <param name="Code">An additional check for embedded code and anything else that the patterns cannot express.</param>
+/// <param name="EndsAtOperand">Whether option parsing stops at the first operand.</param>
+/// <param name="Whole">A check of the whole argument list, for programs whose arguments are not options and operands.</param>
 internal sealed record ReadingCommand(string Options, string? Operands = null, string Requires = "", Func<ReadingArguments, bool>? Code = null,
     bool EndsAtOperand = false, Func<IReadOnlyList<ShellWord>, bool>? Whole = null)
 {
@@ -39,7 +39,7 @@ internal sealed record ReadingCommand(string Options, string? Operands = null, s
     private readonly string[][]? _operands = Operands?.Split(',').Select(o => o.Split(' ', StringSplitOptions.RemoveEmptyEntries)).ToArray();
     private readonly string[] _requires = Requires.Split(' ', StringSplitOptions.RemoveEmptyEntries);
 
-    /// <summary>Whether these arguments only read, or else where they say more.</summary>
+    /// <summary>Parses the arguments and returns whether they are read-only or which part does not match.</summary>
     public ReadingFit Fit(IReadOnlyList<ShellWord> arguments, out ReadingArguments read)
     {
         read = new ReadingArguments { All = arguments };
@@ -55,7 +55,7 @@ internal sealed record ReadingCommand(string Options, string? Operands = null, s
                 continue;
             }
 
-            // A word that may become several could bring any option.
+            // A word that is subject to word splitting could expand to any option.
             read.Stopped = word;
             if (word.Splits || (word.Dynamic && word.Text.StartsWith('-')))
                 return ReadingFit.Option;
@@ -111,7 +111,7 @@ internal sealed record ReadingCommand(string Options, string? Operands = null, s
 
     private bool IsLetter(char kind, char letter) => Array.Exists(_words, w => w[0] == kind && w.AsSpan(1).Contains(letter));
 
-    /// <summary>Takes an option's value from the same word, or else from the next one.</summary>
+    /// <summary>Reads an option's value from the same word, or else from the next one.</summary>
     private static bool TakeValue(ReadingArguments read, string name, ShellWord? attached, ref int index)
     {
         var value = attached ?? (++index < read.All.Count ? read.All[index] : new ShellWord(""));
@@ -150,34 +150,33 @@ internal sealed record ReadingCommand(string Options, string? Operands = null, s
     }
 }
 
-/// <summary>Arguments of a command taken apart.</summary>
+/// <summary>A command's arguments, separated into options and operands.</summary>
 internal sealed class ReadingArguments
 {
-    /// <summary>All arguments in their order.</summary>
+    /// <summary>All arguments, in their original order.</summary>
     public required IReadOnlyList<ShellWord> All { get; init; }
 
-    /// <summary>Option values that are a word of their own.</summary>
+    /// <summary>Option values that were passed as a separate word.</summary>
     public List<ShellWord> SeparateValues { get; } = [];
 
-    /// <summary>Values in the same word as a short option that could also take the next word.</summary>
+    /// <summary>Values attached to a short option that could also take its value from the next word.</summary>
     public List<ShellWord> AttachedValues { get; } = [];
 
-    /// <summary>The index of the first operand that stands where the program takes no more options.</summary>
+    /// <summary>The index of the first operand after the program stops parsing options.</summary>
     public int OptionsEnd { get; set; } = int.MaxValue;
 
     /// <summary>Whether <c>--</c> ends the options.</summary>
     public bool HasEndMarker { get; set; }
 
-    /// <summary>Options by name, letters without their dash.</summary>
+    /// <summary>The options with their values. Short options are stored without the dash.</summary>
     public List<(string Name, ShellWord Value)> Options { get; } = [];
 
-    /// <summary>The other words.</summary>
     public List<ShellWord> Operands { get; } = [];
 
-    /// <summary>Hosts that it talks to, as a step lists them under <c>network</c>.</summary>
+    /// <summary>The hosts that the command connects to, in the format of a step's <c>network</c> field.</summary>
     public List<string> Hosts { get; } = [];
 
-    /// <summary>The last word that was looked at: the option that the row does not name, where there is one.</summary>
+    /// <summary>The last word examined. If matching failed on an option, this is that option.</summary>
     public ShellWord Stopped { get; set; }
 
     public IEnumerable<ShellWord> Values(params string[] names) => Options.Where(o => names.Contains(o.Name)).Select(o => o.Value);

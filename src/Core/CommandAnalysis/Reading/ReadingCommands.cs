@@ -4,9 +4,9 @@ using Cavra.Actors.CommandAnalysis.Reading.Rows;
 namespace Cavra.Actors.CommandAnalysis.Reading;
 
 /// <summary>
-/// Programs that read, and how they are called when they do nothing else. An entry of the allow-list with <c>reads: true</c> lets them do just that.
-/// A program without a row does not count as one that reads, and neither does an option that its row does not name.
-/// The rows judge a command as it is written. Whether a step may run without approval is up to <see cref="Proof.ReadOnlyProof"/>.
+/// Lists programs and their read-only invocations, which is what an allow list entry with <c>reads: true</c> permits. Unlisted programs and
+/// options are not considered read-only. The entries evaluate a command as written. <see cref="Proof.ReadOnlyProof"/> decides whether a
+/// step may run without approval.
 /// </summary>
 internal static class ReadingCommands
 {
@@ -17,14 +17,13 @@ internal static class ReadingCommands
         .SelectMany(row => row.Names.Split(' ').Select(name => KeyValuePair.Create(name, row.Command)))
         .ToFrozenDictionary(StringComparer.Ordinal);
 
-    /// <summary>Whether a program has a row.</summary>
     public static bool Knows(string program) => Table.ContainsKey(program);
 
-    /// <summary>Returns the row of a program that has one.</summary>
+    /// <summary>Returns a program's read-only syntax. The program must be in the catalog.</summary>
     public static ReadingCommand GetRow(string program) => Table[program];
 
-    /// <summary>Whether a command only reads, as far as its arguments say.</summary>
-    /// <param name="hosts">Hosts that it asks, <c>host:port</c>.</param>
+    /// <summary>Returns whether a command is read-only according to its arguments as written.</summary>
+    /// <param name="hosts">The <c>host:port</c> destinations that the command connects to.</param>
     public static bool OnlyReads(string program, IReadOnlyList<ShellWord> arguments, out IReadOnlyList<string> hosts)
     {
         hosts = [];
@@ -35,7 +34,10 @@ internal static class ReadingCommands
         return fit == ReadingFit.Reads;
     }
 
-    /// <summary>The option that a program's row does not name; null when all are, and without a row.</summary>
+    /// <summary>
+    /// Returns the first option that the program's read-only syntax does not allow. Returns null if there is none or the program is not
+    /// listed.
+    /// </summary>
     public static string? Unknown(string program, IReadOnlyList<ShellWord> arguments)
     {
         if (Table.GetValueOrDefault(program)?.Fit(arguments, out var read) != ReadingFit.Option
@@ -44,6 +46,6 @@ internal static class ReadingCommands
         return option.Length is > 1 and <= 40 && option[0] == '-' && option.All(c => c is > ' ' and <= '~') ? option : null;
     }
 
-    /// <summary>How arguments fit a program's row; null without one.</summary>
+    /// <summary>Matches arguments against a program's read-only syntax. Returns null if the program is not listed.</summary>
     public static ReadingFit? Fit(string program, IReadOnlyList<ShellWord> arguments) => Table.GetValueOrDefault(program)?.Fit(arguments, out _);
 }

@@ -1,8 +1,8 @@
 namespace Cavra.Actors.CommandAnalysis.Reading;
 
 /// <summary>
-/// Parses sed programs command by command, as GNU sed does. The read-only subset has every command except <c>e</c>, <c>w</c> and <c>W</c>, and
-/// every flag of <c>s</c> except <c>e</c> and <c>w</c>. A program that cannot be parsed counts as a change.
+/// Classifies sed programs by parsing them as GNU sed does. The read-only subset has every command except <c>e</c>, <c>w</c> and <c>W</c>,
+/// and every flag of <c>s</c> except <c>e</c> and <c>w</c>. A program that cannot be parsed is treated as mutating.
 /// </summary>
 internal sealed class SedProgram
 {
@@ -96,14 +96,16 @@ internal sealed class SedProgram
         }
     }
 
-    /// <summary>GNU sed ends a label at a blank or a semicolon and reads a command after it. BSD sed takes the whole line.</summary>
+    /// <summary>
+    /// Parses a label. GNU sed ends a label at a space or semicolon and then reads another command, whereas BSD sed uses the whole line.
+    /// </summary>
     private bool ParseLabel()
     {
         SkipWhile(IsBlank);
         SkipWhile(c => char.IsLetterOrDigit(c) || c is '_' or '-' or '.' or '$' or '@' or '+' or ':');
         if (Current is not ('\0' or ' ' or '\t' or '\n' or ';' or '}'))
             return false;
-        // Versions that keep a closing brace in the label would read what follows it differently.
+        // Some sed versions include a closing brace in the label and would parse the following text differently.
         if (Current == '}' && _at + 1 < _text.Length && _text[_at + 1] is not (' ' or '\t' or '\n' or ';' or '}'))
             return false;
         _isUnproven |= !IsAtCommandEnd() || (Current != '\n' && _text.AsSpan(_at).Contains("\\\n", StringComparison.Ordinal));

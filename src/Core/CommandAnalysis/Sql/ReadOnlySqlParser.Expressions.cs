@@ -55,7 +55,7 @@ internal sealed partial class ReadOnlySqlParser
                 : !IsMySql && AcceptAny("isnull", "notnull") ? true
                 : IsPostgres && Accept("::") ? ParseType()
                 : IsPostgres && Accept("[") ? ParseExpression() && (!Accept(":") || ParseExpression()) && Accept("]")
-                // Only the star: (x).f calls the function f.
+                // Accept only `.*`, because PostgreSQL treats `(x).f` as a call to the function `f`.
                 : IsPostgres && AcceptAll(".", "*") ? true
                 : null;
             if (isParsed != true)
@@ -150,7 +150,7 @@ internal sealed partial class ReadOnlySqlParser
 
     private bool ParseFunctionCall()
     {
-        // The sys schema has the same two formatting functions as MySQL 8 has built in.
+        // Allow `sys.format_bytes`, which is the same formatting function that MySQL 8 has built in.
         if ((IsPostgres && Current.Is("pg_catalog")) || (IsMySql && Current.Is("sys") && Peek(2).Is("format_bytes")))
             _position += Peek(1).Is(".") ? 2 : 0;
         var name = Current.Text;

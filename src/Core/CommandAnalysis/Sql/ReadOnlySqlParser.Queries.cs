@@ -9,7 +9,7 @@ internal sealed partial class ReadOnlySqlParser
     private static readonly FrozenSet<string> FunctionColumns =
         SqlVocabulary.CreateSet("key value name size modification ordinality grantor grantee privilege_type is_grantable");
 
-    // PostgreSQL functions without parentheses. In FROM they look like table names.
+    // PostgreSQL functions that are called without parentheses. In a FROM clause they look like table names.
     private static readonly FrozenSet<string> ValueFunctions = SqlVocabulary.CreateSet(
         "current_catalog current_date current_role current_schema current_time current_timestamp current_user localtime localtimestamp",
         "session_user system_user user");
@@ -136,7 +136,7 @@ internal sealed partial class ReadOnlySqlParser
                 return false;
         }
 
-        // SQLite runs a pragma when a query names it as a table, and pragma_optimize writes.
+        // SQLite runs a pragma when a query names it as a table, and `pragma_optimize` writes.
         return _dialect != SqlDialect.Sqlite || !name.Text.StartsWith("pragma_", StringComparison.OrdinalIgnoreCase)
             || _vocabulary.Functions.Contains(name.Text);
     }

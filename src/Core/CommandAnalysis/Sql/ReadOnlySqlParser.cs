@@ -76,7 +76,9 @@ internal sealed partial class ReadOnlySqlParser
         _ => ParseQuery(),
     };
 
-    /// <summary>Accepts several words for settings such as TIME ZONE and for the commands of PgBouncer's console.</summary>
+    /// <summary>
+    /// Parses the rest of a SHOW statement. Accepts several words, for settings such as TIME ZONE and for PgBouncer console commands.
+    /// </summary>
     private bool ParsePostgresShow()
     {
         var start = _position;
@@ -170,7 +172,7 @@ internal sealed partial class ReadOnlySqlParser
     private bool AcceptAny(params ReadOnlySpan<string> texts) =>
         Advance(Current.Kind is SqlTokenKind.Word or SqlTokenKind.Symbol && texts.Contains(Current.Text));
 
-    /// <summary>Consumes a sequence of keywords and symbols, or nothing.</summary>
+    /// <summary>Consumes the whole sequence of keywords and symbols if it is next; otherwise consumes nothing.</summary>
     private bool AcceptAll(params ReadOnlySpan<string> texts)
     {
         for (var i = 0; i < texts.Length; i++)

@@ -3,7 +3,7 @@ using Cavra.Actors.CommandAnalysis.Reading;
 
 namespace Cavra.Actors.CommandAnalysis.Sql;
 
-/// <summary>A database client whose calls can be proven read-only: its harmless options, and where it takes SQL.</summary>
+/// <summary>Describes a database client whose invocations can be proven read-only: its safe options and the arguments that carry SQL.</summary>
 internal sealed partial class SqlClient
 {
     public static readonly SqlClient Psql = new(
@@ -24,7 +24,7 @@ internal sealed partial class SqlClient
 
     private SqlClient(SqlDialect dialect, ReadingCommand options) => (_dialect, Row) = (dialect, options with { Code = LooksLikeQuery });
 
-    /// <summary>Matches calls that only run queries. <see cref="IsReadOnly"/> is the stricter test.</summary>
+    /// <summary>The syntax of invocations that appear to run only queries. <see cref="IsReadOnly"/> is the stricter check.</summary>
     public ReadingCommand Row { get; }
 
     public static SqlClient? Find(string program) => program switch
@@ -82,7 +82,7 @@ internal sealed partial class SqlClient
         _ => SqliteFile().IsMatch(read.Operands[0].Text),
     };
 
-    // A database name, or a URI or keyword list with harmless parameters.
+    // Matches a database name, or a connection URI or keyword list that has only safe parameters.
     [GeneratedRegex(
         @"\A([^=?]*|(postgres(ql)?://[^?]*\?)?([ &]*(host|hostaddr|port|dbname|user|password|passfile|service|sslmode|sslrootcert|sslcert|sslkey|"
         + @"connect_timeout|application_name|target_session_attrs)=[^ \t\r\n\f\v&='\\]*)+ *)\z",

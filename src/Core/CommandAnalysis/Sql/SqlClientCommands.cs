@@ -5,7 +5,9 @@ namespace Cavra.Actors.CommandAnalysis.Sql;
 /// <summary>The psql meta-commands and sqlite3 dot-commands that only show information or change the output format.</summary>
 internal static partial class SqlClientCommands
 {
-    /// <summary>Whether a whole argument is one such command. Arguments allow no backticks, variables, pipes or further commands.</summary>
+    /// <summary>
+    /// Returns whether the whole text is a single read-only meta-command. Backticks, variables, pipes and chained commands are rejected.
+    /// </summary>
     public static bool IsReadOnly(string text, SqlDialect dialect) => dialect switch
     {
         SqlDialect.Postgres => PsqlCommand().IsMatch(text),

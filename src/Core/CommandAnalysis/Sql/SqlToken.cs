@@ -43,11 +43,11 @@ internal readonly record struct SqlToken(SqlTokenKind Kind, string Text)
 
     public bool IsString => Kind is SqlTokenKind.String or SqlTokenKind.DollarString;
 
-    /// <summary>Whether this is the given keyword or symbol.</summary>
+    /// <summary>Returns whether this token is the given keyword or symbol.</summary>
     public bool Is(string text) => Kind is SqlTokenKind.Word or SqlTokenKind.Symbol && Text == text;
 }
 
-/// <summary>The tokens of a text, without its comments.</summary>
-/// <param name="IsAmbiguous">Whether a client, a server version or a setting could place the strings and comments differently.</param>
+/// <summary>The tokens of a SQL text, excluding comments.</summary>
+/// <param name="IsAmbiguous">Whether a client, server version or setting could change where strings and comments start or end.</param>
 /// <param name="IsStrict">Whether the text is unambiguous and uses only the lexical forms that read-only SQL may use.</param>
 internal sealed record SqlTokens(IReadOnlyList<SqlToken> Items, bool IsAmbiguous, bool IsStrict);

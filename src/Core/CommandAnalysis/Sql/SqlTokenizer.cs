@@ -15,7 +15,7 @@ internal sealed class SqlTokenizer
 
     private static readonly string[] LongSymbols = ["<=>", "->>", "->", "<=", ">=", "<>", "!=", "==", "||", "&&", "<<", ">>", ":=", "::"];
 
-    // The mysql client can run these when they start a line, even inside a statement.
+    // The mysql client can run these commands when they start a line, even inside a statement.
     private static readonly string[] MySqlLineCommands = ["system", "source", "tee", "pager", "edit", "connect", "charset"];
 
     private readonly string _text;
@@ -120,8 +120,9 @@ internal sealed class SqlTokenizer
         _position = end;
     }
 
+    /// <summary>Reads a quoted string or identifier.</summary>
     /// <param name="hasEscapes">Whether a backslash escapes the next character by default.</param>
-    /// <param name="isEscapeString">Whether it does so under every setting, as in PostgreSQL's <c>E'...'</c>.</param>
+    /// <param name="isEscapeString">Whether backslash escapes apply regardless of settings, as in PostgreSQL's <c>E'...'</c>.</param>
     private void ReadQuoted(SqlTokenKind kind, char quote, bool hasEscapes, bool isEscapeString = false)
     {
         var value = new StringBuilder();
@@ -194,7 +195,7 @@ internal sealed class SqlTokenizer
         if (!isHex && Peek(end - _position) is 'e' or 'E' && char.IsAsciiDigit(Peek(digits - _position)))
             end = FindEnd(digits, char.IsAsciiDigit);
         Add(SqlTokenKind.Value, end);
-        // Servers disagree about 1from and 1.e(x).
+        // Servers tokenize forms such as `1from` and `1.e(x)` differently.
         _isUnusual |= IsWordPart(Peek()) || Peek() == '.';
     }
 

@@ -2,8 +2,8 @@ using System.Collections.Frozen;
 
 namespace Cavra.Actors.CommandAnalysis.Sql;
 
-/// <summary>The words and operators that read-only SQL may use in one dialect.</summary>
-/// <param name="Reserved">Keywords that are never taken for an identifier.</param>
+/// <summary>The keywords, functions and operators that read-only SQL may use in one dialect.</summary>
+/// <param name="Reserved">Keywords that are never treated as identifiers.</param>
 /// <param name="Functions">Built-in functions without side effects. Any other function may write, as <c>nextval</c> does.</param>
 /// <param name="Operators">Built-in binary operators.</param>
 internal sealed record SqlVocabulary(FrozenSet<string> Reserved, FrozenSet<string> Functions, FrozenSet<string> Operators)
@@ -83,6 +83,6 @@ internal sealed record SqlVocabulary(FrozenSet<string> Reserved, FrozenSet<strin
         _ => Sqlite,
     };
 
-    /// <summary>Creates a set from lists of words that are separated by spaces.</summary>
+    /// <summary>Creates a set from space-separated word lists.</summary>
     public static FrozenSet<string> CreateSet(params string[] lists) => lists.SelectMany(list => list.Split(' ')).ToFrozenSet(StringComparer.Ordinal);
 }

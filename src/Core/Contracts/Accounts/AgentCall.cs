@@ -3,21 +3,21 @@ using Cavra.Actors.Queries;
 namespace Cavra.Actors.Accounts;
 
 /// <summary>
-/// How the audit log names what an AI agent did in a person's name. Each call has an entry before it does anything, and another one, with the same
-/// trace, when it was refused; what comes of it has entries of its own, with the same trace too.
+/// Naming conventions for audit entries that record an AI agent acting on behalf of a person. Each tool call is logged before it runs, and
+/// again if it is refused. These entries and the entries for the call's effects share one trace ID.
 /// </summary>
 public static class AgentCall
 {
-    /// <summary>What the action of such an entry begins with; the tool follows.</summary>
+    /// <summary>The prefix of the audit action, which is followed by the tool name.</summary>
     public const string Prefix = "agent.";
 
     private const string ObjectPrefix = "agent:";
     private const string Unnamed = "unnamed";
 
-    /// <summary>What the entry is about: the agent's client id at the issuer, as far as it is known.</summary>
+    /// <summary>Builds the entry's object field from the AI agent's client ID at the identity provider, if known.</summary>
     public static string ObjectOf(string? client) => ObjectPrefix + (client ?? Unnamed);
 
-    /// <summary>The agent that an entry is about; null for entries of anything else.</summary>
+    /// <summary>Returns the AI agent's client ID, or null if the entry does not record an AI agent's call.</summary>
     public static string? AgentOf(AuditEntry entry) =>
         entry.Action.StartsWith(Prefix, StringComparison.Ordinal) && entry.Object.StartsWith(ObjectPrefix, StringComparison.Ordinal)
             ? entry.Object[ObjectPrefix.Length..]

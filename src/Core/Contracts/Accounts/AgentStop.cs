@@ -1,7 +1,7 @@
 namespace Cavra.Actors.Accounts;
 
-/// <summary>All agents of a tenant are stopped.</summary>
-/// <param name="Reason">Why.</param>
-/// <param name="By">Who stopped them.</param>
-/// <param name="At">When.</param>
+/// <summary>A suspension that blocks all AI agents of a tenant.</summary>
+/// <param name="Reason">The reason for the suspension.</param>
+/// <param name="By">The user who stopped the agents.</param>
+/// <param name="At">When the agents were stopped.</param>
 public sealed record AgentStop(string Reason, string By, DateTimeOffset At);

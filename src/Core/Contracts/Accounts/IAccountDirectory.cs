@@ -3,33 +3,34 @@ using Cavra.Actors.Registries;
 
 namespace Cavra.Actors.Accounts;
 
-/// <summary>The service accounts in memory, for authentication and for limits.</summary>
+/// <summary>An in-memory cache of service accounts, used to authenticate requests and enforce limits.</summary>
 public interface IAccountDirectory : IRegistryDirectory<ServiceAccount>
 {
-    /// <summary>Why no agent of a tenant may ask for anything now; null while they may.</summary>
+    /// <summary>Returns the suspension that blocks the tenant's AI agents, or null if they are not suspended.</summary>
     AgentStop? AgentStop(TenantId tenant);
 
-    /// <summary>The account and the token with a hash, in force or not; null when none is known here.</summary>
+    /// <summary>
+    /// Returns the cached token with this hash and its account, even if the token is expired or revoked. Returns null on a cache miss.
+    /// </summary>
     TokenHolder? Known(string hash);
 
     /// <summary>
-    /// The same, also for a token that was made a moment ago at another host: it is looked for in the store, though at most once a second.
+    /// Looks up a token in the cache and then in the store, so that a token just created on another server is found. Queries the store at
+    /// most once per second.
     /// </summary>
     ValueTask<TokenHolder?> Find(string hash, CancellationToken cancellationToken);
 
-    /// <summary>Notes that a token was used; stored in the background, at most once a minute.</summary>
+    /// <summary>Records that a token was used. The time is saved in the background, at most once per minute.</summary>
     void Used(TokenHolder holder);
 
-    /// <summary>Calls back after each change, until the answer is disposed of.</summary>
+    /// <summary>Invokes the callback after each change until the returned subscription is disposed.</summary>
     IDisposable Watch(Action changed);
 }
 
-/// <summary>Whose a token is.</summary>
-/// <param name="Account">The account.</param>
-/// <param name="Token">Its token.</param>
-/// <param name="AgentStop">The stop of all agents, if the account is one's and there is a stop.</param>
+/// <summary>A token together with the service account that owns it.</summary>
+/// <param name="AgentStop">The tenant's AI agent suspension, if there is one and the account belongs to an AI agent.</param>
 public sealed record TokenHolder(ServiceAccount Account, AccountToken Token, AgentStop? AgentStop)
 {
-    /// <summary>Who asks.</summary>
+    /// <summary>The identity under which the token's requests run.</summary>
     public Actor Actor { get; } = Account.ToActor();
 }

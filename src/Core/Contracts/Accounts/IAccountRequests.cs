@@ -5,45 +5,45 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Accounts;
 
-/// <summary>What programs and AI agents asked for, from the audit log.</summary>
+/// <summary>Reads the requests of service accounts and AI agents from the audit log.</summary>
 public interface IAccountRequests
 {
-    /// <summary>A page, newest first. It may hold few requests, or none, while older ones follow.</summary>
-    /// <param name="account">Only of this account.</param>
-    /// <param name="refused">Only what was refused, or only what was not.</param>
+    /// <summary>Returns a page of requests, newest first. A page can be short or empty even when older requests exist.</summary>
+    /// <param name="account">The account to filter by, or null for all accounts.</param>
+    /// <param name="refused">True for refused requests only, false for accepted requests only, or null for both.</param>
     Task<Page<AccountCall>> List(TenantId tenant, string? account, bool? refused, int limit, string? cursor, CancellationToken cancellationToken);
 }
 
-/// <summary>A request of a service account, or of an AI agent in a person's name, and its outcome.</summary>
+/// <summary>A request made by a service account, or by an AI agent on behalf of a person, and its outcome.</summary>
 public sealed record AccountCall
 {
-    /// <summary>When.</summary>
+    /// <summary>When the request was made.</summary>
     public required DateTimeOffset At { get; init; }
 
-    /// <summary>The account's name; of an AI agent that a person signed in, its client id at the issuer.</summary>
+    /// <summary>The service account's name. For an AI agent that a person signed in, the agent's client ID at the identity provider.</summary>
     public required string Account { get; init; }
 
-    /// <summary>The person in whose name the agent asked; null for a service account.</summary>
+    /// <summary>The person on whose behalf the AI agent acted; null for a service account.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Person { get; init; }
 
-    /// <summary>What it asked for, such as <c>session.create</c>.</summary>
+    /// <summary>The requested action, such as <c>session.create</c>.</summary>
     public required string Action { get; init; }
 
-    /// <summary>What that is about, such as <c>session:12</c>.</summary>
+    /// <summary>The object of the action, such as <c>session:12</c>.</summary>
     public required string Object { get; init; }
 
-    /// <summary><c>ok</c>, or the refusal's code.</summary>
+    /// <summary><c>ok</c>, or the error code if the request was refused.</summary>
     public required string Outcome { get; init; }
 
-    /// <summary>Of a refusal, the rules and what they say.</summary>
+    /// <summary>For a refused request, the rules that applied and their reasons.</summary>
     public string? Detail { get; init; }
 
-    /// <summary>The run that it is about.</summary>
+    /// <summary>The run that the request refers to.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public RequestedRun? Run { get; init; }
 }
 
-/// <summary>A run that a service account started or steered, as it is now.</summary>
+/// <summary>The current state of a run that a service account started or controlled.</summary>
 public sealed record RequestedRun(
     SessionId SessionId, string TicketId, string RunbookId, SessionState State, SessionReason? StateReason, string? Reason);

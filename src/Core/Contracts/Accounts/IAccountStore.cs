@@ -5,27 +5,27 @@ using Cavra.Actors.Registries;
 
 namespace Cavra.Actors.Accounts;
 
-/// <summary>Service accounts, stored. Calls throw <see cref="StoreUnavailableException"/> when the database is away.</summary>
+/// <summary>Persists service accounts. Methods throw <see cref="StoreUnavailableException"/> when the database is unavailable.</summary>
 public interface IAccountStore : IRegistryStore<ServiceAccount>
 {
-    /// <summary>The tenants whose agents are stopped.</summary>
+    /// <summary>Returns the AI agent suspension of each tenant that has one.</summary>
     Task<FrozenDictionary<TenantId, AgentStop>> AgentStops(CancellationToken cancellationToken);
 
-    /// <summary>Stops a tenant's agents, or lets them ask again with null.</summary>
+    /// <summary>Suspends a tenant's AI agents, or lifts the suspension if <paramref name="stop"/> is null.</summary>
     Task StopAgents(AgentStop? stop, AuditEntry audit);
 
-    /// <summary>Stores when tokens were used last, by their hashes.</summary>
+    /// <summary>Saves each token's last-used time, keyed by token hash.</summary>
     Task SaveUses(IReadOnlyDictionary<string, DateTimeOffset> uses, CancellationToken cancellationToken);
 
-    /// <summary>Counts a start against the account's budgets, unless one of them is used up.</summary>
+    /// <summary>Reserves one session start from the account's budgets, unless a budget is exhausted.</summary>
     Task<AccountStart> TakeStart(ServiceAccount account, ImmutableArray<string> hosts, DateTimeOffset now);
 
-    /// <summary>Takes a counted start back: no run came of it.</summary>
+    /// <summary>Releases a reservation that did not result in a session.</summary>
     Task ReturnStart(TenantId tenant, long start);
 }
 
-/// <summary>What became of counting a start.</summary>
-/// <param name="Id">Its number; null when a budget is used up.</param>
-/// <param name="Host">The host whose budget is used up; null when the account's own is.</param>
-/// <param name="FreeAt">When the budget has room again.</param>
+/// <summary>The result of reserving a session start from a service account's budgets.</summary>
+/// <param name="Id">The reservation ID, or null if a budget is exhausted.</param>
+/// <param name="Host">The host whose budget is exhausted, or null if the account's overall budget is exhausted.</param>
+/// <param name="FreeAt">When the budget next allows a start.</param>
 public sealed record AccountStart(long? Id, string? Host = null, DateTimeOffset? FreeAt = null);

@@ -6,7 +6,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Accounts;
 
-/// <summary>What uses a service account.</summary>
+/// <summary>The kind of client that uses a service account.</summary>
 [JsonConverter(typeof(SnakeCaseEnumConverter<AccountKind>))]
 public enum AccountKind
 {
@@ -18,83 +18,84 @@ public enum AccountKind
 }
 
 /// <summary>
-/// An identity for a program or an AI agent (docs/guides/service-accounts.md). It starts runs within its limits and never decides on one.
+/// An identity for a program or an AI agent (docs/guides/service-accounts.md). A service account can start runs within its limits but can
+/// never approve or reject them.
 /// </summary>
 public sealed record ServiceAccount : INamed<ServiceAccount>
 {
-    /// <summary>What its subject begins with; no person's name may.</summary>
+    /// <summary>The prefix of a service account's subject. A person's name must not start with this prefix.</summary>
     public const string SubjectPrefix = "account:";
 
-    /// <summary>Most characters of a name.</summary>
     public const int MaxName = 64;
 
-    /// <summary>Most accounts of a tenant.</summary>
     public const int MaxAccounts = 1000;
 
-    /// <summary>Starts a day of an agent whose budget nobody set.</summary>
+    /// <summary>The default daily limit on runs started by an AI agent.</summary>
     public const int AgentStartsPerDay = 50;
 
-    /// <summary>Its name; unique within the tenant.</summary>
+    /// <summary>The account name, unique within the tenant.</summary>
     public required string Name { get; init; }
 
-    /// <summary>What uses it.</summary>
+    /// <summary>The kind of client that uses the account.</summary>
     public required AccountKind Kind { get; init; }
 
-    /// <summary>The person who answers for it, and who therefore cannot approve what it starts.</summary>
+    /// <summary>The person responsible for the account. The owner cannot approve runs that the account starts.</summary>
     public required string Owner { get; init; }
 
-    /// <summary>The team to ask about it, for people.</summary>
+    /// <summary>The team to contact about the account. Informational only.</summary>
     public string? Team { get; init; }
 
-    /// <summary>What it is for.</summary>
+    /// <summary>The purpose of the account.</summary>
     public string? Description { get; init; }
 
-    /// <summary>Its roles: <c>viewer</c>, <c>operator</c>, or both.</summary>
+    /// <summary>The account's roles: <c>viewer</c>, <c>operator</c>, or both.</summary>
     public ImmutableArray<string> Roles { get; init; } = [];
 
-    /// <summary>Runbooks that it may run: ids, or beginnings of ids such as <c>rb-disk-*</c>. Empty: all.</summary>
+    /// <summary>
+    /// The runbooks that the account may run, as IDs or ID prefixes such as <c>rb-disk-*</c>. An empty list allows all runbooks.
+    /// </summary>
     public ImmutableArray<string> Runbooks { get; init; } = [];
 
-    /// <summary>Environments that it may run them in. Empty: all.</summary>
+    /// <summary>The environments in which the account may start runs. An empty list allows all environments.</summary>
     public ImmutableArray<TargetEnvironment> Environments { get; init; } = [];
 
-    /// <summary>When it ends; null for never.</summary>
+    /// <summary>When the account expires; null if it never expires.</summary>
     public DateTimeOffset? ExpiresAt { get; init; }
 
-    /// <summary>Whether its tokens are accepted.</summary>
+    /// <summary>Whether the account's tokens are accepted.</summary>
     public bool Enabled { get; init; } = true;
 
-    /// <summary>Why it is disabled.</summary>
+    /// <summary>The reason the account was disabled.</summary>
     public string? DisabledReason { get; init; }
 
-    /// <summary>Most runs that it may start within 24 hours; null for no limit.</summary>
+    /// <summary>The maximum number of runs that the account may start in 24 hours; null for no limit.</summary>
     public int? StartsPerDay { get; init; }
 
-    /// <summary>Most runs within 24 hours that may act on one host; null for no limit.</summary>
+    /// <summary>The maximum number of runs that may target a single host in 24 hours; null for no limit.</summary>
     public int? StartsPerHostPerDay { get; init; }
 
-    /// <summary>Runs that it started within the last 24 hours.</summary>
+    /// <summary>The number of runs that the account started in the last 24 hours.</summary>
     public int StartsInLastDay { get; init; }
 
-    /// <summary>Its tokens, the newest first: those in force, and the last ones that are not.</summary>
+    /// <summary>The account's active tokens and its most recent expired or revoked tokens, newest first.</summary>
     public ImmutableArray<AccountToken> Tokens { get; init; } = [];
 
-    /// <summary>When it was made.</summary>
+    /// <summary>When the account was created.</summary>
     public DateTimeOffset CreatedAt { get; init; }
 
-    /// <summary>Who made it.</summary>
+    /// <summary>The user who created the account.</summary>
     public string CreatedBy { get; init; } = "";
 
-    /// <summary>When it was changed last.</summary>
+    /// <summary>When the account was last updated.</summary>
     public DateTimeOffset UpdatedAt { get; init; }
 
-    /// <summary>Who changed it last.</summary>
+    /// <summary>The user who last updated the account.</summary>
     public string UpdatedBy { get; init; } = "";
 
-    /// <summary>Rises with every change.</summary>
+    /// <summary>The version number, which increases with every change.</summary>
     public long Version { get; init; }
 
-    /// <summary>Whose it is; not part of the answer.</summary>
+    /// <summary>The owning tenant. Not included in API responses.</summary>
     [JsonIgnore]
     public TenantId Tenant { get; init; }
 
@@ -102,7 +103,7 @@ public sealed record ServiceAccount : INamed<ServiceAccount>
     public ServiceAccount Stamped(TenantId tenant, long version, DateTimeOffset at, string by) =>
         this with { Tenant = tenant, Version = version, UpdatedAt = at, UpdatedBy = by };
 
-    /// <summary>The account as one that asks.</summary>
+    /// <summary>Returns the identity under which the account's requests run.</summary>
     public Actor ToActor() => new()
     {
         Subject = SubjectPrefix + Name,
@@ -112,41 +113,41 @@ public sealed record ServiceAccount : INamed<ServiceAccount>
         Source = Kind == AccountKind.Agent ? SessionSource.Agent : SessionSource.Account,
     };
 
-    /// <summary>The name of the account that an actor is; null when it is none.</summary>
+    /// <summary>Returns the actor's service account name, or null if the actor is not a service account.</summary>
     public static string? NameOf(Actor actor) =>
         actor.Source is SessionSource.Account or SessionSource.Agent && actor.Subject.StartsWith(SubjectPrefix, StringComparison.Ordinal)
             ? actor.Subject[SubjectPrefix.Length..]
             : null;
 }
 
-/// <summary>A token of an account, without its text: that is shown once and stored nowhere.</summary>
+/// <summary>The metadata of a service account token. The token value is shown once and never stored.</summary>
 public sealed record AccountToken
 {
-    /// <summary>Its name among the account's tokens.</summary>
+    /// <summary>The token's ID within its account.</summary>
     public required string Id { get; init; }
 
-    /// <summary>When it was made.</summary>
+    /// <summary>When the token was created.</summary>
     public required DateTimeOffset CreatedAt { get; init; }
 
-    /// <summary>Who made it, and so has seen it.</summary>
+    /// <summary>The user who created the token and has therefore seen its value.</summary>
     public required string CreatedBy { get; init; }
 
-    /// <summary>When it ends.</summary>
+    /// <summary>When the token expires.</summary>
     public required DateTimeOffset ExpiresAt { get; init; }
 
-    /// <summary>When it was revoked; null while it is not.</summary>
+    /// <summary>When the token was revoked; null if it has not been revoked.</summary>
     public DateTimeOffset? RevokedAt { get; init; }
 
-    /// <summary>Who revoked it.</summary>
+    /// <summary>The user who revoked the token.</summary>
     public string? RevokedBy { get; init; }
 
-    /// <summary>When it was used last, to about a minute.</summary>
+    /// <summary>When the token was last used, accurate to about a minute.</summary>
     public DateTimeOffset? LastUsedAt { get; init; }
 
-    /// <summary>SHA-256 of its text, in lower-case hexadecimal; not part of the answer.</summary>
+    /// <summary>The SHA-256 hash of the token value, in lowercase hex. Not included in API responses.</summary>
     [JsonIgnore]
     public string Hash { get; init; } = "";
 
-    /// <summary>Whether it is in force.</summary>
+    /// <summary>Returns true if the token is neither revoked nor expired.</summary>
     public bool IsLive(DateTimeOffset now) => RevokedAt is null && ExpiresAt > now;
 }

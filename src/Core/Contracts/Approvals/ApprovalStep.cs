@@ -3,65 +3,67 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Approvals;
 
-/// <summary>What an approver agrees to beside the command: the way back, and what the step can reach. All of it is in the digest.</summary>
+/// <summary>
+/// The details of a step that an approver accepts along with its command: the rollback and the resources that the step can access. The
+/// approval digest covers all of these fields.
+/// </summary>
 [GenerateSerializer, Alias("cavra.approval-step"), Immutable]
 public record ApprovalStep
 {
-    /// <summary>The step's number in the session.</summary>
+    /// <summary>The step's number in the run.</summary>
     [Id(0)] public required int StepNumber { get; init; }
 
-    /// <summary>Its name in the runbook.</summary>
+    /// <summary>The step's name in the runbook.</summary>
     [Id(1)] public required string Name { get; init; }
 
-    /// <summary>What undoes it; null without a way back.</summary>
+    /// <summary>The step's rollback; null if it has none.</summary>
     [Id(2)] public RollbackAction? Rollback { get; init; }
 
-    /// <summary>Whether the runbook says that nothing undoes it.</summary>
+    /// <summary>Whether the runbook declares that the step cannot be rolled back.</summary>
     [Id(3)] public bool Irreversible { get; init; }
 
-    /// <summary>Ids of the credentials that it gets.</summary>
+    /// <summary>The IDs of the credentials that the step receives.</summary>
     [Id(4)] public required ImmutableArray<string> Credentials { get; init; }
 
-    /// <summary>Host paths that it may change.</summary>
+    /// <summary>The host paths that the step may modify.</summary>
     [Id(5)] public required ImmutableArray<string> Writable { get; init; }
 
-    /// <summary>Hosts and ports that it may reach.</summary>
+    /// <summary>The hosts and ports that the step may connect to.</summary>
     [Id(6)] public required ImmutableArray<string> Network { get; init; }
 
-    /// <summary>What it says that it acts on.</summary>
+    /// <summary>The targets that the step declares.</summary>
     [Id(7)] public required ImmutableArray<string> Targets { get; init; }
 
-    /// <summary>Where it acts, when that is not a private sandbox on the worker.</summary>
+    /// <summary>The connector that runs the step; absent if the step runs in a private sandbox on the worker.</summary>
     [Id(8), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Connector { get; init; }
 
-    /// <summary>Every host that it acts on. Default: it names none.</summary>
+    /// <summary>All hosts that the step targets. Default: none.</summary>
     [Id(9), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<string> Hosts { get; init; }
 
-    /// <summary>How it goes from host to host.</summary>
+    /// <summary>How the step is rolled out across its hosts.</summary>
     [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Rollout? Rollout { get; init; }
 
-    /// <summary>Files that it is given. Default: none.</summary>
+    /// <summary>The input files passed to the step. Default: none.</summary>
     [Id(11), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<InputFile> Files { get; init; }
 
-    /// <summary>In lists that name only the first hosts of a step: how many it has (additive).</summary>
+    /// <summary>The total number of hosts, set in lists that show only a step's first hosts (additive).</summary>
     [Id(12), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public int? HostCount { get; init; }
 
-    /// <summary>What else its runbook says of it, by the name of the field. Default: nothing.</summary>
+    /// <summary>The step's other runbook fields, by field name. Default: none.</summary>
     [Id(13), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<NamedValue> Fields { get; init; }
 
-    /// <summary>As whom and where each of <see cref="Hosts"/> is logged in to, <c>deploy@10.0.0.7</c>, in their order (additive).</summary>
+    /// <summary>The SSH login for each entry of <see cref="Hosts"/>, in the same order, such as <c>deploy@10.0.0.7</c> (additive).</summary>
     [Id(14), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<string> Logins { get; init; }
 
-    /// <summary>The part of a planned step that approvers see.</summary>
-    /// <param name="step">The step.</param>
-    /// <param name="fields">What else its runbook says of it.</param>
+    /// <summary>Creates the approver's view of a planned step.</summary>
+    /// <param name="fields">The step's other runbook fields.</param>
     public static ApprovalStep Of(PlannedStep step, ImmutableArray<NamedValue> fields) => new()
     {
         StepNumber = step.Number,

@@ -7,39 +7,37 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Approvals;
 
-/// <summary>The states.</summary>
+/// <summary>The state of an approval.</summary>
 [GenerateSerializer, Alias("cavra.approval-state")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<ApprovalState>))]
 public enum ApprovalState
 {
-    /// <summary>Made.</summary>
+    /// <summary>The approval was created.</summary>
     Pending,
 
-    /// <summary>People were told.</summary>
+    /// <summary>Approvers were notified.</summary>
     Notified,
 
-    /// <summary>Decided in favour.</summary>
+    /// <summary>The request was approved.</summary>
     Approved,
 
-    /// <summary>Decided against.</summary>
+    /// <summary>The request was rejected.</summary>
     Rejected,
 
-    /// <summary>Ended undecided: <c>sla</c> or <c>voided</c>.</summary>
+    /// <summary>The approval expired without a decision. The reason is <c>sla</c> or <c>voided</c>.</summary>
     Expired,
 }
 
-/// <summary>Questions about <see cref="ApprovalState"/>.</summary>
 public static class ApprovalStates
 {
-    /// <summary>Whether people may still decide.</summary>
+    /// <summary>Returns true if the approval still accepts votes.</summary>
     public static bool IsOpen(this ApprovalState state) => state is ApprovalState.Pending or ApprovalState.Notified;
 }
 
-/// <summary>An approval as it is shown.</summary>
+/// <summary>An approval as returned by the API.</summary>
 [GenerateSerializer, Alias("cavra.approval-view"), Immutable]
 public record ApprovalView
 {
-#pragma warning disable CS1591 // The OpenAPI document describes each field under the same name.
     [Id(0)] public required ApprovalId ApprovalId { get; init; }
     [Id(1)] public required ImmutableArray<int> StepNumbers { get; init; }
     [Id(2)] public required ApprovalState State { get; init; }
@@ -74,24 +72,25 @@ public record ApprovalView
 [GenerateSerializer, Alias("cavra.approval-vote"), Immutable]
 public sealed record ApprovalVote(string By, string Role, bool Approved, string? Notes, DateTimeOffset At)
 {
-    /// <summary>Roles and groups in the voter's token at that moment; the quorum is judged by them.</summary>
+    /// <summary>The roles and groups in the voter's token at the time of the vote. The quorum is evaluated against these values.</summary>
     [Id(5)] public ImmutableArray<string> Held { get; init; } = [];
 
-    /// <summary>For a service account's vote, the person that owns it; one person votes once.</summary>
+    /// <summary>If a service account voted, the account's owner. Each person can vote only once.</summary>
     [Id(6)] public string? Owner { get; init; }
 
-    /// <summary>The break-glass under which an admin voted; null for a vote that the quorum counts (additive).</summary>
+    /// <summary>The break-glass under which an admin voted; null for a regular vote that counts toward the quorum (additive).</summary>
     [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? BreakGlass { get; init; }
 
     /// <summary>
-    /// Hash of the idempotency key, route and body under which it was cast, so that the same request sent again after a crash finds its vote; kept
-    /// with the task only.
+    /// A hash of the request's idempotency key, route and body, so that a request retried after a crash finds its original vote. Stored
+    /// only with the approval task.
     /// </summary>
     [Id(8), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Mark { get; init; }
 }
 
 /// <summary>
-/// An approval in the inbox (<c>GET /api/v1/approvals</c>), with its session. Eligibility and seconds left are worked out for the caller.
+/// An entry in the approval inbox (<c>GET /api/v1/approvals</c>), including details of its run. Eligibility and the remaining time are
+/// calculated for the caller.
 /// </summary>
 [GenerateSerializer, Alias("cavra.approval-item"), Immutable]
 public sealed record ApprovalItem : ApprovalView, IApproval
@@ -109,31 +108,36 @@ public sealed record ApprovalItem : ApprovalView, IApproval
     [Id(18)] public string? IneligibleReason { get; init; }
     [Id(21)] public ApprovalId? Successor { get; init; }
 
-    /// <summary>For a service account that started the session, the person that owns it (additive).</summary>
+    /// <summary>If a service account started the run, the account's owner (additive).</summary>
     [Id(22)] public string? RequestedByOwner { get; init; }
 
-    /// <summary>The steps covered, with their way back and what they can reach (additive).</summary>
+    /// <summary>The covered steps, including their rollbacks and the resources they can access (additive).</summary>
     [Id(23)] public ImmutableArray<ApprovalStep> Steps { get; init; } = [];
 
-    /// <summary>Why people are asked (additive).</summary>
+    /// <summary>The policy rules that require the approval (additive).</summary>
     [Id(24)] public ImmutableArray<RuleHit> Rules { get; init; } = [];
 
-    /// <summary>Who could decide it now: the quorum's people, less the requester, the suppliers of values and those who voted (additive).</summary>
+    /// <summary>
+    /// The users who can still vote: the quorum's members, excluding the requester, users who supplied values and users who already voted
+    /// (additive).
+    /// </summary>
     [Id(25)] public ImmutableArray<string> MayDecide { get; init; } = [];
 
-    /// <summary>What asked for the session and why; absent for a person who gave no reason (additive).</summary>
+    /// <summary>The trigger of the run and the reason given for it; absent if a person started the run without a reason (additive).</summary>
     [Id(26), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public SessionOrigin? Origin { get; init; }
 
-    /// <summary>While it is open: what the last steps before it printed. Data for people, and no part of what they decide (additive).</summary>
+    /// <summary>
+    /// For an open approval, the output of the preceding steps. It is context for approvers and not part of what they approve (additive).
+    /// </summary>
     [Id(27), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public ApprovalFindings? Findings { get; init; }
 
-    /// <summary>While it is open: why the service account that asked may ask no more (additive).</summary>
+    /// <summary>For an open approval, the reason the requesting service account can no longer make requests (additive).</summary>
     [Id(28), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? RequesterProblem { get; init; }
 
-    /// <summary>In lists that name a step once which is repeated for other hosts: how many steps it covers (additive).</summary>
+    /// <summary>The total number of covered steps, set in lists that collapse steps repeated per host (additive).</summary>
     [Id(29), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? StepCount { get; init; }
 
-    /// <summary>People who cannot approve because a covered step depends on their answer; absent if there are none (additive).</summary>
+    /// <summary>Users who cannot approve because a covered step depends on their answer; absent if there are none (additive).</summary>
     [Id(30), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> ValuesSuppliedBy { get; init; }
 
     public ApprovalItem() { }
@@ -159,4 +163,3 @@ public sealed record ApprovalItem : ApprovalView, IApproval
         Rules = request.Rules.IsDefault ? [] : request.Rules;
     }
 }
-#pragma warning restore CS1591

@@ -1,23 +1,23 @@
 namespace Cavra.Actors.Approvals;
 
-/// <summary>What says who may decide an approval, as it is stored and as it is shown.</summary>
+/// <summary>The fields that determine who may vote on an approval, shared by its stored and API forms.</summary>
 public interface IApproval
 {
-    /// <summary>Where it stands.</summary>
+    /// <summary>The current state of the approval.</summary>
     ApprovalState State { get; }
 
-    /// <summary>Who must agree, e.g. <c>1 of approver</c>.</summary>
+    /// <summary>The required approvers, such as <c>1 of approver</c>.</summary>
     string Quorum { get; }
 
-    /// <summary>Who started the session.</summary>
+    /// <summary>The user who started the run.</summary>
     string RequestedBy { get; }
 
-    /// <summary>For a service account that started the session, the person that owns it.</summary>
+    /// <summary>If a service account started the run, the account's owner.</summary>
     string? RequestedByOwner { get; }
 
-    /// <summary>People who cannot approve because a covered step depends on their answer. Default: nobody.</summary>
+    /// <summary>Users who cannot approve because a covered step depends on their answer. Default: none.</summary>
     ImmutableArray<string> ValuesSuppliedBy { get; }
 
-    /// <summary>Votes so far, in order.</summary>
+    /// <summary>The votes cast so far, oldest first.</summary>
     ImmutableArray<ApprovalVote> Votes { get; }
 }

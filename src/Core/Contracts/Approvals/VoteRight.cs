@@ -3,16 +3,19 @@ using Cavra.Actors.OnCall;
 
 namespace Cavra.Actors.Approvals;
 
-/// <summary>By which right a person decided, where that was not the usual one. Whoever reads who approved must read this too.</summary>
+/// <summary>
+/// Describes the special authority used for an approval, such as break-glass or on-call duty. Show this text wherever the approver is
+/// shown.
+/// </summary>
 public static class VoteRight
 {
-    // In the id of what one person on call did alone; a break-glass has another.
+    // Distinguishes the ID of an on-call engineer's emergency change from a break-glass ID.
     private const string Alone = "em-";
 
-    /// <summary>Words behind the voter's name, a blank before them; empty for a usual vote.</summary>
-    /// <param name="quorum">Who had to agree.</param>
-    /// <param name="breakGlass">The break-glass under which the vote was cast; null or empty without one.</param>
-    /// <param name="held">The voter's roles and groups at that moment.</param>
+    /// <summary>Returns the text to append to a voter's name, including a leading space. Returns an empty string for a regular vote.</summary>
+    /// <param name="quorum">The required approvers.</param>
+    /// <param name="breakGlass">The ID of the break-glass under which the vote was cast; null or empty if there was none.</param>
+    /// <param name="held">The voter's roles and groups at the time of the vote.</param>
     public static string Of(string quorum, string? breakGlass, IEnumerable<string> held)
     {
         if (breakGlass is { Length: > 0 }) return $" under break-glass {breakGlass}, in place of {quorum}";
@@ -20,11 +23,13 @@ public static class VoteRight
         return duty is null ? "" : $" on call for {OnCallRole.ScheduleOf(duty)}";
     }
 
-    /// <summary>What a run names as its break-glass when its requester changed something alone.</summary>
+    /// <summary>
+    /// Returns the ID that a session records as its break-glass when the requester makes an emergency change without approval.
+    /// </summary>
     public static string AloneIn(SessionId session) => $"{Alone}{session}";
 
-    /// <summary>What is said where nobody was asked, because the requester changed something alone; null for any other run.</summary>
-    /// <param name="breakGlass">What the run names as its break-glass.</param>
+    /// <summary>Returns the "approval bypassed" notice for an emergency change, or null for any other session.</summary>
+    /// <param name="breakGlass">The break-glass ID recorded on the session.</param>
     public static string? NobodyAsked(string? breakGlass) =>
         breakGlass?.StartsWith(Alone, StringComparison.Ordinal) == true ? $"approval bypassed: emergency change {breakGlass}" : null;
 }

@@ -2,6 +2,6 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.BreakGlass;
 
-/// <summary>How a command ended.</summary>
+/// <summary>The result of a break-glass command.</summary>
 [GenerateSerializer, Alias("cavra.break-glass-reply"), Immutable]
 public sealed record BreakGlassReply(BreakGlassItem? Item, Refusal? Refusal = null);

@@ -3,12 +3,12 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.BreakGlass;
 
-/// <summary>Reads of a tenant's break-glasses.</summary>
+/// <summary>Reads a tenant's break-glass grants.</summary>
 public interface IBreakGlassReader
 {
-    /// <summary>All of them, newest first.</summary>
+    /// <summary>Returns a page of grants, newest first.</summary>
     Task<Page<BreakGlassItem>> List(TenantId tenant, int limit, string? cursor, CancellationToken cancellationToken);
 
-    /// <summary>One; null when the tenant has none of this id.</summary>
+    /// <summary>Returns the grant with this ID, or null if the tenant has none.</summary>
     Task<BreakGlassItem?> Find(TenantId tenant, string id, CancellationToken cancellationToken);
 }

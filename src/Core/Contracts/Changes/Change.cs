@@ -1,8 +1,8 @@
 namespace Cavra.Actors.Changes;
 
-/// <summary>A hint that something of a tenant changed. It does not say how: readers ask for the thing again.</summary>
+/// <summary>A notification that one of a tenant's resources changed. It carries no details, so clients must fetch the resource again.</summary>
 /// <param name="Type">One of <see cref="ChangeTypes"/>.</param>
-/// <param name="Id">The thing's number or name; null for several or unknown ones.</param>
-/// <param name="At">When it was decided, as its stored row says.</param>
+/// <param name="Id">The resource's ID or name; null if several resources changed or the resource is unknown.</param>
+/// <param name="At">When the change was made, according to the stored row.</param>
 [GenerateSerializer, Alias("cavra.change"), Immutable]
 public sealed record Change(string Type, string? Id, DateTimeOffset At);

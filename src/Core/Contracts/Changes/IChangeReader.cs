@@ -2,13 +2,13 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Changes;
 
-/// <summary>What changed lately, as the database says: for hints that were lost, and for readers that come back.</summary>
+/// <summary>Reads recent changes from the database, to recover lost notifications and to catch up reconnecting clients.</summary>
 public interface IChangeReader
 {
-    /// <summary>The changes of a tenant that were decided after a time.</summary>
+    /// <summary>Returns the tenant's changes made after the given time.</summary>
     Task<RecentChanges> Since(TenantId tenant, DateTimeOffset after, CancellationToken cancellationToken);
 }
 
-/// <summary>Changes, in no order.</summary>
-/// <param name="IsWhole">False when there were more than are read at once.</param>
+/// <summary>An unordered set of recent changes.</summary>
+/// <param name="IsWhole">False if there were more changes than a single read returns.</param>
 public sealed record RecentChanges(ImmutableArray<Change> Changes, bool IsWhole);

@@ -1,19 +1,19 @@
 namespace Cavra.Actors.Changes;
 
 /// <summary>
-/// Hints that wait to be passed on, each thing once. When too many wait, those of one type become one hint without an id, so a slow reader costs no
-/// memory.
+/// Buffers change notifications, keeping one per resource. When the buffer overflows, all notifications of a type are merged into one
+/// without an ID, so a slow reader cannot increase memory use.
 /// </summary>
 public sealed class PendingChanges
 {
-    /// <summary>Hints that wait one by one.</summary>
+    /// <summary>The maximum number of notifications buffered before they are merged by type.</summary>
     public const int Most = 256;
 
     private readonly Lock _gate = new();
     private Dictionary<(string Type, string? Id), Change> _all = [];
     private TaskCompletionSource _some = NewSignal();
 
-    /// <summary>Completes when a hint waits.</summary>
+    /// <summary>A task that completes when the buffer contains at least one notification.</summary>
     public Task Some
     {
         get
@@ -22,7 +22,6 @@ public sealed class PendingChanges
         }
     }
 
-    /// <summary>Adds a hint.</summary>
     public void Add(Change change)
     {
         lock (_gate)
@@ -34,7 +33,7 @@ public sealed class PendingChanges
         }
     }
 
-    /// <summary>Takes all that wait.</summary>
+    /// <summary>Removes and returns all buffered notifications.</summary>
     public ImmutableArray<Change> Take()
     {
         lock (_gate)

@@ -4,47 +4,46 @@ using Cavra.Actors.Queries;
 namespace Cavra.Actors.Comments;
 
 /// <summary>
-/// What somebody wrote about a run. It cannot be changed. Its author may withdraw it: the text is gone then, and the fact stays.
+/// A comment on a run. Comments cannot be edited. The author can withdraw a comment, which deletes its text but keeps the record.
 /// </summary>
 public sealed record RunComment
 {
-    /// <summary>Most characters of a text.</summary>
     public const int MaxText = 4000;
 
-    /// <summary>Most comments of a run, withdrawn ones included.</summary>
+    /// <summary>The maximum number of comments on a run, including withdrawn comments.</summary>
     public const int MaxOfRun = 200;
 
-    /// <summary>Its id.</summary>
+    /// <summary>The comment's ID.</summary>
     public required string CommentId { get; init; }
 
-    /// <summary>The run.</summary>
+    /// <summary>The run that the comment belongs to.</summary>
     public required SessionId SessionId { get; init; }
 
-    /// <summary>Who wrote it.</summary>
+    /// <summary>The user who wrote the comment.</summary>
     public required string Author { get; init; }
 
-    /// <summary>When.</summary>
+    /// <summary>When the comment was created.</summary>
     public required DateTimeOffset CreatedAt { get; init; }
 
-    /// <summary>The text as it was written, with secrets masked; null once it was withdrawn.</summary>
+    /// <summary>The comment text, with secrets masked; null if the comment was withdrawn.</summary>
     public string? Text { get; init; }
 
-    /// <summary>When its author withdrew it.</summary>
+    /// <summary>When the author withdrew the comment.</summary>
     public DateTimeOffset? WithdrawnAt { get; init; }
 }
 
-/// <summary>Comments, stored. Calls throw <see cref="StoreUnavailableException"/> when the database is away.</summary>
+/// <summary>Persists comments on sessions. Methods throw <see cref="StoreUnavailableException"/> when the database is unavailable.</summary>
 public interface IRunComments
 {
-    /// <summary>A page, the oldest first.</summary>
+    /// <summary>Returns a page of comments, oldest first.</summary>
     Task<Page<RunComment>> List(TenantId tenant, SessionId session, int limit, string? cursor, CancellationToken cancellationToken);
 
-    /// <summary>One; null when the run has none of this id.</summary>
+    /// <summary>Returns the comment with this ID, or null if the session has none.</summary>
     Task<RunComment?> Find(TenantId tenant, SessionId session, string id, CancellationToken cancellationToken);
 
-    /// <summary>Keeps a new one; false when the run has as many as it may.</summary>
+    /// <summary>Saves a new comment. Returns false if the session has reached its comment limit.</summary>
     Task<bool> Add(RunComment comment, AuditEntry audit);
 
-    /// <summary>Removes the text for good; false when that was done before.</summary>
+    /// <summary>Permanently deletes the comment's text. Returns false if the comment was already withdrawn.</summary>
     Task<bool> Withdraw(RunComment withdrawn, AuditEntry audit);
 }

@@ -9,52 +9,51 @@ namespace Cavra.Actors.Credentials;
 [JsonConverter(typeof(SnakeCaseEnumConverter<CredentialSource>))]
 public enum CredentialSource
 {
-    /// <summary>The installation's sealed store.</summary>
+    /// <summary>The instance's own encrypted credential store.</summary>
     Local,
 
     /// <summary>A field of a secret in Vault's KV version 2 engine.</summary>
     VaultKv,
 
-    /// <summary>A role of Vault's database engine: user and password made for each lease.</summary>
+    /// <summary>A role in Vault's database engine, which generates a user name and password for each lease.</summary>
     VaultDatabase,
 }
 
-/// <summary>What is known of a credential for one environment: everything but its value.</summary>
+/// <summary>The metadata of a credential in one environment. It never includes the value.</summary>
 public sealed record Credential : IVersioned
 {
-    /// <summary>Most characters of an id.</summary>
     public const int MaxId = 128;
 
-#pragma warning disable CS1591 // docs/guides/credentials.md documents each field under the same name.
     public required string CredentialId { get; init; }
 
-    /// <summary>The environment that this value is for; the name may have others for others.</summary>
+    /// <summary>The environment that this value applies to. The same credential ID can have different values in other environments.</summary>
     public required TargetEnvironment Scope { get; init; }
 
     /// <summary>A capability that the worker must have, or null.</summary>
     public string? Capability { get; init; }
     public required CredentialSource Source { get; init; }
 
-    /// <summary>Vault: the engine's mount.</summary>
+    /// <summary>The mount path of the Vault engine.</summary>
     public string? VaultMount { get; init; }
 
-    /// <summary>Vault: the secret's path below the mount, or the database role.</summary>
+    /// <summary>The Vault secret's path under the mount, or the database role.</summary>
     public string? VaultPath { get; init; }
 
-    /// <summary>Vault KV: the field of the secret.</summary>
+    /// <summary>The field to read from a Vault KV secret.</summary>
     public string? VaultField { get; init; }
 
-    /// <summary>Rises with every put.</summary>
+    /// <summary>The version number, which increases each time the credential is saved.</summary>
     public long Version { get; init; }
     public DateTimeOffset UpdatedAt { get; init; }
     public string UpdatedBy { get; init; } = "";
-#pragma warning restore CS1591
 
-    /// <summary>Whose it is; not part of the answer.</summary>
+    /// <summary>The owning tenant. Not included in API responses.</summary>
     [JsonIgnore]
     public TenantId Tenant { get; init; }
 
-    /// <summary>Whether a text may be an id: a letter or digit first, then letters, digits, dot, dash, underscore.</summary>
+    /// <summary>
+    /// Returns true if the text starts with a letter or digit and contains only letters, digits, dots, hyphens and underscores.
+    /// </summary>
     public static bool IsId(string text) =>
         text.Length is > 0 and <= MaxId
         && char.IsAsciiLetterOrDigit(text[0])

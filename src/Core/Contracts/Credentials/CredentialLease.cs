@@ -4,36 +4,37 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Credentials;
 
-/// <summary>What became of a lease.</summary>
+/// <summary>The state of a credential lease.</summary>
 [JsonConverter(typeof(SnakeCaseEnumConverter<LeaseState>))]
 public enum LeaseState
 {
-    /// <summary>The worker may fetch it from Vault; whether it has is not known yet.</summary>
+    /// <summary>The worker may fetch the credential from Vault but has not yet reported doing so.</summary>
     Granted,
 
-    /// <summary>The worker has it.</summary>
+    /// <summary>The worker holds the credential.</summary>
     Leased,
 
-    /// <summary>Proven over: revoked at Vault, or wiped after the step's processes were gone.</summary>
+    /// <summary>
+    /// The lease is confirmed to have ended: it was revoked in Vault, or the value was wiped after the step's processes exited.
+    /// </summary>
     Revoked,
 
-    /// <summary>It was never had: the store or Vault refused or was away.</summary>
+    /// <summary>The credential was never obtained because the store or Vault refused the request or was unavailable.</summary>
     Failed,
 
-    /// <summary>Its time ran out without proof that it was given back: a gap.</summary>
+    /// <summary>The lease expired without confirmed revocation. This counts as a gap.</summary>
     Expired,
 
-    /// <summary>Vault took the order to end it; when it has, nobody hears.</summary>
+    /// <summary>Vault accepted the revocation request but does not report when revocation completes.</summary>
     RevocationAsked,
 }
 
 /// <summary>
-/// One row of the ledger: which run of which step held which credential on which worker, and by which names Vault's own audit log knows it
-/// (docs/guides/credentials.md). Never the value.
+/// A row of the credential ledger. It records which step attempt held which credential on which worker, and the matching identifiers in
+/// Vault's audit log (docs/guides/credentials.md). It never includes the credential's value.
 /// </summary>
 public sealed record CredentialLease
 {
-#pragma warning disable CS1591 // docs/guides/credentials.md documents each field under the same name.
     public required string LeaseId { get; init; }
     public required string CredentialId { get; init; }
     public required long CredentialVersion { get; init; }
@@ -60,12 +61,11 @@ public sealed record CredentialLease
 
     /// <summary>The read's <c>request.id</c> in Vault's audit log. Null after a refusal, for which Vault returns no id.</summary>
     public string? VaultRequestId { get; init; }
-#pragma warning restore CS1591
 
-    /// <summary>Whether its end is not proven.</summary>
+    /// <summary>Whether the end of the lease is unconfirmed.</summary>
     public bool IsGap => State is LeaseState.Granted or LeaseState.Leased or LeaseState.Expired or LeaseState.RevocationAsked;
 
-    /// <summary>Whose session it is; not part of the answer.</summary>
+    /// <summary>The tenant that owns the run. Not included in API responses.</summary>
     [JsonIgnore]
     public TenantId Tenant { get; init; }
 
@@ -79,55 +79,56 @@ public sealed record CredentialLease
         return VaultAccessor is not null && silenceEnd > ExpiresAt ? silenceEnd : ExpiresAt;
     }
 
-    /// <summary>A lease's name: one run of one step holds a credential at most once, so a value is handed out at most once under it.</summary>
+    /// <summary>
+    /// Builds a deterministic lease ID. A step attempt has at most one lease per credential, so the value is issued at most once under this
+    /// ID.
+    /// </summary>
     public static string IdOf(AssignmentId assignment, int step, int attempt, bool isRollback, string credential) =>
         FormattableString.Invariant($"{assignment}/{step}/{attempt}{(isRollback ? "/rollback" : "")}/{credential}");
 }
 
-/// <summary>What a worker says about a lease that it holds.</summary>
+/// <summary>A status that a worker reports for one of its leases.</summary>
 [JsonConverter(typeof(SnakeCaseEnumConverter<LeaseChange>))]
 public enum LeaseChange
 {
-    /// <summary>It has logged in at Vault under this accessor and is about to fetch.</summary>
+    /// <summary>The worker logged in to Vault with the reported accessor and is about to fetch the credential.</summary>
     Fetching,
 
-    /// <summary>It has the value.</summary>
+    /// <summary>The worker received the credential's value.</summary>
     Leased,
 
-    /// <summary>The step goes on: the lease was made longer.</summary>
+    /// <summary>The lease was extended because the step is still running.</summary>
     Renewed,
 
-    /// <summary>Over, proven.</summary>
+    /// <summary>The lease is confirmed to have ended.</summary>
     Revoked,
 
-    /// <summary>It could not be had.</summary>
+    /// <summary>The credential could not be obtained.</summary>
     Failed,
 
-    /// <summary>The step is over but Vault could not be told: the lease is left to its time.</summary>
+    /// <summary>The step finished but Vault could not be notified, so the lease is left to expire.</summary>
     Unproven,
 
-    /// <summary>Vault took the order to end it and carries it out in its own time.</summary>
+    /// <summary>Vault accepted the revocation request and will process it asynchronously.</summary>
     RevocationAsked,
 }
 
-/// <summary>A worker's news of one lease; ids and times, never a value.</summary>
+/// <summary>A worker's status update for one lease. It contains IDs and times, never the credential's value.</summary>
 public sealed record LeaseNote
 {
-#pragma warning disable CS1591 // The fields of CredentialLease.
     public required string LeaseId { get; init; }
     public required LeaseChange News { get; init; }
 
-    /// <summary>Seconds from now until it ends, at most 300 for leased and renewed.</summary>
+    /// <summary>The number of seconds until the lease expires; at most 300 for the leased and renewed statuses.</summary>
     public int TtlS { get; init; }
     public string? VaultCluster { get; init; }
     public string? VaultLeaseId { get; init; }
     public string? VaultAccessor { get; init; }
     public string? VaultRequestId { get; init; }
 
-    /// <summary>How long the fetch took.</summary>
+    /// <summary>How long the fetch took, in milliseconds.</summary>
     public int? FetchMs { get; init; }
 
-    /// <summary>Plain words, never a secret.</summary>
+    /// <summary>A human-readable explanation. It never contains a secret.</summary>
     public string? Detail { get; init; }
-#pragma warning restore CS1591
 }

@@ -3,29 +3,35 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Credentials;
 
-/// <summary>Who held which credential when. Calls throw <see cref="StoreUnavailableException"/> when the database is away.</summary>
+/// <summary>
+/// Records which step held which credential, and when. Methods throw <see cref="StoreUnavailableException"/> when the database is
+/// unavailable.
+/// </summary>
 public interface ICredentialLedger
 {
-    /// <summary>Writes all rows or none. False when one of the leases was granted before: nothing is handed out twice.</summary>
+    /// <summary>Inserts the leases atomically. Returns false if any lease was already granted, so that no credential is issued twice.</summary>
     Task<bool> Grant(IReadOnlyList<CredentialLease> leases);
 
-    /// <summary>Takes a worker's news of its own lease. Null when it is not its own or was over already; else the row afterwards.</summary>
+    /// <summary>
+    /// Applies a worker's status update and returns the updated lease. Returns null if the lease belongs to another worker or has already
+    /// ended.
+    /// </summary>
     Task<CredentialLease?> Note(WorkerId worker, LeaseNote note, DateTimeOffset now);
 
-    /// <summary>Ends an open lease. Null when it was over already; else the row afterwards.</summary>
+    /// <summary>Ends an open lease and returns the updated lease, or null if it had already ended.</summary>
     Task<CredentialLease?> End(string leaseId, LeaseState state, string by, string? detail, DateTimeOffset now);
 
     /// <summary>
-    /// Open leases that nobody holds any more: their assignment has been over since <paramref name="since"/>, or their
-    /// <see cref="CredentialLease.GetAbandonTime"/> has passed. At most 100.
+    /// Returns up to 100 abandoned leases. An open lease is abandoned if its assignment ended by <paramref name="since"/> or its
+    /// <see cref="CredentialLease.GetAbandonTime"/> has passed.
     /// </summary>
     Task<IReadOnlyList<CredentialLease>> Left(DateTimeOffset since, DateTimeOffset now, CancellationToken cancellationToken);
 
-    /// <summary>A tenant's leases, newest first.</summary>
+    /// <summary>Returns a page of the tenant's leases, newest first.</summary>
     Task<Page<CredentialLease>> List(TenantId tenant, LeaseFilter filter, int limit, string? cursor, CancellationToken cancellationToken);
 }
 
-/// <summary>Which leases are asked for.</summary>
-/// <param name="Session">Of one session.</param>
-/// <param name="Gaps">Only those whose end is not proven.</param>
+/// <summary>Filters a list of credential leases.</summary>
+/// <param name="Session">The session to filter by, or null for all sessions.</param>
+/// <param name="Gaps">Whether to return only leases whose end is unconfirmed.</param>
 public sealed record LeaseFilter(SessionId? Session, bool Gaps);

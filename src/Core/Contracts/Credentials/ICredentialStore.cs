@@ -5,20 +5,26 @@ using Cavra.Actors.Registries;
 namespace Cavra.Actors.Credentials;
 
 /// <summary>
-/// Credentials' metadata, stored: a name has a row for each environment that it has a value for. Calls throw <see cref="StoreUnavailableException"/>
-/// when the database is away.
+/// Persists credential metadata, with one row per credential and environment. Methods throw <see cref="StoreUnavailableException"/> when
+/// the database is unavailable.
 /// </summary>
 public interface ICredentialStore : IRegistryReader<ImmutableArray<Credential>>
 {
-    /// <summary>All of every tenant.</summary>
+    /// <summary>Returns the credentials of all tenants.</summary>
     Task<IReadOnlyList<Credential>> All(CancellationToken cancellationToken);
 
-    /// <summary>One credential: a row for each environment that it has a value for, none when it does not exist.</summary>
+    /// <summary>
+    /// Returns one row for each environment in which the credential has a value, or an empty list if the credential does not exist.
+    /// </summary>
     Task<IReadOnlyList<Credential>> Find(TenantId tenant, string id, CancellationToken cancellationToken);
 
-    /// <summary>Stores it for its environment in place of a version, 0 for none, with an audit row. False when that is not the stored one.</summary>
+    /// <summary>
+    /// Saves the credential for its environment, together with an audit row. Returns false if the stored version differs from the expected
+    /// version.
+    /// </summary>
+    /// <param name="replaces">The expected stored version, or 0 for a new credential.</param>
     Task<bool> Save(Credential credential, long replaces, AuditEntry audit);
 
-    /// <summary>Removes that version together with an audit row. False when it is not that version any more.</summary>
+    /// <summary>Deletes this version of the credential and writes an audit row. Returns false if the stored version has changed.</summary>
     Task<bool> Remove(Credential credential, AuditEntry audit);
 }

@@ -3,10 +3,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Dispatch;
 
-/// <summary>Keys of the grains that match runs and workers.</summary>
+/// <summary>Builds the keys of the grains that match sessions with workers.</summary>
 public static class DispatchKeys
 {
-    /// <summary>The dispatcher of a tenant's environment: <c>tenant/environment</c>.</summary>
+    /// <summary>Returns the dispatcher's grain key in the form <c>tenant/environment</c>.</summary>
     public static string Of(TenantId tenant, TargetEnvironment environment) => $"{tenant.Value}/{environment switch
     {
         TargetEnvironment.Prod => "prod",

@@ -4,16 +4,15 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Dispatch;
 
-#pragma warning disable CS1591
-/// <summary>The dispatcher's part of <c>why</c>.</summary>
+/// <summary>The dispatcher's part of the <c>why</c> response, which explains why a run is waiting.</summary>
 [GenerateSerializer, Alias("cavra.dispatch-explanation"), Immutable]
 public sealed record DispatchExplanation(int? QueuePosition, ImmutableArray<WorkerFit> Workers);
 
-/// <summary>One worker's fit; <paramref name="Rule"/> is the first rule that it failed.</summary>
+/// <summary>Whether a worker matches a run's requirements. <paramref name="Rule"/> is the first rule that the worker failed.</summary>
 [GenerateSerializer, Alias("cavra.worker-fit"), Immutable]
 public sealed record WorkerFit(WorkerId WorkerId, WorkerState State, bool Fits, string? Rule, string? Detail);
 
-/// <summary>The answer of <c>GET .../why</c>.</summary>
+/// <summary>The response of <c>GET .../why</c>, which explains what a run is waiting for.</summary>
 [GenerateSerializer, Alias("cavra.why-view"), Immutable]
 public sealed record WhyView
 {
@@ -27,7 +26,6 @@ public sealed record WhyView
     [Id(7)] public ImmutableArray<ApprovalId> Approvals { get; init; } = [];
 }
 
-/// <summary>A target that another session holds.</summary>
+/// <summary>A target that another run has locked.</summary>
 [GenerateSerializer, Alias("cavra.target-lock-view"), Immutable]
 public sealed record TargetLockView(string Target, SessionId HeldBySession);
-#pragma warning restore CS1591

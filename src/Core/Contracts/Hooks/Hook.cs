@@ -5,7 +5,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Hooks;
 
-/// <summary>What delivers to a hook; decides how a delivery is signed and which shape its body has.</summary>
+/// <summary>The system that calls a webhook. It determines the signature scheme and the body format of deliveries.</summary>
 [JsonConverter(typeof(SnakeCaseEnumConverter<HookKind>))]
 public enum HookKind
 {
@@ -27,68 +27,67 @@ public enum HookKind
     /// <summary>A ServiceNow business rule that sends an incident.</summary>
     Servicenow,
 
-    /// <summary>Anything that can sign JSON.</summary>
+    /// <summary>Any system that can send signed JSON.</summary>
     Generic,
 }
 
-/// <summary>An address that alerts are delivered to, and the rules by which they start runs.</summary>
+/// <summary>A webhook that receives alerts, with the rules that turn those alerts into runs.</summary>
 public sealed record Hook : IVersioned
 {
-    /// <summary>Most characters of a name.</summary>
     public const int MaxName = 64;
 
-    /// <summary>Most hooks of a tenant.</summary>
     public const int MaxHooks = 200;
 
-    /// <summary>The last part of its address: random, so that a name says nothing about it.</summary>
+    /// <summary>The last segment of the webhook URL. It is random so that it cannot be guessed from the name.</summary>
     public required string HookId { get; init; }
 
-    /// <summary>Its name; unique within the tenant.</summary>
+    /// <summary>The webhook's name, unique within the tenant.</summary>
     public required string Name { get; init; }
 
-    /// <summary>What delivers to it.</summary>
+    /// <summary>The system that calls the webhook.</summary>
     public required HookKind Kind { get; init; }
 
-    /// <summary>Where deliveries are sent to, below the API's address.</summary>
+    /// <summary>The path that receives deliveries, relative to the API's base URL.</summary>
     public string Path => "/hooks/" + HookId;
 
-    /// <summary>The rules, in the order in which they are tried.</summary>
+    /// <summary>The routing rules, in evaluation order.</summary>
     public ImmutableArray<HookRule> Rules { get; init; } = [];
 
-    /// <summary>Most runs that it starts within a minute.</summary>
+    /// <summary>The maximum number of runs that the webhook starts per minute.</summary>
     public int StartsPerMinute { get; init; } = 10;
 
-    /// <summary>Most of its runs that are live at once.</summary>
+    /// <summary>The maximum number of the webhook's runs that can be active at the same time.</summary>
     public int LiveRuns { get; init; } = 20;
 
-    /// <summary>The person on whose behalf it starts runs: who saved it last. He may not approve them.</summary>
+    /// <summary>The user who last saved the webhook. Runs start on this user's behalf, so this user cannot approve them.</summary>
     public string Owner { get; init; } = "";
 
-    /// <summary>Rises with every change.</summary>
+    /// <summary>The version number, which increases with every change.</summary>
     public long Version { get; init; }
 
-    /// <summary>When it was changed last.</summary>
+    /// <summary>When the webhook was last updated.</summary>
     public DateTimeOffset UpdatedAt { get; init; }
 
-    /// <summary>Who changed it last.</summary>
+    /// <summary>The user who last updated the webhook.</summary>
     public string UpdatedBy { get; init; } = "";
 
-    /// <summary>How many of its alerts wait for their turn.</summary>
+    /// <summary>The number of queued alerts.</summary>
     public int Waiting { get; init; }
 
-    /// <summary>Whose it is; not part of the answer.</summary>
+    /// <summary>The owning tenant. Not included in API responses.</summary>
     [JsonIgnore]
     public TenantId Tenant { get; init; }
 
-    /// <summary>Whether a text may be a name: a letter or digit first, then letters, digits, dot, dash, underscore.</summary>
+    /// <summary>
+    /// Returns true if the text starts with a letter or digit and contains only letters, digits, dots, hyphens and underscores.
+    /// </summary>
     public static bool IsName(string text) =>
         text.Length is > 0 and <= MaxName && char.IsAsciiLetterOrDigit(text[0])
         && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
 }
 
-/// <summary>A hook with its secret as it is stored: sealed or hashed, never plain.</summary>
-/// <param name="Hook">The hook.</param>
-/// <param name="Secret">The stored form of its secret.</param>
+/// <summary>A webhook together with its stored secret.</summary>
+/// <param name="Secret">The encrypted or hashed secret, never plaintext.</param>
 public sealed record StoredHook(Hook Hook, byte[] Secret) : INamed<StoredHook>
 {
     /// <inheritdoc/>

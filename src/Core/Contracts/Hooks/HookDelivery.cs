@@ -4,7 +4,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Hooks;
 
-/// <summary>What an alert led to.</summary>
+/// <summary>The result of processing an alert.</summary>
 [GenerateSerializer, Alias("cavra.alert-outcome")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<AlertOutcome>))]
 public enum AlertOutcome
@@ -12,108 +12,108 @@ public enum AlertOutcome
     /// <summary>A run was started.</summary>
     Started,
 
-    /// <summary>Its run is live; no second one was started.</summary>
+    /// <summary>The alert already has an active run, so no new run was started.</summary>
     Joined,
 
-    /// <summary>Its run has ended; an alert starts one run for each time that it fires.</summary>
+    /// <summary>The alert's run has already finished. An alert starts only one run each time it fires.</summary>
     AlreadyRan,
 
-    /// <summary>The run was refused: by policy, by the runbook's inputs, or because the ticket has a live run.</summary>
+    /// <summary>The run was refused because of policy, invalid runbook inputs, or an active run on the same ticket.</summary>
     Refused,
 
-    /// <summary>The hook has started, or has live, as many runs as it may: the alert waits for its turn.</summary>
+    /// <summary>The alert was queued because the webhook reached its rate limit or its limit of active runs.</summary>
     HeldBack,
 
-    /// <summary>No rule fits.</summary>
+    /// <summary>No rule matches the alert.</summary>
     NoRule,
 
-    /// <summary>Rules that fit name different environment profiles.</summary>
+    /// <summary>The matching rules specify different environment profiles.</summary>
     Contradiction,
 
-    /// <summary>The rule needs a value that the alert does not have, or makes a text that cannot be used.</summary>
+    /// <summary>The rule needs a value that the alert lacks, or its template produced an invalid value.</summary>
     Unmapped,
 
-    /// <summary>It is over; noted beside its run, if it has one.</summary>
+    /// <summary>The alert was resolved. The resolution is recorded with the alert's run, if there is one.</summary>
     Resolved,
 
-    /// <summary>It is over, and its run, which waited for a worker or an approval, was cancelled.</summary>
+    /// <summary>The alert was resolved, and its run was cancelled while waiting for a worker or an approval.</summary>
     Cancelled,
 
-    /// <summary>A change that starts nothing.</summary>
+    /// <summary>The alert was updated in a way that does not start a run.</summary>
     Noted,
 }
 
-/// <summary>An alert in the record of its delivery.</summary>
+/// <summary>One alert in a delivery record.</summary>
 [GenerateSerializer, Alias("cavra.delivered-alert"), Immutable]
 public sealed record DeliveredAlert
 {
-    /// <summary>By which the source tells its alerts apart.</summary>
+    /// <summary>The identifier that the provider uses to distinguish its alerts.</summary>
     [Id(0)] public required string Fingerprint { get; init; }
 
-    /// <summary>What the delivery said of it.</summary>
+    /// <summary>The alert status reported in the delivery.</summary>
     [Id(1)] public required AlertStatus Status { get; init; }
 
-    /// <summary>What it is about.</summary>
+    /// <summary>A summary of the alert.</summary>
     [Id(2)] public required string Summary { get; init; }
 
-    /// <summary>What it led to.</summary>
+    /// <summary>The result of processing the alert.</summary>
     [Id(3)] public required AlertOutcome Outcome { get; init; }
 
-    /// <summary>The rule that counted.</summary>
+    /// <summary>The rule that was applied.</summary>
     [Id(4)] public string? Rule { get; init; }
 
-    /// <summary>Later rules that fitted as well.</summary>
+    /// <summary>Later rules that also matched.</summary>
     [Id(5)] public ImmutableArray<string> AlsoFits { get; init; } = [];
 
     /// <summary>The run's ticket.</summary>
     [Id(6)] public string? TicketId { get; init; }
 
-    /// <summary>The run: started, joined, or in the way.</summary>
+    /// <summary>The run that the alert started or joined, or the run that blocked it.</summary>
     [Id(7)] public SessionId? SessionId { get; init; }
 
-    /// <summary>The stable code of a refusal.</summary>
+    /// <summary>The stable error code, if the run was refused.</summary>
     [Id(8)] public string? Code { get; init; }
 
-    /// <summary>Why, for people.</summary>
+    /// <summary>A human-readable explanation of the outcome.</summary>
     [Id(9)] public string? Detail { get; init; }
 
-    /// <summary>For an alert that waits for its turn: when it is given up.</summary>
+    /// <summary>For a queued alert, the time at which it is dropped.</summary>
     [Id(10)] public DateTimeOffset? WaitsUntil { get; init; }
 }
 
-/// <summary>How many alerts of a delivery had an outcome.</summary>
+/// <summary>The number of alerts in a delivery that had a given outcome.</summary>
 [GenerateSerializer, Alias("cavra.outcome-count"), Immutable]
 public sealed record OutcomeCount(AlertOutcome Outcome, int Count);
 
-/// <summary>The record of a delivery.</summary>
+/// <summary>The record of a webhook delivery.</summary>
 [GenerateSerializer, Alias("cavra.hook-delivery"), Immutable]
 public sealed record HookDelivery
 {
-    /// <summary>Most alerts that are listed one by one; <see cref="Counts"/> has them all.</summary>
+    /// <summary>The maximum number of alerts listed individually. <see cref="Counts"/> includes all alerts.</summary>
     public const int MaxListed = 100;
 
-    /// <summary>Its number, rising.</summary>
+    /// <summary>The delivery's ID. Later deliveries have higher IDs.</summary>
     [Id(0)] public required long DeliveryId { get; init; }
 
-    /// <summary>When it came.</summary>
+    /// <summary>When the delivery was received.</summary>
     [Id(1)] public required DateTimeOffset ReceivedAt { get; init; }
 
-    /// <summary>From which address it came.</summary>
+    /// <summary>The sender's IP address.</summary>
     [Id(2)] public string? Ip { get; init; }
 
-    /// <summary>Whether it came before: the record is that of the first time, and nothing was done again.</summary>
+    /// <summary>Whether the delivery is a duplicate. A duplicate is not processed again and returns the original record.</summary>
     [Id(3)] public bool Repeated { get; init; }
 
-    /// <summary>How many alerts had which outcome.</summary>
+    /// <summary>The number of alerts per outcome.</summary>
     [Id(4)] public ImmutableArray<OutcomeCount> Counts { get; init; } = [];
 
-    /// <summary>The alerts, those that led to something first.</summary>
+    /// <summary>The alerts in the delivery. Alerts that had an effect are listed first.</summary>
     [Id(5)] public ImmutableArray<DeliveredAlert> Alerts { get; init; } = [];
 
-    /// <summary>The beginning of the body, without secrets; null in the answer to the source.</summary>
+    /// <summary>The start of the request body, with secrets removed; null in the response to the provider.</summary>
     [Id(6)] public string? Body { get; init; }
 
-    /// <summary>The record after one of its alerts, which waited for its turn, has led to something.</summary>
+    /// <summary>Returns a copy of the record in which a queued alert is replaced by its final outcome.</summary>
     public HookDelivery With(DeliveredAlert ended)
     {
         var counts = Counts.ToDictionary(c => c.Outcome, c => c.Count);

@@ -1,11 +1,10 @@
 namespace Cavra.Actors.Hooks;
 
-/// <summary>How long hooks wait.</summary>
 public static class HookTimes
 {
     /// <summary>
-    /// How long a repeated alert may be silent before its waiting run ends. Alertmanager and Grafana repeat an alert every four hours unless told
-    /// otherwise, and say nothing when somebody silences it.
+    /// How long a repeating alert can go unreported before its waiting session is ended. Alertmanager and Grafana repeat an alert every
+    /// four hours by default and send nothing when a user silences it.
     /// </summary>
     public static readonly TimeSpan LongestSilence = TimeSpan.FromDays(1);
 }

@@ -2,9 +2,9 @@ using Cavra.Actors.Registries;
 
 namespace Cavra.Actors.Hooks;
 
-/// <summary>All hooks in memory, so that a flood of deliveries to addresses that do not exist asks no database.</summary>
+/// <summary>An in-memory cache of all webhooks, so that a flood of requests to unknown URLs never reaches the database.</summary>
 public interface IHookDirectory : IRegistryDirectory<StoredHook>
 {
-    /// <summary>The hook of an address; null when there is none.</summary>
+    /// <summary>Returns the webhook with this ID, or null if there is none.</summary>
     StoredHook? Find(string hookId);
 }

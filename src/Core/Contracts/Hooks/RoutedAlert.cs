@@ -5,98 +5,98 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Hooks;
 
-/// <summary>What a delivery says of an alert.</summary>
+/// <summary>The status that a delivery reports for an alert.</summary>
 [GenerateSerializer, Alias("cavra.alert-status")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<AlertStatus>))]
 public enum AlertStatus
 {
-    /// <summary>It needs attention.</summary>
+    /// <summary>The alert needs attention.</summary>
     Firing,
 
-    /// <summary>Something about it changed that is no reason to start anything: an acknowledgement, a comment.</summary>
+    /// <summary>The alert changed in a way that does not start a run, such as an acknowledgement or a comment.</summary>
     Updated,
 
-    /// <summary>It is over.</summary>
+    /// <summary>The alert is resolved.</summary>
     Resolved,
 }
 
-/// <summary>The run that a rule makes of an alert.</summary>
+/// <summary>The run request that a rule builds from an alert.</summary>
 [GenerateSerializer, Alias("cavra.alert-run"), Immutable]
 public sealed record AlertRun(
     string TicketId, string? RunbookId, EnvironmentProfile? EnvironmentProfile, ImmutableSortedDictionary<string, string> InputsJson);
 
-/// <summary>An alert of a delivery after the hook's rules have been applied.</summary>
+/// <summary>An alert after the webhook's rules have been applied.</summary>
 [GenerateSerializer, Alias("cavra.routed-alert"), Immutable]
 public sealed record RoutedAlert
 {
-    /// <summary>By which the source tells its alerts apart.</summary>
+    /// <summary>The identifier that the provider uses to distinguish its alerts.</summary>
     [Id(0)] public required string Fingerprint { get; init; }
 
-    /// <summary>When it began, as the source writes it: the same alert that fires again later has another start.</summary>
+    /// <summary>The alert's start time in the provider's format. An alert that fires again has a new start time.</summary>
     [Id(1)] public required string StartsAt { get; init; }
 
-    /// <summary>What the delivery says of it.</summary>
+    /// <summary>The alert status reported in the delivery.</summary>
     [Id(2)] public required AlertStatus Status { get; init; }
 
-    /// <summary>What it is about, without secrets.</summary>
+    /// <summary>A summary of the alert, with secrets removed.</summary>
     [Id(3)] public required string Summary { get; init; }
 
-    /// <summary>The rule that counts; null when none fits.</summary>
+    /// <summary>The rule that was applied; null if no rule matched.</summary>
     [Id(4)] public string? Rule { get; init; }
 
-    /// <summary>Later rules that fit as well.</summary>
+    /// <summary>Later rules that also matched.</summary>
     [Id(5)] public ImmutableArray<string> AlsoFits { get; init; } = [];
 
-    /// <summary>What is to be started; null when <see cref="Problem"/> says why nothing is.</summary>
+    /// <summary>The run to start; null if <see cref="Problem"/> is set.</summary>
     [Id(6)] public AlertRun? Run { get; init; }
 
-    /// <summary>Why the rules make no run of it.</summary>
+    /// <summary>The reason the rules produced no run.</summary>
     [Id(7)] public AlertOutcome? Problem { get; init; }
 
-    /// <summary>The problem in words.</summary>
+    /// <summary>A human-readable description of the problem.</summary>
     [Id(8)] public string? Detail { get; init; }
 
-    /// <summary>What happens to its run when it is resolved.</summary>
+    /// <summary>The action to take on the run when the alert is resolved.</summary>
     [Id(9)] public OnResolved OnResolved { get; init; }
 
-    /// <summary>When the source says that this happened; null for sources that do not say it.</summary>
+    /// <summary>The event time reported by the provider; null if the provider does not report one.</summary>
     [Id(10)] public DateTimeOffset? At { get; init; }
 }
 
-/// <summary>A delivery that was checked, read and routed.</summary>
+/// <summary>A webhook delivery that has been verified, parsed and routed.</summary>
 [GenerateSerializer, Alias("cavra.received-alerts"), Immutable]
 public sealed record ReceivedAlerts
 {
-    /// <summary>The hook as an actor.</summary>
+    /// <summary>The identity under which the webhook starts runs.</summary>
     [Id(0)] public required Actor Actor { get; init; }
 
-    /// <summary>The hook's name.</summary>
+    /// <summary>The webhook's name.</summary>
     [Id(1)] public required string HookName { get; init; }
 
-    /// <summary>The alerts.</summary>
+    /// <summary>The routed alerts.</summary>
     [Id(2)] public required ImmutableArray<RoutedAlert> Alerts { get; init; }
 
-    /// <summary>Most runs started within a minute.</summary>
+    /// <summary>The maximum number of runs to start per minute.</summary>
     [Id(3)] public required int StartsPerMinute { get; init; }
 
-    /// <summary>Most live runs.</summary>
+    /// <summary>The maximum number of active runs.</summary>
     [Id(4)] public required int LiveRuns { get; init; }
 
-    /// <summary>What is equal in a repeated delivery and in no other; null when the source has nothing of the kind.</summary>
+    /// <summary>The key that identifies duplicates of this delivery; null if the provider supplies none.</summary>
     [Id(5)] public string? DeliveryKey { get; init; }
 
-    /// <summary>The beginning of the body, without secrets.</summary>
+    /// <summary>The start of the request body, with secrets removed.</summary>
     [Id(6)] public required string Body { get; init; }
 
-    /// <summary>The W3C trace id of the delivery.</summary>
+    /// <summary>The W3C trace ID of the delivery.</summary>
     [Id(7)] public string? TraceId { get; init; }
 
-    /// <summary>Its span, as W3C <c>traceparent</c>.</summary>
+    /// <summary>The delivery's span, as a W3C <c>traceparent</c> value.</summary>
     [Id(8)] public string? Traceparent { get; init; }
 
-    /// <summary>The system whose records the alerts' fingerprints are; null for sources without records.</summary>
+    /// <summary>The external system whose records the alert fingerprints identify; null for providers without records.</summary>
     [Id(9)] public string? System { get; init; }
 
-    /// <summary>Whether the source names an alert again and again while it lasts, so that its silence means something.</summary>
+    /// <summary>Whether the provider keeps resending an alert while it fires, which makes the absence of deliveries significant.</summary>
     [Id(10)] public bool Repeats { get; init; }
 }

@@ -1,28 +1,24 @@
 namespace Cavra.Actors.Hooks;
 
-/// <summary>An alert that the hook's limits held back, and that starts its run when its turn comes.</summary>
-/// <param name="WaitingId">Its number; alerts start in this order.</param>
-/// <param name="ReceivedAt">When it came.</param>
-/// <param name="DeliveryId">The delivery that brought it, while its record is kept.</param>
-/// <param name="Alert">The alert after the rules.</param>
-/// <param name="IsRuleCurrent">Whether the hook still has the rule as it was.</param>
+/// <summary>An alert that is queued because of the webhook's limits. It starts its session when capacity becomes available.</summary>
+/// <param name="WaitingId">The queue entry's ID. Alerts start in ID order.</param>
+/// <param name="DeliveryId">The delivery that contained the alert; null once the delivery record is deleted.</param>
+/// <param name="IsRuleCurrent">Whether the matched rule is unchanged since the alert was queued.</param>
 public sealed record WaitingAlert(long WaitingId, DateTimeOffset ReceivedAt, long? DeliveryId, RoutedAlert Alert, bool IsRuleCurrent)
 {
-    /// <summary>Most alerts of a hook that wait.</summary>
     public const int MaxWaiting = 1000;
 
-    /// <summary>How long an alert waits at most.</summary>
+    /// <summary>The maximum time that an alert can stay queued.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromDays(1);
 
-    /// <summary>When it is given up.</summary>
+    /// <summary>When the alert is dropped from the queue.</summary>
     public DateTimeOffset WaitsUntil => ReceivedAt + MaxWait;
 }
 
-/// <summary>What became of an alert that waited.</summary>
-/// <param name="Waiting">The alert.</param>
-/// <param name="Ended">Its line in the record of its delivery from now on.</param>
+/// <summary>An alert that left the queue, with its final outcome.</summary>
+/// <param name="Ended">The entry that replaces the alert's entry in its delivery record.</param>
 public sealed record EndedWait(WaitingAlert Waiting, DeliveredAlert Ended);
 
-/// <summary>The end of an alert that had no run.</summary>
-/// <param name="EndedAt">When the source says that it ended; null when it does not.</param>
+/// <summary>The resolution of an alert that had no session.</summary>
+/// <param name="EndedAt">The resolution time reported by the provider; null if the provider does not report one.</param>
 public sealed record AlertEnd(string Fingerprint, string StartsAt, DateTimeOffset? EndedAt);

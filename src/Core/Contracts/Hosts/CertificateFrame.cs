@@ -3,13 +3,12 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Hosts;
 
 /// <summary>
-/// A certificate was signed for a run, as the API host tells the session before the worker has it. Not a frame of the channel: an agent cannot
-/// send it.
+/// Notifies a session that an SSH certificate was signed. The server sends this frame before the worker receives the certificate. It is not
+/// part of the worker protocol, so a worker cannot send it.
 /// </summary>
 [GenerateSerializer, Alias("cavra.certificate-frame"), Immutable]
 public sealed record CertificateFrame : SessionFrame
 {
-#pragma warning disable CS1591 // As the event certificate.issued has them (docs/reference/events.md).
     [Id(0)] public required int StepNumber { get; init; }
     [Id(1)] public required int Attempt { get; init; }
     [Id(2)] public required bool IsRollback { get; init; }
@@ -21,5 +20,4 @@ public sealed record CertificateFrame : SessionFrame
     [Id(8)] public required ImmutableArray<string> Authorities { get; init; }
     [Id(9)] public required DateTimeOffset ValidUntil { get; init; }
     [Id(10)] public string? VaultRequestId { get; init; }
-#pragma warning restore CS1591
 }

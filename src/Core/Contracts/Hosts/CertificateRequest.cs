@@ -2,24 +2,24 @@ using Cavra.Actors.Credentials;
 
 namespace Cavra.Actors.Hosts;
 
-/// <summary>A login of a run that is out, for which its worker asks for certificates.</summary>
-/// <param name="Run">The run.</param>
-/// <param name="Host">The host that its command is for.</param>
-/// <param name="Login">Where it logs in: at that host, or at one on the way to it.</param>
-/// <param name="Nonce">The text by which the worker finds the command's own output; it stands in the script.</param>
-/// <param name="PublicKey">The worker's public key for it, <c>TYPE BASE64</c>.</param>
-/// <param name="Call">What it runs there.</param>
+/// <summary>A worker's request for the SSH certificates for one login of a dispatched step attempt.</summary>
+/// <param name="Run">The step attempt.</param>
+/// <param name="Host">The host that the command targets.</param>
+/// <param name="Login">The login destination: the target host or a jump host on the route to it.</param>
+/// <param name="Nonce">The marker embedded in the script, which the worker uses to find the command's output.</param>
+/// <param name="PublicKey">The worker's public key for this login, as <c>TYPE BASE64</c>.</param>
+/// <param name="Call">The script that the login runs.</param>
 public sealed record CertificateRequest(CredentialRun Run, string Host, string Login, string Nonce, string PublicKey, CertifiedCall Call);
 
-/// <summary>Which of a step's scripts a certificate is to allow.</summary>
+/// <summary>The step script that an SSH certificate authorizes.</summary>
 public enum CertifiedCall
 {
-    /// <summary>That of its command, or of its rollback.</summary>
+    /// <summary>The script for the step's command or rollback.</summary>
     Step,
 
-    /// <summary>The one that fetches the files which it keeps.</summary>
+    /// <summary>The script that fetches the step's artifacts.</summary>
     Files,
 
-    /// <summary>That of its preview, which runs again right before it.</summary>
+    /// <summary>The script for the step's preview, which runs again just before the step.</summary>
     Preview,
 }

@@ -6,73 +6,71 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Hosts;
 
-/// <summary>A machine that steps may act on over SSH: where it is, who logs in, and which key it must show.</summary>
+/// <summary>A machine that steps can target over SSH, with its address, login user and accepted host keys.</summary>
 public sealed record InventoryHost : INamed<InventoryHost>
 {
-    /// <summary>Most characters of a name.</summary>
     public const int MaxName = 128;
 
-    /// <summary>Most hosts of a tenant.</summary>
     public const int MaxHosts = 10_000;
 
-    /// <summary>Its name in runbooks, locks and reports; unique within the tenant.</summary>
+    /// <summary>The name used in runbooks, locks and reports, unique within the tenant.</summary>
     public required string Name { get; init; }
 
     /// <summary>Host name or IP address to connect to.</summary>
     public required string Address { get; init; }
 
-    /// <summary>TCP port of its SSH server.</summary>
+    /// <summary>The TCP port of the host's SSH server.</summary>
     public int Port { get; init; } = 22;
 
-    /// <summary>Account that logs in there.</summary>
+    /// <summary>The user to log in as.</summary>
     public required string User { get; init; }
 
     /// <summary>Name of the inventory host to connect through, or null for a direct connection.</summary>
     public string? JumpHost { get; init; }
 
-    /// <summary>Id of the credential that holds the private key, or null when the host cannot be reached by key yet.</summary>
+    /// <summary>The ID of the credential that holds the private key; null if key-based login is not set up yet.</summary>
     public string? KeyCredential { get; init; }
 
-    /// <summary>Whether steps log in by a certificate of the tenant's SSH CA; no stored key is used then.</summary>
+    /// <summary>Whether steps log in with a certificate from the tenant's SSH CA instead of a stored key.</summary>
     public bool Certificate { get; init; }
 
-    /// <summary>With <see cref="Certificate"/>: addresses and networks from which logins reach the host; null for all.</summary>
+    /// <summary>With <see cref="Certificate"/>, the IP addresses and networks that logins may come from; null allows any source.</summary>
     public string? LoginFrom { get; init; }
 
-    /// <summary>The program by which the account that logs in acts as another one there.</summary>
+    /// <summary>The program that the login user runs to switch to another user.</summary>
     public BecomeMethod BecomeMethod { get; init; }
 
-    /// <summary>Id of the credential that holds the password which that program asks for, or null when it asks for none.</summary>
+    /// <summary>The ID of the credential that holds the password for switching users; null if no password is needed.</summary>
     public string? BecomeCredential { get; init; }
 
-    /// <summary>Accepted host keys, each <c>TYPE BASE64</c>. Empty: no step connects before one is stored.</summary>
+    /// <summary>The accepted host keys, each as <c>TYPE BASE64</c>. Steps cannot connect until at least one key is stored.</summary>
     public ImmutableArray<string> HostKeys { get; init; } = [];
 
     /// <summary>SHA-256 fingerprints of <see cref="HostKeys"/>, in the same order and in the form that OpenSSH shows.</summary>
     public ImmutableArray<string> HostKeyFingerprints => [.. HostKeys.Select(FingerprintOf)];
 
-    /// <summary>What selectors match.</summary>
+    /// <summary>The labels that host selectors match against.</summary>
     public ImmutableSortedDictionary<string, string> Labels { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 
-    /// <summary>The one environment whose runs may act on it.</summary>
+    /// <summary>The only environment whose runs may target this host.</summary>
     public required TargetEnvironment Environment { get; init; }
 
-    /// <summary>Where it was imported from, or null when it was added by hand.</summary>
+    /// <summary>The origin that the host was imported from; null if it was added manually.</summary>
     public string? Source { get; init; }
 
-    /// <summary>Since when its source no longer lists it. Such a host stays and is not selected.</summary>
+    /// <summary>When the host disappeared from its import origin. A missing host stays in the inventory but is not selected.</summary>
     public DateTimeOffset? MissingSince { get; init; }
 
-    /// <summary>Rises with every change.</summary>
+    /// <summary>The version number, which increases with every change.</summary>
     public long Version { get; init; }
 
-    /// <summary>When it was changed last.</summary>
+    /// <summary>When the host was last updated.</summary>
     public DateTimeOffset UpdatedAt { get; init; }
 
-    /// <summary>Who changed it last.</summary>
+    /// <summary>The user who last updated the host.</summary>
     public string UpdatedBy { get; init; } = "";
 
-    /// <summary>Whose it is; not part of the answer.</summary>
+    /// <summary>The owning tenant. Not included in API responses.</summary>
     [JsonIgnore]
     public TenantId Tenant { get; init; }
 
@@ -80,7 +78,9 @@ public sealed record InventoryHost : INamed<InventoryHost>
     public InventoryHost Stamped(TenantId tenant, long version, DateTimeOffset at, string by) =>
         this with { Tenant = tenant, Version = version, UpdatedAt = at, UpdatedBy = by };
 
-    /// <summary>The fingerprint of a public key <c>TYPE BASE64</c>; empty when its second part is not base64.</summary>
+    /// <summary>
+    /// Returns the SHA-256 fingerprint of a <c>TYPE BASE64</c> public key, or an empty string if the key data is not valid Base64.
+    /// </summary>
     public static string FingerprintOf(string key)
     {
         var blob = new byte[key.Length];
@@ -89,7 +89,9 @@ public sealed record InventoryHost : INamed<InventoryHost>
             : "";
     }
 
-    /// <summary>Whether a text may be a name: a letter or digit first, then letters, digits, dot, dash, underscore.</summary>
+    /// <summary>
+    /// Returns true if the text starts with a letter or digit and contains only letters, digits, dots, hyphens and underscores.
+    /// </summary>
     public static bool IsName(string text) =>
         text.Length is > 0 and <= MaxName && char.IsAsciiLetterOrDigit(text[0])
         && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');

@@ -4,22 +4,24 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Hosts;
 
-/// <summary>What a run does on one host, for the certificate of its login; or why it gets none.</summary>
+/// <summary>The details needed to issue an SSH certificate for a step on one host, or the reason the request was refused.</summary>
 [GenerateSerializer, Alias("cavra.login-permit"), Immutable]
 public sealed record LoginPermit
 {
-    /// <summary>Why not (<c>stale_assignment</c>, <c>not_found</c>, <c>no_such_host</c>, <c>unavailable</c>).</summary>
+    /// <summary>
+    /// The reason the request was refused: <c>stale_assignment</c>, <c>not_found</c>, <c>no_such_host</c> or <c>unavailable</c>.
+    /// </summary>
     [Id(0)] public Refusal? Refusal { get; init; }
 
-    /// <summary>The session's tenant.</summary>
+    /// <summary>The run's tenant.</summary>
     [Id(1)] public TenantId Tenant { get; init; }
 
-    /// <summary>The step as it was planned and approved, with this host alone.</summary>
+    /// <summary>The step as planned and approved, restricted to the requested host.</summary>
     [Id(2)] public PlannedStep? Step { get; init; }
 
-    /// <summary>Who asked for the run.</summary>
+    /// <summary>The user who requested the run.</summary>
     [Id(3)] public string Requester { get; init; } = "";
 
-    /// <summary>Its ticket.</summary>
+    /// <summary>The run's ticket.</summary>
     [Id(4)] public string Ticket { get; init; } = "";
 }

@@ -3,8 +3,8 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Identity;
 
 /// <summary>
-/// Who acts, as the verified token or certificate says. Roles are those of the API (viewer, operator, approver, admin, auditor);
-/// groups are free names that quorums use. Nothing here ever comes from a request body.
+/// The caller's identity, taken from a verified token or certificate and never from a request body. Roles are the API roles (viewer,
+/// operator, approver, admin, auditor). Groups are arbitrary names used in quorums.
 /// </summary>
 [GenerateSerializer, Alias("cavra.actor"), Immutable]
 public sealed record Actor
@@ -12,36 +12,40 @@ public sealed record Actor
     /// <summary>The token's subject, or <c>worker:NAME</c>, or <c>system</c>.</summary>
     [Id(0)] public required string Subject { get; init; }
 
-    /// <summary>The tenant for which it acts.</summary>
+    /// <summary>The tenant that the actor belongs to.</summary>
     [Id(1)] public required TenantId Tenant { get; init; }
 
-    /// <summary>Roles and groups together, as in the token's <c>roles</c> claim.</summary>
+    /// <summary>The actor's roles and groups, as in the token's <c>roles</c> claim.</summary>
     [Id(2)] public ImmutableArray<string> Roles { get; init; } = [];
 
-    /// <summary>For a service account, the person whom its token names as owner (claim <c>owner</c>); its votes count as that person's.</summary>
+    /// <summary>
+    /// For a service account, the person in the token's <c>owner</c> claim. The account's votes count as that person's votes.
+    /// </summary>
     [Id(3)] public string? Owner { get; init; }
 
-    /// <summary>From which address the request came, for the audit; null when it did not come over the network.</summary>
+    /// <summary>The client IP address, for the audit log; null if the request did not come over the network.</summary>
     [Id(4)] public string? Ip { get; init; }
 
-    /// <summary>What it is: a person, or what acts for one.</summary>
+    /// <summary>The kind of actor: a person, or automation that acts for a person.</summary>
     [Id(5)] public SessionSource Source { get; init; }
 
-    /// <summary>The program at the issuer through which a person's AI agent asks; null for everybody else.</summary>
+    /// <summary>For an AI agent that acts on behalf of a person, the agent's client ID at the identity provider; otherwise null.</summary>
     [Id(6)] public string? Agent { get; init; }
 
-    /// <summary>Whether a program asks, in its own name or a person's. It decides and answers nothing.</summary>
+    /// <summary>
+    /// Whether the actor is a service account or an AI agent. Such actors cannot vote on approvals or answer a step's questions.
+    /// </summary>
     public bool IsProgram => Source is SessionSource.Account or SessionSource.Agent;
 
-    /// <summary>The person behind the actor: the owner, else the subject.</summary>
+    /// <summary>The person responsible for the actor: the owner if there is one, otherwise the subject.</summary>
     public string Person => Owner ?? Subject;
 
-    /// <summary>The orchestrator itself: timers, policy, reconciliation.</summary>
+    /// <summary>Returns the actor for the orchestrator's own actions, such as timers, policy decisions and reconciliation.</summary>
     public static Actor System(TenantId tenant) => new() { Subject = "system", Tenant = tenant };
 
-    /// <summary>A worker, by its certificate.</summary>
+    /// <summary>Returns the actor for a worker authenticated by its certificate.</summary>
     public static Actor Worker(WorkerId worker, TenantId tenant) => new() { Subject = "worker:" + worker.Value, Tenant = tenant };
 
-    /// <summary>Whether the actor holds a role or group.</summary>
+    /// <summary>Returns true if the actor has the given role or group.</summary>
     public bool Holds(string role) => Roles.Contains(role, StringComparer.Ordinal);
 }

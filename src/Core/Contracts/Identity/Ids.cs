@@ -3,19 +3,19 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Identity;
 
-/// <summary>An id that travels as a JSON string.</summary>
-/// <typeparam name="TSelf">The id's own type.</typeparam>
+/// <summary>An ID that is serialized as a JSON string.</summary>
+/// <typeparam name="TSelf">The implementing type.</typeparam>
 public interface IStringId<TSelf>
     where TSelf : struct, IStringId<TSelf>
 {
-    /// <summary>The text on the wire.</summary>
+    /// <summary>The serialized value.</summary>
     string Value { get; }
 
-    /// <summary>Wraps text that has been validated at the edge.</summary>
+    /// <summary>Wraps a string that was already validated at the API boundary.</summary>
     static abstract TSelf From(string value);
 }
 
-/// <summary>A session's number; unique in the installation, rising.</summary>
+/// <summary>A run's ID: an increasing number that is unique within the instance.</summary>
 [GenerateSerializer, Alias("cavra.session-id"), Immutable]
 [JsonConverter(typeof(SessionIdJsonConverter))]
 public readonly record struct SessionId(long Value)
@@ -24,7 +24,7 @@ public readonly record struct SessionId(long Value)
     public override string ToString() => Value.ToString(System.Globalization.CultureInfo.InvariantCulture);
 }
 
-/// <summary>The tenant that owns an object; comes from the token, never from a body.</summary>
+/// <summary>The ID of the tenant that owns an object. It always comes from the token, never from a request body.</summary>
 [GenerateSerializer, Alias("cavra.tenant-id"), Immutable]
 [JsonConverter(typeof(StringIdJsonConverter<TenantId>))]
 public readonly record struct TenantId(string Value) : IStringId<TenantId>
@@ -36,7 +36,7 @@ public readonly record struct TenantId(string Value) : IStringId<TenantId>
     public override string ToString() => Value;
 }
 
-/// <summary>A worker's name: its certificate's subject CN.</summary>
+/// <summary>A worker's name, which is the subject CN of its certificate.</summary>
 [GenerateSerializer, Alias("cavra.worker-id"), Immutable]
 [JsonConverter(typeof(StringIdJsonConverter<WorkerId>))]
 public readonly record struct WorkerId(string Value) : IStringId<WorkerId>
@@ -49,8 +49,8 @@ public readonly record struct WorkerId(string Value) : IStringId<WorkerId>
 }
 
 /// <summary>
-/// The fence of one assignment of one session to one worker. Derived from the session and its rising attempt, so a restarted
-/// orchestrator names the same assignment again.
+/// The fencing token for one assignment of a run to a worker. It is derived from the run's ID and an increasing counter, so a restarted
+/// orchestrator generates the same ID for the same assignment.
 /// </summary>
 [GenerateSerializer, Alias("cavra.assignment-id"), Immutable]
 [JsonConverter(typeof(StringIdJsonConverter<AssignmentId>))]
@@ -59,7 +59,7 @@ public readonly record struct AssignmentId(string Value) : IStringId<AssignmentI
     /// <inheritdoc/>
     public static AssignmentId From(string value) => new(value);
 
-    /// <summary>The assignment of a session's n-th fence (1, 2, ...).</summary>
+    /// <summary>Returns the ID of the session's assignment with the given one-based fence number.</summary>
     public static AssignmentId For(SessionId session, int fence) =>
         new(string.Create(System.Globalization.CultureInfo.InvariantCulture, $"asg-{session.Value}-{fence}"));
 
@@ -67,7 +67,7 @@ public readonly record struct AssignmentId(string Value) : IStringId<AssignmentI
     public override string ToString() => Value;
 }
 
-/// <summary>An approval task's name, derived from its session and its ordinal there.</summary>
+/// <summary>An approval task's ID, derived from the run's ID and the approval's position in the run.</summary>
 [GenerateSerializer, Alias("cavra.approval-id"), Immutable]
 [JsonConverter(typeof(StringIdJsonConverter<ApprovalId>))]
 public readonly record struct ApprovalId(string Value) : IStringId<ApprovalId>
@@ -75,7 +75,10 @@ public readonly record struct ApprovalId(string Value) : IStringId<ApprovalId>
     /// <inheritdoc/>
     public static ApprovalId From(string value) => new(value);
 
-    /// <summary>The session's n-th approval (1, 2, ...), successors counted.</summary>
+    /// <summary>
+    /// Returns the ID of the session's approval with the given one-based ordinal. Approvals that replace expired ones have their own
+    /// ordinals.
+    /// </summary>
     public static ApprovalId For(SessionId session, int ordinal) =>
         new(string.Create(System.Globalization.CultureInfo.InvariantCulture, $"appr-{session.Value}-{ordinal}"));
 

@@ -6,81 +6,81 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Investigations;
 
 /// <summary>
-/// What people look into for a ticket without a runbook that fits. Each command that they give is a run below it, so that several people can work
-/// at once and every command has its own approval, locks and evidence.
+/// An ad hoc investigation of a ticket that has no suitable runbook. Each command is a child run, so several people can work at the same
+/// time and every command has its own approval, locks and evidence.
 /// </summary>
 public sealed record Investigation
 {
-    /// <summary>Longest text of a page, as of a runbook.</summary>
+    /// <summary>The maximum length of the attached Markdown runbook, the same as for any runbook.</summary>
     public const int MaxPage = 256 * 1024;
 
-    /// <summary>Longest name of a page.</summary>
     public const int MaxPageName = 200;
 
-    /// <summary>Longest reason and outcome.</summary>
+    /// <summary>The maximum length of the reason and of the outcome.</summary>
     public const int MaxReason = SessionOrigin.MaxReason;
 
-    /// <summary>Most people that are named; more may take part.</summary>
+    /// <summary>The maximum number of participants listed. More people can take part.</summary>
     public const int MaxPeople = 50;
 
-    /// <summary>Its number, of the same series as those of runs: the <c>parent_id</c> of its commands.</summary>
+    /// <summary>
+    /// The investigation's ID, from the same sequence as run IDs. It is the <c>parent_id</c> of the investigation's commands.
+    /// </summary>
     public required SessionId InvestigationId { get; init; }
 
-    /// <summary>The ticket. At most one investigation of a ticket is open.</summary>
+    /// <summary>The ticket under investigation. A ticket can have only one open investigation.</summary>
     public required string TicketId { get; init; }
 
-    /// <summary>The profile under which its commands run.</summary>
+    /// <summary>The environment profile that the commands run under.</summary>
     public required EnvironmentProfile EnvironmentProfile { get; init; }
 
-    /// <summary>What is wrong.</summary>
+    /// <summary>A description of the problem.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>Who opened it.</summary>
+    /// <summary>The user who opened the investigation.</summary>
     public required string OpenedBy { get; init; }
 
-    /// <summary>When.</summary>
+    /// <summary>When the investigation was opened.</summary>
     public required DateTimeOffset OpenedAt { get; init; }
 
-    /// <summary>Who takes part, in the order in which they came.</summary>
+    /// <summary>The participants, in the order in which they joined.</summary>
     public required ImmutableArray<string> People { get; init; }
 
-    /// <summary>The name of the page that lies beside it.</summary>
+    /// <summary>The name of the attached Markdown runbook.</summary>
     public string? PageName { get; init; }
 
-    /// <summary>The page's text, with secrets masked; absent in lists.</summary>
+    /// <summary>The text of the attached Markdown runbook, with secrets masked; absent in lists.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Page { get; init; }
 
-    /// <summary>Who closed it.</summary>
+    /// <summary>The user who closed the investigation.</summary>
     public string? ClosedBy { get; init; }
 
-    /// <summary>When.</summary>
+    /// <summary>When the investigation was closed.</summary>
     public DateTimeOffset? ClosedAt { get; init; }
 
-    /// <summary>What came of it.</summary>
+    /// <summary>A summary of the result.</summary>
     public string? Outcome { get; init; }
 }
 
-/// <summary>An investigation as it is stored.</summary>
-/// <param name="Investigation">The investigation.</param>
-/// <param name="Version">A change names the version that it was made from.</param>
+/// <summary>An investigation with its row version.</summary>
+/// <param name="Version">The version that an update must supply for optimistic concurrency.</param>
 public sealed record StoredInvestigation(Investigation Investigation, int Version);
 
-/// <summary>Investigations, stored. Calls throw <see cref="StoreUnavailableException"/> when the database is away.</summary>
+/// <summary>Persists investigations. Methods throw <see cref="StoreUnavailableException"/> when the database is unavailable.</summary>
 public interface IInvestigations
 {
-    /// <summary>A page of them without their pages' texts, the newest first.</summary>
+    /// <summary>Returns a page of investigations, newest first, without the text of their Markdown runbooks.</summary>
     Task<Page<Investigation>> List(
         TenantId tenant, string? ticket, bool? isOpen, int limit, string? cursor, CancellationToken cancellationToken);
 
-    /// <summary>One; null when there is none.</summary>
+    /// <summary>Returns the investigation with this ID, or null if there is none.</summary>
     Task<StoredInvestigation?> Find(TenantId tenant, SessionId id, CancellationToken cancellationToken);
 
-    /// <summary>The open one of a ticket; null when there is none.</summary>
+    /// <summary>Returns the ticket's open investigation, or null if there is none.</summary>
     Task<StoredInvestigation?> Open(TenantId tenant, string ticket, CancellationToken cancellationToken);
 
-    /// <summary>Keeps a new one; false when the ticket has an open one.</summary>
+    /// <summary>Saves a new investigation. Returns false if the ticket already has an open investigation.</summary>
     Task<bool> Add(Investigation investigation, AuditEntry audit);
 
-    /// <summary>Replaces an open one; false when it was changed or closed meanwhile.</summary>
+    /// <summary>Updates an open investigation. Returns false if it was modified or closed concurrently.</summary>
     Task<bool> Change(TenantId tenant, StoredInvestigation changed, AuditEntry? audit);
 }

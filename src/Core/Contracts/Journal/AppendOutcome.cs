@@ -1,23 +1,23 @@
 namespace Cavra.Actors.Journal;
 
-/// <summary>How an append ended.</summary>
+/// <summary>The result of appending events to a session's journal.</summary>
 public enum AppendOutcome
 {
-    /// <summary>Durable.</summary>
+    /// <summary>The events were stored durably.</summary>
     Committed,
 
-    /// <summary>Another activation wrote first, or the session exists already: this activation must go.</summary>
+    /// <summary>Another activation wrote first, or the session already exists. This activation must deactivate.</summary>
     Conflict,
 
-    /// <summary>Create only: the ticket has a live session.</summary>
+    /// <summary>The ticket already has an active session. Returned only when creating a session.</summary>
     TicketBusy,
 
     /// <summary>The idempotency key was used before.</summary>
     KeyUsed,
 
-    /// <summary>The store's queue is full: nothing was written, try again later.</summary>
+    /// <summary>The store's queue is full and nothing was written. Retry later.</summary>
     Overloaded,
 
-    /// <summary>The database cannot be reached or refuses writes: nothing was written as far as is known after the bound.</summary>
+    /// <summary>The database is unreachable or rejects writes. As far as could be determined before the timeout, nothing was written.</summary>
     Unavailable,
 }

@@ -3,20 +3,21 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Journal;
 
-/// <summary>Follows a session's chain from its first event on, one event at a time: a long session need not be held whole.</summary>
-/// <param name="tenant">The tenant.</param>
-/// <param name="session">The session.</param>
+/// <summary>
+/// Verifies a session's hash chain one event at a time, starting from the first, so that a long session need not fit in memory.
+/// </summary>
 /// <param name="isArchived">
-/// Whether retention may have removed what output events held. Their hashes stand for them: the next event is hashed after the last of them.
+/// Whether retention may have removed the payloads of output events. The stored hashes of such events are trusted, and the chain continues
+/// from them.
 /// </param>
 public sealed class ChainWalk(TenantId tenant, SessionId session, bool isArchived = false)
 {
     private ImmutableArray<byte> _previous = EventChain.Genesis(tenant, session);
 
-    /// <summary>The number of the last event that was taken.</summary>
+    /// <summary>The ID of the last event processed.</summary>
     public long Last { get; private set; }
 
-    /// <summary>Takes the next event. Null while the chain holds.</summary>
+    /// <summary>Verifies the next event. Returns null if the chain is still intact.</summary>
     public ChainBreak? Take(StoredEvent stored)
     {
         var expected = ++Last;
@@ -35,11 +36,14 @@ public sealed class ChainWalk(TenantId tenant, SessionId session, bool isArchive
         return _previous.AsSpan().SequenceEqual(stored.Hash.AsSpan()) ? null : new(expected, $"event {expected} was modified after it was written");
     }
 
-    /// <summary>Whether retention removed what an output event held.</summary>
+    /// <summary>Returns true if retention removed the payload of this output event.</summary>
     public static bool IsRemoved(StoredEvent stored) =>
         stored.EventType == EventTypes.StepOutput && stored.Payload.EndsWith(""" "removed" : true}""", StringComparison.Ordinal);
 
-    /// <summary>Holds the end against the head that is kept elsewhere: a chain that was cut off holds in itself.</summary>
+    /// <summary>
+    /// Compares the last hash with the separately stored chain head. This detects truncation, because a truncated chain is still internally
+    /// consistent.
+    /// </summary>
     public ChainBreak? End(ImmutableArray<byte> head) => head.AsSpan().SequenceEqual(_previous.AsSpan())
         ? null
         : new(Last + 1, $"the run's latest recorded hash does not match event {Last}: either later events are missing or the "

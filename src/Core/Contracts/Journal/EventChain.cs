@@ -7,30 +7,34 @@ using Cavra.Actors.Identity;
 namespace Cavra.Actors.Journal;
 
 /// <summary>
-/// The hash chain of a session's events: each hash covers the one before and the event's canonical bytes, so an edit, a removal, an insertion or
-/// another order shows. Canonical bytes: for each of session_id, event_id, event_type, step_number, payload, actor, worker_id, trace_id,
-/// created_at (Unix milliseconds), as UTF-8 text, a big-endian 32-bit length and the text; length 2^32 - 1 and nothing for null.
+/// Computes the hash chain of a session's events. Each hash covers the previous hash and the event's canonical bytes, so any edit,
+/// deletion, insertion or reordering is detectable.
 /// </summary>
+/// <remarks>
+/// The canonical bytes encode <c>session_id</c>, <c>event_id</c>, <c>event_type</c>, <c>step_number</c>, <c>payload</c>, <c>actor</c>,
+/// <c>worker_id</c>, <c>trace_id</c> and <c>created_at</c> (Unix milliseconds), in that order. Each field is a big-endian 32-bit length
+/// followed by UTF-8 text. A null field is the length 2^32 - 1 with no text.
+/// </remarks>
 public static class EventChain
 {
-    /// <summary>Length of a hash: SHA-256.</summary>
+    /// <summary>The length of a SHA-256 hash in bytes.</summary>
     public const int HashBytes = 32;
 
     private const int FieldCount = 9;
     private const int LongestNumber = 20;
 
-    // OpenSSL takes longer to set a hash up than to compute that of an event.
+    // Reuse the hash instance: OpenSSL takes longer to initialize one than to hash an event.
     [ThreadStatic]
     private static IncrementalHash? t_hash;
 
-    /// <summary>What stands before a session's first event; binds the chain to tenant and session.</summary>
+    /// <summary>Returns the hash that precedes a session's first event. It binds the chain to the tenant and the session.</summary>
     public static ImmutableArray<byte> Genesis(TenantId tenant, SessionId session) => ImmutableCollectionsMarshal.AsImmutableArray(
         SHA256.HashData(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"cavra.chain.v1|{session.Value}|{tenant.Value}"))));
 
-    /// <summary>The event with its hash in place; whatever hash it had does not matter.</summary>
+    /// <summary>Returns a copy of the event with its chain hash set. Any existing hash is ignored.</summary>
     public static StoredEvent Seal(ImmutableArray<byte> previous, StoredEvent stored) => stored with { Hash = Next(previous, stored) };
 
-    /// <summary>SHA-256 over the previous hash and the event's canonical bytes.</summary>
+    /// <summary>Computes the SHA-256 hash of the previous hash followed by the event's canonical bytes.</summary>
     public static ImmutableArray<byte> Next(ImmutableArray<byte> previous, StoredEvent stored)
     {
         var bound = HashBytes + (FieldCount * sizeof(uint)) + (4 * LongestNumber)
@@ -87,8 +91,8 @@ public static class EventChain
     }
 
     /// <summary>
-    /// Checks a session's events from the first on, in the order given. Null when the chain holds; else the id at which it breaks and why. That
-    /// the end was cut off shows only against a head kept elsewhere: pass it as <paramref name="head"/>.
+    /// Verifies a session's events in the given order, starting from the first event. Returns the first break, or null if the chain is
+    /// intact. To detect truncation, pass the separately stored chain head as <paramref name="head"/>.
     /// </summary>
     public static ChainBreak? Check(
         TenantId tenant, SessionId session, IEnumerable<StoredEvent> events, ImmutableArray<byte>? head = null, bool isArchived = false)
@@ -102,5 +106,5 @@ public static class EventChain
     }
 }
 
-/// <summary>Where a chain breaks first.</summary>
+/// <summary>The first event at which a hash chain fails verification.</summary>
 public sealed record ChainBreak(long EventId, string Reason);

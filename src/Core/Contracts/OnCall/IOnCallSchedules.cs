@@ -3,27 +3,29 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.OnCall;
 
-/// <summary>Who is on call. Answered from memory by the last known schedules; their sources are read in the background.</summary>
+/// <summary>
+/// Reports who is on call. Queries use the last known schedules in memory; the schedule providers are polled in the background.
+/// </summary>
 public interface IOnCallSchedules
 {
-    /// <summary>Rises when somebody else is on call.</summary>
+    /// <summary>A counter that increases whenever the set of on-call people changes.</summary>
     long Version { get; }
 
-    /// <summary>The roles (<see cref="OnCallRole"/>) that a person holds now.</summary>
+    /// <summary>Returns the on-call roles (<see cref="OnCallRole"/>) that a person currently has.</summary>
     ImmutableArray<string> RolesOf(TenantId tenant, string person);
 
-    /// <summary>A tenant's schedules, by name.</summary>
+    /// <summary>Returns the tenant's on-call schedules, ordered by name.</summary>
     ImmutableArray<OnCallNow> Of(TenantId tenant);
 }
 
-/// <summary>A schedule and who is on call by it now.</summary>
-/// <param name="Schedule">Its name, as quorums say it: on-call(NAME).</param>
-/// <param name="People">Subjects on call; none when nobody is.</param>
-/// <param name="Until">When that changes; null when that is not known.</param>
-/// <param name="ReadAt">When its source answered last; null when it has not yet.</param>
+/// <summary>An on-call schedule and the people who are currently on call.</summary>
+/// <param name="Schedule">The schedule's name, as used in quorums: <c>on-call(NAME)</c>.</param>
+/// <param name="People">The subjects who are on call; empty if no one is.</param>
+/// <param name="Until">When the people on call next change; null if unknown.</param>
+/// <param name="ReadAt">When the schedule's provider last responded; null if it has not responded yet.</param>
 [GenerateSerializer, Alias("cavra.on-call-now"), Immutable]
 public sealed record OnCallNow(string Schedule, ImmutableArray<string> People, DateTimeOffset? Until, DateTimeOffset? ReadAt)
 {
-    /// <summary>Why the last known schedule counts: what is wrong with its source.</summary>
+    /// <summary>The provider error that explains why the last known schedule is being used.</summary>
     [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Problem { get; init; }
 }

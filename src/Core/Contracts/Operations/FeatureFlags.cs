@@ -3,24 +3,23 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Operations;
 
-/// <summary>Names of the flags.</summary>
 public static class FeatureFlagNames
 {
-    /// <summary>Off: new sessions run on the engine inside the host.</summary>
+    /// <summary>When disabled, new sessions run on the server's in-process engine.</summary>
     public const string WorkerOrchestration = "worker_orchestration.enabled";
 
-    /// <summary>The console's task workspace.</summary>
+    /// <summary>Enables the task workspace in the console.</summary>
     public const string TaskWorkspace = "ui.task_workspace.enabled";
 }
 
-/// <summary>A flag of the API; scope is <c>global</c> or <c>tenant</c>.</summary>
+/// <summary>A feature flag as returned by the API. The scope is <c>global</c> or <c>tenant</c>.</summary>
 [GenerateSerializer, Alias("cavra.feature-flag-view"), Immutable]
 public sealed record FeatureFlagView(string Name, bool Enabled, string Scope, string? UpdatedBy, DateTimeOffset? UpdatedAt)
 {
-    /// <summary>What still holds for the one who set it, where that is something else.</summary>
+    /// <summary>Explains which value still applies to the caller, if it differs from the value that was set.</summary>
     [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Note { get; init; }
 }
 
-/// <summary>How setting a flag ended.</summary>
+/// <summary>The result of setting a feature flag.</summary>
 [GenerateSerializer, Alias("cavra.feature-flag-reply"), Immutable]
 public sealed record FeatureFlagReply(FeatureFlagView? Flag, Refusal? Refusal = null);

@@ -4,62 +4,62 @@ using Cavra.Actors.Identity;
 namespace Cavra.Actors.Operations;
 
 /// <summary>
-/// Numbers for what a release writes, sends or expects differently from the one before it. Each host and worker says the newest that it knows, and
-/// the lowest of them counts for the cluster (<see cref="IClusterFormat"/>): no older member meets what it cannot read.
+/// Version numbers for the data that releases store and exchange. Each server and worker reports the newest level that it supports. The
+/// cluster uses the lowest reported level (<see cref="IClusterFormat"/>), so older members never receive data that they cannot read.
 /// </summary>
 public static class FormatLevel
 {
-    /// <summary>Of hosts and workers that say none: all releases up to the second.</summary>
+    /// <summary>The level assumed for servers and workers that report none, which covers the first two releases.</summary>
     public const int Unsaid = 2;
 
-    /// <summary>
-    /// Runbooks have descriptions of steps, steps for one host after the other, and values by environment. Runs have facts for policy.
-    /// </summary>
+    /// <summary>Adds step descriptions, host-by-host step groups and per-environment values to runbooks, and policy facts to runs.</summary>
     public const int Third = 3;
 
-    /// <summary>Runs may belong to an investigation or to another run. Quorums name those who are on call.</summary>
+    /// <summary>Allows a run to belong to an investigation or another run, and allows quorums to refer to on-call schedules.</summary>
     public const int Fourth = 4;
 
-    /// <summary>Runs that only looked at their targets give them back while people decide.</summary>
+    /// <summary>Allows a run that has only read its targets to release their locks while it waits for approval.</summary>
     public const int Fifth = 5;
 
-    /// <summary>Hosts of that release write session heads and shared event rows, which the database now converts (docs/adr/0034).</summary>
+    /// <summary>Servers of that release write session heads and shared event rows, which the database now converts (docs/adr/0034).</summary>
     public const int Sixth = 6;
 
     /// <summary>Steps and events carry the additional data that the read-only, approval and rollback checks need.</summary>
     public const int Seventh = 7;
 
-    /// <summary>The newest that this release knows.</summary>
+    /// <summary>The newest level that this release supports.</summary>
     public const int Newest = Seventh;
 
-    /// <summary>The label by which a worker says its newest: every release takes labels.</summary>
+    /// <summary>The label in which a worker reports its newest level. A label is used because every release accepts labels.</summary>
     public const string Label = "format";
 }
 
-/// <summary>What the cluster may use of what this release knows.</summary>
+/// <summary>Reports the format level that the whole cluster supports.</summary>
 public interface IClusterFormat
 {
-    /// <summary>The level that every host and worker knows. It only rises. Read from memory.</summary>
+    /// <summary>The highest level that every server and worker supports. The value is cached in memory and never decreases.</summary>
     int Level { get; }
 
-    /// <summary>Everybody who counts, as they are now.</summary>
+    /// <summary>Returns the servers and workers that currently determine the level.</summary>
     Task<ImmutableArray<FormatMember>> Members(CancellationToken cancellationToken);
 }
 
-/// <summary>Who makes up the cluster.</summary>
-/// <param name="Format">The format level that all of them know.</param>
-/// <param name="Newest">The newest that the answering host knows.</param>
-/// <param name="Members">Hosts and workers.</param>
+/// <summary>The members of the cluster and the format level that they support.</summary>
+/// <param name="Format">The highest format level that all members support.</param>
+/// <param name="Newest">The newest format level that the responding server supports.</param>
+/// <param name="Members">The servers and workers.</param>
 public sealed record ClusterStatus(int Format, int Newest, ImmutableArray<FormatMember> Members);
 
-/// <summary>A host or worker.</summary>
-/// <param name="Kind"><c>host</c> or <c>worker</c>.</param>
-/// <param name="Name">Its name; of a host whose release says none, the address from which it uses the database.</param>
-/// <param name="Release">Its version; null when it does not say.</param>
-/// <param name="Format">The newest level that it knows.</param>
+/// <summary>A server or worker in the cluster.</summary>
+/// <param name="Kind"><c>host</c> for a server, or <c>worker</c>.</param>
+/// <param name="Name">
+/// The member's name. For a server whose release reports no name, the address from which it connects to the database.
+/// </param>
+/// <param name="Release">The member's version; null if it is not reported.</param>
+/// <param name="Format">The newest format level that the member supports.</param>
 public sealed record FormatMember(string Kind, string Name, string? Release, int Format)
 {
-    /// <summary>Tenants that a worker serves; empty for every tenant.</summary>
+    /// <summary>The tenants that a worker serves; empty if it serves all tenants.</summary>
     [JsonIgnore]
     public ImmutableArray<TenantId> Tenants { get; init; } = [];
 }

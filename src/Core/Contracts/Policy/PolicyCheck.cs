@@ -2,12 +2,12 @@ using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.Policy;
 
-/// <summary>What is to be said of a policy's text before it counts.</summary>
-/// <param name="Problems">Why it cannot be used; none when it can.</param>
-/// <param name="Doubts">What can be used and is probably not meant.</param>
+/// <summary>The result of validating a policy file before it is activated.</summary>
+/// <param name="Problems">Errors that make the policy unusable; empty if the policy is valid.</param>
+/// <param name="Doubts">Warnings about rules that are valid but probably unintended.</param>
 public sealed record PolicyCheck(ImmutableArray<RunbookProblem> Problems, ImmutableArray<PolicyDoubt> Doubts);
 
-/// <summary>Something that is probably not meant.</summary>
-/// <param name="Line">Its line in the text.</param>
-/// <param name="Message">What, in plain words.</param>
+/// <summary>A warning about a part of a policy that is probably unintended.</summary>
+/// <param name="Line">The line number in the policy file.</param>
+/// <param name="Message">A human-readable description of the warning.</param>
 public sealed record PolicyDoubt(int Line, string Message);

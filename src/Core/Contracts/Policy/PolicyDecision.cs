@@ -3,33 +3,33 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy;
 
-/// <summary>What policy says of a step.</summary>
+/// <summary>The result of evaluating policy for a step.</summary>
 [GenerateSerializer, Alias("cavra.verdict")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<Verdict>))]
 public enum Verdict
 {
-    /// <summary>May run.</summary>
+    /// <summary>The step may run.</summary>
     Allow,
 
-    /// <summary>May run once its gate is decided.</summary>
+    /// <summary>The step may run after it is approved.</summary>
     RequireApproval,
 
-    /// <summary>May not run.</summary>
+    /// <summary>The step may not run.</summary>
     Deny,
 }
 
-/// <summary>One rule that applied, with its reason in plain words.</summary>
+/// <summary>A policy rule that applied, with a human-readable reason.</summary>
 [GenerateSerializer, Alias("cavra.rule-hit"), Immutable]
 public sealed record RuleHit(string Id, string Reason)
 {
-    /// <summary>Rule of a gate that opens by itself because its steps are proven to only read.</summary>
+    /// <summary>The ID of the rule that auto-approves a gate whose steps are proven to be read-only.</summary>
     public const string Reads = "auto.reads";
 
-    /// <summary>Id of the rule by which a preview asks nobody: who signed its commit has read what it runs.</summary>
+    /// <summary>The ID of the rule that auto-approves a preview because the signer of the commit has reviewed its command.</summary>
     public const string ReviewedPreview = "preview.reviewed";
 }
 
-/// <summary>The one decision that preview shows, the session enforces and the worker checks again.</summary>
+/// <summary>The policy decision for a step. The preview shows, the run enforces and the worker rechecks this same decision.</summary>
 [GenerateSerializer, Alias("cavra.policy-decision"), Immutable]
 public sealed record PolicyDecision
 {
@@ -39,10 +39,10 @@ public sealed record PolicyDecision
     /// <summary>Every rule that applied, the deciding one first.</summary>
     [Id(1)] public ImmutableArray<RuleHit> Rules { get; init; } = [];
 
-    /// <summary>Plain words for the operator.</summary>
+    /// <summary>A human-readable explanation for the operator.</summary>
     [Id(2)] public required string Reason { get; init; }
 
-    /// <summary>Digest of the policy data that decided.</summary>
+    /// <summary>The digest of the policy that produced the decision.</summary>
     [Id(3)] public required string Revision { get; init; }
 
     /// <summary>True when the step needs two approvals.</summary>

@@ -4,30 +4,36 @@ using Cavra.Actors.Sources;
 
 namespace Cavra.Actors.Policy;
 
-/// <summary>A change of the tenant's policy that one admin proposes and another one decides about.</summary>
+/// <summary>A change to the tenant's policy that one admin proposes and another admin accepts or declines.</summary>
 public sealed record PolicyProposal : Proposal
 {
-    /// <summary>Most that wait in a tenant at a time.</summary>
     public const int MaxOpen = 20;
 
-    /// <summary>The person behind it, who may not accept it; the same unless a program proposed it.</summary>
+    /// <summary>
+    /// The person responsible for the proposal, who cannot accept it. This is the proposer unless a program made the proposal.
+    /// </summary>
     [JsonPropertyOrder(4)] public required string ProposedFor { get; init; }
 
-    /// <summary>For a proposal of a source: everyone who created or changed that source. None of them can accept the proposal.</summary>
+    /// <summary>
+    /// For a proposal from a repository, everyone who created or changed that repository's configuration. None of them can accept the
+    /// proposal.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     [JsonPropertyOrder(4)] public ImmutableArray<string>? SourceEditors { get; init; }
 
-    /// <summary>SHA-256 of the proposed text: the revision that decisions name once it is in force.</summary>
+    /// <summary>The SHA-256 hash of the proposed text. Policy decisions report it as their revision once the policy is active.</summary>
     [JsonPropertyOrder(6)] public required string Revision { get; init; }
 
-    /// <summary>The revision that was in force then. Once another one is, the change has to be proposed again.</summary>
+    /// <summary>
+    /// The revision that was active when the proposal was made. If another revision becomes active, the change must be proposed again.
+    /// </summary>
     [JsonPropertyOrder(6)] public required string Replaces { get; init; }
 
-    /// <summary>The proposed text; not in lists.</summary>
+    /// <summary>The proposed policy text; absent in lists.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     [JsonPropertyOrder(8)] public string? Data { get; init; }
 
-    /// <summary>The text that it would replace; not in lists.</summary>
+    /// <summary>The policy text that the proposal would replace; absent in lists.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     [JsonPropertyOrder(8)] public string? Former { get; init; }
 
@@ -37,10 +43,10 @@ public sealed record PolicyProposal : Proposal
 }
 
 /// <summary>The policy that a tenant's admins accepted.</summary>
-/// <param name="Data">Its text.</param>
-/// <param name="Proposal">The proposal that made it, without texts.</param>
+/// <param name="Data">The policy text.</param>
+/// <param name="Proposal">The accepted proposal, without its policy texts.</param>
 public sealed record AcceptedPolicy(string Data, PolicyProposal Proposal)
 {
-    /// <summary>Its name among a tenant's policies, of which there is one.</summary>
+    /// <summary>The registry key of a tenant's only policy.</summary>
     public const string Name = "policy";
 }

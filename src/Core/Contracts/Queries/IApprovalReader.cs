@@ -3,18 +3,21 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Queries;
 
-/// <summary>Reads approval tasks from their table.</summary>
+/// <summary>Reads approval tasks from the database.</summary>
 public interface IApprovalReader
 {
-    /// <summary>The inbox by time left, open approvals with what was found before them. Eligibility is left to the caller.</summary>
+    /// <summary>
+    /// Returns a page of the approval inbox, ordered by remaining time. Open approvals include the output of the preceding steps. The
+    /// caller must compute eligibility.
+    /// </summary>
     Task<Page<ApprovalItem>> List(TenantId tenant, ApprovalFilter filter, int limit, string? cursor, CancellationToken cancellationToken);
 
-    /// <summary>A session's tasks in order of their ordinal.</summary>
+    /// <summary>Returns a session's approval tasks in creation order.</summary>
     Task<IReadOnlyList<ApprovalItem>> OfSession(TenantId tenant, SessionId session, CancellationToken cancellationToken);
 }
 
-/// <summary>Which approvals are asked for.</summary>
-/// <param name="State">open, decided or all.</param>
-/// <param name="Session">Only those of one session.</param>
-/// <param name="WithFindings">Whether the output of earlier steps is read too.</param>
+/// <summary>Filters a list of approvals.</summary>
+/// <param name="State"><c>open</c>, <c>decided</c> or <c>all</c>.</param>
+/// <param name="Session">The session to filter by, or null for all sessions.</param>
+/// <param name="WithFindings">Whether to include the output of the preceding steps.</param>
 public sealed record ApprovalFilter(string State = "open", SessionId? Session = null, bool WithFindings = true);

@@ -2,17 +2,19 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Queries;
 
-/// <summary>Who did what (<c>GET /api/v1/audit</c>). A write that fails must fail the action.</summary>
+/// <summary>Records user actions and serves <c>GET /api/v1/audit</c>. If an audit write fails, the audited action must fail too.</summary>
 public interface IAuditLog
 {
-    /// <summary>Writes one entry, durable when the task ends. For actions that have no commit of their own.</summary>
+    /// <summary>
+    /// Writes an entry, which is durable when the task completes. Use this for actions that have no transaction of their own.
+    /// </summary>
     Task Write(AuditEntry entry, CancellationToken cancellationToken);
 
-    /// <summary>Entries of a tenant, newest first.</summary>
+    /// <summary>Returns a page of the tenant's entries, newest first.</summary>
     Task<Page<AuditEntry>> List(TenantId tenant, int limit, string? cursor, CancellationToken cancellationToken);
 }
 
-/// <summary>One entry; outcome is <c>ok</c> or a refusal's code.</summary>
+/// <summary>An audit log entry. The outcome is <c>ok</c> or the error code of a refusal.</summary>
 [GenerateSerializer, Alias("cavra.audit-entry"), Immutable]
 public sealed record AuditEntry(
     DateTimeOffset At,

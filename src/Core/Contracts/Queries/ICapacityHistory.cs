@@ -2,31 +2,34 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Queries;
 
-/// <summary>How busy the workers were, minute by minute. Kept in the database, so that it outlives restarts.</summary>
+/// <summary>Records worker utilization once per minute. Samples are stored in the database so that they survive restarts.</summary>
 public interface ICapacityHistory
 {
-    /// <summary>How long samples are kept.</summary>
+    /// <summary>How long samples are retained.</summary>
     static readonly TimeSpan Lifetime = TimeSpan.FromHours(25);
 
-    /// <summary>Notes how busy the workers are now and removes old samples. Of several hosts the first one in a minute counts.</summary>
+    /// <summary>
+    /// Records the current worker utilization and deletes expired samples. If several servers record a sample in the same minute, the first
+    /// one wins.
+    /// </summary>
     Task Sample(DateTimeOffset now, CancellationToken cancellationToken);
 
-    /// <summary>What a tenant may see of it.</summary>
+    /// <summary>Returns the utilization history that the tenant is allowed to see.</summary>
     Task<CapacityHistory> Read(TenantId tenant, DateTimeOffset since, CancellationToken cancellationToken);
 }
 
-/// <summary>How busy a tenant's workers were, and what went wrong on each last.</summary>
-/// <param name="Since">Begin of the history.</param>
-/// <param name="Samples">Five minutes each, oldest first; missing ones were not measured.</param>
-/// <param name="Failures">The last failed assignment of each worker that had one since, by worker.</param>
+/// <summary>The utilization history of a tenant's workers and each worker's most recent failure.</summary>
+/// <param name="Since">The start of the history.</param>
+/// <param name="Samples">One sample per five minutes, oldest first. Intervals that were not measured are omitted.</param>
+/// <param name="Failures">The last failed assignment of each worker that had a failure in this period, ordered by worker.</param>
 public sealed record CapacityHistory(DateTimeOffset Since, ImmutableArray<CapacitySample> Samples, ImmutableArray<AssignmentFailure> Failures);
 
-/// <summary>The highest numbers of five minutes.</summary>
-/// <param name="At">When they began.</param>
-/// <param name="Slots">Slots of the workers that took work.</param>
-/// <param name="Used">Slots in use; sessions that wait for a person use none.</param>
-/// <param name="Queued">Sessions in the queue.</param>
+/// <summary>The peak values in a five-minute interval.</summary>
+/// <param name="At">The start of the interval.</param>
+/// <param name="Slots">The total slots of the workers that were accepting work.</param>
+/// <param name="Used">The slots in use. Runs that are waiting for a person do not use a slot.</param>
+/// <param name="Queued">The number of queued runs.</param>
 public sealed record CapacitySample(DateTimeOffset At, int Slots, int Used, int Queued);
 
-/// <summary>An assignment that failed.</summary>
+/// <summary>A failed assignment of a run to a worker.</summary>
 public sealed record AssignmentFailure(WorkerId WorkerId, SessionId SessionId, DateTimeOffset At, string Reason);

@@ -1,14 +1,14 @@
 namespace Cavra.Actors.Queries;
 
 /// <summary>
-/// The keys of the console's cookies, as text that is encrypted already. Without async: ASP.NET Core's data protection, which asks for them at the
-/// start and once a day, has none.
+/// Stores the already encrypted keys that protect the console's cookies. The methods are synchronous because ASP.NET Core Data Protection,
+/// which reads the keys at startup and once a day, has no async API.
 /// </summary>
 public interface IConsoleKeys
 {
-    /// <summary>All keys, of whichever host made them.</summary>
+    /// <summary>Returns all keys, regardless of which server created them.</summary>
     IReadOnlyCollection<string> ReadAll();
 
-    /// <summary>Adds a key; one that is there already stays as it is.</summary>
+    /// <summary>Adds a key. An existing key is left unchanged.</summary>
     void Add(string name, string sealedKey);
 }

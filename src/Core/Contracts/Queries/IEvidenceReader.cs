@@ -2,13 +2,16 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Queries;
 
-/// <summary>Reads what evidence is made of, as of one event. Tenant-scoped: another tenant's session does not exist here.</summary>
+/// <summary>
+/// Reads the data for a session's evidence bundle, as of a given event. All reads are tenant-scoped, so another tenant's session is treated
+/// as not found.
+/// </summary>
 public interface IEvidenceReader
 {
-    /// <summary>The chain's head and the plan; null when the tenant has no such session.</summary>
+    /// <summary>Returns the session's chain head and plan, or null if the tenant has no such session.</summary>
     Task<EvidenceHead?> Head(TenantId tenant, SessionId session, CancellationToken cancellationToken);
 
-    /// <summary>What a step wrote to a stream (stdout or stderr) up to an event, in order and in pieces of at most 4 MiB.</summary>
+    /// <summary>Streams a step's stdout or stderr up to the given event, in order and in chunks of at most 4 MiB.</summary>
     IAsyncEnumerable<ReadOnlyMemory<byte>> Output(
         TenantId tenant,
         SessionId session,
@@ -19,17 +22,19 @@ public interface IEvidenceReader
     );
 }
 
-/// <summary>Reads which heads have changed, over all tenants; for the keeper of checkpoints only.</summary>
+/// <summary>Reads recently changed chain heads across all tenants. Use it only for writing checkpoints.</summary>
 public interface IChainHeads
 {
-    /// <summary>Heads of sessions above <paramref name="after"/> that were written since an instant, in order of their number.</summary>
+    /// <summary>
+    /// Returns the chain heads written since the given time, for sessions with an ID greater than <paramref name="after"/>, in ID order.
+    /// </summary>
     Task<IReadOnlyList<ChainHead>> ChangedSince(DateTimeOffset since, SessionId after, int limit, CancellationToken cancellationToken);
 }
 
-/// <summary>The head of a session's chain.</summary>
+/// <summary>The ID and hash of the last event in a session's hash chain.</summary>
 public readonly record struct ChainHead(SessionId Session, long EventId, ImmutableArray<byte> Hash);
 
-/// <summary>A session's head with what never changes of it.</summary>
+/// <summary>A session's chain head together with its immutable plan.</summary>
 public sealed record EvidenceHead
 {
     /// <summary>Tenant, environment, sandbox profile, last event, and whether the session has ended.</summary>
@@ -41,6 +46,5 @@ public sealed record EvidenceHead
     /// <summary>The plan that the session was started with, as the JSON text that was stored.</summary>
     public required string PlanJson { get; init; }
 
-    /// <summary>The plan's digest.</summary>
     public required string PlanDigest { get; init; }
 }

@@ -3,19 +3,22 @@ using Cavra.Actors.Identity;
 namespace Cavra.Actors.Queries;
 
 /// <summary>
-/// Answers to repeats of POSTs. Marks of session commands are written with their events; this store reads them, and keeps the
-/// answers of commands that have no session.
+/// Stores responses so that retried POST requests are idempotent. Records for session commands are written with the session's events and
+/// are only read here. Responses to other commands are written through this store.
 /// </summary>
 public interface IIdempotencyStore
 {
-    /// <summary>What is known of a key in a tenant; null when nothing or older than 24 h.</summary>
+    /// <summary>Returns the record for an idempotency key, or null if there is none or it is older than 24 hours.</summary>
     Task<IdempotencyRecord?> Find(TenantId tenant, string key, CancellationToken cancellationToken);
 
-    /// <summary>Keeps an answer; false when the key was taken meanwhile.</summary>
+    /// <summary>Saves a response. Returns false if another request used the key first.</summary>
     Task<bool> Keep(TenantId tenant, IdempotencyRecord record, CancellationToken cancellationToken);
 }
 
-/// <summary>A key's first use: for session commands the session and the event after which its answer is rebuilt, else the answer itself.</summary>
+/// <summary>
+/// The first use of an idempotency key. For a session command, it holds the session and the event from which the response is rebuilt. For
+/// other commands, it holds the response itself.
+/// </summary>
 public sealed record IdempotencyRecord(
     string Key,
     string Route,

@@ -3,17 +3,17 @@ using Cavra.Actors.Identity;
 namespace Cavra.Actors.Queries;
 
 /// <summary>
-/// Files that runs are given as inputs, by the SHA-256 of their content. A file is kept for 30 days after it was last sent or planned with. Calls
-/// throw <see cref="StoreUnavailableException"/> when the database is away.
+/// Stores the input files of sessions, keyed by the SHA-256 hash of their content. A file is retained for 30 days after it was last
+/// uploaded or used in a plan. Methods throw <see cref="StoreUnavailableException"/> when the database is unavailable.
 /// </summary>
 public interface IInputFileStore
 {
-    /// <summary>Stores a file. False when the tenant's files take all the room that they may.</summary>
+    /// <summary>Saves a file. Returns false if the tenant's storage quota is exhausted.</summary>
     Task<bool> Save(TenantId tenant, string sha256, ReadOnlyMemory<byte> content, CancellationToken cancellationToken);
 
-    /// <summary>Sizes of those that are stored, by digest; they are kept on from now.</summary>
+    /// <summary>Returns the sizes of the files that exist, keyed by digest, and restarts their retention period.</summary>
     Task<IReadOnlyDictionary<string, long>> Sizes(TenantId tenant, IReadOnlyCollection<string> digests, CancellationToken cancellationToken);
 
-    /// <summary>A file's content; null when there is none.</summary>
+    /// <summary>Returns a file's content, or null if the file does not exist.</summary>
     Task<byte[]?> Load(TenantId tenant, string sha256, CancellationToken cancellationToken);
 }

@@ -1,15 +1,14 @@
 namespace Cavra.Actors.Queries;
 
-/// <summary>How much of everything there is in the whole installation, for operators' gauges. The same from every host of a cluster.</summary>
+/// <summary>Reads instance-wide counts for metric gauges. Every server in a cluster reports the same values.</summary>
 public interface IInstallationCounts
 {
-    /// <summary>Reads all of it in one statement.</summary>
+    /// <summary>Reads all counts in a single SQL statement.</summary>
     Task<ImmutableArray<InstallationCount>> Read(CancellationToken cancellationToken);
 }
 
-/// <summary>One number.</summary>
-/// <param name="Gauge">Name of its gauge.</param>
-/// <param name="Label">What <paramref name="Of"/> is; empty when there is only one number.</param>
-/// <param name="Of">Whose number it is: a state, a connector.</param>
-/// <param name="Value">The number.</param>
+/// <summary>One value of an instance-wide gauge.</summary>
+/// <param name="Gauge">The gauge's name.</param>
+/// <param name="Label">The label name; empty if the gauge has only one value.</param>
+/// <param name="Of">The label value, such as a state or a notification provider.</param>
 public sealed record InstallationCount(string Gauge, string Label, string Of, double Value);

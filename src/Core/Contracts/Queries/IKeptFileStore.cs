@@ -3,51 +3,51 @@ using Cavra.Actors.Identity;
 namespace Cavra.Actors.Queries;
 
 /// <summary>
-/// Contents of files that steps left and that are stored with their run, by the SHA-256 of their content. They go with the run's output. Calls throw
-/// <see cref="StoreUnavailableException"/> when the database is away.
+/// Stores the artifacts that steps produce, keyed by session and the SHA-256 hash of their content. Artifacts are deleted together with the
+/// session's output. Methods throw <see cref="StoreUnavailableException"/> when the database is unavailable.
 /// </summary>
 public interface IKeptFileStore
 {
-    /// <summary>Bytes that the files of a session take, and those of its tenant, also what is only announced.</summary>
+    /// <summary>Returns the bytes used by the session's artifacts and by all of the tenant's artifacts, including incomplete uploads.</summary>
     Task<(long OfRun, long OfAll)> Used(TenantId tenant, SessionId session, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Announces a file, or finds how much of it is there. From now on only this worker adds to it. Null when there is no room for it.
+    /// Starts or resumes an upload and returns its progress. Afterward, only this worker can append to the file. Returns null if the file
+    /// would exceed a storage limit.
     /// </summary>
     Task<KeptFileStand?> Begin(KeptFileId file, long size, WorkerId worker, KeptFileLimits limits, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Adds a piece that begins at <paramref name="offset"/>. One that does not follow what is there changes nothing; the answer says what does. Null
-    /// when the worker has announced no such file.
+    /// Appends a chunk at <paramref name="offset"/> and returns the upload's progress. A chunk at the wrong offset is ignored, and the
+    /// result gives the expected offset. Returns null if the worker has not started this upload.
     /// </summary>
     Task<KeptFileStand?> Add(
         SessionId session, string sha256, WorkerId worker, long offset, ReadOnlyMemory<byte> piece, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Reads all that is there and compares its digest. Only then is it a kept file; what is another content goes, and may be sent again.
+    /// Verifies the digest of the uploaded content and marks the artifact as complete. Content that does not match is deleted and can be
+    /// uploaded again.
     /// </summary>
     Task<bool> Finish(KeptFileId file, CancellationToken cancellationToken);
 
-    /// <summary>Size of a file that is there as a whole; null when it is not.</summary>
+    /// <summary>Returns the size of a fully uploaded artifact, or null if it is missing or incomplete.</summary>
     Task<long?> Size(KeptFileId file, CancellationToken cancellationToken);
 
-    /// <summary>The stored piece that a byte stands in, from that byte on; empty behind the last one.</summary>
+    /// <summary>
+    /// Returns the bytes from the given offset to the end of the stored chunk that contains it. Returns an empty buffer past the end of the
+    /// file.
+    /// </summary>
     Task<ReadOnlyMemory<byte>> Read(KeptFileId file, long offset, CancellationToken cancellationToken);
 }
 
-/// <summary>A stored content.</summary>
-/// <param name="Tenant">Whose it is.</param>
-/// <param name="Session">The run that it is stored with.</param>
-/// <param name="Sha256">Its digest, lower-case hex.</param>
+/// <summary>Identifies the stored content of an artifact.</summary>
+/// <param name="Sha256">The content digest, in lowercase hex.</param>
 public sealed record KeptFileId(TenantId Tenant, SessionId Session, string Sha256);
 
-/// <summary>How much of a file is stored.</summary>
-/// <param name="Stored">Bytes that are there; the next piece begins behind them.</param>
-/// <param name="IsWhole">Whether all are there and their digest is right.</param>
+/// <summary>The progress of an artifact upload.</summary>
+/// <param name="Stored">The number of bytes stored, which is also the offset of the next chunk.</param>
+/// <param name="IsWhole">Whether all bytes are stored and the digest matches.</param>
 public sealed record KeptFileStand(long Stored, bool IsWhole);
 
-/// <summary>Bytes that kept files may take.</summary>
-/// <param name="File">One file.</param>
-/// <param name="Run">All of a run.</param>
-/// <param name="All">All of a tenant.</param>
+/// <summary>The storage limits for artifacts, in bytes.</summary>
 public sealed record KeptFileLimits(long File, long Run, long All);

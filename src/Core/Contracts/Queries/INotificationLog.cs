@@ -3,10 +3,11 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Queries;
 
-/// <summary>What was pushed to connectors, and what could not be.</summary>
+/// <summary>The delivery log of outgoing notifications, including failed deliveries.</summary>
 public interface INotificationLog
 {
-    /// <summary>A tenant's notifications, newest first. State: <c>pending</c>, <c>delivered</c>, <c>dead</c> or <c>all</c>.</summary>
+    /// <summary>Returns a page of the tenant's notifications, newest first.</summary>
+    /// <param name="state"><c>pending</c>, <c>delivered</c>, <c>dead</c> or <c>all</c>.</param>
     Task<Page<NotificationView>> List(
         TenantId tenant,
         string state,
@@ -17,10 +18,11 @@ public interface INotificationLog
     );
 
     /// <summary>
-    /// Makes a notification due now, whatever became of it before; null when the tenant has none of this number. The audit row goes with it, and the
-    /// request's mark: repeated after a crash it is not sent once more.
+    /// Schedules a notification for immediate delivery, regardless of its state. Returns null if the tenant has no notification with this
+    /// ID. The audit row and the idempotency record are saved in the same transaction, so a request retried after a crash does not resend
+    /// twice.
     /// </summary>
-    /// <param name="answer">The answer to keep with the mark.</param>
+    /// <param name="answer">Builds the response to store in the idempotency record.</param>
     Task<NotificationView?> Resend(
         TenantId tenant,
         long id,
@@ -31,10 +33,9 @@ public interface INotificationLog
     );
 }
 
-/// <summary>One notification to one connector.</summary>
+/// <summary>A notification sent to one provider.</summary>
 public sealed record NotificationView
 {
-#pragma warning disable CS1591 // docs/guides/approvals.md documents each field under the same name.
     public required long NotificationId { get; init; }
     public required string Connector { get; init; }
     public required string Event { get; init; }
@@ -47,15 +48,14 @@ public sealed record NotificationView
     public DateTimeOffset? DeliveredAt { get; init; }
     public DateTimeOffset? DeadAt { get; init; }
 
-    /// <summary>The HTTP status of the last attempt that got an answer.</summary>
+    /// <summary>The HTTP status code of the last attempt that received a response.</summary>
     public int? LastStatus { get; init; }
     public string? LastError { get; init; }
 
-    /// <summary>The same as <c>last_error</c>, by the name that people look for.</summary>
+    /// <summary>An alias for <c>last_error</c>.</summary>
     public string? Error => LastError;
     public SessionId? SessionId { get; init; }
     public ApprovalId? ApprovalId { get; init; }
     public string? TicketId { get; init; }
     public string? Title { get; init; }
-#pragma warning restore CS1591
 }

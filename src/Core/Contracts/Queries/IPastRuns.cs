@@ -5,82 +5,82 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Queries;
 
-/// <summary>Runs that were requested, with what policy can judge them by. Read in bulk: no grain wakes. Tenant-scoped.</summary>
+/// <summary>
+/// Reads a tenant's past sessions with the data needed to evaluate policy against them. Reads in bulk from the database without activating
+/// grains.
+/// </summary>
 public interface IPastRuns
 {
-    /// <summary>The next runs by number that were requested since a moment.</summary>
+    /// <summary>Returns the next batch of sessions requested since the given time, in ID order.</summary>
     Task<ImmutableArray<PastRun>> Page(TenantId tenant, DateTimeOffset since, SessionId after, int limit, CancellationToken cancellationToken);
 
-    /// <summary>Plans by their digests.</summary>
+    /// <summary>Returns the plans with the given digests.</summary>
     Task<IReadOnlyDictionary<string, SessionPlan>> Plans(TenantId tenant, IReadOnlyList<string> digests, CancellationToken cancellationToken);
 }
 
-/// <summary>A run as policy sees it.</summary>
-/// <param name="SessionId">Its number.</param>
-/// <param name="TicketId">Its ticket.</param>
-/// <param name="RequestedBy">Who requested it.</param>
-/// <param name="Owner">The person behind a service account.</param>
-/// <param name="At">When.</param>
-/// <param name="PlanDigest">Its plan.</param>
-/// <param name="Facts">What was recorded for policy, <see cref="RunFacts"/> as JSON: mostly the same text for many runs. Null for runs of earlier releases.</param>
+/// <summary>A past session with the data needed to evaluate policy against it.</summary>
+/// <param name="Owner">If a service account requested the session, the account's owner.</param>
+/// <param name="Facts">
+/// The recorded <see cref="RunFacts"/> as JSON, which is often identical across sessions. Null for sessions created by earlier releases.
+/// </param>
 public sealed record PastRun(
     SessionId SessionId, string TicketId, string RequestedBy, string? Owner, DateTimeOffset At, string PlanDigest, string? Facts);
 
-/// <summary>What another policy file would have said of past runs, compared with the one in force.</summary>
+/// <summary>Shows how a candidate policy would have treated past runs, compared with the active policy.</summary>
 public sealed record PolicyTrialReport
 {
-    /// <summary>Runs requested since then were judged.</summary>
+    /// <summary>The start of the evaluated period.</summary>
     public required DateTimeOffset Since { get; init; }
 
-    /// <summary>How many.</summary>
+    /// <summary>The number of runs evaluated.</summary>
     public required int Runs { get; init; }
 
-    /// <summary>Runs that lack a fact which a requirement asks for; they count nowhere else.</summary>
+    /// <summary>The number of runs that lack a fact needed by a requirement. They are excluded from the other results.</summary>
     public required int Unknown { get; init; }
 
-    /// <summary>Whether all runs since then were judged; false when there were more than the limit.</summary>
+    /// <summary>Whether all runs in the period were evaluated; false if the limit was exceeded.</summary>
     public required bool Complete { get; init; }
 
-    /// <summary>What would be different, by effect and rule, the strictest first.</summary>
+    /// <summary>The differences, grouped by effect and rule, strictest first.</summary>
     public required ImmutableArray<PolicyTrialChange> Changes { get; init; }
 
-    /// <summary>The tried file's requirements whose condition held for no run, or for each: mostly a mistake.</summary>
+    /// <summary>The candidate policy's requirements whose condition matched no runs or all runs, which usually indicates a mistake.</summary>
     public required ImmutableArray<PolicyTrialCondition> Doubtful { get; init; }
 }
 
-/// <summary>A condition that told no run from another.</summary>
-/// <param name="Requirement">Its requirement.</param>
-/// <param name="Held">For how many runs it held.</param>
-/// <param name="Runs">How many runs it was asked about.</param>
+/// <summary>A condition that had the same result for every run.</summary>
+/// <param name="Requirement">The requirement that contains the condition.</param>
+/// <param name="Held">The number of runs that matched the condition.</param>
+/// <param name="Runs">The number of runs evaluated against the condition.</param>
 public sealed record PolicyTrialCondition(string Requirement, int Held, int Runs);
 
-/// <summary>Runs for which one rule would make the same difference.</summary>
-/// <param name="Effect">The difference.</param>
-/// <param name="People">How many people would have to agree.</param>
-/// <param name="Rule">The rule that makes it.</param>
-/// <param name="Runs">How many runs.</param>
-/// <param name="Examples">The newest of them.</param>
+/// <summary>A group of runs that one rule would affect in the same way.</summary>
+/// <param name="Effect">How the result would change.</param>
+/// <param name="People">The number of approvals that would be required.</param>
+/// <param name="Rule">The rule that causes the change.</param>
+/// <param name="Runs">The number of affected runs.</param>
+/// <param name="Examples">The most recent affected runs.</param>
 public sealed record PolicyTrialChange(PolicyTrialEffect Effect, int People, string Rule, int Runs, ImmutableArray<PolicyTrialRun> Examples);
 
-/// <summary>A run that would have gone another way.</summary>
+/// <summary>A run whose result would differ under the candidate policy.</summary>
 public sealed record PolicyTrialRun(SessionId SessionId, string TicketId);
 
-/// <summary>What another policy file changes for a run.</summary>
+/// <summary>How a candidate policy would change the result for a run.</summary>
 [JsonConverter(typeof(SnakeCaseEnumConverter<PolicyTrialEffect>))]
 public enum PolicyTrialEffect
 {
-    /// <summary>It could not run.</summary>
+    /// <summary>The run would be denied.</summary>
     Denied,
 
-    /// <summary>More people would have to agree.</summary>
+    /// <summary>The run would require more approvals.</summary>
     MorePeople,
 
-    /// <summary>Fewer people would have to agree.</summary>
+    /// <summary>The run would require fewer approvals.</summary>
     FewerPeople,
 
-    /// <summary>Nobody would be asked any more.</summary>
+    /// <summary>The run would no longer require approval.</summary>
     Nobody,
 
-    /// <summary>It could run, which the rules in force deny by now.</summary>
+    /// <summary>The run would be allowed, although the active policy denies it.</summary>
     Allowed,
 }

@@ -3,56 +3,57 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Queries;
 
-/// <summary>How the runs of a runbook went, worked out by the database. Tenant-scoped.</summary>
+/// <summary>Computes statistics for a runbook's sessions in the database. All reads are tenant-scoped.</summary>
 public interface IRunbookStatistics
 {
-    /// <summary>Statistics of the runs that were requested since a moment.</summary>
+    /// <summary>Returns statistics for the sessions requested since the given time.</summary>
     Task<RunbookStatistics> Read(
         TenantId tenant, string runbookId, DateTimeOffset since, ImmutableArray<TargetEnvironment> environments, CancellationToken cancellationToken);
 }
 
-/// <summary>How the runs of a runbook went. Bounded however many there were: what was left out is said.</summary>
+/// <summary>Statistics for a runbook's runs. The size is bounded, and the result indicates whether runs were omitted.</summary>
 public sealed record RunbookStatistics
 {
-    /// <summary>The runbook.</summary>
+    /// <summary>The runbook's ID.</summary>
     public required string RunbookId { get; init; }
 
-    /// <summary>Runs requested earlier do not count.</summary>
+    /// <summary>The start of the period. Runs requested earlier are excluded.</summary>
     public required DateTimeOffset Since { get; init; }
 
-    /// <summary>False when there were more than 10,000 runs, of which the newest are counted.</summary>
+    /// <summary>False if there were more than 10,000 runs. In that case, only the newest runs are counted.</summary>
     public required bool Complete { get; init; }
 
-    /// <summary>All runs together.</summary>
+    /// <summary>The totals for all runs.</summary>
     public required RunNumbers Total { get; init; }
 
-    /// <summary>Each day (UTC) that had runs, oldest first.</summary>
+    /// <summary>Statistics for each day (UTC) that had runs, oldest first.</summary>
     public required ImmutableArray<DayNumbers> Days { get; init; }
 
-    /// <summary>The newest runs that have ended, at most 200, oldest first.</summary>
+    /// <summary>Up to 200 of the most recent finished runs, oldest first.</summary>
     public required ImmutableArray<EndedRun> Newest { get; init; }
 
-    /// <summary>The steps in the newest 1,000 runs, in the order of the runbook.</summary>
+    /// <summary>Statistics for each step across the newest 1,000 runs, in runbook order.</summary>
     public required ImmutableArray<StepNumbers> Steps { get; init; }
 }
 
-/// <summary>Numbers of some runs; those that have not ended are in <paramref name="Runs"/> only.</summary>
-/// <param name="Runs">How many there were.</param>
-/// <param name="Completed">How many of them completed.</param>
-/// <param name="Failed">How many failed.</param>
-/// <param name="Cancelled">How many were cancelled.</param>
+/// <summary>Statistics for a set of runs. Unfinished runs are counted only in <paramref name="Runs"/>.</summary>
+/// <param name="Runs">The total number of runs.</param>
+/// <param name="Completed">The number of completed runs.</param>
+/// <param name="Failed">The number of failed runs.</param>
+/// <param name="Cancelled">The number of cancelled runs.</param>
 /// <param name="MedianMs">
-/// Median time from the first step to the end of those that completed, waiting for people included; null when none did.
+/// The median duration of completed runs, from the first step to the end, including time spent waiting for people; null if no run
+/// completed.
 /// </param>
-/// <param name="P95Ms">The time that 95 % of them stayed below.</param>
+/// <param name="P95Ms">The 95th percentile of the same duration.</param>
 public sealed record RunNumbers(int Runs, int Completed, int Failed, int Cancelled, long? MedianMs, long? P95Ms);
 
-/// <summary>Numbers of the runs that were requested on a day.</summary>
+/// <summary>Statistics for the runs requested on one day.</summary>
 public sealed record DayNumbers(DateOnly Day, RunNumbers Numbers);
 
 /// <summary>
-/// A run that has ended. <paramref name="DurationMs"/> counts from its first step, <paramref name="ExecutionMs"/> is the time that its steps ran,
-/// without waiting.
+/// A finished run. <paramref name="DurationMs"/> is measured from the first step. <paramref name="ExecutionMs"/> is the time spent running
+/// steps, excluding waits.
 /// </summary>
 public sealed record EndedRun(
     SessionId SessionId,
@@ -63,12 +64,12 @@ public sealed record EndedRun(
     long ExecutionMs
 );
 
-/// <summary>How a step went, by its name: its number may be another in each version.</summary>
-/// <param name="StepNumber">Its number in the newest run that has it.</param>
-/// <param name="Name">Its name.</param>
-/// <param name="Runs">In how many runs it was started.</param>
-/// <param name="Failed">In how many of them it failed or its outcome is unknown.</param>
-/// <param name="Retried">In how many it succeeded after more than one attempt.</param>
-/// <param name="MedianMs">Median execution time; null when it never ended.</param>
-/// <param name="P95Ms">The execution time that 95 % stayed below.</param>
+/// <summary>Statistics for one step. Steps are matched by name because their numbers can differ between runbook versions.</summary>
+/// <param name="StepNumber">The step's number in the newest run that contains it.</param>
+/// <param name="Name">The step's name.</param>
+/// <param name="Runs">The number of runs in which the step started.</param>
+/// <param name="Failed">The number of runs in which the step failed or had an unknown outcome.</param>
+/// <param name="Retried">The number of runs in which the step succeeded after more than one attempt.</param>
+/// <param name="MedianMs">The median execution time; null if the step never finished.</param>
+/// <param name="P95Ms">The 95th percentile of the execution time.</param>
 public sealed record StepNumbers(int StepNumber, string Name, int Runs, int Failed, int Retried, long? MedianMs, long? P95Ms);

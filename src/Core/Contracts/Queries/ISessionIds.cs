@@ -2,9 +2,9 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Queries;
 
-/// <summary>Hands out session numbers: unique, and rising at each host.</summary>
+/// <summary>Generates session IDs that are unique across the cluster and increasing on each server.</summary>
 public interface ISessionIds
 {
-    /// <summary>The next number. Where runs start often, most complete at once.</summary>
+    /// <summary>Returns the next session ID. Most calls complete synchronously when sessions start frequently.</summary>
     ValueTask<SessionId> Next(CancellationToken cancellationToken);
 }

@@ -4,42 +4,49 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Queries;
 
-/// <summary>Reads sessions from the tables. Tenant-scoped: another tenant's session does not exist here.</summary>
+/// <summary>Reads sessions from the database. All reads are tenant-scoped, so another tenant's session is treated as not found.</summary>
 public interface ISessionReader
 {
-    /// <summary>Tenant, environment and the like, needed to write an event's <c>meta</c>; null when the tenant has no such session.</summary>
+    /// <summary>Returns the session metadata needed for an event's <c>meta</c> field, or null if the tenant has no such session.</summary>
     Task<SessionHead?> Head(TenantId tenant, SessionId session, CancellationToken cancellationToken);
 
-    /// <summary>Events after <paramref name="since"/>, oldest first, at most <paramref name="limit"/> and about 4 MiB of payload.</summary>
+    /// <summary>
+    /// Returns the events after <paramref name="since"/>, oldest first, up to <paramref name="limit"/> events and about 4 MiB of payload.
+    /// </summary>
     Task<ImmutableArray<StoredEvent>> Events(TenantId tenant, SessionId session, long since, int limit, CancellationToken cancellationToken) =>
         Events(tenant, session, since, limit, 4 << 20, cancellationToken);
 
-    /// <summary>The same with a limit of its own for the payload: it ends with the event that reaches <paramref name="maxBytes"/>.</summary>
+    /// <summary>
+    /// Returns the events after <paramref name="since"/>, oldest first. The last event returned is the one that brings the total payload to
+    /// <paramref name="maxBytes"/>.
+    /// </summary>
     Task<ImmutableArray<StoredEvent>> Events(
         TenantId tenant, SessionId session, long since, int limit, int maxBytes, CancellationToken cancellationToken);
 
-    /// <summary>The session as it was after an event (<c>at=</c>); null when there is no such event.</summary>
+    /// <summary>
+    /// Returns the session's state just after the given event (the <c>at=</c> parameter), or null if the event does not exist.
+    /// </summary>
     Task<SessionView?> ViewAt(TenantId tenant, SessionId session, long eventId, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Sessions, newest first. Text, and several filters at once, are looked for in the newest <see cref="SessionFilter.Window"/> sessions, and from
-    /// the cursor on in as many more: such a page may be short, or empty, and have a cursor all the same.
+    /// Returns a page of sessions, newest first. Text searches and combined filters scan at most <see cref="SessionFilter.Window"/>
+    /// sessions per page, so such a page can be short or empty and still have a cursor.
     /// </summary>
     Task<Page<SessionView>> List(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken);
 
     /// <summary>
-    /// How many sessions that pass the filter are in each state: all that live, and the newest 10,000 that have ended. The filter's state, limit and
-    /// cursor do not matter.
+    /// Counts the matching sessions in each state, covering all active sessions and the newest 10,000 finished sessions. Ignores the
+    /// filter's state, limit and cursor.
     /// </summary>
     Task<SessionCounts> Counts(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Sessions that pass the filter by the time at which they were made, from its <see cref="SessionFilter.Since"/> to its
-    /// <see cref="SessionFilter.Until"/>, both of which must be there.
+    /// Groups the matching sessions by creation time. The filter must specify both <see cref="SessionFilter.Since"/> and
+    /// <see cref="SessionFilter.Until"/>.
     /// </summary>
     Task<SessionHistogram> Histogram(TenantId tenant, SessionFilter filter, TimeSpan interval, CancellationToken cancellationToken);
 
-    /// <summary>Ends of the outputs of every step that has any, as of event <paramref name="upTo"/>: at most 8 KiB a stream.</summary>
+    /// <summary>Returns the last 8 KiB of each output stream for every step that has output, as of event <paramref name="upTo"/>.</summary>
     Task<ImmutableSortedDictionary<int, StepOutputView>> OutputTails(
         TenantId tenant,
         SessionId session,
@@ -47,9 +54,9 @@ public interface ISessionReader
         CancellationToken cancellationToken
     );
 
-    /// <summary>
-    /// A slice of a step's output in bytes; <paramref name="stream"/> is stdout, stderr or all. With a host only what that one printed.
-    /// </summary>
+    /// <summary>Returns a byte range of a step's output.</summary>
+    /// <param name="stream"><c>stdout</c>, <c>stderr</c> or <c>all</c>.</param>
+    /// <param name="host">The host to filter by, or null for all hosts.</param>
     Task<OutputSlice> Output(
         TenantId tenant,
         SessionId session,
@@ -61,11 +68,11 @@ public interface ISessionReader
         string? host = null
     );
 
-    /// <summary>The session that holds a ticket now.</summary>
+    /// <summary>Returns the ticket's active session, or null if there is none.</summary>
     Task<SessionId?> LiveSession(TenantId tenant, string ticketId, CancellationToken cancellationToken);
 }
 
-/// <summary>What an event's <c>meta</c> needs of its session.</summary>
+/// <summary>The session metadata needed to build an event's <c>meta</c> field.</summary>
 public sealed record SessionHead(
     SessionId SessionId,
     TenantId TenantId,
@@ -78,13 +85,12 @@ public sealed record SessionHead(
 /// <summary>Filters of <c>GET /api/v1/executions</c>.</summary>
 public sealed record SessionFilter
 {
-    /// <summary>How many sessions a page looks at when no index answers all of the filter.</summary>
+    /// <summary>The maximum number of sessions scanned per page when no index covers the whole filter.</summary>
     public const int Window = 50_000;
 
-    /// <summary>Whether steps and approvals are read too.</summary>
+    /// <summary>Whether to include steps and approvals.</summary>
     public bool WithSteps { get; init; } = true;
 
-#pragma warning disable CS1591 // The contract documents each field under the same name.
     public SessionState? State { get; init; }
     public string? TicketId { get; init; }
     public TargetEnvironment? Environment { get; init; }
@@ -92,7 +98,7 @@ public sealed record SessionFilter
     public string? RequestedBy { get; init; }
     public SessionSource? Source { get; init; }
 
-    /// <summary>Only what ran on this host, as far back as its history goes.</summary>
+    /// <summary>Matches only sessions that ran on this host within the retained host history.</summary>
     public string? Host { get; init; }
     public string? RunbookId { get; init; }
     public SessionId? ParentId { get; init; }
@@ -101,29 +107,32 @@ public sealed record SessionFilter
     public DateTimeOffset? Since { get; init; }
     public int Limit { get; init; } = 50;
     public string? Cursor { get; init; }
-#pragma warning restore CS1591
 }
 
-/// <summary>A page of a list; a null cursor means the end.</summary>
+/// <summary>One page of a list. A null cursor marks the last page.</summary>
 public sealed record Page<T>(ImmutableArray<T> Items, string? NextCursor);
 
-/// <summary>Bytes of output; <paramref name="Total"/> is the stream's length so far.</summary>
+/// <summary>A byte range of a step's output. <paramref name="Total"/> is the current length of the stream.</summary>
 public sealed record OutputSlice(byte[] Bytes, long Offset, long Total);
 
 /// <summary>
-/// Sessions by state; states that none is in are left out. <paramref name="Complete"/> is false when older ones, which have ended, were not counted.
+/// The number of runs in each state. States without runs are omitted. <paramref name="Complete"/> is false if older finished runs were not
+/// counted.
 /// </summary>
 public sealed record SessionCounts(ImmutableArray<StateCount> Items, bool Complete);
 
-/// <summary>How many sessions are in a state.</summary>
+/// <summary>The number of runs in one state.</summary>
 public sealed record StateCount(SessionState State, int Count);
 
-/// <summary>Sessions by the time at which they were made.</summary>
-/// <param name="Since">Where the first interval begins.</param>
-/// <param name="Until">The end; nothing made from then on is counted.</param>
-/// <param name="IntervalSeconds">How long each interval is.</param>
-/// <param name="Items">The intervals in which sessions were made, oldest first.</param>
-/// <param name="CompleteSince">From here on all are counted; later than <paramref name="Since"/> when there are more than one answer counts.</param>
+/// <summary>Run counts grouped by creation time.</summary>
+/// <param name="Since">The start of the first interval.</param>
+/// <param name="Until">The exclusive end of the time range.</param>
+/// <param name="IntervalSeconds">The length of each interval.</param>
+/// <param name="Items">The intervals that contain runs, oldest first.</param>
+/// <param name="CompleteSince">
+/// The time from which the counts are complete. It is later than <paramref name="Since"/> if there are more runs than one response can
+/// count.
+/// </param>
 public sealed record SessionHistogram(
     DateTimeOffset Since,
     DateTimeOffset Until,
@@ -132,13 +141,12 @@ public sealed record SessionHistogram(
     DateTimeOffset CompleteSince
 );
 
-/// <summary>Sessions that were made within an interval, by what became of them; <paramref name="Live"/> ones have not ended.</summary>
+/// <summary>The runs created in one interval, counted by result. <paramref name="Live"/> counts the runs that have not finished.</summary>
 public sealed record HistogramBucket(DateTimeOffset At, int Completed, int Failed, int Cancelled, int Live);
 
-/// <summary>What readers of sessions have in common.</summary>
 public static class SessionReading
 {
-    /// <summary>The view with the ends of outputs as they were at its last event, when any step has run.</summary>
+    /// <summary>Adds each step's output tail, as of the view's last event. Returns the view unchanged if no step has started.</summary>
     public static async ValueTask<SessionView> WithOutputs(this ISessionReader reader, SessionView view, CancellationToken cancellationToken) =>
         view.Steps.Any(s => s.Attempt > 0 || s.StartedAt is not null)
             ? view with { Outputs = await reader.OutputTails(view.TenantId, view.SessionId, view.LastEventSeq, cancellationToken) }

@@ -3,32 +3,35 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Registries;
 
-/// <summary>Things of one kind, stored. Calls throw <see cref="Queries.StoreUnavailableException"/> when the database is away.</summary>
+/// <summary>
+/// Reads each tenant's registry of named items of one type. Methods throw <see cref="Queries.StoreUnavailableException"/> when the database
+/// is unavailable.
+/// </summary>
 public interface IRegistryReader<T>
 {
-    /// <summary>The revision of every tenant that has any.</summary>
+    /// <summary>Returns the current registry revision of every tenant that has one.</summary>
     Task<IReadOnlyDictionary<TenantId, long>> Revisions(CancellationToken cancellationToken);
 
-    /// <summary>A tenant's things.</summary>
+    /// <summary>Loads all of the tenant's items.</summary>
     Task<Registry<T>> Load(TenantId tenant, CancellationToken cancellationToken);
 }
 
-/// <summary>The same for their editor.</summary>
+/// <summary>Reads and updates each tenant's registry of named items of one type.</summary>
 public interface IRegistryStore<T> : IRegistryReader<T>
 {
-    /// <summary>Stores a change. False when another one was stored since its revision.</summary>
+    /// <summary>Saves a change. Returns false if the registry was modified after the revision that the change is based on.</summary>
     Task<bool> Save(RegistryChange<T> change);
 }
 
-/// <summary>Things of one kind in memory, for planning. A change made at another host counts here within seconds.</summary>
+/// <summary>An in-memory cache of a registry, used for planning. Changes made on another server appear within seconds.</summary>
 public interface IRegistryDirectory<T>
 {
-    /// <summary>Rises with every change.</summary>
+    /// <summary>A counter that increases with every change.</summary>
     long Version { get; }
 
-    /// <summary>A tenant's things by name.</summary>
+    /// <summary>Returns the tenant's items, keyed by name.</summary>
     IReadOnlyDictionary<string, T> Of(TenantId tenant);
 
-    /// <summary>Reads the store again, so that a change just made counts at once.</summary>
+    /// <summary>Reloads the cache from the store so that a recent change takes effect immediately.</summary>
     Task Refresh(CancellationToken cancellationToken);
 }

@@ -5,39 +5,37 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Registries;
 
-/// <summary>What a tenant keeps under a name: a host, a service account, a hook.</summary>
+/// <summary>An item that is stored by name in a tenant's registry, such as a host, a service account or a webhook.</summary>
 public interface INamed<out T> : IVersioned
 {
-    /// <summary>Unique within the tenant.</summary>
+    /// <summary>The item's name, unique within the tenant.</summary>
     string Name { get; }
 
-    /// <summary>When it was changed last.</summary>
+    /// <summary>When the item was last updated.</summary>
     DateTimeOffset UpdatedAt { get; }
 
-    /// <summary>Who changed it last.</summary>
+    /// <summary>The user who last updated the item.</summary>
     string UpdatedBy { get; }
 
-    /// <summary>The same with its tenant, and with who changed it.</summary>
+    /// <summary>Returns a copy with the given tenant, version, update time and author.</summary>
     T Stamped(TenantId tenant, long version, DateTimeOffset at, string by);
 }
 
-/// <summary>A tenant's things of one kind as they were at one revision.</summary>
-/// <param name="Tenant">Whose they are.</param>
-/// <param name="Revision">Another number after every change; 0 before the first.</param>
-/// <param name="Items">The things by name.</param>
+/// <summary>A snapshot of a tenant's items of one type.</summary>
+/// <param name="Revision">A number that changes with every update; 0 before the first update.</param>
+/// <param name="Items">The items, keyed by name.</param>
 public sealed record Registry<T>(TenantId Tenant, long Revision, FrozenDictionary<string, T> Items);
 
-/// <summary>A change of a tenant's things: all of it is stored, or nothing.</summary>
-/// <param name="Tenant">Whose they are.</param>
-/// <param name="Revision">The revision that the change was made from.</param>
+/// <summary>An atomic change to a tenant's registry.</summary>
+/// <param name="Revision">The revision that the change is based on.</param>
 public sealed record RegistryChange<T>(TenantId Tenant, long Revision)
 {
-    /// <summary>Things that are new or different.</summary>
+    /// <summary>The items to add or update.</summary>
     public ImmutableArray<T> Saved { get; init; } = [];
 
-    /// <summary>Things that go.</summary>
+    /// <summary>The items to delete.</summary>
     public ImmutableArray<T> Removed { get; init; } = [];
 
-    /// <summary>Who did what; stored with the change.</summary>
+    /// <summary>The audit entries to save in the same transaction.</summary>
     public ImmutableArray<AuditEntry> Audit { get; init; } = [];
 }

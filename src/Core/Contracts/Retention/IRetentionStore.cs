@@ -4,87 +4,97 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Retention;
 
-/// <summary>Old sessions in the database. Calls throw <see cref="StoreUnavailableException"/> when it is away.</summary>
+/// <summary>
+/// Database operations for archiving and deleting old sessions. Methods throw <see cref="StoreUnavailableException"/> when the database is
+/// unavailable.
+/// </summary>
 public interface IRetentionStore
 {
-    /// <summary>Tenants that have sessions.</summary>
+    /// <summary>Returns the tenants that have sessions.</summary>
     Task<IReadOnlyList<TenantId>> Tenants(CancellationToken cancellationToken);
 
     /// <summary>
-    /// Ended sessions of a stage (null: not archived yet) that ended before an instant and that nobody holds, oldest first, behind
+    /// Returns the sessions that finished before the given time and have no legal hold, oldest first, continuing after
     /// <paramref name="after"/>.
     /// </summary>
+    /// <param name="stage">The retention stage to match, or null for sessions that are not archived yet.</param>
     Task<ImmutableArray<DueSession>> Due(
         TenantId tenant, TargetEnvironment environment, RetentionStage? stage, DateTimeOffset endedBefore, DueSession? after, int limit,
         CancellationToken cancellationToken);
 
-    /// <summary>How many <see cref="Due"/> would give in all, counted up to a limit.</summary>
+    /// <summary>Counts the sessions that <see cref="Due"/> would return, up to the limit.</summary>
     Task<int> Count(
         TenantId tenant, TargetEnvironment environment, RetentionStage? stage, DateTimeOffset endedBefore, int limit,
         CancellationToken cancellationToken);
 
-    /// <summary>Notes that a host is about to write a bundle, so that its file is found should the host die. False when the name is taken.</summary>
+    /// <summary>
+    /// Records that a server is about to write a bundle, so that the file can be found if the server crashes. Returns false if the location
+    /// is already in use.
+    /// </summary>
     Task<bool> BeginArchive(string location, DateTimeOffset at);
 
     /// <summary>
-    /// Bundles that were begun and not recorded. The host that began them cannot record them from now on, so their files can be removed.
+    /// Abandons the bundles that were started but never recorded, and returns their locations. The server that started them can no longer
+    /// record them, so their files are safe to delete.
     /// </summary>
     Task<ImmutableArray<string>> GiveUpArchives();
 
-    /// <summary>Nothing is left of a bundle that was begun.</summary>
+    /// <summary>Deletes the record of a started bundle once its file no longer exists.</summary>
     Task ForgetArchive(string location);
 
     /// <summary>
-    /// Notes where a session's evidence lies. False when the session lives, is held, or has moved on, or when the bundle was given up.
+    /// Records the location of a session's evidence. Returns false if the session is active, is under a legal hold or has changed since, or
+    /// if the bundle was abandoned.
     /// </summary>
     Task<bool> Save(SessionArchive archive);
 
-    /// <summary>
-    /// Removes some events of an archived session, or what they hold of output, with an audit row at the end. Answers how many; 0 when nothing is
-    /// left, null when nothing may be removed (a hold was placed).
-    /// </summary>
+    /// <summary>Deletes a batch of an archived session's events, or only their output, and writes an audit row after the last batch.</summary>
+    /// <returns>The number of events affected, 0 if none remain, or null if a legal hold prevents deletion.</returns>
     Task<int?> Remove(SessionId session, bool events, int limit, string by, DateTimeOffset at);
 
-    /// <summary>A session's archive; null when it has none.</summary>
+    /// <summary>Returns the session's archive record, or null if the session is not archived.</summary>
     Task<SessionArchive?> Find(TenantId tenant, SessionId session, CancellationToken cancellationToken);
 
-    /// <summary>A tenant's holds.</summary>
     Task<ImmutableArray<RetentionHold>> Holds(TenantId tenant, CancellationToken cancellationToken);
 
-    /// <summary>Places a hold. False when there is one already.</summary>
+    /// <summary>Places a legal hold. Returns false if the hold already exists.</summary>
     Task<bool> Hold(RetentionHold hold, AuditEntry audit);
 
-    /// <summary>Lifts a hold. False when there is none.</summary>
+    /// <summary>Lifts a legal hold. Returns false if the hold does not exist.</summary>
     Task<bool> Lift(HoldKind kind, string subject, AuditEntry audit);
 
-    /// <summary>Makes a host the one that sweeps, until an instant. False when another is.</summary>
+    /// <summary>
+    /// Makes this server the only one that runs retention sweeps until the given time. Returns false if another server holds the lease.
+    /// </summary>
     Task<bool> Lead(string host, DateTimeOffset now, DateTimeOffset until);
 
-    /// <summary>Notes how far a tenant's sweep has come.</summary>
+    /// <summary>Saves the progress of a tenant's retention sweep.</summary>
     Task Report(TenantId tenant, string host, RetentionSweep sweep);
 
-    /// <summary>A tenant's last sweep; null when there was none.</summary>
+    /// <summary>Returns the tenant's most recent retention sweep, or null if none has run.</summary>
     Task<RetentionSweep?> Sweep(TenantId tenant, CancellationToken cancellationToken);
 }
 
-/// <summary>Where evidence is kept for years: a folder or an S3-compatible store.</summary>
+/// <summary>Long-term storage for evidence bundles: a directory or an S3-compatible store.</summary>
 public interface IEvidenceArchive
 {
-    /// <summary>Where a bundle with a name such as <c>tenant-demo/2026/12/evidence-7-0f3a….zip</c> lies.</summary>
+    /// <summary>Returns the storage location for a bundle name such as <c>tenant-demo/2026/12/evidence-7-0f3a….zip</c>.</summary>
     string Locate(string name);
 
-    /// <summary>Stores a bundle at a place that <see cref="Locate"/> gave.</summary>
-    /// <exception cref="IOException">It was not stored, or it cannot be said that it was.</exception>
+    /// <summary>Saves a bundle at a location returned by <see cref="Locate"/>.</summary>
+    /// <exception cref="IOException">The bundle was not saved, or the write could not be confirmed.</exception>
     Task Save(string location, Stream bundle, string sha256, CancellationToken cancellationToken);
 
-    /// <summary>A bundle was recorded: from now on <see cref="Discard"/> leaves it, as far as the archive can tell.</summary>
+    /// <summary>
+    /// Marks a bundle as recorded in the database, so that <see cref="Discard"/> leaves it in place if the archive can track this.
+    /// </summary>
     void Keep(string location);
 
-    /// <summary>Removes a bundle that nothing names, whole or not. False when the archive does not let go of it.</summary>
-    /// <exception cref="IOException">The archive cannot be reached.</exception>
+    /// <summary>Deletes a complete or partial bundle that no record refers to. Returns false if the archive refuses the deletion.</summary>
+    /// <exception cref="IOException">The archive is unreachable.</exception>
     Task<bool> Discard(string location, CancellationToken cancellationToken);
 
-    /// <summary>Opens a bundle by its place; null when it is not there (any more).</summary>
+    /// <summary>Opens the bundle at the given location. Returns null if the bundle does not exist.</summary>
     /// <exception cref="IOException">The archive cannot be read.</exception>
     Task<Stream?> Open(string location, CancellationToken cancellationToken);
 }

@@ -2,24 +2,29 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Retention;
 
-/// <summary>What of ended sessions is removed, and when. An environment that is not named is kept for ever.</summary>
+/// <summary>
+/// Specifies when the data of finished sessions is deleted. Sessions in an environment that is not listed are retained indefinitely.
+/// </summary>
 public sealed record RetentionRules
 {
-    /// <summary>How long after the end of a session what its steps printed is kept.</summary>
+    /// <summary>How long step output is retained after a session finishes, per environment.</summary>
     public ImmutableSortedDictionary<TargetEnvironment, TimeSpan> Output { get; init; } =
         ImmutableSortedDictionary<TargetEnvironment, TimeSpan>.Empty;
 
-    /// <summary>How long all its events are kept.</summary>
+    /// <summary>How long events are retained after a session finishes, per environment.</summary>
     public ImmutableSortedDictionary<TargetEnvironment, TimeSpan> Events { get; init; } =
         ImmutableSortedDictionary<TargetEnvironment, TimeSpan>.Empty;
 
-    /// <summary>How often old sessions are looked for.</summary>
+    /// <summary>The interval between retention sweeps.</summary>
     public TimeSpan Interval { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>Whether anything is ever removed.</summary>
+    /// <summary>Whether any environment has a retention period.</summary>
     public bool IsOn => Output.Count + Events.Count > 0;
 
-    /// <summary>When a session of an environment is archived: before the first of it is removed. Null for never.</summary>
+    /// <summary>
+    /// Returns how long after finishing a session is archived, which is the shorter of the two retention periods. Returns null if neither
+    /// period is set.
+    /// </summary>
     public TimeSpan? ArchiveAfter(TargetEnvironment environment)
     {
         var (hasOutput, hasEvents) = (Output.TryGetValue(environment, out var output), Events.TryGetValue(environment, out var events));

@@ -4,97 +4,94 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Retention;
 
-/// <summary>How much of an ended session is still in the database.</summary>
+/// <summary>How much of a finished run's data remains in the database.</summary>
 [JsonConverter(typeof(SnakeCaseEnumConverter<RetentionStage>))]
 public enum RetentionStage
 {
-    /// <summary>All of it, and its evidence is archived.</summary>
+    /// <summary>The evidence is archived, and all data is still in the database.</summary>
     Archived,
 
-    /// <summary>All but what its steps printed.</summary>
+    /// <summary>The step logs were deleted. All other data remains.</summary>
     OutputRemoved,
 
-    /// <summary>Its events are being removed; nobody reads them any more.</summary>
+    /// <summary>The events are being deleted and can no longer be read.</summary>
     RemovingEvents,
 
-    /// <summary>Its line in lists, and where its evidence lies.</summary>
+    /// <summary>Only the run's list entry and the location of its evidence remain.</summary>
     EventsRemoved,
 }
 
-/// <summary>Where the evidence of a session lies.</summary>
+/// <summary>The record of a session's archived evidence bundle.</summary>
 public sealed record SessionArchive
 {
-    /// <summary>The session.</summary>
     public required SessionId SessionId { get; init; }
 
-    /// <summary>Its tenant.</summary>
     public required TenantId TenantId { get; init; }
 
-    /// <summary>When it was archived.</summary>
     public required DateTimeOffset ArchivedAt { get; init; }
 
-    /// <summary>The bundle's file, or its address in the store.</summary>
+    /// <summary>The bundle's file path or object store URL.</summary>
     public required string Location { get; init; }
 
     /// <summary>The bundle's SHA-256 in hex.</summary>
     public required string Sha256 { get; init; }
 
-    /// <summary>Its length.</summary>
+    /// <summary>The bundle's size in bytes.</summary>
     public required long Bytes { get; init; }
 
-    /// <summary>The session's last event.</summary>
+    /// <summary>The ID of the session's last event.</summary>
     public required long LastEventSeq { get; init; }
 
-    /// <summary>That event's hash, the head of the session's chain.</summary>
+    /// <summary>The hash of the last event, which is the head of the session's hash chain.</summary>
     public required ImmutableArray<byte> Head { get; init; }
 
-    /// <summary>The same in one line that the installation has signed: what is left of the events that were removed.</summary>
+    /// <summary>A one-line summary of this record, signed by the instance. It remains as proof after the events are deleted.</summary>
     public required string Tombstone { get; init; }
 
-    /// <summary>What is left in the database.</summary>
+    /// <summary>How much of the session's data remains in the database.</summary>
     public RetentionStage Stage { get; init; }
 }
 
-/// <summary>An ended session whose time has come.</summary>
+/// <summary>A finished run whose retention period has elapsed.</summary>
 public sealed record DueSession(SessionId SessionId, string TicketId, DateTimeOffset EndedAt);
 
-/// <summary>What a legal hold is on.</summary>
+/// <summary>The scope of a legal hold.</summary>
 [JsonConverter(typeof(SnakeCaseEnumConverter<HoldKind>))]
 public enum HoldKind
 {
-    /// <summary>One session.</summary>
+    /// <summary>A single run.</summary>
     Run,
 
-    /// <summary>All sessions of a ticket, later ones too.</summary>
+    /// <summary>All runs of a ticket, including future runs.</summary>
     Ticket,
 }
 
-/// <summary>A legal hold: nothing of its sessions is removed.</summary>
-/// <param name="Kind">What <paramref name="Subject"/> is.</param>
-/// <param name="Subject">The session's number or the ticket.</param>
-/// <param name="Reason">Why.</param>
-/// <param name="HeldBy">Who said so.</param>
-/// <param name="HeldAt">When.</param>
+/// <summary>A legal hold, which prevents retention from deleting any data of the covered runs.</summary>
+/// <param name="Kind">Whether <paramref name="Subject"/> is a run or a ticket.</param>
+/// <param name="Subject">The run ID or ticket ID.</param>
+/// <param name="Reason">The reason for the hold.</param>
+/// <param name="HeldBy">The user who placed the hold.</param>
+/// <param name="HeldAt">When the hold was placed.</param>
 public sealed record RetentionHold(HoldKind Kind, string Subject, string Reason, string HeldBy, DateTimeOffset HeldAt);
 
-/// <summary>The last sweep of a tenant's old sessions, or the one that is under way.</summary>
+/// <summary>A tenant's current or most recent retention sweep.</summary>
 public sealed record RetentionSweep
 {
-    /// <summary>When it began.</summary>
+    /// <summary>When the sweep started.</summary>
     public DateTimeOffset? BeganAt { get; init; }
 
-    /// <summary>When it ended; null while it is under way.</summary>
+    /// <summary>When the sweep finished; null while it is running.</summary>
     public DateTimeOffset? EndedAt { get; init; }
 
-    /// <summary>Sessions that it archived.</summary>
+    /// <summary>The number of runs archived.</summary>
     public long Archived { get; init; }
 
-    /// <summary>Sessions whose output it removed.</summary>
+    /// <summary>The number of runs whose logs were deleted.</summary>
     public long OutputRemoved { get; init; }
 
-    /// <summary>Sessions whose events it removed.</summary>
+    /// <summary>The number of runs whose events were deleted.</summary>
     public long EventsRemoved { get; init; }
 
-    /// <summary>Why it stopped early; null when it did not.</summary>
+    /// <summary>The reason the sweep stopped early; null if it did not.</summary>
     public string? Problem { get; init; }
 }

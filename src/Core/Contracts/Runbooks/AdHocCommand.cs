@@ -1,44 +1,44 @@
 namespace Cavra.Actors.Runbooks;
 
 /// <summary>
-/// A command that somebody gives by hand. It is planned, judged and recorded like a runbook's only step. It has no credentials, no addresses and no
-/// confidence: those are for runbooks, which an admin has read.
+/// A command that a user enters manually. It is planned, evaluated and recorded like a single-step runbook. It cannot declare credentials,
+/// network destinations or a confidence value; those require a runbook that an admin has reviewed.
 /// </summary>
-/// <param name="Text">What runs, as it is typed in a shell.</param>
+/// <param name="Text">The command, as typed in a shell.</param>
 [GenerateSerializer, Alias("cavra.ad-hoc-command"), Immutable]
 public sealed record AdHocCommand(string Text)
 {
-    /// <summary>The runbook's id in its run. No stored runbook can have it.</summary>
+    /// <summary>The runbook ID reserved for sessions that run ad hoc commands. No stored runbook can use it.</summary>
     public const string RunbookId = "command";
 
-    /// <summary>Most commands of one run.</summary>
     public const int MostTogether = 20;
 
-    /// <summary>Longest text.</summary>
     public const int MaxText = 32 * 1024;
 
-    /// <summary>Hosts or selectors of the inventory; empty for a private sandbox on a worker.</summary>
+    /// <summary>Inventory host names or selectors; empty to run in a private sandbox on a worker.</summary>
     [Id(1)] public ImmutableArray<string> Hosts { get; init; } = [];
 
-    /// <summary>The account that it becomes on its hosts.</summary>
+    /// <summary>The user to run the command as on the hosts.</summary>
     [Id(2)] public string? Become { get; init; }
 
-    /// <summary>Its time limit, such as <c>5m</c>.</summary>
+    /// <summary>The command's timeout, such as <c>5m</c>.</summary>
     [Id(3)] public string? Timeout { get; init; }
 
-    /// <summary>What undoes it, as it is typed in a shell.</summary>
+    /// <summary>The rollback command, as typed in a shell.</summary>
     [Id(4)] public string? Rollback { get; init; }
 
-    /// <summary>Why nothing undoes it.</summary>
+    /// <summary>The reason the command has no rollback.</summary>
     [Id(5)] public string? NoRollback { get; init; }
 
-    /// <summary>What runs after it in the same run, where it worked. None of them has such commands of its own.</summary>
+    /// <summary>
+    /// Commands that run next in the same run wherever this command succeeded. They cannot have follow-up commands of their own.
+    /// </summary>
     [Id(6)] public ImmutableArray<AdHocCommand> Then { get; init; } = [];
 
-    /// <summary>It and what runs after it.</summary>
+    /// <summary>Returns this command followed by its follow-up commands.</summary>
     public IEnumerable<AdHocCommand> All() => Then.IsDefaultOrEmpty ? [this] : [this, .. Then];
 
-    /// <summary>What was asked for, as the run keeps it beside the steps that came of it.</summary>
+    /// <summary>Converts the request to the inputs that the session stores alongside the generated steps.</summary>
     public ImmutableSortedDictionary<string, string> ToInputs()
     {
         var inputs = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);

@@ -3,15 +3,15 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>What an input's value must look like.</summary>
+/// <summary>The type of a runbook input.</summary>
 [GenerateSerializer, Alias("cavra.input-type")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<InputType>))]
 public enum InputType
 {
-    /// <summary>Any text within the bounds.</summary>
+    /// <summary>Any string that meets the declared constraints.</summary>
     String,
 
-    /// <summary>A whole number of 64 bits.</summary>
+    /// <summary>A 64-bit integer.</summary>
     Integer,
 
     /// <summary>A finite decimal number.</summary>
@@ -20,21 +20,21 @@ public enum InputType
     /// <summary><c>true</c> or <c>false</c>.</summary>
     Boolean,
 
-    /// <summary>Hosts of the inventory: names or labels, as in a step's <c>hosts</c>.</summary>
+    /// <summary>Inventory hosts, given by name or label as in a step's <c>hosts</c> field.</summary>
     Hosts,
 
-    /// <summary>Any number of texts, each an argument of its own.</summary>
+    /// <summary>A list of strings, each passed as a separate argument.</summary>
     List,
 
-    /// <summary>A file, handed to steps as one; its text is the path there.</summary>
+    /// <summary>A file that is passed to steps. In templates, the value is the file's path.</summary>
     File,
 }
 
-/// <summary>One declared input.</summary>
+/// <summary>The declaration of a runbook input.</summary>
 [GenerateSerializer, Alias("cavra.input-declaration"), Immutable]
 public sealed record InputDeclaration
 {
-    /// <summary>Longest value when the declaration says nothing, in UTF-16 units.</summary>
+    /// <summary>The default maximum length of a value, in UTF-16 code units.</summary>
     public const int DefaultMaxLength = 4096;
 
     /// <summary>Name used in <c>{{inputs.name}}</c>.</summary>
@@ -43,24 +43,26 @@ public sealed record InputDeclaration
     /// <summary>Type of the value.</summary>
     [Id(1)] public InputType Type { get; init; }
 
-    /// <summary>Whether the operator must give it. An input with neither value nor default is substituted as empty text.</summary>
+    /// <summary>
+    /// Whether the operator must supply a value. An input with neither a value nor a default is substituted as an empty string.
+    /// </summary>
     [Id(2)] public bool Required { get; init; }
 
-    /// <summary>Value when none is given, as text, or null. Of a list it is a JSON array.</summary>
+    /// <summary>The default value as a string, or null. For a list, it is a JSON array.</summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Default { get; init; }
 
-    /// <summary>The whole value, or each item of a list, must match this expression (linear-time subset), or null.</summary>
+    /// <summary>A regular expression (linear-time subset) that the whole value or each list item must match, or null.</summary>
     [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Pattern { get; init; }
 
-    /// <summary>The allowed values, as text; empty for no such limit.</summary>
+    /// <summary>The allowed values as strings; empty to allow any value.</summary>
     [Id(5)] public ImmutableArray<string> Enum { get; init; } = [];
 
-    /// <summary>Longest value in UTF-16 units, 1..32768.</summary>
+    /// <summary>The maximum length of a value in UTF-16 code units, from 1 to 32768.</summary>
     [Id(6)] public int MaxLength { get; init; } = DefaultMaxLength;
 
-    /// <summary>For people, or null.</summary>
+    /// <summary>A human-readable description, or null.</summary>
     [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Description { get; init; }
 
-    /// <summary>Of an argument its value, templates in place; null when the default holds. Of a list it is a JSON array.</summary>
+    /// <summary>For an argument, the value including its templates; null if the default applies. For a list, it is a JSON array.</summary>
     [Id(8), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Value { get; init; }
 }

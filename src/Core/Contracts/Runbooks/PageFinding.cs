@@ -3,39 +3,39 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>What a page of Markdown has at a place.</summary>
+/// <summary>The kind of item found in a Markdown runbook.</summary>
 [JsonConverter(typeof(SnakeCaseEnumConverter<PageFindingKind>))]
 public enum PageFindingKind
 {
-    /// <summary>A command that is proven to only read.</summary>
+    /// <summary>A command that is proven to be read-only.</summary>
     Reads,
 
-    /// <summary>A command that may change something.</summary>
+    /// <summary>A command that may make changes.</summary>
     Changes,
 
-    /// <summary>A command of which a person has to say something first, such as where it runs.</summary>
+    /// <summary>A command that needs more information first, such as where to run it.</summary>
     Question,
 
-    /// <summary>What people do by hand: a numbered item, or a command that no step can run.</summary>
+    /// <summary>A manual instruction: a numbered item, or a command that cannot run as a step.</summary>
     Instruction,
 
-    /// <summary>Text that looks like a command and is not marked as one.</summary>
+    /// <summary>Text that looks like a command but is not marked as one.</summary>
     Text,
 }
 
-/// <summary>A place of a page that somebody may want to act on. Nothing of a page runs by itself.</summary>
-/// <param name="Line">Its line, from 1.</param>
-/// <param name="Heading">The heading under which it stands.</param>
-/// <param name="Kind">What it is.</param>
-/// <param name="Text">The command as a person would type it, or the instruction.</param>
+/// <summary>A command or instruction found in a Markdown runbook. Findings never run automatically.</summary>
+/// <param name="Line">The one-based line number.</param>
+/// <param name="Heading">The heading of the enclosing section.</param>
+/// <param name="Kind">The kind of finding.</param>
+/// <param name="Text">The command as a user would type it, or the instruction.</param>
 public sealed record PageFinding(int Line, string Heading, PageFindingKind Kind, string Text)
 {
-    /// <summary>What has to be known first, or why it is no command.</summary>
+    /// <summary>The information that is needed first, or the reason the text is not a command.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Why { get; init; }
 
-    /// <summary>Values that it leaves open.</summary>
+    /// <summary>The placeholders that still need a value.</summary>
     public ImmutableArray<string> Needs { get; init; } = [];
 
-    /// <summary>Hosts that the page names for it.</summary>
+    /// <summary>The hosts that the Markdown runbook specifies for the command.</summary>
     public ImmutableArray<string> Hosts { get; init; } = [];
 }

@@ -4,71 +4,76 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>A session that someone wants to start or preview.</summary>
+/// <summary>A request to plan a run, either to start it or to preview it.</summary>
 [GenerateSerializer, Alias("cavra.plan-request"), Immutable]
 public sealed record PlanRequest
 {
-    /// <summary>Who asks.</summary>
+    /// <summary>The requester.</summary>
     [Id(0)] public required Actor Actor { get; init; }
 
     /// <summary>The ticket; used to derive the runbook when none is named.</summary>
     [Id(1)] public required string TicketId { get; init; }
 
-    /// <summary>The runbook, if named.</summary>
+    /// <summary>The runbook ID, if specified.</summary>
     [Id(2)] public string? RunbookId { get; init; }
 
-    /// <summary>The profile.</summary>
+    /// <summary>The environment profile.</summary>
     [Id(3)] public required EnvironmentProfile EnvironmentProfile { get; init; }
 
-    /// <summary>The mode asked for; policy's default when null.</summary>
+    /// <summary>The requested approval mode; null to use the policy's default.</summary>
     [Id(4)] public ValidationMode? ValidationMode { get; init; }
 
-    /// <summary>The inputs, each as JSON text.</summary>
+    /// <summary>The input values by name, each as JSON text.</summary>
     [Id(5)] public ImmutableSortedDictionary<string, string> InputsJson { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 
-    /// <summary>Plan everything but the work: each step starts nothing that does anything.</summary>
+    /// <summary>Whether to plan a shadow run, in which everything happens as usual except that the steps do no work.</summary>
     [Id(6)] public bool Shadow { get; init; }
 
-    /// <summary>Whether no profile was named: the strictest of the runbook's only environment is taken.</summary>
+    /// <summary>Whether the request named no profile, so the strictest profile of the runbook's only environment is used.</summary>
     [Id(7)] public bool DerivesProfile { get; init; }
 
-    /// <summary>Text of a runbook that is not stored, to be planned in place of a stored one; for previews only.</summary>
+    /// <summary>The text of an unsaved runbook to plan instead of a stored one. Allowed only for previews.</summary>
     [Id(8)] public string? Draft { get; init; }
 
-    /// <summary>One decision covers every step that is known before the start.</summary>
+    /// <summary>Whether a single approval covers all steps that are known before the run starts.</summary>
     [Id(9)] public bool ApproveOnce { get; init; }
 
-    /// <summary>A command that somebody gives by hand, in place of a runbook.</summary>
+    /// <summary>An ad hoc command to run instead of a runbook.</summary>
     [Id(10)] public AdHocCommand? Command { get; init; }
 
-    /// <summary>Why the person on call makes the change alone; null when others are asked.</summary>
+    /// <summary>The on-call engineer's reason for making an emergency change without approval; null for a regular run.</summary>
     [Id(11)] public string? Emergency { get; init; }
 
-    /// <summary>What asks and why: requirements may want it said. Null for a person who says nothing.</summary>
+    /// <summary>
+    /// The trigger of the run and the reason given for it, which policy may require. Null if a person starts the run without a reason.
+    /// </summary>
     [Id(12)] public SessionOrigin? Origin { get; init; }
 
-    /// <summary>Only the steps run that are proven to read; the others stand in the plan as left out.</summary>
+    /// <summary>Whether to run only the steps that are proven to be read-only. Other steps appear in the plan as skipped.</summary>
     [Id(13)] public bool OnlyReads { get; init; }
 }
 
 /// <summary>
-/// The plan, or the refusal. A preview shows both: a plan that cannot start still has its sheet, with <see cref="Problems"/>.
+/// The result of planning a run. A plan that cannot start is still returned, together with its <see cref="Problems"/>, so that a preview
+/// can show both.
 /// </summary>
 [GenerateSerializer, Alias("cavra.plan-reply"), Immutable]
 public sealed record PlanReply
 {
-    /// <summary>The plan; null when not even a sheet can be made (no such runbook, bad inputs).</summary>
+    /// <summary>The plan; null if none could be built, for example because the runbook does not exist or the inputs are invalid.</summary>
     [Id(0)] public SessionPlan? Plan { get; init; }
 
-    /// <summary>Why it may not start, the answer's code first; empty when it may.</summary>
+    /// <summary>The reasons the run cannot start; empty if it can. The first entry supplies the response's error code.</summary>
     [Id(1)] public ImmutableArray<Refusal> Problems { get; init; } = [];
 
-    /// <summary>Per gate of the plan: who may decide it, from the directory less the requester.</summary>
+    /// <summary>For each approval gate in the plan, the eligible approvers from the directory, excluding the requester.</summary>
     [Id(2)] public ImmutableArray<ImmutableArray<string>> EligiblePerGate { get; init; } = [];
 
-    /// <summary>The controls of the sandbox profile, by name.</summary>
+    /// <summary>The names of the sandbox profile's controls.</summary>
     [Id(3)] public ImmutableArray<string> Controls { get; init; } = [];
 
-    /// <summary>The plan's hosts with their labels; default when there are too many to keep, or a silo of an earlier release planned.</summary>
+    /// <summary>
+    /// The plan's hosts and their labels. Unset if there are too many hosts, or if a silo of an earlier release built the plan.
+    /// </summary>
     [Id(4)] public ImmutableArray<LabelledHosts> Hosts { get; init; }
 }

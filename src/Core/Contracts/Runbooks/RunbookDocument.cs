@@ -5,7 +5,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>A runbook in a list.</summary>
+/// <summary>A runbook's summary, as shown in lists.</summary>
 [GenerateSerializer, Alias("cavra.runbook-summary"), Immutable]
 public sealed record RunbookSummary(
     string RunbookId,
@@ -20,11 +20,11 @@ public sealed record RunbookSummary(
     RunbookRetirement? Retired = null
 )
 {
-    /// <summary>The repository that brought it; null when a person stored it.</summary>
+    /// <summary>The repository that the runbook was synced from; null if a user saved it.</summary>
     [Id(10)] public RunbookOrigin? Origin { get; init; }
 }
 
-/// <summary>A stored version: its text as given, and its canonical JSON.</summary>
+/// <summary>A stored runbook version, with its original text and its canonical JSON.</summary>
 [GenerateSerializer, Alias("cavra.runbook-document"), Immutable]
 public sealed record RunbookDocument(
     string RunbookId,
@@ -37,27 +37,32 @@ public sealed record RunbookDocument(
     string CreatedBy
 )
 {
-    /// <summary>The repository that brought it; null when a person stored it.</summary>
+    /// <summary>The repository that this version was synced from; null if a user saved it.</summary>
     [Id(8)] public RunbookOrigin? Origin { get; init; }
 }
 
-/// <summary>A document to store. <paramref name="RunbookId"/> is the path's id and must agree with the body's.</summary>
+/// <summary>A request to save a runbook. <paramref name="RunbookId"/> comes from the URL path and must match the ID in the document.</summary>
 [GenerateSerializer, Alias("cavra.put-runbook"), Immutable]
 public sealed record PutRunbook(Actor Actor, string RunbookId, string Text, string ContentType, string? IfMatch, string? TraceId)
 {
-    /// <summary>The proposal that the version accepts: either both are stored or, when it was decided meanwhile, none. Null for none.</summary>
+    /// <summary>
+    /// The proposal that this version accepts, or null. The version and the acceptance are saved atomically; neither is saved if the
+    /// proposal was already decided.
+    /// </summary>
     [Id(6)] public ProposalAcceptance? Accepts { get; init; }
 
-    /// <summary>Digests of archives that are stored already, by the paths of folders that its steps name; null for none.</summary>
+    /// <summary>
+    /// The digests of previously uploaded archives, keyed by the folder paths that the steps refer to; null if there are none.
+    /// </summary>
     [Id(7)] public ImmutableSortedDictionary<string, string>? Folders { get; init; }
 }
 
-/// <summary>That an admin accepts a proposal.</summary>
-/// <param name="Notes">What that person said.</param>
+/// <summary>An admin's acceptance of a runbook proposal.</summary>
+/// <param name="Notes">The admin's comment.</param>
 [GenerateSerializer, Alias("cavra.proposal-acceptance"), Immutable]
 public sealed record ProposalAcceptance(string ProposalId, string? Notes);
 
-/// <summary>How the store went.</summary>
+/// <summary>The result of saving a runbook.</summary>
 [GenerateSerializer, Alias("cavra.put-runbook-reply"), Immutable]
 public sealed record PutRunbookReply(
     RunbookDocument? Document,
@@ -67,24 +72,27 @@ public sealed record PutRunbookReply(
     Refusal? Refusal
 )
 {
-    /// <summary>Runbooks that hold an earlier version's steps, such as <c>runbook rb-deploy</c>; default when a former release answers.</summary>
+    /// <summary>
+    /// The runbooks that include steps from an earlier version, such as <c>runbook rb-deploy</c>. Unset if a server of an earlier release
+    /// responds.
+    /// </summary>
     [Id(5)] public ImmutableArray<string> UsedBy { get; init; }
 }
 
-/// <summary>What is known of a document that nobody has stored.</summary>
-/// <param name="Problems">What is wrong; empty when it is good.</param>
-/// <param name="Needs">Capabilities that a worker must have, with those of the runbooks that it uses.</param>
+/// <summary>The result of validating an unsaved runbook.</summary>
+/// <param name="Problems">The validation errors; empty if the runbook is valid.</param>
+/// <param name="Needs">The worker capabilities required by the runbook and by the runbooks that it uses.</param>
 [GenerateSerializer, Alias("cavra.runbook-check"), Immutable]
 public sealed record RunbookCheck(ImmutableArray<RunbookProblem> Problems, ImmutableArray<string> Needs)
 {
-    /// <summary>The line at which each step was written, in the order of their numbers. Hosts of earlier releases send none.</summary>
+    /// <summary>The source line of each step, in step order. Servers of earlier releases omit this field.</summary>
     [Id(2)] public ImmutableArray<int> Lines { get; init; }
 }
 
-/// <summary>A problem with its place in the text (line and column from 1).</summary>
+/// <summary>A validation error and its position in the text. Lines and columns start at 1.</summary>
 [GenerateSerializer, Alias("cavra.runbook-problem"), Immutable]
 public sealed record RunbookProblem(int Line, int Column, string Path, string Message)
 {
-    /// <summary>A stable code where tools have to tell this problem from others; null for the rest.</summary>
+    /// <summary>A stable error code for problems that tools need to recognize; otherwise null.</summary>
     [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Code { get; init; }
 }

@@ -4,32 +4,30 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks;
 
-/// <summary>Where a proposal stands.</summary>
+/// <summary>The state of a proposal.</summary>
 [JsonConverter(typeof(SnakeCaseEnumConverter<ProposalState>))]
 public enum ProposalState
 {
-    /// <summary>Waits for an admin.</summary>
+    /// <summary>The proposal is waiting for an admin's review.</summary>
     Open,
 
-    /// <summary>What it asks for is done: the runbook is stored, the policy in force.</summary>
+    /// <summary>The proposal was applied: the runbook is saved or the policy is active.</summary>
     Accepted,
 
-    /// <summary>Not wanted.</summary>
+    /// <summary>The proposal was declined.</summary>
     Declined,
 }
 
-/// <summary>A runbook, or a new version of one, that somebody who may not store it suggests.</summary>
+/// <summary>A new runbook or runbook version proposed by a user who does not have permission to save it.</summary>
 public sealed record RunbookProposal : Proposal
 {
-    /// <summary>Longest text.</summary>
     public const int MaxSource = 256 * 1024;
 
-    /// <summary>Most that wait in a tenant at a time.</summary>
     public const int MaxOpen = 100;
 
-    /// <summary>The runbook that it is for.</summary>
+    /// <summary>The ID of the runbook to create or update.</summary>
     [JsonPropertyOrder(2)] public required string RunbookId { get; init; }
 
-    /// <summary>The text, in YAML.</summary>
+    /// <summary>The proposed runbook, in YAML.</summary>
     [JsonPropertyOrder(2)] public required string Source { get; init; }
 }

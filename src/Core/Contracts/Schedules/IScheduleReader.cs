@@ -2,15 +2,15 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Schedules;
 
-/// <summary>Schedules for readers, without their next dates.</summary>
+/// <summary>Reads stored schedules. The results do not include upcoming run times.</summary>
 public interface IScheduleReader
 {
-    /// <summary>All schedules of a tenant, by name.</summary>
+    /// <summary>Returns all of the tenant's schedules, ordered by name.</summary>
     Task<ImmutableArray<Schedule>> List(TenantId tenant, CancellationToken cancellationToken);
 
-    /// <summary>A schedule; null when the tenant has none of this name.</summary>
+    /// <summary>Returns the schedule with this name, or null if the tenant has none.</summary>
     Task<Schedule?> Find(TenantId tenant, string name, CancellationToken cancellationToken);
 
-    /// <summary>A schedule's last runs and held back dates, newest first; null when there is no such schedule.</summary>
+    /// <summary>Returns the schedule's recent runs and skipped run times, newest first, or null if the schedule does not exist.</summary>
     Task<ImmutableArray<ScheduleRun>?> Runs(TenantId tenant, string name, CancellationToken cancellationToken);
 }

@@ -2,16 +2,15 @@ using System.Text.Json.Serialization;
 
 namespace Cavra.Actors.Schedules;
 
-/// <summary>Inputs of a runbook by name, each as JSON text; on the wire one object.</summary>
+/// <summary>A schedule's runbook inputs by name, each as JSON text. Serialized as a single JSON object.</summary>
 [GenerateSerializer, Alias("cavra.schedule-inputs"), Immutable]
 [JsonConverter(typeof(ScheduleInputsJsonConverter))]
 public sealed record ScheduleInputs(ImmutableSortedDictionary<string, string> Json)
 {
-    /// <summary>No inputs.</summary>
     public static ScheduleInputs None { get; } = new(ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal));
 }
 
-/// <summary>Writes <see cref="ScheduleInputs"/> as the object that people wrote.</summary>
+/// <summary>Reads and writes <see cref="ScheduleInputs"/> as a plain JSON object of the input values.</summary>
 public sealed class ScheduleInputsJsonConverter : JsonConverter<ScheduleInputs>
 {
     /// <inheritdoc/>

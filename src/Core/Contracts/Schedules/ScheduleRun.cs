@@ -5,42 +5,44 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Schedules;
 
-/// <summary>A line of a schedule's history: a run, a start that was refused, or dates that were held back.</summary>
+/// <summary>An entry in a schedule's history: a run, a refused start, or one or more skipped run times.</summary>
 [GenerateSerializer, Alias("cavra.schedule-run"), Immutable]
 public sealed record ScheduleRun
 {
-    /// <summary>When it was decided.</summary>
+    /// <summary>When the schedule processed the run time.</summary>
     [Id(0)] public required DateTimeOffset At { get; init; }
 
-    /// <summary>What came of it.</summary>
+    /// <summary>Whether the run was started, refused or skipped.</summary>
     [Id(1)] public required ScheduleOutcome Outcome { get; init; }
 
-    /// <summary>For which date; null when somebody ran it by hand.</summary>
+    /// <summary>The scheduled run time; null for a manual run.</summary>
     [Id(2)] public DateTimeOffset? DueAt { get; init; }
 
-    /// <summary>The last date, when the line stands for several.</summary>
+    /// <summary>The last scheduled run time, if the entry covers several.</summary>
     [Id(3)] public DateTimeOffset? LastDueAt { get; init; }
 
-    /// <summary>How many dates the line stands for; 1,000 stands for that many or more.</summary>
+    /// <summary>The number of run times that the entry covers. A value of 1,000 means 1,000 or more.</summary>
     [Id(4)] public int Count { get; init; } = 1;
 
-    /// <summary>Why there is no run: <c>overlap</c>, <c>quiet_hours</c>, <c>paused</c>, <c>late</c>, or the code of the refusal.</summary>
+    /// <summary>
+    /// The reason no run started: <c>overlap</c>, <c>quiet_hours</c>, <c>paused</c>, <c>late</c>, or the error code of a refusal.
+    /// </summary>
     [Id(5)] public string? Code { get; init; }
 
-    /// <summary>The same for people.</summary>
+    /// <summary>A human-readable version of the reason.</summary>
     [Id(6)] public string? Detail { get; init; }
 
-    /// <summary>The run; for an overlap the one that had not ended.</summary>
+    /// <summary>The run that was started or, for an overlap, the run that was still active.</summary>
     [Id(7)] public SessionId? SessionId { get; init; }
 
-    /// <summary>How the run stands.</summary>
+    /// <summary>The current state of the run.</summary>
     [Id(8)] public SessionState? State { get; init; }
 
-    /// <summary>Who ran it by hand.</summary>
+    /// <summary>The user who started the run manually.</summary>
     [Id(9)] public string? By { get; init; }
 }
 
-/// <summary>What came of a schedule's date.</summary>
+/// <summary>The result of a scheduled run time.</summary>
 [GenerateSerializer, Alias("cavra.schedule-outcome")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<ScheduleOutcome>))]
 public enum ScheduleOutcome
@@ -48,17 +50,15 @@ public enum ScheduleOutcome
     /// <summary>A run started.</summary>
     Started,
 
-    /// <summary>The start was refused, as it would have been for anybody.</summary>
+    /// <summary>The start was refused by the same checks that apply to every run.</summary>
     Refused,
 
-    /// <summary>The schedule itself held it back.</summary>
+    /// <summary>The schedule skipped the run time.</summary>
     HeldBack,
 }
 
-/// <summary>Why a schedule holds dates back.</summary>
+/// <summary>The reasons for which a schedule skips a run time.</summary>
 public static class ScheduleHold
 {
-#pragma warning disable CS1591 // Wire names; docs/guides/schedules.md says what each means.
     public const string Overlap = "overlap", QuietHours = "quiet_hours", Paused = "paused", Late = "late";
-#pragma warning restore CS1591
 }

@@ -3,14 +3,14 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>The program by which an account acts as another one on its host.</summary>
+/// <summary>The privilege escalation program used to run commands as another user on a host.</summary>
 [GenerateSerializer, Alias("cavra.become-method")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<BecomeMethod>))]
 public enum BecomeMethod
 {
-    /// <summary>sudo.</summary>
+    /// <summary>Use <c>sudo</c>.</summary>
     Sudo,
 
-    /// <summary>doas of OpenBSD; it takes passwords from a terminal only, which steps do not have.</summary>
+    /// <summary>Use OpenBSD's <c>doas</c>. It reads passwords only from a terminal, which steps do not have.</summary>
     Doas,
 }

@@ -1,9 +1,8 @@
 namespace Cavra.Actors.Sessions;
 
-/// <summary>The event names of the API.</summary>
+/// <summary>The event type names used in the API.</summary>
 public static class EventTypes
 {
-#pragma warning disable CS1591 // Each name says itself; docs/reference/events.md says what they mean.
     public const string SessionCreated = "session.created";
     public const string SessionQueued = "session.queued";
     public const string SessionAssigned = "session.assigned";
@@ -35,8 +34,7 @@ public static class EventTypes
     public const string CredentialLeased = "credential.leased";
     public const string CredentialRevoked = "credential.revoked";
     public const string CertificateIssued = "certificate.issued";
-#pragma warning restore CS1591
 
-    /// <summary>Whether the event is the last one of its session.</summary>
+    /// <summary>Returns true if this event type ends a session.</summary>
     public static bool IsFinal(string eventType) => eventType is SessionCompleted or SessionFailed or SessionCancelled;
 }

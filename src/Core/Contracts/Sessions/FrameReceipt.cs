@@ -1,10 +1,10 @@
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>What became of one reported frame.</summary>
-/// <param name="Accepted">Taken, now or before.</param>
-/// <param name="Duplicate">It had been taken before.</param>
-/// <param name="Code">Why it was refused (<c>stale_assignment</c>, <c>not_found</c>, <c>out_of_order</c>, ...).</param>
-/// <param name="AckedStreamSeq">For output: stored up to here.</param>
+/// <summary>The acknowledgement of a frame that a worker sent.</summary>
+/// <param name="Accepted">Whether the frame was accepted, now or earlier.</param>
+/// <param name="Duplicate">Whether the frame had already been accepted.</param>
+/// <param name="Code">The reason the frame was refused, such as <c>stale_assignment</c>, <c>not_found</c> or <c>out_of_order</c>.</param>
+/// <param name="AckedStreamSeq">For output frames, the sequence number up to which output is stored.</param>
 [GenerateSerializer, Alias("cavra.frame-receipt"), Immutable]
 public sealed record FrameReceipt(bool Accepted, bool Duplicate, string? Code, long AckedStreamSeq = 0);

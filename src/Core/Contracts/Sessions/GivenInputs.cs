@@ -3,16 +3,20 @@ using System.Text.Json.Serialization;
 namespace Cavra.Actors.Sessions;
 
 /// <summary>
-/// The inputs that a session was started with, so that it can be started again: JSON text by name, on the wire an object of the values.
+/// The inputs that a run was started with, stored so that the run can be repeated. Each value is JSON text, and the whole set is serialized
+/// as one JSON object.
 /// </summary>
 [GenerateSerializer, Alias("cavra.given-inputs"), Immutable]
 [JsonConverter(typeof(GivenInputsJsonConverter))]
 public sealed record GivenInputs(ImmutableSortedDictionary<string, string> Json)
 {
-    /// <summary>Most characters that a session keeps; with more it keeps none, for half of them would start something else.</summary>
+    /// <summary>
+    /// The maximum total length of the stored inputs. Larger inputs are not stored at all, because rerunning with only some of them would
+    /// do something different.
+    /// </summary>
     public const int MaxKept = 32 * 1024;
 
-    /// <summary>What is kept of the inputs of a start; null for none.</summary>
+    /// <summary>Wraps the inputs for storage. Returns null if they are empty or exceed <see cref="MaxKept"/>.</summary>
     public static GivenInputs? Of(ImmutableSortedDictionary<string, string> inputs) =>
         inputs.IsEmpty || inputs.Sum(i => i.Key.Length + i.Value.Length) > MaxKept ? null : new(inputs);
 

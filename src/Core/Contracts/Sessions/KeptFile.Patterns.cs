@@ -2,38 +2,40 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Sessions;
 
-// The patterns of keep match as in bash with globstar, except that brackets and braces are ordinary characters.
+// Patterns in a step's `keep` field match like bash globs with `globstar`, except that brackets and braces are literal characters.
 public sealed partial record KeptFile
 {
-    /// <summary>Capability of a worker that understands <c>**</c> and quotes names for a host's shell.</summary>
+    /// <summary>The capability of a worker that supports <c>**</c> and quotes file names for the host's shell.</summary>
     public const string PatternCapability = "kept-file-patterns";
 
-    /// <summary>As a whole part of a pattern: any number of folders.</summary>
+    /// <summary>The path segment that matches any number of directories.</summary>
     public const string AnyDepth = "**";
 
-    // No part is . or .., and none has a character that suggests shell syntax.
+    // A segment cannot be `.` or `..` and cannot contain characters that suggest shell syntax.
     private const string Part = @"\.?[^./\\\x24`;|<>""][^/\\\x24`;|<>""]*";
 
-    /// <summary>What a runbook may write: a relative path, with <c>*</c>, <c>?</c> and <c>**</c> as wildcards.</summary>
+    /// <summary>
+    /// The regular expression for valid artifact patterns: a relative path with <c>*</c>, <c>?</c> and <c>**</c> as wildcards.
+    /// </summary>
     public const string PatternShape = "^" + Part + "(/" + Part + ")*$";
 
-    /// <summary>Whether a name in a runbook stands for any number of files.</summary>
+    /// <summary>Returns true if the name contains a wildcard.</summary>
     public static bool IsPattern(string name) => name.AsSpan().ContainsAny('*', '?');
 
-    /// <summary>Whether a pattern has only the characters that hosts and workers before format level 7 accept.</summary>
+    /// <summary>Returns true if the pattern uses only characters that servers and workers below format level 7 accept.</summary>
     public static bool HasPlainCharacters(string pattern) => PlainCharacters().IsMatch(pattern);
 
-    /// <summary>Whether a pattern needs <see cref="PatternCapability"/>.</summary>
+    /// <summary>Returns true if the pattern requires a worker with <see cref="PatternCapability"/>.</summary>
     public static bool IsExtended(string pattern) => !HasPlainCharacters(pattern) || pattern.Split('/').Contains(AnyDepth);
 
-    /// <summary>Splits a pattern into its parts. A final <c>**</c> means every file below.</summary>
+    /// <summary>Splits a pattern into path segments. A trailing <c>**</c> is expanded to match every file below that directory.</summary>
     public static string[] SplitPattern(string pattern) => pattern.Split('/') is var parts && parts[^1] == AnyDepth ? [.. parts, "*"] : parts;
 
-    /// <summary>Whether a pattern matches a file's path. Wildcards do not match a leading dot.</summary>
+    /// <summary>Returns true if the pattern matches the file path. Wildcards do not match a leading dot.</summary>
     public static bool Fits(string pattern, string name)
     {
         var names = name.Split('/');
-        // Indexed by the number of names that the parts so far can match.
+        // Element `i` is true if the pattern segments processed so far can match the first `i` path segments.
         var reached = new bool[names.Length + 1];
         reached[0] = true;
         foreach (var part in SplitPattern(pattern))
@@ -47,12 +49,12 @@ public sealed partial record KeptFile
         return reached[^1];
     }
 
-    /// <summary>Whether one part of a pattern matches the name of one file or folder.</summary>
+    /// <summary>Returns true if one pattern segment matches one file or directory name.</summary>
     public static bool FitsPart(string part, string name)
     {
         if (!IsPattern(part)) return part == name;
         if (name.StartsWith('.') && !part.StartsWith('.')) return false;
-        // Its ? is one UTF-16 unit, so a surrogate pair is reduced to one.
+        // The framework's `?` wildcard matches one UTF-16 code unit, so reduce each surrogate pair to a single unit.
         return System.IO.Enumeration.FileSystemName.MatchesSimpleExpression(JoinSurrogates(part), JoinSurrogates(name), ignoreCase: false);
     }
 

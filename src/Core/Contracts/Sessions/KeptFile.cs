@@ -10,22 +10,21 @@ namespace Cavra.Actors.Sessions;
 [GenerateSerializer, Alias("cavra.kept-file"), Immutable]
 public sealed partial record KeptFile(string Name, long Size, string Sha256)
 {
-    /// <summary>Capability of a worker that stores files of steps.</summary>
+    /// <summary>The worker capability required to store artifacts.</summary>
     public const string Capability = "kept-files";
 
-    /// <summary>Longest name, characters.</summary>
     public const int MaxName = 200;
 
-    /// <summary>Most names and patterns of a step.</summary>
+    /// <summary>The maximum number of artifact names and patterns per step.</summary>
     public const int MaxPatterns = 16;
 
-    /// <summary>Most files that a step stores; on hosts, of each host.</summary>
+    /// <summary>The maximum number of artifacts per step, or per host for a step that runs on hosts.</summary>
     public const int MaxFiles = 20;
 
-    /// <summary>Bytes that travel and are stored at once.</summary>
+    /// <summary>The size of each chunk that is uploaded and stored.</summary>
     public const int PieceBytes = 1024 * 1024;
 
-    /// <summary>Whether a text can be a stored file's name: a relative path without <c>..</c>, control characters or backslashes.</summary>
+    /// <summary>Returns true if the name is a relative path without <c>..</c>, control characters or backslashes.</summary>
     public static bool IsName(string name) =>
         name.Length is > 0 and <= MaxName
         && name.EnumerateRunes().All(c => !System.Text.Rune.IsControl(c) && c.Value != '\\' && c != System.Text.Rune.ReplacementChar)

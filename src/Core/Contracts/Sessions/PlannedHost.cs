@@ -48,13 +48,13 @@ public sealed record PlannedHost
     [Id(11), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableSortedDictionary<string, string>? Labels { get; init; }
 
-    /// <summary>As whom and where it is logged in to, as people read it: <c>deploy@10.0.0.7</c>, with the port when that is an unusual one.</summary>
+    /// <summary>The SSH login for display, such as <c>deploy@10.0.0.7</c>. Includes the port if it is not 22.</summary>
     [JsonIgnore]
     public string Login => Port == 22 ? $"{User}@{Address}"
         : Address.Contains(':', StringComparison.Ordinal) ? $"{User}@[{Address}]:{Port}"
         : $"{User}@{Address}:{Port}";
 
-    /// <summary>The host and those on the way to it, from the far end.</summary>
+    /// <summary>This host followed by its jump hosts, from the target back toward the worker.</summary>
     [JsonIgnore]
     public IEnumerable<PlannedHost> Way
     {
@@ -73,7 +73,9 @@ public sealed record PlannedHost
 [GenerateSerializer, Alias("cavra.rollout"), Immutable]
 public sealed record Rollout(int AtOnce, int StopAfter, int Canary)
 {
-    /// <summary>Offered by workers that begin no further host when a pause is asked for; others finish the step.</summary>
+    /// <summary>
+    /// The capability of a worker that stops starting new hosts when a pause is requested. Workers without it finish the step first.
+    /// </summary>
     public const string StopCapability = "pause-between-hosts";
 }
 
@@ -115,7 +117,9 @@ public sealed record HostProgress
     [Id(8), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ImmutableArray<KeptFile> KeptFiles { get; init; }
 
-    /// <summary>Whether the command may have changed something there. A worker that was cut off may have begun more than it told.</summary>
+    /// <summary>
+    /// Whether the command may have made changes on this host. A disconnected worker may have started more hosts than it reported.
+    /// </summary>
     [JsonIgnore]
     public bool MayHaveActed => State is StepState.Running || (State is StepState.Pending && Outcome is StepOutcome.Unknown)
         || (State is StepState.Succeeded or StepState.Failed && Outcome is not StepOutcome.NotRun);

@@ -3,18 +3,20 @@ using System.Text.Json.Serialization;
 namespace Cavra.Actors.Sessions;
 
 /// <summary>
-/// What shows beforehand what a step would do. It ran as a step before this one, people decided with its result in sight, and right before the step
-/// it runs again: another result stops the step.
+/// A dry run that shows what a step would change. It first runs as a separate step so that approvers can see its result. It runs again just
+/// before the real step, and a different result stops that step.
 /// </summary>
-/// <param name="Command">What runs, inputs in place.</param>
-/// <param name="Ignore">Expressions for lines that do not count, such as those with times.</param>
-/// <param name="Found">The output of the step before, <c>steps.ID.NAME</c>: the digest of the result that people saw.</param>
+/// <param name="Command">The preview command, with input values substituted.</param>
+/// <param name="Ignore">Regular expressions for lines to exclude from the comparison, such as lines with timestamps.</param>
+/// <param name="Found">
+/// A reference in the form <c>steps.ID.NAME</c> to the preview step's output, which is the digest of the result that approvers saw.
+/// </param>
 [GenerateSerializer, Alias("cavra.planned-preview"), Immutable]
 public sealed record PlannedPreview(StepCommand Command, ImmutableArray<string> Ignore, string Found)
 {
-    /// <summary>How the name of the step before begins.</summary>
+    /// <summary>The prefix of the generated preview step's name.</summary>
     public const string StepName = "What would change: ";
 
-    /// <summary>The id of the step before.</summary>
+    /// <summary>The ID of the generated preview step.</summary>
     [JsonIgnore] public string FoundBy => Found.Split('.')[1];
 }

@@ -1,7 +1,7 @@
 namespace Cavra.Actors.Sessions;
 
-/// <summary>A step of a group that is done again for other hosts (ADR 27). People read such steps once.</summary>
-/// <param name="First">Number of the first step that is like this one but for the values of its hosts.</param>
-/// <param name="Hosts">Names of the hosts that this one is done for, wherever it acts.</param>
+/// <summary>Marks a step in a group as a repeat of an earlier step for other hosts (ADR 27). Repeated steps are displayed once.</summary>
+/// <param name="First">The number of the first step that is identical except for host-specific values.</param>
+/// <param name="Hosts">The names of the hosts that this step applies to, regardless of where it runs.</param>
 [GenerateSerializer, Alias("cavra.planned-repeat"), Immutable]
 public sealed record PlannedRepeat(int First, ImmutableArray<string> Hosts);

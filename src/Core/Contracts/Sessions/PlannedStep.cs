@@ -147,11 +147,16 @@ public sealed record PlannedStep
     [Id(45), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StepQuestion? Ask { get; init; }
 
-    /// <summary>What it asks, with the values of earlier steps as far as they are known: these are in place in its command.</summary>
+    /// <summary>
+    /// The manual step's question, with its text taken from the command, where known values from earlier steps are already substituted.
+    /// </summary>
     [JsonIgnore]
     public StepQuestion? Question => Ask is null ? null : Ask with { Text = Command.Argv[^1] };
 
-    /// <summary>Its command as people see it: of a manual step, what it asks; of a playbook, the program that runs it.</summary>
+    /// <summary>
+    /// The command as displayed to users. A manual step shows its question, and an Ansible step shows the <c>ansible-playbook</c>
+    /// invocation.
+    /// </summary>
     [JsonIgnore]
     public StepCommand ShownCommand => Ask is not null ? StepQuestion.Shown(Command)
         : Connector == "ansible" ? new StepCommand { Argv = ["ansible-playbook", .. Command.Argv] }
@@ -205,11 +210,11 @@ public sealed record RollbackAction(StepCommand Command, int TimeoutSeconds, Imm
     [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public StepQuestion? Ask { get; init; }
 
-    /// <summary>What it asks, with the values that are known by now.</summary>
+    /// <summary>The manual rollback's question, with the currently known values substituted.</summary>
     [JsonIgnore]
     public StepQuestion? Question => Ask is null ? null : Ask with { Text = Command.Argv[^1] };
 
-    /// <summary>It as people see it: of a person's part, what is asked.</summary>
+    /// <summary>The rollback as displayed to users. A manual rollback shows its question.</summary>
     [JsonIgnore]
     public RollbackAction Shown => Ask is null ? this : this with { Command = StepQuestion.Shown(Command), Ask = Question };
 }

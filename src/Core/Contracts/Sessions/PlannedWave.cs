@@ -1,8 +1,8 @@
 namespace Cavra.Actors.Sessions;
 
-/// <summary>The group of a step that is done for some hosts, then for the next ones, and goes on without hosts that fail (ADR 27).</summary>
-/// <param name="Group">The same for all steps of the group, which stand one behind the other, and for no others.</param>
-/// <param name="Hosts">Names of the hosts that this step is done for, wherever it acts.</param>
-/// <param name="StopAfter">Failed hosts of the group after which nothing of it begins any more.</param>
+/// <summary>The step's place in a rolling group that processes hosts in batches and continues without hosts that fail (ADR 27).</summary>
+/// <param name="Group">The group's ID, shared only by the consecutive steps of that group.</param>
+/// <param name="Hosts">The names of the hosts that this step applies to, regardless of where it runs.</param>
+/// <param name="StopAfter">The number of failed hosts after which the group starts no more steps.</param>
 [GenerateSerializer, Alias("cavra.planned-wave"), Immutable]
 public sealed record PlannedWave(string Group, ImmutableArray<string> Hosts, int StopAfter);

@@ -3,35 +3,35 @@ using System.Text.Json.Serialization;
 namespace Cavra.Actors.Sessions;
 
 /// <summary>
-/// What policy can judge a run by beside its plan, as it was when the run was planned: other rules can be tried on past runs. The groups of those who
-/// approved stand in their votes.
+/// The facts besides the plan that policy can evaluate, captured at planning time so that new rules can be tested against past runs. The
+/// approvers' groups are stored with their votes.
 /// </summary>
 [GenerateSerializer, Alias("cavra.run-facts"), Immutable]
 public sealed record RunFacts
 {
-    /// <summary>Most characters of a list; a longer one is left out.</summary>
+    /// <summary>The maximum total length of a list, in characters. A longer list is omitted.</summary>
     public const int MaxText = 65_536;
 
-    /// <summary>What requested the run.</summary>
+    /// <summary>The kind of actor that requested the run.</summary>
     [Id(0)] public required SessionSource Requester { get; init; }
 
-    /// <summary>Roles and groups of who requested it. Absent: too many to keep.</summary>
+    /// <summary>The requester's roles and groups; absent if there are too many to store.</summary>
     [Id(1), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<string> Groups { get; init; }
 
-    /// <summary>On how many hosts of the inventory it acts.</summary>
+    /// <summary>The number of inventory hosts that the run targets.</summary>
     [Id(2)] public required int HostCount { get; init; }
 
-    /// <summary>The greatest blast radius of its steps.</summary>
+    /// <summary>The largest blast radius among the run's steps.</summary>
     [Id(3)] public required BlastRadius BlastRadius { get; init; }
 
-    /// <summary>The labels of its hosts. Absent: too many to keep.</summary>
+    /// <summary>The labels of the run's hosts; absent if there are too many to store.</summary>
     [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<LabelledHosts> Hosts { get; init; }
 
-    /// <summary>What the service account that requested it was limited to; null for people.</summary>
+    /// <summary>The restrictions of the service account that requested the run; null if a person requested it.</summary>
     [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RequesterLimits? Limits { get; init; }
 }
 
-/// <summary>Runbooks and environments that a service account may start runs of. Empty: all.</summary>
+/// <summary>The runbooks and environments that a service account may use. An empty list allows all.</summary>
 [GenerateSerializer, Alias("cavra.requester-limits"), Immutable]
 public sealed record RequesterLimits(ImmutableArray<string> Runbooks, ImmutableArray<TargetEnvironment> Environments);
 

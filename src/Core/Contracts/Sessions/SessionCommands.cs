@@ -3,142 +3,148 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>What people ask of a session. Carries who asks and, for repeats, the idempotency key.</summary>
+/// <summary>The base type for commands sent to a run. It carries the caller's identity and an optional idempotency key.</summary>
 [GenerateSerializer, Alias("cavra.session-command"), Immutable]
 public abstract record SessionCommand
 {
-    /// <summary>Who asks, from the token.</summary>
+    /// <summary>The caller, taken from the token.</summary>
     [Id(0)] public required Actor Actor { get; init; }
 
-    /// <summary>The W3C trace id of the request.</summary>
+    /// <summary>The W3C trace ID of the request.</summary>
     [Id(1)] public string? TraceId { get; init; }
 
-    /// <summary>Key and body digest of the request, stored in the same transaction as its effect.</summary>
+    /// <summary>The request's idempotency key and body digest, saved in the same transaction as the command's effect.</summary>
     [Id(2)] public IdempotencyMark? Idempotency { get; init; }
 
-    /// <summary>The request's span as W3C <c>traceparent</c>: a creation's begins the session's trace, others are linked to it.</summary>
+    /// <summary>
+    /// The request's span, as a W3C <c>traceparent</c> value. The span of the create command starts the run's trace; the spans of other
+    /// commands are linked to it.
+    /// </summary>
     [Id(3)] public string? Traceparent { get; init; }
 }
 
-/// <summary>An idempotency key with the digest of the body that came with it.</summary>
+/// <summary>An idempotency key with the body digest and route of the request that used it.</summary>
 [GenerateSerializer, Alias("cavra.idempotency-mark"), Immutable]
 public sealed record IdempotencyMark(string Key, string BodyDigest, string Route);
 
-/// <summary>Start the session. Its number was allocated by the caller.</summary>
+/// <summary>Starts a run whose ID the caller has already allocated.</summary>
 [GenerateSerializer, Alias("cavra.create-session"), Immutable]
 public sealed record CreateSession : SessionCommand
 {
-    /// <summary>The ticket.</summary>
+    /// <summary>The run's ticket.</summary>
     [Id(0)] public required string TicketId { get; init; }
 
-    /// <summary>What will run.</summary>
+    /// <summary>The plan to execute.</summary>
     [Id(1)] public required SessionPlan Plan { get; init; }
 
-    /// <summary>False runs it on the in-process engine.</summary>
+    /// <summary>Whether to use workers. If false, the run uses the in-process engine.</summary>
     [Id(2)] public bool UseWorkers { get; init; } = true;
 
-    /// <summary>The break-glass in force for the ticket, when the session could not have been started without it.</summary>
+    /// <summary>The ticket's active break-glass, if the run could not start without it.</summary>
     [Id(3)] public string? BreakGlass { get; init; }
 
-    /// <summary>What asked and why; null for a person who gave no reason.</summary>
+    /// <summary>The trigger of the run and the reason given for it; null if a person started the run without a reason.</summary>
     [Id(4)] public SessionOrigin? Origin { get; init; }
 
-    /// <summary>What the runbook was given.</summary>
+    /// <summary>The inputs supplied for the runbook.</summary>
     [Id(5)] public GivenInputs? Inputs { get; init; }
 
-    /// <summary>What policy can judge the run by beside its plan; null when it is not known.</summary>
+    /// <summary>The facts besides the plan that policy can evaluate; null if unknown.</summary>
     [Id(6)] public RunFacts? Facts { get; init; }
 
-    /// <summary>The investigation or paused run that it belongs to; null for a run of its own.</summary>
+    /// <summary>The parent investigation or paused run; null for a standalone run.</summary>
     [Id(7)] public SessionId? ParentId { get; init; }
 }
 
-/// <summary>Vote on the open gate that covers a step.</summary>
+/// <summary>Votes on the pending approval that covers a step.</summary>
 [GenerateSerializer, Alias("cavra.decide-step"), Immutable]
 public sealed record DecideStep : SessionCommand
 {
-    /// <summary>Any step that the gate covers.</summary>
+    /// <summary>Any step that the approval covers.</summary>
     [Id(0)] public required int StepNumber { get; init; }
 
-    /// <summary>For or against.</summary>
+    /// <summary>True to approve; false to reject.</summary>
     [Id(1)] public required bool Approved { get; init; }
 
-    /// <summary>Why.</summary>
+    /// <summary>The voter's comment.</summary>
     [Id(2)] public string? Notes { get; init; }
 
-    /// <summary>The role that the voter claims to act in; must be held.</summary>
+    /// <summary>The role in which the voter acts. The voter must have this role.</summary>
     [Id(3)] public string? ApproverRole { get; init; }
 
-    /// <summary>The task that the voter saw, if named.</summary>
+    /// <summary>The ID of the approval task that the voter reviewed, if specified.</summary>
     [Id(4)] public ApprovalId? ApprovalId { get; init; }
 
-    /// <summary>The digest that the voter saw, if named.</summary>
+    /// <summary>The digest that the voter reviewed, if specified.</summary>
     [Id(5)] public string? Digest { get; init; }
 
-    /// <summary>The break-glass in force for the ticket, under which an admin votes.</summary>
+    /// <summary>The ticket's active break-glass, if an admin votes under one.</summary>
     [Id(6)] public string? BreakGlass { get; init; }
 }
 
-/// <summary>Answer a paused session.</summary>
+/// <summary>Tells a paused run to resume, retry, roll back or cancel.</summary>
 [GenerateSerializer, Alias("cavra.give-directive"), Immutable]
 public sealed record GiveDirective(DirectiveKind Directive, string Reason) : SessionCommand;
 
-/// <summary>Answer the question of a manual step, or say that it could not be done.</summary>
+/// <summary>Answers a manual step's question, or reports that the step could not be completed.</summary>
 [GenerateSerializer, Alias("cavra.answer-step"), Immutable]
 public sealed record AnswerStep : SessionCommand
 {
-    /// <summary>The step.</summary>
+    /// <summary>The number of the manual step.</summary>
     [Id(0)] public required int StepNumber { get; init; }
 
-    /// <summary>Which of the answers; may be absent where there is only one.</summary>
+    /// <summary>The selected answer; optional if the question has only one.</summary>
     [Id(1)] public string? Answer { get; init; }
 
-    /// <summary>Values by name.</summary>
+    /// <summary>The values that the user entered, by name.</summary>
     [Id(2)] public ImmutableSortedDictionary<string, string> Values { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 
-    /// <summary>Why it could not be done; null when it was.</summary>
+    /// <summary>The reason the step could not be completed; null if it was completed.</summary>
     [Id(3)] public string? CouldNot { get; init; }
 
-    /// <summary>What else there is to say.</summary>
+    /// <summary>An optional comment.</summary>
     [Id(4)] public string? Notes { get; init; }
 
-    /// <summary>The question that was read. A step can ask again after a retry, and for its rollback. Null: whichever the step asks now.</summary>
+    /// <summary>
+    /// The question that the user is answering. A step can ask again after a retry or during its rollback. Null answers the step's current
+    /// question.
+    /// </summary>
     [Id(5)] public long? QuestionId { get; init; }
 }
 
-/// <summary>Stop before the next step, and between the hosts of a step.</summary>
+/// <summary>Pauses a run before its next step, or between the hosts of the current step.</summary>
 [GenerateSerializer, Alias("cavra.pause-session"), Immutable]
 public sealed record PauseSession(string Reason) : SessionCommand
 {
-    /// <summary>How much is finished first.</summary>
+    /// <summary>How much work to finish before pausing.</summary>
     [Id(1)] public PauseAt When { get; init; }
 }
 
-/// <summary>End now; <paramref name="Backout"/> when the installation backs out.</summary>
+/// <summary>Cancels a run immediately. <paramref name="Backout"/> is true if the cancellation is part of an instance-wide backout.</summary>
 [GenerateSerializer, Alias("cavra.cancel-session"), Immutable]
 public sealed record CancelSession(string Reason, bool Backout = false) : SessionCommand
 {
-    /// <summary>Only while it waits for a worker or an approval; else it is refused.</summary>
+    /// <summary>Whether to refuse the cancellation unless the run is waiting for a worker or an approval.</summary>
     [Id(2)] public bool OnlyWhileWaiting { get; init; }
 }
 
-/// <summary>Take back one step, or all that ran in reverse.</summary>
+/// <summary>Rolls back one step, or all executed steps in reverse order.</summary>
 [GenerateSerializer, Alias("cavra.rollback-session"), Immutable]
 public sealed record RollBackSession(int? StepNumber, string Reason) : SessionCommand;
 
-/// <summary>How a command ended.</summary>
+/// <summary>The result of a command sent to a run.</summary>
 [GenerateSerializer, Alias("cavra.session-reply"), Immutable]
 public sealed record SessionReply
 {
-    /// <summary>The session after the command, or as it is when refused; null when there is no such session.</summary>
+    /// <summary>The run's state after the command, or its unchanged state if the command was refused; null if the run does not exist.</summary>
     [Id(0)] public SessionView? View { get; init; }
 
-    /// <summary>Null when accepted.</summary>
+    /// <summary>The reason the command was refused; null if it was accepted.</summary>
     [Id(1)] public Refusal? Refusal { get; init; }
 
-    /// <summary>True when the same key and body were seen before and this is the first answer again.</summary>
+    /// <summary>Whether this is the original response, replayed for a request with the same idempotency key and body.</summary>
     [Id(2)] public bool Replayed { get; init; }
 
-    /// <summary>The session's own span, for the request's link to it.</summary>
+    /// <summary>The run's own span, so that the request can link to it.</summary>
     [Id(3)] public string? Traceparent { get; init; }
 }

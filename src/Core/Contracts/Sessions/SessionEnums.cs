@@ -3,48 +3,48 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>The states.</summary>
+/// <summary>The state of a run.</summary>
 [GenerateSerializer, Alias("cavra.session-state")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<SessionState>))]
 public enum SessionState
 {
-    /// <summary>Waits for a worker.</summary>
+    /// <summary>The run is waiting for a worker.</summary>
     Queued,
 
-    /// <summary>A worker was chosen; its ACK and pre-flight are awaited.</summary>
+    /// <summary>A worker was selected, and the run is waiting for its acknowledgement and pre-flight check.</summary>
     AssigningWorker,
 
-    /// <summary>A gate is open.</summary>
+    /// <summary>The run is waiting for an approval.</summary>
     WaitingForApproval,
 
-    /// <summary>Steps run.</summary>
+    /// <summary>The run is executing steps.</summary>
     Executing,
 
-    /// <summary>Waits for an operator's directive.</summary>
+    /// <summary>The run is waiting for an operator to resume, retry, roll back or cancel it.</summary>
     Paused,
 
-    /// <summary>Rollback commands run.</summary>
+    /// <summary>The run is executing rollback commands.</summary>
     Rollback,
 
-    /// <summary>Ended well.</summary>
+    /// <summary>The run finished successfully.</summary>
     Completed,
 
-    /// <summary>Ended badly; <see cref="SessionReason"/> says why.</summary>
+    /// <summary>The run failed. <see cref="SessionReason"/> gives the cause.</summary>
     Failed,
 
-    /// <summary>Ended by an operator or a backout.</summary>
+    /// <summary>The run was cancelled by an operator or a backout.</summary>
     Cancelled,
 }
 
-/// <summary>Why a session is where it is.</summary>
+/// <summary>The reason for a run's current state.</summary>
 [GenerateSerializer, Alias("cavra.session-reason")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<SessionReason>))]
 public enum SessionReason
 {
-    /// <summary>No worker after the last attempt, or the queue timeout.</summary>
+    /// <summary>No worker was assigned within the allowed attempts or the queue timeout.</summary>
     FailedAssignment,
 
-    /// <summary>The last attempt's pre-flight failed.</summary>
+    /// <summary>The pre-flight check failed on the last assignment attempt.</summary>
     PreflightFailed,
 
     /// <summary>A step failed.</summary>
@@ -53,184 +53,184 @@ public enum SessionReason
     /// <summary>An approval was rejected.</summary>
     Rejected,
 
-    /// <summary>The worker was lost while it held the session.</summary>
+    /// <summary>The run's worker was lost.</summary>
     WorkerLost,
 
-    /// <summary>Policy refused a step at run time.</summary>
+    /// <summary>Policy denied a step at run time.</summary>
     PolicyDenied,
 
-    /// <summary>The rollback ran to its end.</summary>
+    /// <summary>The rollback completed.</summary>
     RolledBack,
 
     /// <summary>A rollback command failed.</summary>
     RollbackFailed,
 
-    /// <summary>An operator cancelled.</summary>
+    /// <summary>An operator cancelled the run.</summary>
     CancelledByOperator,
 
-    /// <summary>The installation backed out.</summary>
+    /// <summary>The run was cancelled by an instance-wide backout.</summary>
     Backout,
 
-    /// <summary>A limit of time ran out.</summary>
+    /// <summary>A timeout expired.</summary>
     TimedOut,
 }
 
-/// <summary>The states of a step.</summary>
+/// <summary>The state of a step.</summary>
 [GenerateSerializer, Alias("cavra.step-state")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<StepState>))]
 public enum StepState
 {
-    /// <summary>Not reached yet.</summary>
+    /// <summary>The run has not reached the step yet.</summary>
     Pending,
 
-    /// <summary>Its gate is open.</summary>
+    /// <summary>The step is waiting for approval.</summary>
     AwaitingApproval,
 
-    /// <summary>Its gate was decided in favour.</summary>
+    /// <summary>The step was approved.</summary>
     Approved,
 
-    /// <summary>Sent to the worker.</summary>
+    /// <summary>The step was sent to the worker.</summary>
     Running,
 
-    /// <summary>Ended as expected.</summary>
+    /// <summary>The step finished with the expected result.</summary>
     Succeeded,
 
-    /// <summary>Ended otherwise, or its outcome is unknown.</summary>
+    /// <summary>The step finished with an unexpected result, or its outcome is unknown.</summary>
     Failed,
 
-    /// <summary>Its rollback ran well.</summary>
+    /// <summary>The step was rolled back successfully.</summary>
     RolledBack,
 
-    /// <summary>Its condition did not hold, so it did not run.</summary>
+    /// <summary>The step did not run because its condition was false.</summary>
     Skipped,
 }
 
-/// <summary>Why a step failed.</summary>
+/// <summary>The reason a step failed.</summary>
 [GenerateSerializer, Alias("cavra.step-reason")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<StepReason>))]
 public enum StepReason
 {
-    /// <summary>Another exit code than expected.</summary>
+    /// <summary>The command returned an unexpected exit code.</summary>
     ExitCode,
 
-    /// <summary>Ran longer than its timeout; its process tree was killed.</summary>
+    /// <summary>The step exceeded its timeout, and its process tree was killed.</summary>
     Timeout,
 
-    /// <summary>Output did not match <c>expect</c>.</summary>
+    /// <summary>The output did not match <c>expect</c>.</summary>
     ExpectationFailed,
 
-    /// <summary>The worker was lost; what happened is unknown.</summary>
+    /// <summary>The worker was lost, so the outcome is unknown.</summary>
     WorkerLost,
 
-    /// <summary>Policy refused it.</summary>
+    /// <summary>Policy denied the step.</summary>
     PolicyDenied,
 
-    /// <summary>What should run is not what was approved.</summary>
+    /// <summary>The command to run differs from the approved command.</summary>
     DigestMismatch,
 
-    /// <summary>Stopped by a cancel.</summary>
+    /// <summary>The step was stopped by a cancellation.</summary>
     Cancelled,
 
-    /// <summary>The sandbox could not be provided.</summary>
+    /// <summary>The sandbox could not be created.</summary>
     SandboxError,
 
-    /// <summary>A credential could not be had.</summary>
+    /// <summary>A credential was unavailable.</summary>
     CredentialError,
 
-    /// <summary>Its approval was rejected.</summary>
+    /// <summary>An approver rejected the step.</summary>
     Rejected,
 
-    /// <summary>A host could not be connected to, or did not let the account in.</summary>
+    /// <summary>A host was unreachable or rejected the login.</summary>
     Unreachable,
 
-    /// <summary>A host showed another key than the inventory has.</summary>
+    /// <summary>A host presented a key that does not match the inventory.</summary>
     HostKeyChanged,
 
-    /// <summary>The connection to a host broke while the command ran there.</summary>
+    /// <summary>The connection to a host was lost while the command was running.</summary>
     ConnectionLost,
 
-    /// <summary>Something that it needs of an earlier step is not there, or cannot be used.</summary>
+    /// <summary>A required value from an earlier step is missing or invalid.</summary>
     ValueMissing,
 
-    /// <summary>A host did not let its account act as the one that the step becomes. Nothing ran there.</summary>
+    /// <summary>A host refused to switch to the step's <c>become</c> user. Nothing ran on that host.</summary>
     BecomeRefused,
 }
 
-/// <summary>What is known of a step's effect.</summary>
+/// <summary>The effect of a step, as far as it is known.</summary>
 [GenerateSerializer, Alias("cavra.step-outcome")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<StepOutcome>))]
 public enum StepOutcome
 {
-    /// <summary>It did its work.</summary>
+    /// <summary>The step ran and succeeded.</summary>
     Succeeded,
 
-    /// <summary>It ran and failed.</summary>
+    /// <summary>The step ran and failed.</summary>
     Failed,
 
-    /// <summary>It may or may not have run.</summary>
+    /// <summary>The step may or may not have run.</summary>
     Unknown,
 
-    /// <summary>It did not run.</summary>
+    /// <summary>The step did not run.</summary>
     NotRun,
 }
 
-/// <summary>The part of a runbook that a step belongs to.</summary>
+/// <summary>The runbook phase that a step belongs to.</summary>
 [GenerateSerializer, Alias("cavra.step-phase")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<StepPhase>))]
 public enum StepPhase
 {
-    /// <summary>Before the work.</summary>
+    /// <summary>A check that runs before the main steps.</summary>
     Precheck,
 
-    /// <summary>The work.</summary>
+    /// <summary>A main step.</summary>
     Main,
 
-    /// <summary>After the work.</summary>
+    /// <summary>A check that runs after the main steps.</summary>
     Postcheck,
 }
 
-/// <summary>How much a step can harm.</summary>
+/// <summary>The potential impact of a step.</summary>
 [GenerateSerializer, Alias("cavra.blast-radius")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<BlastRadius>))]
 public enum BlastRadius
 {
-    /// <summary>One process or file.</summary>
+    /// <summary>Affects one process or file.</summary>
     Low,
 
-    /// <summary>One service.</summary>
+    /// <summary>Affects one service.</summary>
     Medium,
 
-    /// <summary>More than that; two approvals.</summary>
+    /// <summary>Affects more than one service and requires two approvals.</summary>
     High,
 }
 
-/// <summary>Which steps wait for a human.</summary>
+/// <summary>The approval mode, which determines which steps require human approval.</summary>
 [GenerateSerializer, Alias("cavra.validation-mode")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<ValidationMode>))]
 public enum ValidationMode
 {
-    /// <summary>Every step.</summary>
+    /// <summary>Every step requires approval.</summary>
     PerStep,
 
-    /// <summary>Once before each phase.</summary>
+    /// <summary>One approval is required before each phase.</summary>
     PerPhase,
 
-    /// <summary>Critical steps, and steps that do not meet auto-approval.</summary>
+    /// <summary>Only critical steps and steps that do not qualify for auto-approval require approval.</summary>
     CriticalOnly,
 
-    /// <summary>Once after the last step.</summary>
+    /// <summary>One approval is required after the last step.</summary>
     FinalOnly,
 }
 
-/// <summary>The profiles.</summary>
+/// <summary>An environment combined with a level of strictness.</summary>
 [GenerateSerializer, Alias("cavra.environment-profile")]
 [JsonConverter(typeof(KebabCaseEnumConverter<EnvironmentProfile>))]
 public enum EnvironmentProfile
 {
-    /// <summary>Production, strictest.</summary>
+    /// <summary>Production, with the strictest rules.</summary>
     ProdCritical,
 
-    /// <summary>Production.</summary>
+    /// <summary>Production, with the standard rules.</summary>
     ProdStandard,
 
     /// <summary>Staging.</summary>
@@ -240,7 +240,7 @@ public enum EnvironmentProfile
     DevFlex,
 }
 
-/// <summary>Where a session acts; follows from the profile.</summary>
+/// <summary>The environment that a run targets, as determined by its profile.</summary>
 [GenerateSerializer, Alias("cavra.environment")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<TargetEnvironment>))]
 public enum TargetEnvironment
@@ -255,68 +255,68 @@ public enum TargetEnvironment
     Prod,
 }
 
-/// <summary>How the session reaches its worker.</summary>
+/// <summary>The transport between a run and its worker.</summary>
 [GenerateSerializer, Alias("cavra.transport-channel")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<TransportChannel>))]
 public enum TransportChannel
 {
-    /// <summary>A host of the cluster with the role <c>worker</c>, which calls the grains itself.</summary>
+    /// <summary>Direct grain calls from a cluster member that has the <c>worker</c> role.</summary>
     Grain,
 
-    /// <summary>The agent port: a WebSocket, or requests that wait for frames.</summary>
+    /// <summary>The worker port, using a WebSocket or long polling.</summary>
     Websocket,
 
-    /// <summary>The engine inside the host.</summary>
+    /// <summary>The server's in-process engine.</summary>
     InProcess,
 }
 
-/// <summary>What follows a failed step.</summary>
+/// <summary>The action to take when a step fails.</summary>
 [GenerateSerializer, Alias("cavra.on-failure")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<OnFailure>))]
 public enum OnFailure
 {
-    /// <summary>Roll back, then end as failed.</summary>
+    /// <summary>Roll back, then mark the run as failed.</summary>
     Rollback,
 
-    /// <summary>Wait for a directive.</summary>
+    /// <summary>Pause the run and wait for an operator.</summary>
     Pause,
 
-    /// <summary>End as failed.</summary>
+    /// <summary>Mark the run as failed.</summary>
     Fail,
 
-    /// <summary>Go on with the next step; the step stays failed.</summary>
+    /// <summary>Continue with the next step. The step remains marked as failed.</summary>
     Continue,
 }
 
-/// <summary>What a session finishes before it pauses.</summary>
+/// <summary>How much work a run finishes before it pauses.</summary>
 [GenerateSerializer, Alias("cavra.pause-at")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<PauseAt>))]
 public enum PauseAt
 {
-    /// <summary>The step, or the hosts of it that have begun.</summary>
+    /// <summary>Finish the current step, or only the hosts on which it has started.</summary>
     Step,
 
-    /// <summary>All steps of a group for the hosts that have begun.</summary>
+    /// <summary>Finish all steps of the current group for the hosts that have started.</summary>
     Host,
 
-    /// <summary>Nothing: the running command is ended.</summary>
+    /// <summary>Stop the running command immediately.</summary>
     Now,
 }
 
-/// <summary>An operator's answer to a paused session.</summary>
+/// <summary>The action that an operator chooses for a paused run.</summary>
 [GenerateSerializer, Alias("cavra.directive")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<DirectiveKind>))]
 public enum DirectiveKind
 {
-    /// <summary>Run the failed or rejected step again: new attempt, new approval.</summary>
+    /// <summary>Retry the failed or rejected step as a new attempt, which requires a new approval.</summary>
     Retry,
 
-    /// <summary>Roll back what ran.</summary>
+    /// <summary>Roll back the executed steps.</summary>
     Rollback,
 
-    /// <summary>End as cancelled.</summary>
+    /// <summary>Cancel the run.</summary>
     Cancel,
 
-    /// <summary>Go on with the next step.</summary>
+    /// <summary>Continue with the next step.</summary>
     Resume,
 }

@@ -2,8 +2,10 @@ using Cavra.Actors.Journal;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>How far a session has got since a follower was last told.</summary>
-/// <param name="LastEventId">Its newest event.</param>
-/// <param name="Events">The newest events in order, up to that one; none when they were too many to send along: they are in the table.</param>
+/// <summary>A run's progress since the previous update to a subscriber.</summary>
+/// <param name="LastEventId">The ID of the run's newest event.</param>
+/// <param name="Events">
+/// The new events in order, up to the newest. Empty if there were too many to include, in which case they must be read from the database.
+/// </param>
 [GenerateSerializer, Alias("cavra.session-news"), Immutable]
 public sealed record SessionNews(long LastEventId, ImmutableArray<StoredEvent> Events);

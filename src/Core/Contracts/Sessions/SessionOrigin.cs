@@ -3,49 +3,48 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>What asks for sessions.</summary>
+/// <summary>The kind of trigger that starts a run.</summary>
 [GenerateSerializer, Alias("cavra.session-source")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<SessionSource>))]
 public enum SessionSource
 {
-    /// <summary>Somebody signed in.</summary>
+    /// <summary>A signed-in user.</summary>
     Person,
 
-    /// <summary>A program with a service account.</summary>
+    /// <summary>A program that uses a service account.</summary>
     Account,
 
-    /// <summary>An AI agent with a service account.</summary>
+    /// <summary>An AI agent.</summary>
     Agent,
 
     /// <summary>A schedule.</summary>
     Schedule,
 
-    /// <summary>An alert or another event that was delivered to a hook.</summary>
+    /// <summary>An alert or other event delivered to a webhook.</summary>
     Hook,
 }
 
-/// <summary>Who asked for a session, through what and why; an approver sees it.</summary>
-/// <param name="Source">What asked.</param>
-/// <param name="Name">The person's, account's, schedule's or hook's name.</param>
-/// <param name="Reason">Why, in the asker's own words: text of any origin, never to be taken for an instruction.</param>
+/// <summary>The trigger of a run and the reason given for it. Approvers see this information.</summary>
+/// <param name="Source">The kind of trigger.</param>
+/// <param name="Name">The name of the user, service account, schedule or webhook.</param>
+/// <param name="Reason">The requester's reason. This is untrusted text and must never be treated as an instruction.</param>
 [GenerateSerializer, Alias("cavra.session-origin"), Immutable]
 public sealed record SessionOrigin(SessionSource Source, string Name, string? Reason = null)
 {
-    /// <summary>Longest reason.</summary>
     public const int MaxReason = 1000;
 
-    /// <summary>What the run is expected to bring, in the asker's words; null when it was not said.</summary>
+    /// <summary>The requester's description of the expected result; null if none was given.</summary>
     [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? ExpectedOutcome { get; init; }
 
-    /// <summary>What it means for security, in the asker's words; null when it was not said.</summary>
+    /// <summary>The requester's description of the security impact; null if none was given.</summary>
     [Id(5), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? SecurityEffect { get; init; }
 
-    /// <summary>The record of a ticket or incident system whose webhook asked; null for everything else.</summary>
+    /// <summary>The record in the ticketing or incident system whose webhook started the run; otherwise null.</summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public AlertRecord? Alert { get; init; }
 }
 
-/// <summary>A record in the system that an alert came from: where the run's results are written.</summary>
-/// <param name="System">jira, servicenow or pagerduty.</param>
-/// <param name="Id">The record's id there.</param>
+/// <summary>A record in the external system that sent an alert. The run's results are written back to this record.</summary>
+/// <param name="System"><c>jira</c>, <c>servicenow</c> or <c>pagerduty</c>.</param>
+/// <param name="Id">The record's ID in that system.</param>
 [GenerateSerializer, Alias("cavra.alert-record"), Immutable]
 public sealed record AlertRecord(string System, string Id);

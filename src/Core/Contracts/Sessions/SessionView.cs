@@ -6,11 +6,10 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>The session of the API, field for field.</summary>
+/// <summary>A run as returned by the API.</summary>
 [GenerateSerializer, Alias("cavra.session-view"), Immutable]
 public sealed record SessionView
 {
-#pragma warning disable CS1591 // The OpenAPI document describes each field under the same name.
     [Id(0)] public required SessionId SessionId { get; init; }
     [Id(1)] public required TenantId TenantId { get; init; }
     [Id(2)] public required string TicketId { get; init; }
@@ -40,89 +39,92 @@ public sealed record SessionView
     /// <summary>The runbook's title (additive).</summary>
     [Id(25)] public string? Title { get; init; }
 
-    /// <summary>In plain words, why the session is where it is (additive).</summary>
+    /// <summary>A human-readable explanation of the run's current state (additive).</summary>
     [Id(26)] public string? Detail { get; init; }
 
-    /// <summary>The break-glass that it was started under or that decided one of its gates (additive).</summary>
+    /// <summary>The break-glass under which the run was started or one of its approvals was decided (additive).</summary>
     [Id(27), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? BreakGlass { get; init; }
 
-    /// <summary>What asked for it and why; absent for a person who gave no reason (additive).</summary>
+    /// <summary>The trigger of the run and the reason given for it; absent if a person started the run without a reason (additive).</summary>
     [Id(28), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public SessionOrigin? Origin { get; init; }
 
-    /// <summary>The inputs that it was started with; absent in lists, and when there were none or very long ones (additive).</summary>
+    /// <summary>
+    /// The inputs that the run was started with; absent in lists, and if there were none or they were too large to store (additive).
+    /// </summary>
     [Id(29), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public GivenInputs? Inputs { get; init; }
 
     /// <summary>
-    /// Who requested it in which groups, and on which hosts it acts, as it was when it was planned; absent in lists, and from runs of earlier
-    /// releases (additive).
+    /// The requester's groups and the targeted hosts at planning time; absent in lists and for runs of earlier releases (additive).
     /// </summary>
     [Id(32), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RunFacts? Facts { get; init; }
 
-    /// <summary>The repository that brought the runbook's version; absent when a person stored it (additive).</summary>
+    /// <summary>The repository that the runbook version was synced from; absent if a user saved it (additive).</summary>
     [Id(41), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RunbookOrigin? RunbookOrigin { get; init; }
 
-    /// <summary>The investigation or paused run that it belongs to; absent for a run of its own (additive).</summary>
+    /// <summary>The parent investigation or paused run; absent for a standalone run (additive).</summary>
     [Id(40), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public SessionId? ParentId { get; init; }
 
-    /// <summary>In lists only: where a failed session went wrong (additive).</summary>
+    /// <summary>The step at which a failed run failed. Present only in lists (additive).</summary>
     [Id(30), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RunFailure? Failure { get; init; }
 
-    /// <summary>In lists only: how far it is, also where the steps are left out (additive).</summary>
+    /// <summary>The run's progress. Present only in lists, including lists that omit the steps (additive).</summary>
     [Id(31), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RunProgress? Progress { get; init; }
 
-    /// <summary>Somebody asked it to stop, and something of it still runs (additive).</summary>
+    /// <summary>A requested stop that is waiting for running work to finish (additive).</summary>
     [Id(33), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public PendingStop? Stopping { get; init; }
 
-    /// <summary>The person who paused or cancelled it, or asked for that; absent when nobody did (additive).</summary>
+    /// <summary>The user who paused or cancelled the run, or requested either; absent if no one did (additive).</summary>
     [Id(42), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? StoppedBy { get; init; }
 
-    /// <summary>While it is paused: the directives that it accepts, the likeliest first (additive).</summary>
+    /// <summary>For a paused run, the available actions, most likely first (additive).</summary>
     [Id(43), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<DirectiveView> Directives { get; init; }
 
     /// <summary>Identifies the open question of a manual step; send it with the answer. Absent while the run asks nothing, and in lists.</summary>
     [Id(50), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public long? QuestionId { get; init; }
 
-    /// <summary>Credentials whose revocation is not confirmed. Absent when there are none, in lists, and for a past moment.</summary>
+    /// <summary>Credentials whose revocation is not confirmed. Absent if there are none, in lists, and in historical views.</summary>
     [Id(60), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<LeaseGap> LeaseGaps { get; init; }
 }
 
-/// <summary>A directive that a paused session accepts.</summary>
-/// <param name="Directive">Its name.</param>
-/// <param name="Effect">In plain words, what it does.</param>
-/// <param name="Steps">The steps that it runs again, goes on without or undoes.</param>
+/// <summary>An action that is available for a paused run.</summary>
+/// <param name="Directive">The action's name.</param>
+/// <param name="Effect">A human-readable description of what the action does.</param>
+/// <param name="Steps">The steps that the action retries, skips or rolls back.</param>
 [GenerateSerializer, Alias("cavra.directive-view"), Immutable]
 public sealed record DirectiveView(DirectiveKind Directive, string Effect, ImmutableArray<int> Steps);
 
-/// <summary>A pause or rollback that was asked for and waits for what runs.</summary>
-/// <param name="Reason">Why it was asked for.</param>
-/// <param name="Effect">In plain words, what still happens and what does not begin.</param>
+/// <summary>A requested pause or rollback that is waiting for running work to finish.</summary>
+/// <param name="Reason">The reason for the request.</param>
+/// <param name="Effect">A human-readable description of what will still run and what will not start.</param>
 [GenerateSerializer, Alias("cavra.pending-stop"), Immutable]
 public sealed record PendingStop(string Reason, string Effect);
 
-/// <summary>The step at which a session failed, and its last words: what its worker said, else the last line that it printed.</summary>
+/// <summary>
+/// The step at which a run failed. The detail is the worker's error message or, if there is none, the step's last line of output.
+/// </summary>
 [GenerateSerializer, Alias("cavra.run-failure"), Immutable]
 public sealed record RunFailure(int StepNumber, string Name, string? Detail)
 {
-    /// <summary>How the step ended (additive).</summary>
+    /// <summary>The reason the step failed (additive).</summary>
     [Id(3)] public StepReason? Reason { get; init; }
 
-    /// <summary>Its exit code, when it had one (additive).</summary>
+    /// <summary>The step's exit code, if it has one (additive).</summary>
     [Id(4)] public int? ExitCode { get; init; }
 }
 
-/// <summary>How far a session is.</summary>
-/// <param name="Steps">How many steps it has.</param>
-/// <param name="Done">How many of them succeeded or were skipped.</param>
-/// <param name="Parts">Its steps in order; neighbours in the same state are one part.</param>
+/// <summary>The progress of a run.</summary>
+/// <param name="Steps">The total number of steps.</param>
+/// <param name="Done">The number of steps that succeeded or were skipped.</param>
+/// <param name="Parts">The step states in order, with consecutive steps in the same state merged into one entry.</param>
 [GenerateSerializer, Alias("cavra.run-progress"), Immutable]
 public sealed record RunProgress(int Steps, int Done, ImmutableArray<StepsInState> Parts)
 {
     /// <summary>
-    /// When its first step began: what was before that was waiting. Null before, and when that step was tried again since (additive).
+    /// When the first step started; any earlier time was spent waiting. Null before that step starts and after it is retried (additive).
     /// </summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? BeganAt { get; init; }
 
-    /// <summary>Counts the states of a session's steps, given in order.</summary>
+    /// <summary>Summarizes a session's step states, which must be in step order.</summary>
     public static RunProgress Of(IReadOnlyCollection<StepState> states)
     {
         var parts = ImmutableArray.CreateBuilder<StepsInState>();
@@ -136,11 +138,11 @@ public sealed record RunProgress(int Steps, int Done, ImmutableArray<StepsInStat
     }
 }
 
-/// <summary>Steps that follow each other and are in the same state.</summary>
+/// <summary>A sequence of consecutive steps in the same state.</summary>
 [GenerateSerializer, Alias("cavra.steps-in-state"), Immutable]
 public sealed record StepsInState(StepState State, int Count);
 
-/// <summary>A step of the API's session.</summary>
+/// <summary>A step of a run as returned by the API.</summary>
 [GenerateSerializer, Alias("cavra.step-view"), Immutable]
 public sealed record StepView
 {
@@ -168,71 +170,74 @@ public sealed record StepView
     [Id(21)] public ImmutableArray<string> Targets { get; init; } = [];
     [Id(22)] public ActionBudget? ActionBudget { get; init; }
 
-    /// <summary>Digest of exactly what runs (additive).</summary>
+    /// <summary>The digest of exactly what the step runs (additive).</summary>
     [Id(23)] public string? Digest { get; init; }
 
-    /// <summary>Plain words on why it failed or waits (additive).</summary>
+    /// <summary>A human-readable explanation of why the step failed or is waiting (additive).</summary>
     [Id(24)] public string? Detail { get; init; }
 
-    /// <summary>Where it acts, when that is not a private sandbox on the worker (additive).</summary>
+    /// <summary>The connector that runs the step; absent if the step runs in a private sandbox on the worker (additive).</summary>
     [Id(25), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Connector { get; init; }
 
-    /// <summary>Its hosts and what has become of each (additive).</summary>
+    /// <summary>The step's status on each of its hosts (additive).</summary>
     [Id(26), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<HostProgress> Hosts { get; init; }
 
-    /// <summary>How it goes from host to host (additive).</summary>
+    /// <summary>How the step is rolled out across its hosts (additive).</summary>
     [Id(27), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public Rollout? Rollout { get; init; }
 
-    /// <summary>The name by which later steps read what it found (additive).</summary>
+    /// <summary>The ID that later steps use to read this step's outputs (additive).</summary>
     [Id(28), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? StepId { get; init; }
 
-    /// <summary>What it found for later steps (additive).</summary>
+    /// <summary>The outputs that the step captured for later steps (additive).</summary>
     [Id(29), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<NamedValue> Outputs { get; init; }
 
-    /// <summary>The condition under which it runs, when that depends on earlier steps (additive).</summary>
+    /// <summary>The condition for running the step, if it depends on earlier steps (additive).</summary>
     [Id(30), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? When { get; init; }
 
-    /// <summary>Files that it is given (additive).</summary>
+    /// <summary>The input files passed to the step (additive).</summary>
     [Id(31), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<InputFile> Files { get; init; }
 
-    /// <summary>What it asks people, in place of a command (additive).</summary>
+    /// <summary>For a manual step, the question that replaces the command (additive).</summary>
     [Id(40), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public StepQuestion? Ask { get; init; }
 
-    /// <summary>What else its runbook says of it, by the name of the field (additive).</summary>
+    /// <summary>The step's other runbook fields, by field name (additive).</summary>
     [Id(32), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<NamedValue> Fields { get; init; }
 
-    /// <summary>Files of it that are stored with the run; those of hosts stand with these (additive).</summary>
+    /// <summary>The step's artifacts. Artifacts collected from a host are listed with that host instead (additive).</summary>
     [Id(34), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public ImmutableArray<KeptFile> KeptFiles { get; init; }
 }
 
-/// <summary>How a command runs.</summary>
+/// <summary>The execution settings of a command.</summary>
 /// <param name="Timeout">Seconds until the process tree is killed.</param>
 /// <param name="Cwd">The working directory inside the sandbox.</param>
-/// <param name="Shell">Whether the command is one script for <c>/bin/sh -c</c>.</param>
+/// <param name="Shell">Whether the command is a single script for <c>/bin/sh -c</c>.</param>
 [GenerateSerializer, Alias("cavra.step-args"), Immutable]
 public sealed record StepArgs(int Timeout, string Cwd, bool Shell);
 
-/// <summary>A step's rollback and what became of it.</summary>
+/// <summary>A step's rollback and its result.</summary>
 [GenerateSerializer, Alias("cavra.rollback-view"), Immutable]
 public sealed record RollbackView
 {
     [Id(0)] public required StepCommand Command { get; init; }
     [Id(1)] public ImmutableArray<string> Conditions { get; init; } = [];
 
-    /// <summary>Null until it was asked for; then running, succeeded or failed in the step's own words.</summary>
+    /// <summary>
+    /// The rollback's state, using the same values as a step (running, succeeded or failed); null until the rollback is requested.
+    /// </summary>
     [Id(2)] public StepState? State { get; init; }
     [Id(3)] public StepOutcome? Outcome { get; init; }
     [Id(4)] public int? ExitCode { get; init; }
     [Id(5)] public string? Digest { get; init; }
 
-    /// <summary>The account that it becomes on its hosts (additive).</summary>
+    /// <summary>The user that the rollback runs as on its hosts (additive).</summary>
     [Id(6), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? Become { get; init; }
 
-    /// <summary>What a person does in place of a command. While its state is pending, the run waits for the answer (additive).</summary>
+    /// <summary>
+    /// For a manual rollback, the task that replaces the command. While the state is pending, the run waits for the answer (additive).
+    /// </summary>
     [Id(7), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public StepQuestion? Ask { get; init; }
 }
 
-/// <summary>The end of a step's output.</summary>
+/// <summary>The last part of a step's output.</summary>
 [GenerateSerializer, Alias("cavra.step-output-view"), Immutable]
 public sealed record StepOutputView(string StdoutTail, string StderrTail, long Bytes, bool Truncated);
-#pragma warning restore CS1591

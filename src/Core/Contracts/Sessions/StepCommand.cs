@@ -4,33 +4,33 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Sessions;
 
 /// <summary>
-/// What a step runs, in the runbook's own shape: an argv, or (with <c>shell: true</c>) one script for <c>/bin/sh -c</c>. On the wire an
-/// array of strings or one string.
+/// A step's command as written in the runbook: an argument vector or, with <c>shell: true</c>, a single script for <c>/bin/sh -c</c>.
+/// Serialized as an array of strings or a single string, respectively.
 /// </summary>
 [GenerateSerializer, Alias("cavra.step-command"), Immutable]
 [JsonConverter(typeof(StepCommandJsonConverter))]
 public sealed record StepCommand
 {
-    /// <summary>The argv, program first; one element, the script, when <see cref="Shell"/>.</summary>
+    /// <summary>The argument vector, starting with the program. If <see cref="Shell"/> is true, it contains only the script.</summary>
     [Id(0)] public required ImmutableArray<string> Argv { get; init; }
 
     /// <summary>Whether the single element is a script for <c>/bin/sh -c</c>.</summary>
     [Id(1)] public bool Shell { get; init; }
 
-    /// <summary>What the kernel gets.</summary>
+    /// <summary>The argument vector that is actually executed, with a script wrapped in <c>/bin/sh -c</c>.</summary>
     public ImmutableArray<string> ExecArgv => Shell ? ["/bin/sh", "-c", Argv[0]] : Argv;
 
     /// <summary>The script, or the argv as a quoted command line. For display only.</summary>
     public override string ToString() => Shell ? Argv[0] : ShellQuoting.FormatCommand(Argv);
 
-    /// <summary>Same elements, same kind.</summary>
+    /// <summary>Compares the argument vector element by element, and the shell flag.</summary>
     public bool Equals(StepCommand? other) => other is not null && Shell == other.Shell && Argv.AsSpan().SequenceEqual(other.Argv.AsSpan());
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Shell, Argv.Length, Argv.Length > 0 ? Argv[0] : null);
 }
 
-/// <summary>Reads and writes <see cref="StepCommand"/> as array or string.</summary>
+/// <summary>Reads and writes <see cref="StepCommand"/> as a JSON array or string.</summary>
 public sealed class StepCommandJsonConverter : JsonConverter<StepCommand>
 {
     /// <inheritdoc/>

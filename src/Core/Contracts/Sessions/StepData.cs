@@ -73,9 +73,9 @@ public sealed record StepTemplate
     /// </summary>
     [JsonIgnore] public bool IsLate => When is not null || !Needs.IsDefaultOrEmpty;
 
-    /// <summary>Capability of a worker that knows rollbacks with what their own step found.</summary>
+    /// <summary>The capability of a worker that supports rollbacks which use their own step's outputs.</summary>
     public const string OwnOutputsCapability = "rollback-outputs";
 
-    /// <summary>Capability of a worker that knows <see cref="Arguments"/>.</summary>
+    /// <summary>The capability of a worker that supports <see cref="Arguments"/>.</summary>
     public const string ArgumentsCapability = "step-arguments";
 }

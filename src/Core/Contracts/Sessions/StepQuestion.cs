@@ -3,31 +3,36 @@ using Cavra.Actors.Runbooks;
 
 namespace Cavra.Actors.Sessions;
 
-/// <summary>What a manual step asks people.</summary>
+/// <summary>The question that a manual step asks.</summary>
 [GenerateSerializer, Alias("cavra.step-question"), Immutable]
 public sealed record StepQuestion
 {
-    /// <summary>The output that holds which of <see cref="Answers"/> was given.</summary>
+    /// <summary>The name of the step output that holds the selected entry of <see cref="Answers"/>.</summary>
     public const string AnswerOutput = "answer";
 
-    /// <summary>What to look at or do, in Markdown.</summary>
+    /// <summary>The instructions for the user, in Markdown.</summary>
     [Id(0)] public required string Text { get; init; }
 
-    /// <summary>The answers to choose from; without any, "done" is the only one.</summary>
+    /// <summary>The possible answers. If the list is empty, the only answer is "done".</summary>
     [Id(1)] public ImmutableArray<string> Answers { get; init; } = [];
 
-    /// <summary>Values that the answer has, for later steps.</summary>
+    /// <summary>The values that the user enters with the answer, for use in later steps.</summary>
     [Id(2)] public ImmutableArray<InputDeclaration> Values { get; init; } = [];
 
-    /// <summary>The group or role that answers; null for everybody who may operate runs.</summary>
+    /// <summary>The group or role that may answer; null allows any user who may operate runs.</summary>
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? By { get; init; }
 
-    /// <summary>Seconds after which nobody's answer counts as "could not"; null when it waits.</summary>
+    /// <summary>
+    /// The number of seconds after which an unanswered question is treated as "could not be done"; null to wait indefinitely.
+    /// </summary>
     [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public int? TimeoutSeconds { get; init; }
 
-    /// <summary>What holds a question's place among commands: were it ever given to a worker, it would fail and not pass for answered.</summary>
+    /// <summary>
+    /// Creates the placeholder command for a manual step. It runs <c>false</c>, so if it ever reached a worker it would fail instead of
+    /// passing as answered.
+    /// </summary>
     public static StepCommand Held(string text) => new() { Argv = ["false", text] };
 
-    /// <summary>The same as people see it.</summary>
+    /// <summary>Converts a manual step's placeholder command to the form shown to users.</summary>
     public static StepCommand Shown(StepCommand held) => new() { Argv = ["ask", held.Argv[^1]] };
 }

@@ -7,79 +7,81 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Sources;
 
-/// <summary>A git repository whose runbooks a tenant follows (docs/guides/git-repositories.md).</summary>
+/// <summary>A Git repository from which a tenant syncs runbooks (docs/guides/git-repositories.md).</summary>
 public sealed record RunbookSource : INamed<RunbookSource>
 {
     /// <summary>The prefix of the subject under which a source stores runbooks and proposes policies.</summary>
     public const string SubjectPrefix = "source:";
 
-    /// <summary>Most characters of a name.</summary>
     public const int MaxName = 64;
 
-    /// <summary>Most sources of a tenant.</summary>
     public const int MaxSources = 50;
 
-    /// <summary>Shortest time between two looks.</summary>
     public const int ShortestInterval = 5;
 
-    /// <summary>Its name; unique within the tenant.</summary>
+    /// <summary>The repository's name, unique within the tenant.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Where the repository is: <c>https://...</c>, <c>ssh://...</c> or <c>git@host:path</c>.</summary>
+    /// <summary>The repository URL: <c>https://...</c>, <c>ssh://...</c> or <c>git@host:path</c>.</summary>
     public required string Url { get; init; }
 
-    /// <summary>The branch or tag that is followed.</summary>
+    /// <summary>The branch or tag to sync.</summary>
     public string Ref { get; init; } = "main";
 
-    /// <summary>The folder with the runbooks; empty for the whole repository.</summary>
+    /// <summary>The directory that contains the runbooks; empty for the whole repository.</summary>
     public string Path { get; init; } = "";
 
-    /// <summary>Seconds between two looks.</summary>
+    /// <summary>The polling interval, in seconds.</summary>
     public int EverySeconds { get; init; } = 60;
 
-    /// <summary>Id of the credential that reads the repository: a token, <c>user:token</c>, or an SSH key. Null where everybody may read.</summary>
+    /// <summary>
+    /// The ID of the credential used to read the repository: a token, <c>user:token</c>, or an SSH key. Null for a public repository.
+    /// </summary>
     public string? Credential { get; init; }
 
-    /// <summary>Over SSH: the keys that the server may show, each <c>TYPE BASE64</c>.</summary>
+    /// <summary>For SSH URLs, the accepted host keys of the Git server, each as <c>TYPE BASE64</c>.</summary>
     public ImmutableArray<string> HostKeys { get; init; } = [];
 
-    /// <summary>Who must have signed a commit: lines of an OpenSSH file of allowed signers, or PGP public keys. Null when nobody has to.</summary>
+    /// <summary>
+    /// The trusted commit signers, as lines of an OpenSSH allowed signers file or as PGP public keys. Null if commits do not need a
+    /// signature.
+    /// </summary>
     public string? Signers { get; init; }
 
-    /// <summary>A file of the repository that lists hosts, in a form that `cavra host import` reads; null for none.</summary>
+    /// <summary>The path of a host inventory file in the repository, in a format that <c>cavra host import</c> reads; null for none.</summary>
     public string? Inventory { get; init; }
 
-    /// <summary>For hosts whose environment the file does not say.</summary>
+    /// <summary>The default environment for hosts that the inventory file lists without one.</summary>
     public TargetEnvironment? Environment { get; init; }
 
-    /// <summary>For hosts whose user the file does not say.</summary>
+    /// <summary>The default user for hosts that the inventory file lists without one.</summary>
     public string? User { get; init; }
 
-    /// <summary>For hosts that have no credential yet.</summary>
+    /// <summary>The default key credential for hosts that do not have one yet.</summary>
     public string? KeyCredential { get; init; }
 
-    /// <summary>A file of the repository with the tenant's policy; a change of it waits for an admin. Null for none.</summary>
+    /// <summary>The path of the tenant's policy file in the repository; null for none. An admin must accept each change to the file.</summary>
     public string? Policy { get; init; }
 
-    /// <summary>The last part of the address that a push calls; random, for whoever knows it may make a host look.</summary>
+    /// <summary>The last segment of the push webhook URL. It is random because anyone who knows it can trigger a sync.</summary>
     public string PushId { get; init; } = "";
 
-    /// <summary>Where the repository's server may tell of a push, below the API's address.</summary>
+    /// <summary>The path that the Git server calls to report a push, relative to the API's base URL.</summary>
     public string PushPath => "/pushes/" + PushId;
 
-    /// <summary>How far it was followed; null before the first look.</summary>
+    /// <summary>The sync status; null before the first sync.</summary>
     public SourceState? State { get; init; }
 
-    /// <summary>Rises with every change.</summary>
+    /// <summary>The version number, which increases with every change.</summary>
     public long Version { get; init; }
 
-    /// <summary>When it was changed last.</summary>
+    /// <summary>When the repository's configuration was last updated.</summary>
     public DateTimeOffset UpdatedAt { get; init; }
 
-    /// <summary>Who changed it last.</summary>
+    /// <summary>The user who last updated the repository's configuration.</summary>
     public string UpdatedBy { get; init; } = "";
 
-    /// <summary>Whose it is; not part of the answer.</summary>
+    /// <summary>The owning tenant. Not included in API responses.</summary>
     [JsonIgnore]
     public TenantId Tenant { get; init; }
 
@@ -90,72 +92,75 @@ public sealed record RunbookSource : INamed<RunbookSource>
     /// <summary>Computes the SHA-256 digest of the signers; null when the source requires no signature.</summary>
     public string? ComputeSignersDigest() => Signers is null ? null : Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Signers)));
 
-    /// <summary>Whether a text may be a name: a letter or digit first, then letters, digits, dot, dash, underscore.</summary>
+    /// <summary>
+    /// Returns true if the text starts with a letter or digit and contains only letters, digits, dots, hyphens and underscores.
+    /// </summary>
     public static bool IsName(string text) =>
         text.Length is > 0 and <= MaxName && char.IsAsciiLetterOrDigit(text[0])
         && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
 }
 
-/// <summary>How far a source was followed.</summary>
+/// <summary>The sync status of a repository.</summary>
 public sealed record SourceState
 {
-    /// <summary>The version of the source that this is about.</summary>
+    /// <summary>The version of the repository configuration that this status refers to.</summary>
     public long SourceVersion { get; init; }
 
-    /// <summary>The commit whose runbooks are stored; null before the first.</summary>
+    /// <summary>The last commit that was imported; null before the first import.</summary>
     public RepositoryCommit? Commit { get; init; }
 
     /// <summary>Digest of the signers that this commit was verified against; absent when there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? SignersDigest { get; init; }
 
-    /// <summary>When it was taken.</summary>
+    /// <summary>When the commit was imported.</summary>
     public DateTimeOffset? TakenAt { get; init; }
 
-    /// <summary>How many runbooks it has.</summary>
+    /// <summary>The number of runbooks in the commit.</summary>
     public int Runbooks { get; init; }
 
-    /// <summary>How many hosts its inventory has.</summary>
+    /// <summary>The number of hosts in the commit's inventory file.</summary>
     public int Hosts { get; init; }
 
-    /// <summary>The proposal in which its policy waits for an admin; null when it is in force, was declined, or there is none.</summary>
+    /// <summary>
+    /// The ID of the open proposal for the commit's policy file; null if that policy is active, was declined or does not exist.
+    /// </summary>
     public string? PolicyProposal { get; init; }
 
-    /// <summary>Files of YAML in the folder that are no runbooks: they have no <c>runbook_id</c>.</summary>
+    /// <summary>The YAML files in the runbook directory that were skipped because they have no <c>runbook_id</c>.</summary>
     public ImmutableArray<string> LeftOut { get; init; } = [];
 
-    /// <summary>Why the newest commit was not taken; null when it was.</summary>
+    /// <summary>The reason the newest commit was not imported; null if it was imported.</summary>
     public SourceProblem? Problem { get; init; }
 }
 
-/// <summary>A commit.</summary>
-/// <param name="Id">Its full hash.</param>
-/// <param name="Author">Who wrote it, as the commit says.</param>
-/// <param name="Subject">The first line of its message.</param>
-/// <param name="At">When it was made, as the commit says.</param>
+/// <summary>A Git commit.</summary>
+/// <param name="Id">The full commit hash.</param>
+/// <param name="Author">The author recorded in the commit.</param>
+/// <param name="Subject">The first line of the commit message.</param>
+/// <param name="At">The time recorded in the commit.</param>
 public sealed record RepositoryCommit(string Id, string Author, string Subject, DateTimeOffset At);
 
-/// <summary>Why a commit was not taken. What was taken before stays.</summary>
-/// <param name="Code">Stable.</param>
-/// <param name="Detail">For people.</param>
-/// <param name="Since">When it began.</param>
+/// <summary>The reason a commit was not imported. Previously imported content remains in place.</summary>
+/// <param name="Code">A stable error code.</param>
+/// <param name="Detail">A human-readable explanation.</param>
+/// <param name="Since">When the problem first occurred.</param>
 public sealed record SourceProblem(string Code, string Detail, DateTimeOffset Since)
 {
-    /// <summary>The commit; null when none could be read.</summary>
+    /// <summary>The affected commit; null if no commit could be read.</summary>
     public RepositoryCommit? Commit { get; init; }
 
-    /// <summary>What is wrong in its files.</summary>
+    /// <summary>The validation errors in the commit's files.</summary>
     public ImmutableArray<FileProblem> Files { get; init; } = [];
 }
 
-/// <summary>A problem in a file, with its place (line and column from 1).</summary>
+/// <summary>A validation error and its position in a file. Lines and columns start at 1.</summary>
 [GenerateSerializer, Alias("cavra.file-problem"), Immutable]
 public sealed record FileProblem(string Path, int Line, int Column, string Message)
 {
-    /// <summary>Most that are kept of a commit.</summary>
+    /// <summary>The maximum number of problems stored for a commit.</summary>
     public const int Most = 50;
 
-    /// <summary>The same problem, in a file of a repository.</summary>
     public static FileProblem Of(string path, RunbookProblem problem) =>
         new(path, problem.Line, problem.Column, problem.Path.Length > 0 ? $"{problem.Path}: {problem.Message}" : problem.Message);
 
@@ -163,12 +168,12 @@ public sealed record FileProblem(string Path, int Line, int Column, string Messa
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Path}:{Line}:{Column}: {Message}");
 }
 
-/// <summary>Sources in memory.</summary>
+/// <summary>An in-memory cache of the configured Git repositories.</summary>
 public interface ISourceDirectory : IRegistryDirectory<RunbookSource>
 {
-    /// <summary>Those of all tenants.</summary>
+    /// <summary>The repositories of all tenants.</summary>
     IReadOnlyCollection<RunbookSource> All { get; }
 
-    /// <summary>The one whose server calls this address; null when there is none.</summary>
+    /// <summary>Returns the source with this push ID, or null if there is none.</summary>
     RunbookSource? Pushed(string pushId);
 }

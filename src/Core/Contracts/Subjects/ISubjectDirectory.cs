@@ -3,24 +3,27 @@ using Cavra.Actors.Identity;
 namespace Cavra.Actors.Subjects;
 
 /// <summary>
-/// Who exists, for quorums: configured subjects plus those whose token was seen in the last 30 days. Reads are from
-/// memory and cheap.
+/// An in-memory directory of the subjects who can satisfy a quorum: configured subjects plus those whose token was seen in the last 30
+/// days. Reads are cheap.
 /// </summary>
 public interface ISubjectDirectory
 {
-    /// <summary>A tenant's subjects with their roles and groups.</summary>
+    /// <summary>Returns the tenant's subjects with their roles and groups.</summary>
     ImmutableArray<Subject> Subjects(TenantId tenant);
 
     /// <summary>
-    /// Whether everybody who could decide is in it. With an issuer of one's own and no configured subjects people are only known once they have
-    /// called, so that a quorum that the directory cannot meet may still be met.
+    /// Whether the directory contains every possible approver. With an external identity provider and no configured subjects, users are
+    /// known only after their first request, so a quorum that looks unsatisfiable may still be met.
     /// </summary>
     bool IsComplete => true;
 
-    /// <summary>Rises when any tenant's answer changed; plans made earlier are judged anew.</summary>
+    /// <summary>A counter that increases when any tenant's subjects change, which causes earlier plans to be re-evaluated.</summary>
     long Version { get; }
 
-    /// <summary>Notes that a token was seen; stored in the background, at most once a minute per subject and set of roles.</summary>
+    /// <summary>
+    /// Records that an actor's token was seen. The record is saved in the background, at most once per minute for each subject and set of
+    /// roles.
+    /// </summary>
     void Seen(Actor actor);
 }
 
@@ -28,9 +31,12 @@ public interface ISubjectDirectory
 [GenerateSerializer, Alias("cavra.subject"), Immutable]
 public sealed record Subject(string Name, ImmutableArray<string> Roles)
 {
-    /// <summary>For a service account, the person that owns it; both fill one place of a quorum, and none when that person asks.</summary>
+    /// <summary>
+    /// For a service account, its owner. The account and its owner together fill one place in a quorum, and neither can approve the owner's
+    /// own request.
+    /// </summary>
     [Id(2)] public string? Owner { get; init; }
 
-    /// <summary>The person behind the subject: the owner, else the subject.</summary>
+    /// <summary>The person responsible for the subject: the owner if there is one, otherwise the subject itself.</summary>
     public string Person => Owner ?? Name;
 }

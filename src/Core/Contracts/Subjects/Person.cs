@@ -2,37 +2,37 @@ using System.Text.Json.Serialization;
 
 namespace Cavra.Actors.Subjects;
 
-/// <summary>Somebody whom this installation knows, with what the person may do.</summary>
+/// <summary>A user known to this instance, with their roles and groups.</summary>
 public sealed record Person
 {
-    /// <summary>The name in runs and votes.</summary>
+    /// <summary>The user's name, as shown in runs and votes.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Roles, each with its cause.</summary>
+    /// <summary>The user's roles and how each was granted.</summary>
     public required ImmutableArray<PersonRole> Roles { get; init; }
 
-    /// <summary>Groups, which quorums and policy may name.</summary>
+    /// <summary>The user's groups, which quorums and policy can refer to.</summary>
     public required ImmutableArray<string> Groups { get; init; }
 }
 
-/// <summary>A role of a person.</summary>
-/// <param name="Role">viewer, operator, approver, admin or auditor.</param>
-/// <param name="Through">Groups of the person that the settings give this role. Empty: the person's token names the role.</param>
+/// <summary>A role that a user has.</summary>
+/// <param name="Role"><c>viewer</c>, <c>operator</c>, <c>approver</c>, <c>admin</c> or <c>auditor</c>.</param>
+/// <param name="Through">The user's groups that the settings map to this role. Empty if the user's token grants the role directly.</param>
 public sealed record PersonRole(string Role, ImmutableArray<string> Through);
 
-/// <summary>What a person may do on a run now.</summary>
+/// <summary>A user's current permissions on a run.</summary>
 public sealed record RunPerson
 {
-    /// <summary>The name in runs and votes.</summary>
+    /// <summary>The user's name, as shown in runs and votes.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Whether the person may pause, resume, cancel and roll back.</summary>
+    /// <summary>Whether the user may pause, resume, cancel and roll back the run.</summary>
     public required bool MaySteer { get; init; }
 
-    /// <summary>Whether a vote of the person would count for the open approval; absent when none is open.</summary>
+    /// <summary>Whether the user is eligible to vote on the open approval; absent if no approval is open.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? MayDecide { get; init; }
 
-    /// <summary>What the person lacks, in plain words.</summary>
+    /// <summary>Human-readable descriptions of the permissions that the user is missing.</summary>
     public required ImmutableArray<string> Lacks { get; init; }
 }

@@ -2,10 +2,12 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Targets;
 
-/// <summary>Reads counted actions, for the preview.</summary>
+/// <summary>Reads the past actions that are charged to action budgets, for use in previews.</summary>
 public interface ITargetActions
 {
-    /// <summary>Actions on some targets of a tenant since an instant, oldest first, at most 1,000 per target (the newest).</summary>
+    /// <summary>
+    /// Returns the actions on the given targets since the given time, oldest first. Returns at most the newest 1,000 actions per target.
+    /// </summary>
     Task<ImmutableArray<TargetAction>> Since(
         TenantId tenant,
         ImmutableArray<string> targets,

@@ -3,27 +3,29 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Targets;
 
-/// <summary>What a session wants.</summary>
-/// <param name="Session">The session.</param>
-/// <param name="Targets">Everything that its plan acts on.</param>
-/// <param name="Since">When it began to want them; older first.</param>
+/// <summary>A run's request to lock its targets.</summary>
+/// <param name="Session">The requesting run.</param>
+/// <param name="Targets">All targets in the run's plan.</param>
+/// <param name="Since">When the run first requested the locks. Older requests are served first.</param>
 [GenerateSerializer, Alias("cavra.target-request"), Immutable]
 public sealed record TargetRequest(SessionId Session, ImmutableArray<string> Targets, DateTimeOffset Since);
 
-/// <summary>How it stands with the targets that a session wants.</summary>
+/// <summary>The result of a request to lock targets.</summary>
 [GenerateSerializer, Alias("cavra.target-reply"), Immutable]
 public sealed record TargetReply
 {
-    /// <summary>The session holds all of them.</summary>
+    /// <summary>Whether the run holds the locks on all of its targets.</summary>
     [Id(0)] public required bool Taken { get; init; }
 
-    /// <summary>When not: who holds which of them, or comes first.</summary>
+    /// <summary>If the locks were not acquired, the runs that hold each target or are ahead in the queue.</summary>
     [Id(1)] public ImmutableArray<TargetLockView> Locks { get; init; } = [];
 
-    /// <summary>When taken: counted actions on them that a budget may still look back on, oldest first.</summary>
+    /// <summary>
+    /// If the locks were acquired, the past actions on the targets that are still within an action budget's window, oldest first.
+    /// </summary>
     [Id(2)] public ImmutableArray<TargetAction> Actions { get; init; } = [];
 }
 
-/// <summary>One counted action on a target: an attempt of a step that has an action budget.</summary>
+/// <summary>An attempt of a step that has an action budget, recorded against one target.</summary>
 [GenerateSerializer, Alias("cavra.target-action"), Immutable]
 public sealed record TargetAction(string Target, SessionId Session, int Step, int Attempt, DateTimeOffset At);

@@ -14,7 +14,6 @@ public sealed record ApiError
     // Must precede the codes, because static fields are initialized in declaration order.
     private static readonly Dictionary<string, ApiError> Declared = new(StringComparer.Ordinal);
 
-#pragma warning disable CS1591 // The title documents each code.
     public static readonly ApiError MalformedBody = Declare("malformed_body", 400, "Malformed request body");
     public static readonly ApiError ValidationFailed = Declare("validation_failed", 400, "Invalid request");
 
@@ -139,7 +138,7 @@ public sealed record ApiError
 
     public static readonly ApiError FilesFull = Declare("files_full", 507, "File storage is full");
 
-    // Conflicts that have no title of their own.
+    // Conflict (409) codes that use the default title.
     public static readonly ApiError AlreadyExists = Declare("already_exists", 409, DefaultTitle);
     public static readonly ApiError ConditionInvalid = Declare("condition_invalid", 409, DefaultTitle);
     public static readonly ApiError MalformedFrame = Declare("malformed_frame", 409, DefaultTitle);
@@ -149,7 +148,6 @@ public sealed record ApiError
     public static readonly ApiError QueueFull = Declare("queue_full", 409, DefaultTitle);
     public static readonly ApiError RollbackRunning = Declare("rollback_running", 409, DefaultTitle);
     public static readonly ApiError Unreachable = Declare("unreachable", 409, DefaultTitle);
-#pragma warning restore CS1591
 
     private ApiError(string value, int status, string title) => (Value, Status, Title) = (value, status, title);
 

@@ -3,15 +3,15 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Wire;
 
-/// <summary>Enums as snake_case text.</summary>
+/// <summary>Serializes enum values as snake_case strings.</summary>
 public sealed class SnakeCaseEnumConverter<T>() : JsonStringEnumConverter<T>(JsonNamingPolicy.SnakeCaseLower, allowIntegerValues: false)
     where T : struct, Enum;
 
-/// <summary>Enums as kebab-case text (environment profiles).</summary>
+/// <summary>Serializes enum values as kebab-case strings. Used for environment profiles.</summary>
 public sealed class KebabCaseEnumConverter<T>() : JsonStringEnumConverter<T>(JsonNamingPolicy.KebabCaseLower, allowIntegerValues: false)
     where T : struct, Enum;
 
-/// <summary>Session ids as JSON integers.</summary>
+/// <summary>Serializes a <see cref="SessionId"/> as a JSON integer.</summary>
 public sealed class SessionIdJsonConverter : JsonConverter<SessionId>
 {
     /// <inheritdoc/>
@@ -21,7 +21,7 @@ public sealed class SessionIdJsonConverter : JsonConverter<SessionId>
     public override void Write(Utf8JsonWriter writer, SessionId value, JsonSerializerOptions options) => writer.WriteNumberValue(value.Value);
 }
 
-/// <summary>String ids as JSON strings.</summary>
+/// <summary>Serializes a string-based ID as a JSON string.</summary>
 public sealed class StringIdJsonConverter<T> : JsonConverter<T>
     where T : struct, IStringId<T>
 {
@@ -33,7 +33,7 @@ public sealed class StringIdJsonConverter<T> : JsonConverter<T>
     public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => writer.WriteStringValue(value.Value);
 }
 
-/// <summary>Times as <see cref="WireTime"/> writes them.</summary>
+/// <summary>Serializes timestamps in the <see cref="WireTime"/> format.</summary>
 public sealed class InstantJsonConverter : JsonConverter<DateTimeOffset>
 {
     /// <inheritdoc/>

@@ -13,7 +13,6 @@ public abstract class FieldReader<TValue>(StringComparer nameComparer)
 
     private readonly HashSet<string> _knownNames = new(nameComparer);
 
-    /// <summary>Whether any error has been collected.</summary>
     public bool HasErrors => Errors is not null;
 
     /// <summary>The collected messages by field, or null if there are none.</summary>
@@ -75,7 +74,6 @@ public abstract class FieldReader<TValue>(StringComparer nameComparer)
         return converted;
     }
 
-    /// <summary>Reads a Boolean.</summary>
     protected bool? ReadBoolean(string name, bool required = false) => ReadValue(name, ToBoolean, "must be true or false", required);
 
     /// <summary>Reads an integer in an inclusive range.</summary>

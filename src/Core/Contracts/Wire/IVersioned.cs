@@ -1,8 +1,8 @@
 namespace Cavra.Actors.Wire;
 
-/// <summary>Something stored whose version says which change it is from: clients get it as <c>ETag</c>.</summary>
+/// <summary>A stored resource with a version number, which clients receive as the <c>ETag</c>.</summary>
 public interface IVersioned
 {
-    /// <summary>Grows with each change.</summary>
+    /// <summary>The version number, which increases with every change.</summary>
     long Version { get; }
 }

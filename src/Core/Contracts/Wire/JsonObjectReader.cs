@@ -13,7 +13,7 @@ public abstract class JsonObjectReader(JsonElement root) : FieldReader<JsonEleme
     // Shapes are created on demand, because a nested object's fields are read after the object itself.
     private List<Func<FieldShape>>? _recordedFields;
 
-    /// <summary>The whole object.</summary>
+    /// <summary>The JSON object that is being read.</summary>
     public JsonElement Root => root;
 
     /// <summary>Whether this reader records a schema instead of reading a request.</summary>
@@ -22,7 +22,7 @@ public abstract class JsonObjectReader(JsonElement root) : FieldReader<JsonEleme
     /// <summary>Starts recording the fields that are read.</summary>
     protected void StartRecording() => _recordedFields = [];
 
-    /// <summary>Adds a field to the schema if this reader is recording. A field's first shape is the one that counts.</summary>
+    /// <summary>Adds a field to the schema if this reader is recording. If a field is recorded twice, the first shape is used.</summary>
     protected void RecordField(string name, Func<Shape> shape, bool required = false) => _recordedFields?.Add(() => new(name, shape(), required));
 
     /// <summary>Returns the schema of the recorded fields.</summary>

@@ -1,11 +1,11 @@
 namespace Cavra.Actors.Wire;
 
-/// <summary>Long lists of names and numbers for people: <c>web-1 to web-1000, db-1</c>. Nothing is left out.</summary>
+/// <summary>Formats long lists of names or numbers compactly and without omissions, such as <c>web-1 to web-1000, db-1</c>.</summary>
 public static class RangeText
 {
     private const int Fewest = 5;
 
-    /// <summary>The list, with names that count on from one to the next as a range.</summary>
+    /// <summary>Joins the names with commas, collapsing consecutively numbered names into ranges.</summary>
     public static string Of(IEnumerable<string> names)
     {
         var all = names.ToList();
@@ -23,7 +23,7 @@ public static class RangeText
         return string.Join(", ", parts);
     }
 
-    /// <summary>The numbers, in the same way.</summary>
+    /// <summary>Joins the numbers with commas, collapsing consecutive numbers into ranges.</summary>
     public static string Of(IEnumerable<int> numbers) => Of(numbers.Select(n => n.ToString(CultureInfo.InvariantCulture)));
 
     private static bool Follows(string name, string next)
@@ -33,7 +33,7 @@ public static class RangeText
             && (n + 1).ToString(new string('0', number.Length), CultureInfo.InvariantCulture) == nextNumber;
     }
 
-    /// <summary>A name around its last number.</summary>
+    /// <summary>Splits a name into its last sequence of digits and the text before and after it.</summary>
     private static (string Start, string Number, string End) Parts(string name)
     {
         var end = name.Length;

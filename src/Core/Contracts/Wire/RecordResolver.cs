@@ -3,11 +3,14 @@ using System.Text.Json.Serialization.Metadata;
 namespace Cavra.Actors.Wire;
 
 /// <summary>
-/// Reads records that were written before some of their members existed: what is absent keeps the value that the record gives it. Generated code sets
-/// every init-only member, an absent one to <c>default</c>, which for an <see cref="ImmutableArray{T}"/> is a value that throws at its first use. So
-/// records are built by their own constructors here; the generated code still says which types there are.
+/// Deserializes records that were written before some of their members existed, so that missing members keep their declared defaults.
 /// </summary>
-/// <param name="types">What knows the types, usually generated contexts.</param>
+/// <remarks>
+/// Source-generated code sets every init-only member and assigns <c>default</c> to missing ones. A default <see cref="ImmutableArray{T}"/>
+/// throws on first use. This resolver therefore creates records through their own constructors and uses the generated code only to
+/// determine which types are supported.
+/// </remarks>
+/// <param name="types">The resolvers that define the supported types, usually source-generated contexts.</param>
 public sealed class RecordResolver(params IJsonTypeInfoResolver[] types) : IJsonTypeInfoResolver
 {
     private readonly IJsonTypeInfoResolver _types = JsonTypeInfoResolver.Combine(types);
@@ -22,7 +25,7 @@ public sealed class RecordResolver(params IJsonTypeInfoResolver[] types) : IJson
         return record;
     }
 
-    // A constructor's parameter has no such value of its own; an array that is absent is empty.
+    // Constructor parameters have no initializer, so replace a missing array argument with an empty array after deserialization.
     private static void FillArrays(JsonTypeInfo record)
     {
         var arrays = record

@@ -3,8 +3,8 @@ using Cavra.Actors.Policy;
 namespace Cavra.Actors.Wire;
 
 /// <summary>
-/// A command that was understood and not carried out. <see cref="Code"/> is one of the API's stable codes; the HTTP edge maps it to its
-/// status. A value, never an exception.
+/// The reason a well-formed command was not executed. <see cref="Code"/> is a stable API error code that the HTTP layer maps to a status
+/// code. Refusals are returned as values and never thrown.
 /// </summary>
 [GenerateSerializer, Alias("cavra.refusal"), Immutable]
 public sealed record Refusal
@@ -14,30 +14,29 @@ public sealed record Refusal
     {
     }
 
-    /// <summary>The stable code, e.g. <c>already_decided</c>.</summary>
+    /// <summary>The stable error code, such as <c>already_decided</c>.</summary>
     [Id(0)] public string Code { get; private init; } = "";
 
-    /// <summary>What was wrong and what to do, for people.</summary>
+    /// <summary>A human-readable description of the problem and how to fix it.</summary>
     [Id(1)] public required string Detail { get; init; }
 
-    /// <summary>Policy rules behind it, if any.</summary>
+    /// <summary>The policy rules that caused the refusal, if any.</summary>
     [Id(2)] public ImmutableArray<RuleHit> Rules { get; init; } = [];
 
-    /// <summary>Extra members of the problem document, e.g. <c>decided_by</c>, <c>session_id</c>, <c>successor</c>.</summary>
+    /// <summary>Additional members of the problem document, such as <c>decided_by</c>, <c>session_id</c> or <c>successor</c>.</summary>
     [Id(3)] public ImmutableSortedDictionary<string, string> Extra { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 
-    /// <summary>Messages per field, for 400s.</summary>
+    /// <summary>The validation messages for each field, for 400 responses.</summary>
     [Id(4)]
     public ImmutableSortedDictionary<string, ImmutableArray<string>> Errors { get; init; } =
         ImmutableSortedDictionary<string, ImmutableArray<string>>.Empty;
 
-    /// <summary>Makes a refusal without extras.</summary>
     public static Refusal Of(ApiError code, string detail) => new() { Code = code.Value, Detail = detail };
 
-    /// <summary>The detail with what is wrong in each field.</summary>
+    /// <summary>Returns the detail message followed by the validation messages for each field.</summary>
     public string Explained() =>
         Errors.Count == 0 ? Detail : $"{Detail} {string.Join(' ', Errors.Select(e => $"{e.Key}: {string.Join(' ', e.Value)}"))}";
 
-    /// <summary>The same with one more member.</summary>
+    /// <summary>Returns a copy with an additional problem document member.</summary>
     public Refusal With(string name, string value) => this with { Extra = Extra.SetItem(name, value) };
 }

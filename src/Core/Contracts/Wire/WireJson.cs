@@ -22,14 +22,17 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Wire;
 
-/// <summary>How the API's types become JSON: snake_case, RFC 3339 with milliseconds, nulls written, generated code.</summary>
+/// <summary>
+/// The JSON settings for API types: snake_case names, RFC 3339 timestamps with milliseconds, explicit nulls and source-generated metadata.
+/// </summary>
 public static class WireJson
 {
     /// <summary>Options for reading and writing the types of <see cref="WireJsonContext"/>.</summary>
     public static JsonSerializerOptions Options { get; } = Make(JsonUnmappedMemberHandling.Skip);
 
     /// <summary>
-    /// The same, refusing members that the type does not have (bodies of people's requests: a typo in <c>aproved</c> must not approve).
+    /// Like <see cref="Options"/>, but rejects unknown members. Used for user request bodies, where a typo such as <c>aproved</c> must not
+    /// result in an approval.
     /// </summary>
     public static JsonSerializerOptions Strict { get; } = Make(JsonUnmappedMemberHandling.Disallow);
 
@@ -52,7 +55,7 @@ public static class WireJson
     }
 }
 
-/// <summary>Generated JSON code for what crosses the wire.</summary>
+/// <summary>The source-generated JSON metadata for API and worker protocol types.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, Converters = [typeof(InstantJsonConverter)])]
 [JsonSerializable(typeof(SessionView))]
 [JsonSerializable(typeof(SessionPlan))]

@@ -4,30 +4,29 @@ using System.Text.Json.Serialization;
 
 namespace Cavra.Actors.Wire;
 
-/// <summary>How enums are spelled wherever they are text: JSON, columns, labels of metrics, messages.</summary>
+/// <summary>Converts enum values to the names used in JSON, database columns, metric labels and messages.</summary>
 public static class WireNames
 {
-    /// <summary>The name of a value, e.g. <c>waiting_for_approval</c>.</summary>
+    /// <summary>Returns the value's serialized name, such as <c>waiting_for_approval</c>.</summary>
     public static string WireName<T>(this T value)
         where T : struct, Enum => WireNames<T>.Name(value);
 }
 
-/// <summary>An enum's names, as its JSON converter writes them.</summary>
+/// <summary>Maps between an enum's values and the names that its JSON converter writes.</summary>
 public static class WireNames<T>
     where T : struct, Enum
 {
     private static readonly EnumNames Names = EnumNames.Of(typeof(T));
 
-    /// <summary>All names, for messages.</summary>
+    /// <summary>All names as a comma-separated list, for error messages.</summary>
     public static string All => Names.All;
 
-    /// <summary>The name of a value.</summary>
     public static string Name(T value) => Names.ByValue[Unsafe.As<T, int>(ref value)];
 
-    /// <summary>The name of a value; null without one.</summary>
+    /// <summary>Returns the value's name, or null if the value is null.</summary>
     public static string? Name(T? value) => value is { } known ? Name(known) : null;
 
-    /// <summary>Reads a name exactly.</summary>
+    /// <summary>Parses a name. The match is exact and case-sensitive.</summary>
     public static bool TryParse(string name, out T value)
     {
         var isKnown = Names.ByName.TryGetValue(name, out var number);
@@ -35,20 +34,20 @@ public static class WireNames<T>
         return isKnown;
     }
 
-    /// <summary>The value of a name that was written by <see cref="Name(T)"/>.</summary>
+    /// <summary>Parses a name that was produced by <see cref="Name(T)"/>.</summary>
     public static T Parse(string name)
     {
         var number = Names.ByName[name];
         return Unsafe.As<int, T>(ref number);
     }
 
-    /// <summary>The same; null without a name.</summary>
+    /// <summary>Parses a name, or returns null if the name is null.</summary>
     public static T? ParseOrNull(string? name) => name is null ? null : Parse(name);
 }
 
 /// <summary>
-/// The same for every enum, and so compiled once: a dictionary with keys or values of an enum's own type is code of its own, and a program that
-/// starts would compile some thirty of them.
+/// Non-generic lookup tables for an enum's names. Using <c>int</c> instead of the enum type lets all enums share one dictionary
+/// instantiation; otherwise about thirty would be JIT-compiled at startup.
 /// </summary>
 internal sealed record EnumNames(Dictionary<int, string> ByValue, Dictionary<string, int> ByName, string All)
 {

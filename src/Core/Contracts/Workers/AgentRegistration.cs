@@ -4,8 +4,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Workers;
 
-#pragma warning disable CS1591
-/// <summary>Body of <c>POST /api/v1/agent/register</c>, with what the certificate adds.</summary>
+/// <summary>The body of <c>POST /api/v1/agent/register</c>, plus values taken from the worker's certificate.</summary>
 [GenerateSerializer, Alias("cavra.agent-registration"), Immutable]
 public sealed record AgentRegistration
 {
@@ -18,23 +17,24 @@ public sealed record AgentRegistration
     [Id(6)] public ImmutableSortedDictionary<string, string> Labels { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
     [Id(7)] public ImmutableArray<string> Sandbox { get; init; } = [];
 
-    /// <summary>SHA-256 of the certificate's public key; set by the edge, never by the body.</summary>
+    /// <summary>The SHA-256 hash of the certificate's public key. Set by the server, never from the request body.</summary>
     [Id(8), JsonIgnore] public string CertificateKey { get; init; } = "";
 
-    /// <summary>Tenants that the certificate serves (empty: every tenant); set by the edge.</summary>
+    /// <summary>The tenants that the certificate allows; empty for all tenants. Set by the server.</summary>
     [Id(9), JsonIgnore] public ImmutableArray<TenantId> Tenants { get; init; } = [];
 
-    /// <summary>Whether this is the engine inside the host; set by the edge.</summary>
+    /// <summary>Whether the worker is the server's in-process engine. Set by the server.</summary>
     [Id(10), JsonIgnore] public bool InProcess { get; init; }
 
     /// <summary>
-    /// The label by which a worker says how many sessions it keeps beside <see cref="MaxConcurrency"/> while they wait for a person: every release
-    /// takes labels.
+    /// The label in which a worker reports how many sessions it can hold while they wait for a person, in addition to
+    /// <see cref="MaxConcurrency"/>. A label is used because every release accepts labels.
     /// </summary>
     public const string MaxWaitingLabel = "max_waiting";
 
     /// <summary>
-    /// The label by which a worker says that it takes sessions that wait for a person up again when it is back: it may leave while it holds them.
+    /// The label with which a worker reports that it resumes sessions that are waiting for a person after it restarts. Such a worker may
+    /// shut down while it holds those sessions.
     /// </summary>
     public const string ResumesLabel = "resumes";
 
@@ -44,7 +44,7 @@ public sealed record AgentRegistration
     [JsonIgnore]
     public bool Resumes => Labels.GetValueOrDefault(ResumesLabel) == "true";
 
-    /// <summary>What <see cref="MaxWaitingLabel"/> says; none for a worker that does not say it.</summary>
+    /// <summary>The value of <see cref="MaxWaitingLabel"/>, or 0 if the worker does not set the label.</summary>
     [JsonIgnore]
     public int MaxWaiting =>
         Labels.TryGetValue(MaxWaitingLabel, out var text) && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
@@ -62,9 +62,11 @@ public sealed record AgentHeartbeat
     [Id(3)] public ImmutableArray<HeldSession> Sessions { get; init; } = [];
 }
 
-/// <summary>A session that the worker believes it holds.</summary>
-/// <param name="Waits">Its command is there and begins when one that runs has ended: the worker keeps to its
-/// <see cref="AgentRegistration.MaxConcurrency"/>.</param>
+/// <summary>A run that the worker believes is assigned to it.</summary>
+/// <param name="Waits">
+/// Whether the run's command is queued on the worker until another command finishes, because of the worker's
+/// <see cref="AgentRegistration.MaxConcurrency"/>.
+/// </param>
 [GenerateSerializer, Alias("cavra.held-session"), Immutable]
 public sealed record HeldSession(
     SessionId SessionId,
@@ -72,9 +74,10 @@ public sealed record HeldSession(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Waits = false
 );
 
-/// <summary>Answer of heartbeat; a null state means not registered.</summary>
-/// <param name="Revoked">What the worker must stop.</param>
-/// <param name="MayStart">False: the worker is heard and its lease is not renewed, because a session may be about to go on without it.</param>
+/// <summary>The response to a heartbeat. A null state means that the worker is not registered.</summary>
+/// <param name="Revoked">The assignments that the worker must stop.</param>
+/// <param name="MayStart">
+/// False if the heartbeat was received but the worker's lease was not renewed, because a run may be about to continue without the worker.
+/// </param>
 [GenerateSerializer, Alias("cavra.heartbeat-reply"), Immutable]
 public sealed record HeartbeatReply(WorkerState? State, ImmutableArray<AssignmentId> Revoked, bool MayStart = true);
-#pragma warning restore CS1591

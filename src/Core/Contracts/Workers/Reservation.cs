@@ -4,11 +4,15 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Workers;
 
-/// <summary>What a session tells its worker's grain about its assignment.</summary>
-/// <param name="IsRunning">A step runs, or its command is out.</param>
-/// <param name="AwaitsPeople">The session waits for a person: it takes no place from others, as far as the worker keeps such sessions.</param>
-/// <param name="Frames">What goes down the channel, in order.</param>
-/// <param name="HasFiles">While the session waits for a person: steps of it have run there, whose files are gone when it gives the worker up.</param>
+/// <summary>An update that a run sends to its worker's grain about its assignment.</summary>
+/// <param name="IsRunning">Whether a step is running or its command has been sent.</param>
+/// <param name="AwaitsPeople">
+/// Whether the run is waiting for a person. Such a run does not occupy a slot if the worker can hold waiting runs separately.
+/// </param>
+/// <param name="Frames">The frames to send over the worker channel, in order.</param>
+/// <param name="HasFiles">
+/// For a waiting run, whether earlier steps ran on this worker. Their files are lost if the run releases the worker.
+/// </param>
 [GenerateSerializer, Alias("cavra.assignment-update"), Immutable]
 public sealed record AssignmentUpdate(
     SessionId SessionId,
@@ -19,16 +23,18 @@ public sealed record AssignmentUpdate(
     bool HasFiles = false
 );
 
-/// <summary>A place asked for.</summary>
-/// <param name="Returns">People approved the session's next step for this worker: it may also have a place of those that are kept aside.</param>
+/// <summary>A request to reserve a slot on a worker.</summary>
+/// <param name="Returns">
+/// Whether the run's next step was approved for this worker, which also lets the run use a slot set aside for waiting runs.
+/// </param>
 [GenerateSerializer, Alias("cavra.reservation"), Immutable]
 public sealed record Reservation(SessionId Session, TenantId Tenant, AssignmentId Assignment, string DispatchKey, bool Returns = false);
 
 /// <summary>
-/// Whether the place was given; else the rule that refused (<c>full</c>, <c>draining</c>, <c>offline</c>, <c>no_channel</c>, ...).
-/// <paramref name="Reservation"/> names the place, to give it back.
+/// The result of reserving a worker slot. On failure, the rule gives the reason, such as <c>full</c>, <c>draining</c>, <c>offline</c> or
+/// <c>no_channel</c>. <paramref name="Reservation"/> identifies the slot so that it can be released.
 /// </summary>
-/// <param name="StopsBetweenHosts">The worker offers <see cref="Rollout.StopCapability"/>.</param>
+/// <param name="StopsBetweenHosts">Whether the worker has <see cref="Rollout.StopCapability"/>.</param>
 [GenerateSerializer, Alias("cavra.reserve-reply"), Immutable]
 public sealed record ReserveReply(
     bool Reserved, TransportChannel Transport, int CurrentLoad, string? Rule, long Reservation = 0, bool StopsBetweenHosts = false);

@@ -5,32 +5,31 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Workers;
 
-#pragma warning disable CS1591
-/// <summary>The states.</summary>
+/// <summary>The state of a worker.</summary>
 [GenerateSerializer, Alias("cavra.worker-state")]
 [JsonConverter(typeof(SnakeCaseEnumConverter<WorkerState>))]
 public enum WorkerState
 {
-    /// <summary>Has room, holds nothing.</summary>
+    /// <summary>The worker is available and has no runs.</summary>
     Idle,
 
-    /// <summary>Holds a session that does not run a step yet.</summary>
+    /// <summary>The worker has a run that is not executing a step yet.</summary>
     Assigned,
 
-    /// <summary>Runs a step.</summary>
+    /// <summary>The worker is running a step.</summary>
     Executing,
 
-    /// <summary>Reported a fault of its own.</summary>
+    /// <summary>The worker reported an internal fault.</summary>
     Errored,
 
-    /// <summary>Silent for too long, or unregistered.</summary>
+    /// <summary>The worker has not responded for too long, or has unregistered.</summary>
     Offline,
 
-    /// <summary>Finishes what it has, takes nothing new.</summary>
+    /// <summary>The worker finishes its current runs and accepts no new ones.</summary>
     Draining,
 }
 
-/// <summary>The worker of the API.</summary>
+/// <summary>A worker as returned by the API.</summary>
 [GenerateSerializer, Alias("cavra.worker-view"), Immutable]
 public sealed record WorkerView
 {
@@ -52,36 +51,41 @@ public sealed record WorkerView
     [Id(15)] public ImmutableSortedDictionary<string, string> Labels { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
     [Id(16)] public int? RoundTripMs { get; init; }
 
-    /// <summary>Tenants served; empty means all. Not on the wire.</summary>
+    /// <summary>The tenants that the worker serves; empty for all tenants. Not included in API responses.</summary>
     [Id(17), JsonIgnore] public ImmutableArray<TenantId> Tenants { get; init; } = [];
 
-    /// <summary>Whether this is the engine inside the host. Not on the wire.</summary>
+    /// <summary>Whether the worker is the server's in-process engine. Not included in API responses.</summary>
     [Id(18), JsonIgnore] public bool InProcess { get; init; }
 
-    /// <summary>When it last went errored or offline. Not on the wire.</summary>
+    /// <summary>When the worker last became errored or offline. Not included in API responses.</summary>
     [Id(19), JsonIgnore] public DateTimeOffset? LastBadAt { get; init; }
 
-    /// <summary>False after it left. Not on the wire.</summary>
+    /// <summary>False after the worker has unregistered. Not included in API responses.</summary>
     [Id(20), JsonIgnore] public bool Registered { get; init; } = true;
 
-    /// <summary>When the worker's grain said so, each time later: one-way messages may overtake each other. Not on the wire.</summary>
+    /// <summary>
+    /// When the worker's grain produced this snapshot. The value always increases, so receivers can discard one-way messages that arrive
+    /// out of order. Not included in API responses.
+    /// </summary>
     [Id(21), JsonIgnore] public DateTimeOffset AsOf { get; init; }
 
-    /// <summary>Of <see cref="CurrentLoad"/>, sessions that wait for a person and take no place.</summary>
+    /// <summary>The number of runs in <see cref="CurrentLoad"/> that are waiting for a person and do not occupy a slot.</summary>
     [Id(22)] public int Waiting { get; init; }
 
-    /// <summary>When its open channel answered last. Not on the wire.</summary>
+    /// <summary>When the worker last responded on its open channel. Not included in API responses.</summary>
     [Id(23), JsonIgnore] public DateTimeOffset? HeardAt { get; init; }
 
-    /// <summary>When its sessions go on without it unless it is heard before; null when it has none that rely on it. Not on the wire.</summary>
+    /// <summary>
+    /// When the worker's runs will continue without it unless it responds first; null if no run depends on it. Not included in API
+    /// responses.
+    /// </summary>
     [Id(24), JsonIgnore] public DateTimeOffset? LostAt { get; init; }
 }
 
-/// <summary>An assignment in a worker's view.</summary>
+/// <summary>A run that is assigned to a worker.</summary>
 [GenerateSerializer, Alias("cavra.worker-assignment-view"), Immutable]
 public sealed record WorkerAssignmentView(AssignmentId AssignmentId, SessionId SessionId, bool Running);
 
-/// <summary>A worker command's end.</summary>
+/// <summary>The result of a worker management command.</summary>
 [GenerateSerializer, Alias("cavra.worker-reply"), Immutable]
 public sealed record WorkerReply(WorkerView? View, Refusal? Refusal = null);
-#pragma warning restore CS1591

@@ -5,46 +5,44 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Accounts;
 
-/// <summary>What an account's fields may hold, and what an account may do.</summary>
+/// <summary>Validation and authorization rules for service accounts.</summary>
 public static class AccountRules
 {
-    /// <summary>Most tokens of an account that are in force at once: the old one and its successor.</summary>
+    /// <summary>The maximum number of active tokens per account. Two allow rotation: the old token and its replacement.</summary>
     public const int MaxLiveTokens = 2;
 
-    /// <summary>Most entries of an account's list of runbooks.</summary>
+    /// <summary>The maximum number of entries in an account's list of allowed runbooks.</summary>
     public const int MaxRunbooks = 100;
 
-    /// <summary>Most characters of such an entry: the longest id of a runbook.</summary>
+    /// <summary>The maximum length of an entry in the list of allowed runbooks. Equals the maximum length of a runbook ID.</summary>
     public const int MaxRunbook = 128;
 
-    /// <summary>Most characters of a person's or a team's name.</summary>
     public const int MaxOwner = 200;
 
-    /// <summary>Most characters of a description or a reason.</summary>
+    /// <summary>The maximum length of a description or a reason.</summary>
     public const int MaxText = 500;
 
-    /// <summary>Largest budget of starts; an account that needs more has none.</summary>
+    /// <summary>The upper limit of an account's session start budget. An account that needs more must have no budget.</summary>
     public const int MaxStarts = 10_000;
 
-    /// <summary>The longest life of a token.</summary>
     public static readonly TimeSpan LongestToken = TimeSpan.FromDays(366);
 
-    /// <summary>The life of a token when nobody says another.</summary>
     public static readonly TimeSpan DefaultToken = TimeSpan.FromDays(90);
 
-    /// <summary>The roles that an account may hold: those that decide nothing.</summary>
+    /// <summary>The roles that a service account may have. None of them can approve steps.</summary>
     public static readonly ImmutableArray<string> Roles = ["viewer", "operator"];
 
     private static readonly ImmutableArray<string> ReservedPrefixes = [ServiceAccount.SubjectPrefix, "schedule:", "hook:", "worker:"];
 
     /// <summary>
-    /// Whether a subject is one that the orchestrator gives itself: no token of an issuer may name it, and no account may belong to it.
+    /// Returns whether the subject is reserved for Cavra's internal identities. Identity provider tokens must not use such a subject, and
+    /// it cannot own an account.
     /// </summary>
     public static bool IsReserved(string subject) =>
         subject.Equals("system", StringComparison.OrdinalIgnoreCase)
         || ReservedPrefixes.Any(p => subject.StartsWith(p, StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>What is wrong with an account, by field; none when it may be stored.</summary>
+    /// <summary>Returns the account's validation errors by field, or an empty sequence if the account is valid.</summary>
     public static IEnumerable<(string Field, string Message)> Problems(ServiceAccount account, DateTimeOffset now)
     {
         if (!IsName(account.Name))
@@ -53,7 +51,7 @@ public static class AccountRules
                 "must start with a lowercase letter or digit, contain only lowercase letters, digits, '.', '_' and '-', and have "
                     + $"at most {ServiceAccount.MaxName} characters"
             );
-        // GET /api/v1/accounts/agents is another address.
+        // This name would collide with the route GET /api/v1/accounts/agents.
         else if (account.Name == "agents") yield return ("name", "must not be 'agents', which is reserved for all AI agents");
         if (IsReserved(account.Owner)) yield return ("owner", "must be a human user");
         if (account.Roles.IsEmpty) yield return ("roles", $"must include at least one of: {string.Join(", ", Roles)}");
@@ -68,7 +66,7 @@ public static class AccountRules
         if (account.ExpiresAt <= now) yield return ("expires_at", "must be in the future");
     }
 
-    /// <summary>Why nothing may be asked for by an account now; null when it may ask.</summary>
+    /// <summary>Returns a refusal if the account is disabled, expired or a stopped AI agent; otherwise null.</summary>
     public static Refusal? Standing(ServiceAccount account, AgentStop? stop, DateTimeOffset now)
     {
         if (!account.Enabled) return Refusal.Of(ApiError.AccountDisabled, $"Service account {account.Name} is disabled: {account.DisabledReason}");
@@ -77,11 +75,13 @@ public static class AccountRules
         return account.Kind == AccountKind.Agent ? Stopped(stop) : null;
     }
 
-    /// <summary>Why no AI agent of a tenant may ask now; null while they may.</summary>
+    /// <summary>Returns a refusal if the tenant's AI agents have been stopped; otherwise null.</summary>
     public static Refusal? Stopped(AgentStop? stop) =>
         stop is null ? null : Refusal.Of(ApiError.AgentsStopped, $"All AI agents were stopped by {stop.By} at {stop.At:u}: {stop.Reason}");
 
-    /// <summary>Why an account may not act on runs of a runbook in an environment; null when it may. What is not known yet is not judged.</summary>
+    /// <summary>
+    /// Returns a refusal if the runbook or environment is outside the account's scope; otherwise null. Null arguments are not checked.
+    /// </summary>
     public static Refusal? Scope(ServiceAccount account, string? runbook, TargetEnvironment? environment)
     {
         if (runbook is not null && !account.Runbooks.IsEmpty && !account.Runbooks.Any(p => Fits(p, runbook)))
@@ -98,7 +98,6 @@ public static class AccountRules
             );
     }
 
-    /// <summary>Whether a text may be a name.</summary>
     public static bool IsName(string text) =>
         text.Length is > 0 and <= ServiceAccount.MaxName && IsLetterOrDigit(text[0]) && text.All(c => IsLetterOrDigit(c) || c is '.' or '-' or '_');
 

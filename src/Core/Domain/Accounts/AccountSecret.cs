@@ -4,12 +4,12 @@ using System.Security.Cryptography;
 namespace Cavra.Actors.Domain.Accounts;
 
 /// <summary>
-/// The text of an account's token: <c>cavra_</c>, 43 characters that stand for 256 random bits, and 6 that stand for the CRC-32 of all before them.
-/// By its form a scanner of source code finds it, and a mistyped one is known without a look into the store.
+/// Creates and validates service account tokens. A token consists of <c>cavra_</c>, 43 characters that encode 256 random bits, and 6
+/// characters that encode the CRC-32 of the preceding text. The format lets secret scanners find tokens and lets the server reject typos
+/// without a database lookup.
 /// </summary>
 public static class AccountSecret
 {
-    /// <summary>What each begins with.</summary>
     public const string Prefix = "cavra_";
 
     private const string Digits = "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
@@ -17,19 +17,18 @@ public static class AccountSecret
     private const int ChecksumLength = 6;
     private const int Length = 6 + RandomLength + ChecksumLength;
 
-    /// <summary>Makes one.</summary>
     public static string Create()
     {
         var random = Prefix + Text(new BigInteger(RandomNumberGenerator.GetBytes(32), isUnsigned: true), RandomLength);
         return random + Text(Crc32(random), ChecksumLength);
     }
 
-    /// <summary>Whether a text is whole.</summary>
+    /// <summary>Returns whether the text has a token's prefix and length and a valid checksum.</summary>
     public static bool IsWhole(string text) =>
         text.Length == Length && text.StartsWith(Prefix, StringComparison.Ordinal) && text[Prefix.Length..].All(char.IsAsciiLetterOrDigit)
         && text.AsSpan(Length - ChecksumLength).SequenceEqual(Text(Crc32(text.AsSpan(0, Length - ChecksumLength)), ChecksumLength));
 
-    /// <summary>What is stored in its place: SHA-256, in lower-case hexadecimal.</summary>
+    /// <summary>Returns the lowercase hexadecimal SHA-256 hash that is stored instead of the token.</summary>
     public static string HashOf(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(text)));
 
     private static string Text(BigInteger number, int length) => string.Create(length, number, static (text, rest) =>
@@ -41,7 +40,7 @@ public static class AccountSecret
         }
     });
 
-    // The CRC of zip and PNG, which every scanner's language has.
+    // The standard CRC-32 used by zip and PNG, so secret scanners in any language can verify it.
     private static uint Crc32(ReadOnlySpan<char> ascii)
     {
         var crc = uint.MaxValue;

@@ -5,22 +5,24 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Approvals;
 
-/// <summary>What a command led to: events, nothing (a repeat), or a refusal, which may carry the expiry that time alone caused.</summary>
+/// <summary>
+/// The result of an approval command: events, no events (a duplicate command), or a refusal. A refusal can include an expiry event if the
+/// deadline has passed.
+/// </summary>
 internal readonly record struct ApprovalDecision(ImmutableArray<ApprovalEvent> Events, Refusal? Refusal = null);
 
 /// <summary>
-/// The approval task's rules. Pure; the state is the task's own view. The table of
-/// tests/Grains.Tests/Snapshots/approval-states.md is made by walking it.
+/// The pure state machine for approvals. Tests explore it to generate the table in tests/Grains.Tests/Snapshots/approval-states.md.
 /// </summary>
 internal static class ApprovalMachine
 {
-    /// <summary>Reason of a task whose SLA was breached.</summary>
+    /// <summary>The expiry reason of an approval that breached its SLA.</summary>
     public const string Sla = "sla";
 
-    /// <summary>Reason of a task that no longer decides anything.</summary>
+    /// <summary>The expiry reason of an approval that is no longer needed.</summary>
     public const string Voided = "voided";
 
-    /// <summary>The role that may stand in for a quorum under break-glass.</summary>
+    /// <summary>The role whose vote can replace a quorum during break-glass.</summary>
     private const string AdminRole = "admin";
 
     public static ApprovalDecision Decide(Approval? task, ApprovalCommand command) => (task, command) switch
@@ -61,10 +63,10 @@ internal static class ApprovalMachine
 
     public static bool IsOpen(Approval? task) => task?.State.IsOpen() == true;
 
-    /// <summary>When people are still to be reminded; null when that is over, or was never wanted.</summary>
+    /// <summary>Returns when the reminder is due, or null if it has been sent or none is configured.</summary>
     public static DateTimeOffset? RemindAt(Approval task) => task.RemindedAt is null ? task.Request.RemindAt : null;
 
-    /// <summary>The task that the session opens next, which succeeds this one when its SLA is breached.</summary>
+    /// <summary>Returns the ID of the session's next approval, which replaces this one after an SLA breach.</summary>
     public static ApprovalId? Successor(Approval task)
     {
         var text = task.Request.ApprovalId.Value;
@@ -79,7 +81,7 @@ internal static class ApprovalMachine
     {
         if (!IsOpen(task)) return new([], Ended(task));
 
-        // The clock decides, not the timer: a vote after the deadline is late even if the timer has not ticked yet (C04).
+        // Check the clock: a vote after the deadline is late even if the timer has not fired yet (C04).
         if (task.Request.ExpiresAt <= command.Now)
         {
             var breach = Breach(command.Now);
@@ -116,7 +118,7 @@ internal static class ApprovalMachine
         var ballot = command.Ballot;
         if (UnderBreakGlass(ballot))
         {
-            // One admin's word in place of the quorum; flagged in vote, events and audit.
+            // One admin's vote replaces the quorum. It is flagged as break-glass in the vote, the events and the audit log.
             var word = Cast(ballot, AdminRole, command.Now) with { BreakGlass = ballot.BreakGlass };
             return new([new ApprovalEvent.Voted(word), new ApprovalEvent.Decided(ballot.Approved, command.Now)]);
         }
@@ -139,7 +141,8 @@ internal static class ApprovalMachine
         };
 
     /// <summary>
-    /// An admin, while break-glass is in force for the ticket. An admin who is also an approver names the role that votes.
+    /// Returns whether an admin cast the ballot while break-glass is active for the ticket. An admin who is also an approver specifies
+    /// which role votes.
     /// </summary>
     private static bool UnderBreakGlass(ApprovalBallot ballot) => ballot.BreakGlass is not null && ballot.Actor.Holds(AdminRole);
 

@@ -7,10 +7,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Approvals;
 
-/// <summary>What an approval's change leaves in the audit log and in the outbox.</summary>
+/// <summary>Converts approval events to audit entries and outbox notifications.</summary>
 internal static class ApprovalProjection
 {
-    /// <summary>One audit row per event (invariant I8).</summary>
+    /// <summary>Returns one audit entry per event (invariant I8).</summary>
     public static IReadOnlyList<AuditEntry> Audit(
         Approval task,
         ImmutableArray<ApprovalEvent> events,
@@ -41,7 +41,7 @@ internal static class ApprovalProjection
         return rows;
     }
 
-    /// <summary>Notifications: ids, title and times only, never a command.</summary>
+    /// <summary>Returns the notifications for the events. They contain only IDs, the title and times, never a command.</summary>
     public static IReadOnlyList<OutboxRow> Outbox(Approval task, ImmutableArray<ApprovalEvent> events)
     {
         foreach (var e in events)

@@ -4,7 +4,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.BreakGlass;
 
-/// <summary>What may happen to a tenant's break-glasses. Time and ids come with the command.</summary>
+/// <summary>A command for a tenant's break-glass state machine. Each command carries the ID and the current time.</summary>
 internal abstract record BreakGlassCommand(string Id, DateTimeOffset Now)
 {
     public sealed record Ask(string Id, Actor Actor, string TicketId, string Reason, int Hours, DateTimeOffset Now) : BreakGlassCommand(Id, Now);
@@ -13,19 +13,19 @@ internal abstract record BreakGlassCommand(string Id, DateTimeOffset Now)
 
     public sealed record Review(string Id, Actor Actor, string Notes, DateTimeOffset Now) : BreakGlassCommand(Id, Now);
 
-    /// <summary>A person on call makes a change alone.</summary>
+    /// <summary>Declares an emergency change that the on-call engineer makes without approval.</summary>
     public sealed record Declare(
         string Id, Actor Actor, SessionId Session, string TicketId, string Reason, ImmutableArray<string> NotAsked, DateTimeOffset Now)
         : BreakGlassCommand(Id, Now);
 
-    /// <summary>The run of that change did not start.</summary>
+    /// <summary>Withdraws an emergency change whose session did not start.</summary>
     public sealed record Withdraw(string Id, DateTimeOffset Now) : BreakGlassCommand(Id, Now);
 
-    /// <summary>Time has passed.</summary>
+    /// <summary>Advances time, which can expire a request or make its review overdue.</summary>
     public sealed record Tick(string Id, DateTimeOffset Now) : BreakGlassCommand(Id, Now);
 }
 
-/// <summary>What happened.</summary>
+/// <summary>The kind of state change that a break-glass command caused.</summary>
 internal enum BreakGlassChange
 {
     Requested,
@@ -37,19 +37,19 @@ internal enum BreakGlassChange
     Withdrawn,
 }
 
-/// <summary>What a command led to: a change with the item after it, nothing, or a refusal.</summary>
+/// <summary>The result of a break-glass command: the updated item and the kind of change, no change, or a refusal.</summary>
 internal readonly record struct BreakGlassDecision(BreakGlassItem? After, BreakGlassChange? Change, Refusal? Refusal = null);
 
 /// <summary>
-/// The rules of break-glass. Pure; the state is the tenant's open items by id. The table of tests/Grains.Tests/Snapshots/break-glass-states.md is
-/// made by walking it.
+/// The pure state machine for break-glass. Its state is the tenant's open items by ID. Tests explore it to generate the table in
+/// tests/Grains.Tests/Snapshots/break-glass-states.md.
 /// </summary>
 internal static class BreakGlassMachine
 {
-    /// <summary>Longest time in force.</summary>
+    /// <summary>The maximum number of hours that break-glass can stay active.</summary>
     public const int MostHours = 4;
 
-    /// <summary>From coming into force until the review.</summary>
+    /// <summary>The time from activation until the review is due.</summary>
     public static readonly TimeSpan ReviewWithin = TimeSpan.FromHours(24);
 
     public static BreakGlassDecision Decide(ImmutableDictionary<string, BreakGlassItem> items, BreakGlassCommand command)
@@ -71,10 +71,10 @@ internal static class BreakGlassMachine
         };
     }
 
-    /// <summary>The id of what is noted of a run that one person started alone.</summary>
+    /// <summary>Returns the ID of the break-glass item that records the session's emergency change.</summary>
     public static string IdOf(SessionId session) => $"em-{session}";
 
-    /// <summary>When time may next change something; null for never.</summary>
+    /// <summary>Returns the time of the item's next automatic state change, or null if there is none.</summary>
     public static DateTimeOffset? NextDeadline(BreakGlassItem item) => item.State switch
     {
         BreakGlassState.Requested or BreakGlassState.Active => item.ExpiresAt,
@@ -101,7 +101,9 @@ internal static class BreakGlassMachine
         return new(item, BreakGlassChange.Requested);
     }
 
-    /// <summary>Nothing is in force after it: the run has its own plan. Only the review is left.</summary>
+    /// <summary>
+    /// Creates an item that is already expired and only awaits review. It grants no access, because the emergency session has its own plan.
+    /// </summary>
     private static BreakGlassItem Declare(BreakGlassCommand.Declare declare) => new()
     {
         BreakGlassId = declare.Id,
@@ -127,7 +129,7 @@ internal static class BreakGlassMachine
     {
         switch (item.State)
         {
-            // A repeat whose first answer was lost.
+            // The same admin is retrying after a lost response.
             case BreakGlassState.Active when confirm.Actor.Subject == item.ConfirmedBy:
                 return new(item, null);
             case BreakGlassState.Active:
@@ -163,7 +165,7 @@ internal static class BreakGlassMachine
         var reviewed = item with
         {
             State = BreakGlassState.Reviewed,
-            // A review while it is in force ends it.
+            // Reviewing an active break-glass request ends it early.
             ExpiresAt = item.ExpiresAt < review.Now ? item.ExpiresAt : review.Now,
             ReviewedBy = review.Actor.Subject,
             ReviewedAt = review.Now,

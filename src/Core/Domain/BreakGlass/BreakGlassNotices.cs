@@ -5,7 +5,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.BreakGlass;
 
-/// <summary>What a change leaves in the audit log and in the outbox.</summary>
+/// <summary>Builds audit log text and outbox notifications for break-glass changes.</summary>
 internal static class BreakGlassNotices
 {
     public static string Action(BreakGlassChange change) => change switch

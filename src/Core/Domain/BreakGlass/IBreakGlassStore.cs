@@ -6,22 +6,25 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Domain.BreakGlass;
 
-/// <summary>Break-glasses as rows with a version; the version is the fence.</summary>
+/// <summary>Stores break-glass items. A row version fences out stale writers.</summary>
 public interface IBreakGlassStore
 {
-    /// <summary>A tenant's, those that are closed left out.</summary>
+    /// <summary>Returns the tenant's items that are not closed.</summary>
     Task<IReadOnlyList<StoredBreakGlass>> Open(TenantId tenant);
 
-    /// <summary>One of any state; null when the tenant has none of this id.</summary>
+    /// <summary>Returns the item in any state, or null if the tenant has no item with this ID.</summary>
     Task<StoredBreakGlass?> Load(TenantId tenant, string id);
 
-    /// <summary>Writes it if the stored version is one less (0: none). Audit and outbox rows go in the same transaction.</summary>
+    /// <summary>
+    /// Saves the row if the stored version is one less than the row's version (0 means no stored row). Writes the audit and outbox rows in
+    /// the same transaction.
+    /// </summary>
     ValueTask<AppendOutcome> Save(StoredBreakGlass row, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox);
 }
 
-/// <summary>A row.</summary>
+/// <summary>A break-glass item with its row version.</summary>
 public sealed record StoredBreakGlass(BreakGlassItem Item, long Version)
 {
-    /// <summary>Whether anything can still happen to it: closed rows are left out of <see cref="IBreakGlassStore.Open"/>.</summary>
+    /// <summary>Whether the item can still change. <see cref="IBreakGlassStore.Open"/> omits closed items.</summary>
     public bool IsOpen => Item.State is BreakGlassState.Requested or BreakGlassState.Active || Item.ReviewOpen;
 }

@@ -5,19 +5,19 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Domain.Dispatch;
 
-/// <summary>A place that was reserved for a session.</summary>
+/// <summary>A worker slot that has been reserved for a session.</summary>
 internal sealed record Offer(SessionNeeds Needs, WorkerId Worker, TransportChannel Transport, long Reservation, DateTimeOffset Until)
 {
-    /// <summary>The session has been answered with it.</summary>
+    /// <summary>Whether the offer has been returned to the session.</summary>
     public bool Fetched { get; set; }
 
-    /// <summary>What the worker's reply says of pauses.</summary>
+    /// <summary>Whether the worker can pause a rollout between hosts.</summary>
     public bool StopsBetweenHosts { get; init; }
 }
 
 /// <summary>
-/// Offers of the last seconds, so that a session that asks again gets the same one. Shorter than the worker keeps an unused place; at most 10,000,
-/// the oldest go first (the worker then takes the place back by itself).
+/// Caches recent offers so that a session that retries gets the same one. Offers expire before the worker's reservation timeout. Above
+/// 10,000 entries the oldest is evicted, and the worker reclaims its slot.
 /// </summary>
 internal sealed class PendingOffers(WorkerTiming timing)
 {
@@ -40,7 +40,7 @@ internal sealed class PendingOffers(WorkerTiming timing)
 
     public Offer? Take(SessionId session) => _offers.Remove(session, out var offer) ? offer : null;
 
-    /// <summary>Removes what is over; answers the offers that were never fetched.</summary>
+    /// <summary>Removes expired offers and returns those that were never fetched.</summary>
     public List<Offer> Expire(DateTimeOffset now)
     {
         List<Offer> unfetched = [];

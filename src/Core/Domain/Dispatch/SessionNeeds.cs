@@ -3,7 +3,7 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Domain.Dispatch;
 
-/// <summary>A session that wants a worker, with the name of its kind: sessions of one kind fit the same workers.</summary>
+/// <summary>A session that is waiting for a worker. Sessions with the same <see cref="Kind"/> match the same workers.</summary>
 internal sealed class SessionNeeds(DispatchRequest request)
 {
     public DispatchRequest Request { get; } = request;
@@ -12,16 +12,16 @@ internal sealed class SessionNeeds(DispatchRequest request)
 
     public string Kind { get; } = KindOf(request);
 
-    /// <summary>The session does not want it any more; what is reserved meanwhile is given back.</summary>
+    /// <summary>Whether the session has withdrawn its request. A slot that is reserved in the meantime is released.</summary>
     public bool Withdrawn { get; set; }
 
-    /// <summary>A place is being reserved.</summary>
+    /// <summary>Whether a slot reservation is in progress.</summary>
     public bool Placing { get; set; }
 
-    /// <summary>Offers that the session did not fetch.</summary>
+    /// <summary>The number of offers that the session did not fetch.</summary>
     public int Unfetched { get; set; }
 
-    /// <summary>Older first; the session's number among equals.</summary>
+    /// <summary>Orders by queue time, oldest first, then by session ID.</summary>
     public static Comparer<SessionNeeds> Order { get; } = Comparer<SessionNeeds>.Create(static (a, b) =>
     {
         var byTime = a.Request.QueuedAt.CompareTo(b.Request.QueuedAt);

@@ -3,13 +3,16 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Domain.Dispatch;
 
-/// <summary>Waiting sessions in order of age, and within that by kind, so that a kind which nobody fits is skipped as a whole.</summary>
+/// <summary>
+/// Sessions waiting for a worker, oldest first. They are also grouped by requirements, so that a whole group can be skipped when no worker
+/// matches it.
+/// </summary>
 internal sealed class SessionQueue
 {
-    /// <summary>Most sessions that wait in one dispatcher.</summary>
+    /// <summary>The maximum number of waiting sessions per dispatcher.</summary>
     public const int Limit = 100_000;
 
-    /// <summary>Positions are counted exactly up to here; beyond it the queue's length is answered.</summary>
+    /// <summary>Queue positions are exact up to this value. Beyond it, the queue length is reported instead.</summary>
     private const int CountedPositions = 1_000;
 
     private readonly Dictionary<SessionId, SessionNeeds> _bySession = [];
@@ -18,10 +21,9 @@ internal sealed class SessionQueue
 
     public int Count => _all.Count;
 
-    /// <summary>Since when the oldest waits.</summary>
     public DateTimeOffset? Since => _all.Min?.Request.QueuedAt;
 
-    /// <summary>The oldest session of each kind, with how many there are.</summary>
+    /// <summary>The oldest session and the size of each group of sessions with the same requirements.</summary>
     public IEnumerable<(SessionNeeds Head, int Count)> Kinds => _byKind.Values.Select(k => (k.Min!, k.Count));
 
     public bool IsFull => _all.Count >= Limit;
@@ -47,7 +49,7 @@ internal sealed class SessionQueue
         return needs;
     }
 
-    /// <summary>The oldest session whose kind is not among <paramref name="skipped"/> and for which no place is being reserved.</summary>
+    /// <summary>Returns the oldest session that has no reservation in progress and whose key is not in <paramref name="skipped"/>.</summary>
     public SessionNeeds? Oldest(HashSet<string> skipped)
     {
         SessionNeeds? oldest = null;
@@ -61,7 +63,7 @@ internal sealed class SessionQueue
         return oldest;
     }
 
-    /// <summary>1 for the next one; null when it does not wait.</summary>
+    /// <summary>Returns the session's 1-based queue position, or null if it is not queued.</summary>
     public int? Position(SessionId session)
     {
         if (!_bySession.TryGetValue(session, out var needs)) return null;

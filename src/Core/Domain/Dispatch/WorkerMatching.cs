@@ -4,23 +4,23 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Domain.Dispatch;
 
-/// <summary>A rule that a worker does not meet, in plain words.</summary>
+/// <summary>A matching rule that a worker fails, with a human-readable explanation.</summary>
 internal readonly record struct UnmetRule(string Rule, string Detail);
 
 /// <summary>
-/// Whether a worker may hold a session: a pure function of both and the time. The first rule that fails is
-/// the answer of <c>why</c>; room and load come after all of them.
+/// Determines whether a worker is eligible for a session, as a pure function of the worker, the request and the time. The <c>why</c>
+/// diagnostic reports the first failing rule. Capacity and load are considered last.
 /// </summary>
 internal static class WorkerMatching
 {
-    /// <summary>A worker found errored or offline is not chosen for this long.</summary>
+    /// <summary>How long a worker stays ineligible after it was errored or offline.</summary>
     public static readonly TimeSpan BadFor = TimeSpan.FromSeconds(60);
 
-    /// <summary>The first rule that fails; null when the worker fits. Load is not looked at.</summary>
+    /// <summary>Returns the first rule that the worker fails, or null if it is eligible. Ignores load.</summary>
     public static UnmetRule? FirstUnmet(WorkerView worker, DispatchRequest request, DateTimeOffset now) =>
         Belonging(worker, request) ?? Offering(worker, request) ?? Health(worker, now) ?? Reach(worker, request);
 
-    /// <summary>The same with room as the last rule, for people.</summary>
+    /// <summary>Like <see cref="FirstUnmet"/>, but also checks capacity last. Used for explanations shown to users.</summary>
     public static UnmetRule? FirstUnmetOrFull(WorkerView worker, DispatchRequest request, DateTimeOffset now) =>
         FirstUnmet(worker, request, now)
         ?? (
@@ -29,7 +29,7 @@ internal static class WorkerMatching
                 : new("full", Text($"is at capacity ({worker.CurrentLoad - worker.Waiting} of {worker.MaxConcurrency} runs)"))
         );
 
-    /// <summary>When a worker that only its recent past excludes may be chosen again; null when that is not so.</summary>
+    /// <summary>Returns when a recently unhealthy worker becomes eligible again, or null if it is not in its cooldown.</summary>
     public static DateTimeOffset? HealthyFrom(WorkerView worker, DateTimeOffset now) =>
         worker.LastBadAt + BadFor is { } from && from > now ? from : null;
 
@@ -57,8 +57,8 @@ internal static class WorkerMatching
         if (!worker.Environments.Contains(request.Environment))
             return new("environment", $"does not serve {request.Environment.WireName()}");
 
-        // A worker that declares no profile at all leaves it to its pre-flight check. Credential scope needs no rule of its own: the plan compiler
-        // made it part of environment and capabilities.
+        // A worker that declares no sandbox profiles validates the profile in its pre-flight check. Credential scope needs no rule here:
+        // the plan compiler encodes it in the environment and capabilities.
         return worker.Sandbox.IsEmpty || worker.Sandbox.Contains(request.SandboxProfile, StringComparer.Ordinal)
             ? null
             : new("sandbox_profile", $"does not support the sandbox profile {request.SandboxProfile}");

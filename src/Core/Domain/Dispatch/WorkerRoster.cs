@@ -5,12 +5,12 @@ using Cavra.Actors.Workers;
 namespace Cavra.Actors.Domain.Dispatch;
 
 /// <summary>
-/// The workers that a dispatcher knows, and which of them fit which kind of session. Sessions that need the same share one answer until a worker
-/// changes or one that was unhealthy counts as healthy again.
+/// Tracks the workers known to a dispatcher and caches which of them match each set of session requirements. A cache entry is valid until a
+/// worker changes or an unhealthy worker's cooldown ends.
 /// </summary>
 internal sealed class WorkerRoster
 {
-    /// <summary>Kinds of sessions kept; beyond it they are worked out anew.</summary>
+    /// <summary>The match cache is cleared when it reaches this size.</summary>
     private const int KindLimit = 1_000;
 
     private readonly Dictionary<WorkerId, WorkerSlot> _slots = [];
@@ -51,28 +51,29 @@ internal sealed class WorkerRoster
         foreach (var view in views) Update(view);
     }
 
-    /// <summary>Every worker may be asked again: what would have told otherwise may have been lost.</summary>
+    /// <summary>Makes workers that refused a reservation selectable again, in case their capacity notification was lost.</summary>
     public void ForgetRefusals()
     {
         foreach (var slot in _slots.Values) slot.Refusing = false;
     }
 
     /// <summary>
-    /// The worker to ask for a place: the least loaded that fits and is believed to have room, else one that fits and has not said that it has none;
-    /// null when nobody fits or all said so.
+    /// Returns the least loaded matching worker that has not refused a reservation, even if it appears to be full. Returns null if no
+    /// worker matches or all have refused.
     /// </summary>
     public WorkerSlot? Choose(SessionNeeds needs, DateTimeOffset now)
     {
         var fits = FitsOf(needs, now);
 
-        // One that failed this session before is better than none: the others may be full for long.
+        // Fall back to a worker that has already failed this session, because the others may stay full for a long time.
         var best = Best(fits.Preferred) ?? Best(fits.Avoided);
         if (best is not null) best.ChosenAt = ++_choices;
         return best;
     }
 
     /// <summary>
-    /// The worker that people approved the session's next step for, if it fits. Also one that refused others: it has places for those that return.
+    /// Returns the worker for which the session's next step was approved, if it matches. The worker is returned even if it has refused
+    /// other sessions, because it holds slots for returning sessions.
     /// </summary>
     public WorkerSlot? Approved(SessionNeeds needs, DateTimeOffset now)
     {
@@ -94,7 +95,7 @@ internal sealed class WorkerRoster
 
     private static bool IsBetter(WorkerSlot a, WorkerSlot b)
     {
-        // Load relative to size, without dividing.
+        // Cross-multiply to compare load relative to capacity without dividing.
         var left = (long)a.Load * b.View.MaxConcurrency;
         var right = (long)b.Load * a.View.MaxConcurrency;
         return left != right ? left < right : a.ChosenAt < b.ChosenAt;

@@ -3,7 +3,7 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Domain.Dispatch;
 
-/// <summary>A worker as one dispatcher sees it. The load is the last that was heard plus what is being reserved.</summary>
+/// <summary>A dispatcher's view of a worker. The load is the last reported value plus reservations in progress.</summary>
 internal sealed class WorkerSlot(WorkerView view)
 {
     public WorkerView View { get; private set; } = view;
@@ -14,13 +14,13 @@ internal sealed class WorkerSlot(WorkerView view)
 
     public bool HasRoom => Load < View.MaxConcurrency;
 
-    /// <summary>It refused a place and tells when one may be had; until then it is not asked.</summary>
+    /// <summary>Whether the worker refused a reservation. The dispatcher skips the worker until it reports free capacity.</summary>
     public bool Refusing { get; set; }
 
-    /// <summary>Rises with everything heard of the worker: an answer to an older question does not make it <see cref="Refusing"/>.</summary>
+    /// <summary>Incremented on every update from the worker, so that a stale reply cannot set <see cref="Refusing"/>.</summary>
     public int Epoch { get; private set; }
 
-    /// <summary>When it was chosen last, in choices: among equals the one that waited longest.</summary>
+    /// <summary>The sequence number of the worker's last selection. Ties in load go to the least recently selected worker.</summary>
     public long ChosenAt { get; set; }
 
     public void Heard(int load)
@@ -30,7 +30,7 @@ internal sealed class WorkerSlot(WorkerView view)
         Epoch++;
     }
 
-    /// <summary>Takes the newer view; true when matching may judge it differently.</summary>
+    /// <summary>Applies a newer view. Returns true if the change can affect matching.</summary>
     public bool Heard(WorkerView view)
     {
         var changed = !SameForMatching(View, view);

@@ -2,7 +2,7 @@ using Cavra.Actors.Hooks;
 
 namespace Cavra.Actors.Domain.Hooks;
 
-/// <summary>The runs of a delivery's alerts, and how many more may start.</summary>
+/// <summary>Tracks the sessions started for a delivery's alerts and enforces the hook's start limits.</summary>
 internal sealed class AlertRuns
 {
     private readonly List<HookRun> _runs;
@@ -16,15 +16,15 @@ internal sealed class AlertRuns
         (_started, _live, _startsPerMinute, _liveRuns) = (history.Started, history.Live, startsPerMinute, liveRuns);
     }
 
-    /// <summary>What is to be stored.</summary>
+    /// <summary>The changed records that must be saved.</summary>
     internal IReadOnlyCollection<HookRun> Changed => _changed.Values;
 
-    /// <summary>Why nothing more may be started now; null when something may.</summary>
+    /// <summary>The limit that prevents another session from starting, as a message, or null if a session can start.</summary>
     internal string? Limit => _started >= _startsPerMinute ? $"the webhook has started {_started} runs in the last minute (limit: {_startsPerMinute})"
         : _live >= _liveRuns ? $"the webhook has {_live} active runs (limit: {_liveRuns})"
         : null;
 
-    /// <summary>The live run of an alert, whenever it began; else the one that this firing of it has had.</summary>
+    /// <summary>Returns the alert's active session, whichever firing started it, or else the session of this firing.</summary>
     internal HookRun? Of(RoutedAlert alert) =>
         _runs.Find(r => r.IsLive && r.Fingerprint == alert.Fingerprint)
         ?? _runs.Find(r => r.Fingerprint == alert.Fingerprint && r.StartsAt == alert.StartsAt);
@@ -38,7 +38,7 @@ internal sealed class AlertRuns
 
     internal void Resolve(HookRun run, DateTimeOffset now) => Change(run with { ResolvedAt = run.ResolvedAt ?? now });
 
-    /// <summary>Notes that a delivery named the alert of a run, if its silence would mean something.</summary>
+    /// <summary>Updates the time at which the session's alert was last received, if the session tracks that time.</summary>
     internal void Hear(HookRun run, DateTimeOffset now)
     {
         if (run.HeardAt is not null) Change(run with { HeardAt = now });
@@ -47,14 +47,17 @@ internal sealed class AlertRuns
     private void Change(HookRun run) => _changed[(run.Fingerprint, run.StartsAt)] = run;
 }
 
-/// <summary>Bounds starts that are refused, too: each costs a plan. Counted in memory, for the load that it holds off is this process's.</summary>
+/// <summary>
+/// Rate-limits start attempts, including refused ones, because each attempt compiles a plan. The count is in memory because it protects
+/// only this process.
+/// </summary>
 internal sealed class StartAttempts
 {
     private const int PerStart = 10;
     private long _minute;
     private int _count;
 
-    /// <summary>Counts one more; why there may be none now, or null.</summary>
+    /// <summary>Counts an attempt. Returns an error message if the limit is exceeded; otherwise null.</summary>
     internal string? Limit(int startsPerMinute, DateTimeOffset now)
     {
         var minute = now.UtcTicks / TimeSpan.TicksPerMinute;

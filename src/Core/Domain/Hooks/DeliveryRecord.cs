@@ -3,7 +3,7 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Domain.Hooks;
 
-/// <summary>Gathers what the alerts of a delivery led to. Its size is bounded, however many alerts there are.</summary>
+/// <summary>Collects the outcomes of a delivery's alerts. The result has a bounded size regardless of the number of alerts.</summary>
 internal sealed class DeliveryRecord
 {
     private readonly Dictionary<AlertOutcome, int> _counts = [];
@@ -25,7 +25,7 @@ internal sealed class DeliveryRecord
     {
         var count = _counts.GetValueOrDefault(alert.Outcome);
         _counts[alert.Outcome] = count + 1;
-        // More of one outcome than are listed would be left out anyway.
+        // The final list is capped at this size, so there is no need to keep more alerts per outcome.
         if (count < HookDelivery.MaxListed) _alerts.Add(alert);
     }
 

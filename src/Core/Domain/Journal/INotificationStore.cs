@@ -2,31 +2,32 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Domain.Journal;
 
-/// <summary>The outbox, for its sender; unscoped by tenant.</summary>
+/// <summary>Gives the notification sender access to the outbox of all tenants.</summary>
 public interface INotificationStore
 {
     /// <summary>
-    /// Takes up to <paramref name="limit"/> of a connector's due notifications; nobody else gets them before <paramref name="until"/>. A crash
-    /// of the sender leaves it due again then.
+    /// Claims up to <paramref name="limit"/> due notifications of a provider, exclusively until <paramref name="until"/>. If the sender
+    /// crashes, they become due again at that time.
     /// </summary>
     Task<IReadOnlyList<DueNotification>> Claim(string connector, int limit, DateTimeOffset now, DateTimeOffset until);
 
-    /// <summary>It arrived.</summary>
-    /// <param name="remark">What was wrong although it arrived; null for nothing.</param>
+    /// <summary>Records a successful delivery.</summary>
+    /// <param name="remark">A warning about the delivery, or null.</param>
     Task Delivered(DueNotification notification, int? status, DateTimeOffset at, string? remark = null);
 
-    /// <summary>It did not. Null for the next attempt: it is dead, until someone sends it again.</summary>
-    /// <param name="progress">What the next attempt has to know; null for what this one knew.</param>
+    /// <summary>Records a failed delivery attempt.</summary>
+    /// <param name="nextAttempt">When to retry, or null to dead-letter the notification until a user resends it.</param>
+    /// <param name="progress">State to pass to the next attempt, or null to keep the current state.</param>
     Task Failed(DueNotification notification, int? status, string error, DateTimeOffset? nextAttempt, DateTimeOffset at, string? progress = null);
 
-    /// <summary>The installation's id: the same for all its hosts, and no other installation's.</summary>
+    /// <summary>Returns the unique ID that all servers of this installation share.</summary>
     Task<string> InstallationId();
 
-    /// <summary>Gives up what waits for connectors that are not configured any more; answers how many.</summary>
+    /// <summary>Dead-letters the pending notifications of providers that are no longer configured, and returns their count.</summary>
     Task<int> DeadLetterOrphans(IReadOnlyCollection<string> connectors, DateTimeOffset at);
 }
 
-/// <summary>A notification in a sender's hands. Its id stays the same over attempts and restarts.</summary>
+/// <summary>A notification claimed by a sender. Its ID is stable across retries and restarts.</summary>
 public sealed record DueNotification(
     long Id,
     TenantId Tenant,
@@ -37,6 +38,6 @@ public sealed record DueNotification(
     DateTimeOffset CreatedAt
 )
 {
-    /// <summary>What the attempt before left to know; null for the first one.</summary>
+    /// <summary>State saved by the previous attempt, or null on the first attempt.</summary>
     public string? Progress { get; init; }
 }

@@ -7,125 +7,125 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Domain.Journal;
 
-/// <summary>What must be woken after a start; unscoped by tenant, for grains only.</summary>
+/// <summary>
+/// Finds the sessions and approvals to reactivate after startup. Queries span all tenants, so only grains may use this interface.
+/// </summary>
 public interface IRecoveryReader
 {
-    /// <summary>
-    /// Live sessions above <paramref name="after"/>, in order of id; with <paramref name="dueBefore"/> only those whose deadline lies before it.
-    /// </summary>
+    /// <summary>Returns active sessions with IDs greater than <paramref name="after"/>, ordered by ID.</summary>
+    /// <param name="dueBefore">If set, returns only sessions with a deadline before this time.</param>
     Task<IReadOnlyList<SessionId>> LiveSessions(SessionId after, int limit, DateTimeOffset? dueBefore);
 
-    /// <summary>Open approval tasks above <paramref name="after"/>, in order of id.</summary>
+    /// <summary>Returns open approvals with IDs greater than <paramref name="after"/>, ordered by ID.</summary>
     Task<IReadOnlyList<ApprovalId>> OpenApprovals(ApprovalId? after, int limit);
 }
 
-/// <summary>Approval tasks as rows with a version; the version is the fence.</summary>
+/// <summary>Stores approvals. A row version fences out stale writers.</summary>
 public interface IApprovalStore
 {
-    /// <summary>The task; null when there is none.</summary>
+    /// <summary>Returns the approval, or null if it does not exist.</summary>
     Task<Approval?> Load(ApprovalId id);
 
     /// <summary>
-    /// Writes the task if the stored version is <c>task.Version - 1</c> (0: none). Audit and outbox rows go in the same transaction.
+    /// Saves the approval if the stored version is one less than its version (0 means no stored row). Writes the audit and outbox rows in
+    /// the same transaction.
     /// </summary>
     ValueTask<AppendOutcome> Save(Approval task, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox);
 }
 
-/// <summary>Registered workers as rows with a version.</summary>
+/// <summary>Stores registered workers as versioned rows.</summary>
 public interface IWorkerStore
 {
-    /// <summary>The worker; null when it never registered.</summary>
+    /// <summary>Returns the worker, or null if it never registered.</summary>
     Task<WorkerRecord?> Load(WorkerId id);
 
-    /// <summary>All of them.</summary>
     Task<IReadOnlyList<WorkerRecord>> All();
 
-    /// <summary>Assignments that are not released or failed, from <c>agent_worker_assignments</c>.</summary>
+    /// <summary>Returns the worker's rows in <c>agent_worker_assignments</c> that are neither released nor failed.</summary>
     Task<IReadOnlyList<OpenAssignment>> OpenAssignments(WorkerId id);
 
-    /// <summary>Writes the worker if the stored version is <c>record.Version - 1</c> (0: none), with audit rows.</summary>
+    /// <summary>
+    /// Saves the worker and the audit rows if the stored version is one less than the record's version (0 means no stored row).
+    /// </summary>
     ValueTask<AppendOutcome> Save(WorkerRecord record, IReadOnlyList<AuditEntry> audit);
 }
 
-/// <summary>What is durable of a worker: registration and administrative state; heartbeats are not.</summary>
+/// <summary>The persistent part of a worker: its registration and administrative state. Heartbeats are not stored.</summary>
 public sealed record WorkerRecord
 {
-    /// <summary>The worker.</summary>
     public required WorkerId WorkerId { get; init; }
 
-    /// <summary>The row's version; every change is one more.</summary>
+    /// <summary>The row version, incremented on every change.</summary>
     public required long Version { get; init; }
 
-    /// <summary>What it registered with.</summary>
     public required AgentRegistration Registration { get; init; }
 
-    /// <summary>idle, errored, offline or draining; assigned and executing are derived.</summary>
+    /// <summary>Idle, errored, offline or draining. The assigned and executing states are derived and not stored.</summary>
     public required WorkerState State { get; init; }
 
-    /// <summary>Why, e.g. the drain's reason.</summary>
+    /// <summary>The reason for the state, such as the reason given for a drain.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>When it first registered.</summary>
     public required DateTimeOffset RegisteredAt { get; init; }
 
-    /// <summary>When the row was written.</summary>
     public required DateTimeOffset UpdatedAt { get; init; }
 
-    /// <summary>When it last went errored or offline.</summary>
+    /// <summary>When the worker last became errored or offline.</summary>
     public DateTimeOffset? LastBadAt { get; init; }
 
-    /// <summary>False after it left.</summary>
+    /// <summary>False after the worker has unregistered.</summary>
     public bool Registered { get; init; } = true;
 }
 
-/// <summary>An assignment that still holds a place.</summary>
+/// <summary>An assignment that still occupies a worker slot.</summary>
 public sealed record OpenAssignment(AssignmentId AssignmentId, SessionId SessionId, TenantId Tenant);
 
-/// <summary>Runbook versions.</summary>
 public interface IRunbookStore
 {
-    /// <summary>Newest version of each of a tenant's runbooks.</summary>
+    /// <summary>Returns the latest version of each of the tenant's runbooks.</summary>
     Task<IReadOnlyList<RunbookDocument>> Newest(TenantId tenant);
 
-    /// <summary>One version; the newest when null.</summary>
+    /// <summary>Returns the given version of a runbook, or the latest if <paramref name="version"/> is null.</summary>
     Task<RunbookDocument?> Load(TenantId tenant, string runbookId, int? version);
 
     /// <summary>
-    /// Adds a version, with its audit row; <see cref="AppendOutcome.Conflict"/> when it exists, or when the proposal that it accepts is no longer
-    /// open.
+    /// Adds a runbook version and its audit row. Returns <see cref="AppendOutcome.Conflict"/> if the version exists or the accepted
+    /// proposal is no longer open.
     /// </summary>
     ValueTask<AppendOutcome> Add(
         TenantId tenant, RunbookDocument document, AuditEntry audit, ProposalAcceptance? accepts = null);
 
     /// <summary>
-    /// Adds versions, retires and restores runbooks, with their audit rows: all of it, or nothing. Conflict when another version of one was added.
+    /// Adds versions, retires and restores runbooks, and writes the audit rows in one transaction. Returns a conflict if another version of
+    /// one of the runbooks was added concurrently.
     /// </summary>
     ValueTask<AppendOutcome> Take(
         TenantId tenant, IReadOnlyList<RunbookDocument> added, ImmutableArray<string> gone, RunbookRetirement retirement,
         ImmutableArray<string> back, IReadOnlyList<AuditEntry> audit);
 
-    /// <summary>Those that were retired, by id.</summary>
+    /// <summary>Returns the retired runbooks by ID.</summary>
     Task<IReadOnlyDictionary<string, RunbookRetirement>> Retired(TenantId tenant);
 
-    /// <summary>Retires a runbook, or restores it when <paramref name="retirement"/> is null. Conflict when there is none.</summary>
+    /// <summary>
+    /// Retires a runbook, or restores it if <paramref name="retirement"/> is null. Returns a conflict if the runbook does not exist.
+    /// </summary>
     ValueTask<AppendOutcome> Retire(TenantId tenant, string runbookId, RunbookRetirement? retirement, AuditEntry audit);
 
-    /// <summary>Removes a runbook with all its versions. Conflict when it ever ran.</summary>
+    /// <summary>Deletes a runbook and all of its versions. Returns a conflict if the runbook has ever run.</summary>
     ValueTask<AppendOutcome> Remove(TenantId tenant, string runbookId, AuditEntry audit);
 
-    /// <summary>Schedules and hooks that name a runbook.</summary>
+    /// <summary>Returns the schedules and hooks that reference the runbook.</summary>
     Task<IReadOnlyList<string>> UsedBy(TenantId tenant, string runbookId);
 }
 
-/// <summary>Feature flags as rows.</summary>
 public interface IFeatureFlagStore
 {
-    /// <summary>Every setting; a null tenant is the global one.</summary>
+    /// <summary>Returns all flag settings. A row with a null tenant is the global setting.</summary>
     Task<IReadOnlyList<FeatureFlagRow>> All();
 
-    /// <summary>Writes one setting with its audit row.</summary>
+    /// <summary>Saves a flag setting and its audit row.</summary>
     ValueTask<AppendOutcome> Save(FeatureFlagRow row, AuditEntry audit);
 }
 
-/// <summary>One setting of a flag.</summary>
+/// <summary>The value of a feature flag for one tenant, or the global value if the tenant is null.</summary>
 public sealed record FeatureFlagRow(string Name, TenantId? Tenant, bool Enabled, string UpdatedBy, DateTimeOffset UpdatedAt);

@@ -6,77 +6,77 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Domain.Journal;
 
 /// <summary>
-/// Where sessions' events go. An append is the commit point: events, read rows, audit and outbox in one transaction, shared with whatever other
-/// appends are ready (group commit). The database is the fence: of two activations of one session, one loses.
+/// The event log of sessions. An append is the commit point: it writes events, read-model rows, audit and outbox rows in one transaction,
+/// batched with other pending appends (group commit). The database acts as a fence: if a session has two activations, only one can append.
 /// </summary>
 public interface ISessionJournal
 {
     /// <summary>
-    /// Appends if the session's last sequence is still <see cref="SessionCommit.ExpectedSeq"/>. Completes when the commit is durable or known to have
-    /// failed; never throws for the outcomes of <see cref="AppendOutcome"/>.
+    /// Appends the commit if the session's last sequence number is still <see cref="SessionCommit.ExpectedSeq"/>. Completes when the commit
+    /// is durable or has definitely failed. Outcomes listed in <see cref="AppendOutcome"/> are returned, never thrown.
     /// </summary>
     ValueTask<AppendResult> Append(SessionCommit commit);
 
     /// <summary>
-    /// What is needed to rebuild a session: its plan, and its events in order with, of output events, only the last of each (step, attempt, rollback)
-    /// run. Null when there is no such session.
+    /// Returns the plan and ordered events needed to rebuild a session, or null if it does not exist. Only the last output event of each
+    /// (step, attempt, rollback) execution is included.
     /// </summary>
     Task<SessionHistory?> Load(SessionId session);
 
-    /// <summary>The number of the session's last event; 0 when there is no such session. One row: far cheaper than <see cref="Load"/>.</summary>
+    /// <summary>
+    /// Returns the sequence number of the session's last event, or 0 if the session does not exist. Reads one row, so it is much cheaper
+    /// than <see cref="Load"/>.
+    /// </summary>
     Task<long> LastSeq(SessionId session);
 }
 
-/// <summary>The end of an append.</summary>
+/// <summary>The result of appending a commit to the session journal.</summary>
 public readonly record struct AppendResult(AppendOutcome Outcome, SessionId? Other = null, IdempotencyRecord? Earlier = null);
 
-/// <summary>All that one turn of a session makes durable.</summary>
+/// <summary>Everything that one session turn writes to the database.</summary>
 public sealed record SessionCommit
 {
-    /// <summary>The session.</summary>
     public required SessionId Session { get; init; }
 
-    /// <summary>Its tenant.</summary>
     public required TenantId Tenant { get; init; }
 
-    /// <summary>The last sequence before this commit; 0 creates the session.</summary>
+    /// <summary>The last sequence number before this commit. Zero creates the session.</summary>
     public required long ExpectedSeq { get; init; }
 
-    /// <summary>Events <c>ExpectedSeq + 1 ..</c>, hashed.</summary>
+    /// <summary>The new, hashed events. The first sequence number is one more than <see cref="ExpectedSeq"/>.</summary>
     public required ImmutableArray<StoredEvent> Events { get; init; }
 
-    /// <summary>The session's read row afterwards.</summary>
+    /// <summary>The session's read-model row after the commit.</summary>
     public required SessionRow Row { get; init; }
 
-    /// <summary>Read rows of steps that changed (all of them on create).</summary>
+    /// <summary>The read-model rows of changed steps, or of all steps when the session is created.</summary>
     public ImmutableArray<StepRow> Steps { get; init; } = [];
 
-    /// <summary>Hosts on which a step began or ended.</summary>
+    /// <summary>The hosts on which a step started or finished.</summary>
     public ImmutableArray<HostRow> Hosts { get; init; } = [];
 
     /// <summary>Assignment rows that changed.</summary>
     public ImmutableArray<AssignmentRow> Assignments { get; init; } = [];
 
-    /// <summary>On create: the plan, stored once per digest.</summary>
+    /// <summary>The plan. Set only when the session is created, and stored once per digest.</summary>
     public SessionPlan? Plan { get; init; }
 
-    /// <summary>The request's mark and the status that its answer has.</summary>
+    /// <summary>The idempotency mark of the request that caused this commit.</summary>
     public IdempotencyMark? Idempotency { get; init; }
 
-    /// <summary>Status code of the answer to be repeated.</summary>
+    /// <summary>The HTTP status code to replay when the request is repeated.</summary>
     public int IdempotentStatus { get; init; } = 200;
 
     /// <summary>Audit rows (invariant I8).</summary>
     public ImmutableArray<AuditEntry> Audit { get; init; } = [];
 
-    /// <summary>Notifications to be delivered by connectors.</summary>
+    /// <summary>The notifications to send.</summary>
     public ImmutableArray<OutboxRow> Outbox { get; init; } = [];
 }
 
-/// <summary>The read row of a session: a column for each filter. Static columns are written on create only.</summary>
+/// <summary>The read-model row of a session, with a column for each list filter. Static columns are written only on creation.</summary>
 public sealed record SessionRow
 {
-#pragma warning disable CS1591 // Columns of the same names.
     public required SessionState State { get; init; }
     public SessionReason? Reason { get; init; }
     public WorkerId? WorkerId { get; init; }
@@ -87,15 +87,15 @@ public sealed record SessionRow
     public DateTimeOffset? CompletedAt { get; init; }
     public required DateTimeOffset UpdatedAt { get; init; }
 
-    /// <summary>The earliest deadline in the state; recovery wakes sessions that slept past it.</summary>
+    /// <summary>The session's earliest deadline. Recovery reactivates sessions whose deadline has passed.</summary>
     public DateTimeOffset? DeadlineAt { get; init; }
     public bool Live => State is not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled);
 
-    /// <summary>Written on create only.</summary>
+    /// <summary>The immutable columns, written only when the session is created.</summary>
     public SessionStaticRow? Static { get; init; }
 }
 
-/// <summary>Columns that never change.</summary>
+/// <summary>The columns of a session row that never change.</summary>
 public sealed record SessionStaticRow
 {
     public required string TicketId { get; init; }
@@ -114,7 +114,7 @@ public sealed record SessionStaticRow
     public required DateTimeOffset CreatedAt { get; init; }
 }
 
-/// <summary>The read row of a step.</summary>
+/// <summary>The read-model row of a step.</summary>
 public sealed record StepRow
 {
     public required int StepNumber { get; init; }
@@ -128,10 +128,10 @@ public sealed record StepRow
     public DateTimeOffset? CompletedAt { get; init; }
     public ImmutableArray<string> CredentialsUsed { get; init; } = [];
 
-    /// <summary>What of earlier steps is in place in its command; empty when nothing is.</summary>
+    /// <summary>The values from earlier steps that were substituted into the command, if any.</summary>
     public ImmutableArray<NamedValue> Values { get; init; } = [];
 
-    /// <summary>On create: the planned step, from which the static columns come.</summary>
+    /// <summary>The planned step that supplies the static columns. Set only when the session is created.</summary>
     public PlannedStep? Planned { get; init; }
 }
 
@@ -145,21 +145,20 @@ public sealed record AssignmentRow
     public required WorkerId WorkerId { get; init; }
     public required int Attempt { get; init; }
 
-    /// <summary>assigned, acked, active, released, failed.</summary>
+    /// <summary>One of <c>assigned</c>, <c>acked</c>, <c>active</c>, <c>released</c> or <c>failed</c>.</summary>
     public required string Status { get; init; }
     public required DateTimeOffset AssignedAt { get; init; }
     public DateTimeOffset? AckedAt { get; init; }
     public DateTimeOffset? ReleasedAt { get; init; }
     public string? FailureReason { get; init; }
 }
-#pragma warning restore CS1591
 
-/// <summary>A notification for connectors: ids, title and link only, never command text or output.</summary>
+/// <summary>A notification in the outbox. The payload contains only IDs, a title and a link, never command text or output.</summary>
 public sealed record OutboxRow(string EventType, string Key, string PayloadJson)
 {
-    /// <summary>Not before; null for at once.</summary>
+    /// <summary>The earliest delivery time, or null to deliver immediately.</summary>
     public DateTimeOffset? DueAt { get; init; }
 }
 
-/// <summary>A session as stored.</summary>
+/// <summary>The stored plan and events from which a session is rebuilt.</summary>
 public sealed record SessionHistory(TenantId Tenant, SessionPlan Plan, SessionStaticRow Static, ImmutableArray<StoredEvent> Events);

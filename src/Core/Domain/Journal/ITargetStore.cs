@@ -4,23 +4,26 @@ using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Domain.Journal;
 
-/// <summary>Locks on targets and counted actions, as rows.</summary>
+/// <summary>Stores target locks and the history of actions on targets.</summary>
 public interface ITargetStore : ITargetActions
 {
     /// <summary>
-    /// Takes all of the targets for a session, or none: then answers who holds which. Targets that the session has already stay its own.
+    /// Locks all of the targets for a session, or locks none and returns the conflicting locks. The session keeps any locks that it already
+    /// holds.
     /// </summary>
     Task<ImmutableArray<TargetLockView>> Take(TenantId tenant, SessionId session, ImmutableArray<string> targets, DateTimeOffset now);
 
-    /// <summary>Who holds which of some targets.</summary>
+    /// <summary>Returns the current locks on the given targets.</summary>
     Task<ImmutableArray<TargetLockView>> Holders(TenantId tenant, ImmutableArray<string> targets);
 
-    /// <summary>Gives back whatever a session holds.</summary>
+    /// <summary>Releases all locks that the session holds.</summary>
     Task Free(TenantId tenant, SessionId session);
 
-    /// <summary>Gives back what a session holds and took before a time, but for some targets.</summary>
+    /// <summary>
+    /// Releases the locks that the session acquired before <paramref name="before"/>, except those in <paramref name="kept"/>.
+    /// </summary>
     Task FreeOthers(TenantId tenant, SessionId session, ImmutableArray<string> kept, DateTimeOffset before);
 
-    /// <summary>Counts an attempt on its targets; the same again counts once.</summary>
+    /// <summary>Records a step attempt against each of its targets. Idempotent.</summary>
     Task Record(TenantId tenant, ImmutableArray<string> targets, SessionId session, int step, int attempt, DateTimeOffset at);
 }

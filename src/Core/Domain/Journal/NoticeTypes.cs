@@ -2,61 +2,59 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Journal;
 
-/// <summary>What connectors may be told.</summary>
+/// <summary>The event types that can be sent as notifications.</summary>
 public static class NoticeTypes
 {
-    /// <summary>People are asked.</summary>
+    /// <summary>A session is waiting for approval.</summary>
     public const string ApprovalRequested = EventTypes.ApprovalRequested;
 
-    /// <summary>Its SLA is near its end.</summary>
+    /// <summary>An approval's SLA is about to expire.</summary>
     public const string ApprovalReminder = "approval.reminder";
 
-    /// <summary>Its SLA was breached; the successor can still be decided.</summary>
+    /// <summary>An approval breached its SLA. Its replacement can still be approved or rejected.</summary>
     public const string ApprovalExpired = EventTypes.ApprovalExpired;
 
-    /// <summary>A manual step asks people.</summary>
+    /// <summary>A manual step is waiting for an answer.</summary>
     public const string QuestionAsked = "question.asked";
 
-    /// <summary>It still does.</summary>
+    /// <summary>A manual step is still waiting for an answer.</summary>
     public const string QuestionReminder = "question.reminder";
 
-    /// <summary>A session ended badly.</summary>
     public const string SessionFailed = EventTypes.SessionFailed;
 
-    /// <summary>A session ended well.</summary>
     public const string SessionCompleted = EventTypes.SessionCompleted;
 
-    /// <summary>Somebody cancelled a session: what was open about it is closed.</summary>
+    /// <summary>A user cancelled a session. Open notifications about the session are closed.</summary>
     public const string SessionCancelled = EventTypes.SessionCancelled;
 
-    /// <summary>A session's worker is out of reach.</summary>
+    /// <summary>A session's worker is unreachable.</summary>
     public const string WorkerLost = EventTypes.WorkerLost;
 
-    /// <summary>An admin asks to break the glass.</summary>
+    /// <summary>An admin requested break-glass access.</summary>
     public const string BreakGlassRequested = "break_glass.requested";
 
-    /// <summary>Another admin confirmed it: it is in force.</summary>
+    /// <summary>A second admin confirmed a break-glass request, which activates it.</summary>
     public const string BreakGlassActivated = "break_glass.activated";
 
-    /// <summary>It is over; its review is due.</summary>
+    /// <summary>Break-glass access has expired and must be reviewed.</summary>
     public const string BreakGlassExpired = "break_glass.expired";
 
-    /// <summary>The review is overdue.</summary>
+    /// <summary>A break-glass review is overdue.</summary>
     public const string BreakGlassReviewDue = "break_glass.review_due";
 
-    /// <summary>A person on call makes a change alone.</summary>
+    /// <summary>The on-call engineer started an emergency change without approval.</summary>
     public const string EmergencyDeclared = "emergency.declared";
 
-    /// <summary>Several starts of a schedule in a row were refused.</summary>
+    /// <summary>Several consecutive starts of a schedule were refused.</summary>
     public const string ScheduleRefused = "schedule.refused";
 
-    /// <summary>A schedule paused itself: its owner may start nothing any more.</summary>
+    /// <summary>A schedule was paused automatically because its owner can no longer start sessions.</summary>
     public const string SchedulePaused = "schedule.paused";
 
-    /// <summary>A commit of a followed repository was refused: its runbooks are not in force.</summary>
+    /// <summary>A commit in a synced repository was rejected, so its runbooks were not applied.</summary>
     public const string SourceRefused = "source.refused";
 
-    /// <summary>All of them; a connector that names none gets all.</summary>
+    /// <summary>All event types. A notification provider without an event filter receives all of them.</summary>
     public static readonly ImmutableArray<string> All =
     [
         ApprovalRequested, ApprovalReminder, ApprovalExpired, SessionFailed, SessionCompleted, SessionCancelled, WorkerLost,

@@ -2,7 +2,7 @@ using Cavra.Actors.Runbooks.Schema;
 
 namespace Cavra.Actors.Domain.OnCall;
 
-/// <summary>Reads the fields of one JSON object in the on-call file, and records problems with their place and value.</summary>
+/// <summary>Reads the fields of one JSON object in the on-call file, and records errors and warnings with their location and value.</summary>
 internal sealed class OnCallFields(JsonElement item, string place, List<string> errors, List<string> warnings)
 {
     private const int MaxShownLength = 80;
@@ -56,7 +56,7 @@ internal sealed class OnCallFields(JsonElement item, string place, List<string> 
     /// <summary>Reads a required text field.</summary>
     public string? ReadText(string name, string example) => ReadText(name, Find(name), example);
 
-    /// <summary>Reads a required text. Surrounding spaces are removed, because no tenant or subject can have them.</summary>
+    /// <summary>Reads a required string and trims it, because tenants and subjects cannot have surrounding spaces.</summary>
     public string? ReadText(string name, JsonElement? value, string example)
     {
         if (value is { ValueKind: JsonValueKind.String } text && text.GetString()!.Trim() is { Length: > 0 } trimmed)

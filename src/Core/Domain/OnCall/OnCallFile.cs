@@ -1,9 +1,9 @@
 namespace Cavra.Actors.Domain.OnCall;
 
-/// <summary>The result of reading the on-call file (docs/guides/on-call.md). It can be used only if there are no errors.</summary>
-/// <param name="Schedules">The schedules; empty if there are errors.</param>
-/// <param name="Errors">What makes the file invalid, each with its place, value and fix.</param>
-/// <param name="Warnings">What is valid but probably unintended.</param>
+/// <summary>The result of reading the on-call file (docs/guides/on-call.md). It is usable only if there are no errors.</summary>
+/// <param name="Schedules">The schedules, or empty if there are errors.</param>
+/// <param name="Errors">Validation errors, each with its location, value and suggested fix.</param>
+/// <param name="Warnings">Settings that are valid but probably unintended.</param>
 public sealed record OnCallFile(ImmutableArray<OnCallSource> Schedules, ImmutableArray<string> Errors, ImmutableArray<string> Warnings)
 {
     private const int MaxBytes = 1 << 20;

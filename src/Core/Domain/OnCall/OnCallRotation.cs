@@ -2,18 +2,17 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Domain.OnCall;
 
-/// <summary>People who take turns by the clocks of their zone: a handover at nine stays at nine when the clocks change.</summary>
-/// <param name="People">In their order.</param>
-/// <param name="Start">When the first one begins, by those clocks.</param>
-/// <param name="Days">How long each turn is.</param>
-/// <param name="Zone">Their time zone.</param>
+/// <summary>An on-call rotation in local time: a handover at 09:00 stays at 09:00 across daylight saving changes.</summary>
+/// <param name="People">The people in rotation order.</param>
+/// <param name="Start">The local start time of the first shift.</param>
+/// <param name="Days">The length of each shift in days.</param>
 public sealed record OnCallRotation(ImmutableArray<string> People, DateTime Start, int Days, TimeZoneInfo Zone)
 {
-    /// <summary>The turn at an instant; null before the first.</summary>
+    /// <summary>Returns the shift at the given time, or null before the first shift.</summary>
     public OnCallShift? At(DateTimeOffset now)
     {
         var turn = (int)Math.Floor((TimeZoneInfo.ConvertTime(now, Zone).DateTime - Start).TotalDays / Days);
-        // An hour that the clocks show twice, or leap over, can lie at the handover.
+        // Correct the estimate: a handover can fall in an hour that daylight saving time repeats or skips.
         while (turn >= 0 && Handover(turn) > now) turn--;
         while (turn >= -1 && Handover(turn + 1) <= now) turn++;
         return turn < 0 ? null : new(People[turn % People.Length], Handover(turn), Handover(turn + 1));

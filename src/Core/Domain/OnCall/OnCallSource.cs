@@ -15,9 +15,9 @@ public sealed record OnCallSource(string Name, string Tenant)
     public PagerDutySource? PagerDuty { get; init; }
 }
 
-/// <summary>How to read a schedule from PagerDuty.</summary>
-/// <param name="Id">The schedule's ID.</param>
-/// <param name="TokenFile">A file with a REST API key.</param>
-/// <param name="Url">The REST API's address.</param>
-/// <param name="People">Subjects by e-mail address. Lookups ignore case.</param>
+/// <summary>Settings for reading a schedule from PagerDuty.</summary>
+/// <param name="Id">The PagerDuty schedule ID.</param>
+/// <param name="TokenFile">The path of a file that contains a REST API key.</param>
+/// <param name="Url">The REST API's base URL.</param>
+/// <param name="People">Subjects by email address. Lookups ignore case.</param>
 public sealed record PagerDutySource(string Id, string TokenFile, Uri Url, ImmutableDictionary<string, string> People);

@@ -5,8 +5,8 @@ using Cronos;
 namespace Cavra.Actors.Domain.Schedules;
 
 /// <summary>
-/// The dates of a cron line, read as crontab reads it: when both the day of month and the day of week are restricted, a day that fits either of them
-/// counts. A field that begins with <c>*</c> restricts nothing.
+/// Computes the occurrences of a cron expression with crontab semantics: if both the day of month and the day of week are restricted, a day
+/// that matches either field is an occurrence. A field that starts with <c>*</c> counts as unrestricted.
 /// </summary>
 internal sealed partial class CronDates
 {
@@ -18,12 +18,12 @@ internal sealed partial class CronDates
 
     private CronDates(CronExpression line, CronExpression? other) => (_line, _other) = (line, other);
 
-    /// <summary>Whether a line restricts both kinds of day, so that they can be read in two ways.</summary>
+    /// <summary>Returns whether the expression restricts both the day of month and the day of week, which makes it ambiguous.</summary>
     internal static bool HasBothDays(string? line) =>
         line is not null && FieldsOf(line) is { Length: 5 or 6 } fields && IsRestricted(fields[^(5 - DayOfMonth)]) && IsRestricted(fields[^1]);
 
-    /// <summary>Reads a line; null, with what is wrong, when it is none.</summary>
-    /// <param name="days">How two kinds of day are read.</param>
+    /// <summary>Parses a cron expression. If it is invalid, returns null and sets <paramref name="problem"/>.</summary>
+    /// <param name="days">Whether a day must match both day fields or either one.</param>
     internal static CronDates? Parse(string line, CronDays days, out string problem)
     {
         var fields = FieldsOf(line);
@@ -44,14 +44,14 @@ internal sealed partial class CronDates
         return new(Read(month)!, Read(week)!);
     }
 
-    /// <summary>The first date after an instant; null when there is none.</summary>
+    /// <summary>Returns the first occurrence after the given time, or null if there is none.</summary>
     internal DateTimeOffset? Next(DateTimeOffset after, TimeZoneInfo zone, bool inclusive)
     {
         var (one, other) = (_line.GetNextOccurrence(after, zone, inclusive), _other?.GetNextOccurrence(after, zone, inclusive));
         return (one is null || other < one ? other : one)?.ToUniversalTime();
     }
 
-    /// <summary>Each field by itself, with stars in the others: what is wrong is said of the field where it stands.</summary>
+    /// <summary>Validates each field separately, with wildcards in the other fields, so that the error can name the invalid field.</summary>
     private static string? WrongField(string[] fields)
     {
         for (var i = 0; i < fields.Length; i++)
@@ -87,7 +87,7 @@ internal sealed partial class CronDates
 
     private static string Shown(string text) => text.Length <= 40 ? text : text[..40] + "...";
 
-    // Not the H of THU or MARCH.
+    // Matches Jenkins' standalone H token, but not the H in names such as THU or MARCH.
     [GeneratedRegex(@"(^|[,\-])H($|[(/,\-])", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Jenkins();
 }

@@ -6,44 +6,46 @@ using Cavra.Actors.Schedules;
 
 namespace Cavra.Actors.Domain.Schedules;
 
-/// <summary>Schedules for their grains; the row's version is the fence.</summary>
+/// <summary>Stores schedules for their grains. A row version fences out stale writers.</summary>
 public interface IScheduleStore
 {
-    /// <summary>A schedule as it is stored; null when the tenant has none of this name.</summary>
+    /// <summary>Returns the stored schedule, or null if the tenant has none with this name.</summary>
     Task<StoredSchedule?> Load(TenantId tenant, string name);
 
-    /// <summary>How many schedules a tenant has.</summary>
     Task<int> Count(TenantId tenant);
 
-    /// <summary>Writes a schedule with audit and outbox in one transaction, if the stored version is still the one before (0: none).</summary>
+    /// <summary>
+    /// Saves a schedule with its audit and outbox rows in one transaction, if the stored version equals <paramref name="before"/> (0 means
+    /// no stored row).
+    /// </summary>
     ValueTask<AppendOutcome> Save(StoredSchedule schedule, long before, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox);
 
-    /// <summary>Removes a schedule if its version is still the same.</summary>
+    /// <summary>Deletes a schedule if its stored version is unchanged.</summary>
     ValueTask<AppendOutcome> Remove(StoredSchedule schedule, AuditEntry audit);
 
-    /// <summary>A run of a schedule that has not ended; null for none.</summary>
+    /// <summary>Returns an active session of the schedule, or null if there is none.</summary>
     Task<SessionId?> LiveRun(TenantId tenant, string name);
 
-    /// <summary>The run that a schedule started under an idempotency key, however long ago; null for none.</summary>
+    /// <summary>Returns the session that the schedule started with this idempotency key, regardless of age, or null if there is none.</summary>
     Task<SessionId?> RunOf(TenantId tenant, string name, string key);
 }
 
-/// <summary>A schedule with what only its grain needs.</summary>
-/// <param name="Decided">Dates up to this one are decided.</param>
+/// <summary>A schedule together with its grain's internal state.</summary>
+/// <param name="Decided">Occurrences up to and including this time have been processed.</param>
 /// <param name="Starting">
-/// The date whose run was begun to start: stored before the start, so that a host that dies in between neither forgets nor repeats the run.
+/// The occurrence whose session is being started. It is saved before the start, so that a server crash neither loses nor duplicates the
+/// session.
 /// </param>
-/// <param name="Runs">Its history, newest first.</param>
+/// <param name="Runs">The history, newest first.</param>
 /// <param name="RowVersion">
-/// Rises with every write. A new schedule begins at its time of creation, so that no version of a removed one comes again.
+/// Increases on every write. A new schedule starts at its creation timestamp, so it never reuses a deleted schedule's version.
 /// </param>
 public sealed record StoredSchedule(
     TenantId Tenant, Schedule Schedule, DateTimeOffset Decided, DateTimeOffset? Starting, ImmutableArray<ScheduleRun> Runs, long RowVersion)
 {
-    /// <summary>Most lines of the history.</summary>
     public const int MaxRuns = 50;
 
-    /// <summary>The same with further lines of history, given oldest first.</summary>
+    /// <summary>Returns a copy with the entries added to the history. Pass the entries oldest first.</summary>
     public StoredSchedule With(params IEnumerable<ScheduleRun> lines)
     {
         var runs = Runs;
@@ -52,9 +54,9 @@ public sealed record StoredSchedule(
     }
 }
 
-/// <summary>Whether the person behind a schedule may still start runs.</summary>
+/// <summary>Checks whether a schedule's owner is still allowed to start sessions.</summary>
 public interface IScheduleOwners
 {
-    /// <summary>Why not, as the end of a sentence; null when nothing speaks against it.</summary>
+    /// <summary>Returns a sentence fragment that explains why the owner cannot start sessions, or null if the owner can.</summary>
     Task<string?> Objection(TenantId tenant, string owner);
 }

@@ -3,24 +3,25 @@ using Cavra.Actors.Runbooks.Model;
 namespace Cavra.Actors.Domain.Schedules;
 
 /// <summary>
-/// When a schedule starts nothing. Judged by the clocks of its time zone: an instant is quiet when they show a quiet time, also when they show
-/// it twice.
+/// The periods in which a schedule starts no sessions. They are evaluated in the schedule's local time, so an hour that daylight saving
+/// time repeats is quiet both times.
 /// </summary>
 public sealed class QuietHours
 {
-    /// <summary>Most periods of a schedule.</summary>
     public const int MaxPeriods = 20;
 
-    // Years of whole days; periods that cover more never end.
+    // Enough for years of consecutive quiet days. Longer quiet periods are treated as endless.
     private const int MostSteps = 5000;
 
     private readonly ImmutableArray<QuietPeriod> _periods;
     private readonly TimeZoneInfo _zone;
 
-    /// <summary>The quiet hours that the periods make together.</summary>
     public QuietHours(ImmutableArray<QuietPeriod> periods, TimeZoneInfo zone) => (_periods, _zone) = (periods, zone);
 
-    /// <summary>When the quiet that covers an instant ends: the instant itself when it is not quiet, null when that cannot be foreseen.</summary>
+    /// <summary>
+    /// Returns the end of the quiet period that contains <paramref name="at"/>, that same time if it is not quiet, or null if no end is
+    /// found.
+    /// </summary>
     public DateTimeOffset? EndFrom(DateTimeOffset at)
     {
         if (_periods.IsEmpty) return at;
@@ -35,7 +36,10 @@ public sealed class QuietHours
         return null;
     }
 
-    /// <summary>The first instant after one that is not quiet at which quiet begins, up to a bound; the bound when there is none.</summary>
+    /// <summary>
+    /// Returns the start of the next quiet period after the non-quiet time <paramref name="at"/>, or <paramref name="bound"/> if that is
+    /// earlier.
+    /// </summary>
     public DateTimeOffset NextStart(DateTimeOffset at, DateTimeOffset bound)
     {
         if (_periods.IsEmpty) return bound;
@@ -53,7 +57,7 @@ public sealed class QuietHours
         return start < bound ? start : bound;
     }
 
-    // Also of a period that began the evening before.
+    // Also checks periods that started on the previous day.
     private DateTime? EndOf(DateTime local)
     {
         DateTime? end = null;

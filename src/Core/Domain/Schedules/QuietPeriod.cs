@@ -1,8 +1,8 @@
 namespace Cavra.Actors.Domain.Schedules;
 
 /// <summary>
-/// A part of the quiet hours: days and times of day, one of them at least. <c>sat-sun</c>, <c>mon,wed 22:00-06:00</c>, <c>12:00-13:00</c>,
-/// <c>2026-12-24..2027-01-02</c>. A time that ends before it begins ends on the next day.
+/// One period of quiet hours, given as days, a time range or both: <c>sat-sun</c>, <c>mon,wed 22:00-06:00</c>, <c>12:00-13:00</c> or
+/// <c>2026-12-24..2027-01-02</c>. A range whose end is before its start ends on the next day.
 /// </summary>
 public sealed record QuietPeriod
 {
@@ -17,7 +17,7 @@ public sealed record QuietPeriod
     private QuietPeriod(ImmutableHashSet<DayOfWeek>? weekdays, (DateOnly First, DateOnly Last)? dates, TimeSpan from, TimeSpan to) =>
         (_weekdays, _dates, _from, _to) = (weekdays, dates, from, to);
 
-    /// <summary>Reads one; null, with what is wrong, when it is none.</summary>
+    /// <summary>Parses a quiet period. If it is invalid, returns null and sets <paramref name="problem"/>.</summary>
     public static QuietPeriod? Parse(string text, out string problem)
     {
         problem = $"'{Shown(text)}' {Form}";
@@ -34,7 +34,7 @@ public sealed record QuietPeriod
         return null;
     }
 
-    /// <summary>From when to when it is quiet if that begins on a day, by the clocks of the zone.</summary>
+    /// <summary>Returns the local start and end of the period that starts on the given day, or null if none does.</summary>
     internal (DateTime Start, DateTime End)? On(DateOnly day)
     {
         if (_weekdays?.Contains(day.DayOfWeek) == false || (_dates is { } dates && (day < dates.First || day > dates.Last))) return null;

@@ -9,15 +9,20 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Schedules;
 
-/// <summary>How a schedule asks for a run, and what it leaves in history, audit log and outbox.</summary>
+/// <summary>Creates a schedule's plan requests, history entries, audit entries and notifications.</summary>
 public static class ScheduleLines
 {
-    /// <summary>After so many refused starts in a row people are notified, once until a start succeeds.</summary>
+    /// <summary>
+    /// The number of consecutive refused starts that triggers a notification. It is not sent again until a start has succeeded.
+    /// </summary>
     public const int NotifiedRefusals = 3;
 
     private const int MaxDetail = 500;
 
-    /// <summary>What a schedule asks for, as whom: an operator of its own name, whose owner cannot approve the run.</summary>
+    /// <summary>
+    /// Creates the plan request for a scheduled session. The actor is an operator named after the schedule, and the schedule's owner cannot
+    /// approve the session.
+    /// </summary>
     public static PlanRequest Request(TenantId tenant, Schedule schedule) => Request(schedule, new()
     {
         Subject = "schedule:" + schedule.Name,
@@ -27,7 +32,7 @@ public static class ScheduleLines
         Source = SessionSource.Schedule,
     });
 
-    /// <summary>What a schedule starts, asked for by somebody else.</summary>
+    /// <summary>Creates the schedule's plan request on behalf of the given actor.</summary>
     internal static PlanRequest Request(Schedule schedule, Actor actor) => new()
     {
         Actor = actor,
@@ -105,7 +110,7 @@ public static class ScheduleLines
             ["link"] = $"/schedules?name={schedule.Name}",
         }.ToJsonString());
 
-    /// <summary>The reason of a pause that nobody asked for: what is wrong, and what to do.</summary>
+    /// <summary>Formats the reason for an automatic pause, including how to resume the schedule.</summary>
     internal static string PauseReason(string objection) =>
         $"{char.ToUpperInvariant(objection[0])}{objection[1..]}. The user who resumes the schedule becomes its owner.";
 

@@ -2,22 +2,22 @@ using Cavra.Actors.Schedules;
 
 namespace Cavra.Actors.Domain.Schedules;
 
-/// <summary>What a schedule has to do when it looks at the clock.</summary>
-/// <param name="Due">The date whose run is to start now; null for none.</param>
-/// <param name="Decided">Dates up to this one are decided afterwards.</param>
-/// <param name="HeldBack">Dates that are left out for good, oldest first.</param>
+/// <summary>The result of evaluating a schedule at the current time.</summary>
+/// <param name="Due">The occurrence whose session must start now, or null.</param>
+/// <param name="Decided">Occurrences up to and including this time count as processed afterwards.</param>
+/// <param name="HeldBack">The occurrences that are skipped permanently, oldest first.</param>
 public sealed record ScheduleLook(DateTimeOffset? Due, DateTimeOffset Decided, ImmutableArray<HeldBackDates> HeldBack)
 {
-    // The count is for people: beyond this its exact size says nothing new.
+    // The count is only displayed, so larger values need not be exact.
     private const int MostCounted = 1000;
 
-    /// <summary>Decides about all dates that have passed.</summary>
-    /// <param name="decided">Dates up to this one were decided before.</param>
-    /// <param name="lateness">How late a run may start.</param>
+    /// <summary>Determines which past occurrence is due and which are skipped.</summary>
+    /// <param name="decided">Occurrences up to and including this time have already been processed.</param>
+    /// <param name="lateness">The maximum delay with which a session may still start.</param>
     public static ScheduleLook At(ScheduleTimes times, DateTimeOffset decided, DateTimeOffset now, TimeSpan lateness)
     {
         if (times.Next(decided) is not { } first || times.StartOf(first) > now) return new(null, decided, []);
-        // Dates before this one are late, whatever their jitter was; there may be very many of them.
+        // Skip ahead: earlier occurrences are too late even with maximum jitter, and there can be very many.
         var from = now - lateness - times.Jitter;
         if (from < decided) from = decided;
         DateTimeOffset? newest = null;
@@ -29,11 +29,11 @@ public sealed record ScheduleLook(DateTimeOffset? Due, DateTimeOffset Decided, I
         return new(null, through, Count(times, decided, through, ScheduleHold.Late, isIncluded: true));
     }
 
-    // A run in time may start in the first minutes of the quiet hours; one that makes good for an outage waits for their end.
+    // An on-time session may start in the first minutes of quiet hours. A catch-up session waits until they end.
     private static bool IsHeldByQuiet(ScheduleTimes times, DateTimeOffset date, DateTimeOffset now) =>
         now - times.StartOf(date) > ScheduleRules.InTime && times.IsQuiet(now);
 
-    /// <summary>The dates that passed while the schedule was paused.</summary>
+    /// <summary>Returns the occurrences that were skipped while the schedule was paused.</summary>
     public static ImmutableArray<HeldBackDates> Paused(ScheduleTimes times, DateTimeOffset decided, DateTimeOffset now) =>
         Count(times, decided, now, ScheduleHold.Paused, isIncluded: true);
 
@@ -53,11 +53,10 @@ public sealed record ScheduleLook(DateTimeOffset? Due, DateTimeOffset Decided, I
     }
 }
 
-/// <summary>Dates that were left out for one reason.</summary>
-/// <param name="Reason">One of <see cref="ScheduleHold"/>.</param>
-/// <param name="First">The first of them.</param>
-/// <param name="Last">The last that was counted.</param>
-/// <param name="Count">How many; counting ends at 1,000.</param>
+/// <summary>A group of schedule occurrences that were skipped for the same reason.</summary>
+/// <param name="Reason">One of the <see cref="ScheduleHold"/> constants.</param>
+/// <param name="Last">The last occurrence that was counted.</param>
+/// <param name="Count">The number of occurrences, capped at 1,000.</param>
 public sealed record HeldBackDates(string Reason, DateTimeOffset First, DateTimeOffset Last, int Count)
 {
     internal HeldBackDates With(DateTimeOffset date) => this with { Last = date, Count = Count + 1 };

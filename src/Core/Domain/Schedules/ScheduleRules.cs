@@ -4,37 +4,37 @@ using Cavra.Actors.Schedules;
 
 namespace Cavra.Actors.Domain.Schedules;
 
-/// <summary>What a schedule's fields may hold; whatever is wrong is said by field.</summary>
+/// <summary>Limits and validation for schedules. Errors are reported per field.</summary>
 public static class ScheduleRules
 {
-    /// <summary>The shortest time between two dates.</summary>
     public static readonly TimeSpan ShortestInterval = TimeSpan.FromMinutes(1);
 
-    /// <summary>The longest jitter.</summary>
     public static readonly TimeSpan LongestJitter = TimeSpan.FromHours(12);
 
-    /// <summary>The longest lateness of a run that makes good for missed dates.</summary>
+    /// <summary>The upper limit for how late a catch-up session may start.</summary>
     public static readonly TimeSpan LongestLateness = TimeSpan.FromDays(7);
 
-    /// <summary>A run that starts within this time is not late: a host needs a moment to start, and another one to take over.</summary>
+    /// <summary>A session that starts within this period is not late. It allows for server startup and failover.</summary>
     public static readonly TimeSpan InTime = TimeSpan.FromMinutes(5);
 
     private static readonly TimeSpan DefaultLateness = TimeSpan.FromDays(1);
 
-    /// <summary>Whether a text may be a name: a letter or digit first, then letters, digits, dot, dash, underscore.</summary>
+    /// <summary>
+    /// Returns whether the text is a valid schedule name: a letter or digit, followed by letters, digits, dots, dashes or underscores.
+    /// </summary>
     public static bool IsName(string text) =>
         text.Length is > 0 and <= Schedule.MaxName && char.IsAsciiLetterOrDigit(text[0])
         && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
 
-    /// <summary>How late a run may start after its date has passed.</summary>
+    /// <summary>Returns how long after its occurrence a session may still start.</summary>
     public static TimeSpan LatenessOf(Schedule schedule) =>
         schedule.CatchUp == ScheduleCatchUp.Skip ? InTime
             : DurationText.TryParse(schedule.MaxLateness, out var lateness) && lateness > InTime ? lateness
             : schedule.MaxLateness is null ? DefaultLateness : InTime;
 
     /// <summary>
-    /// How a schedule that is being saved reads its cron expression. What is not said stays as it is for the same expression, so that saving a
-    /// schedule again starts no further runs; a new expression means what it means in a crontab.
+    /// Sets the default interpretation of the cron day fields for a schedule that is being saved. An unchanged expression keeps its stored
+    /// interpretation, so that saving it again causes no extra sessions. A new expression uses crontab semantics.
     /// </summary>
     public static Schedule WithCronDays(Schedule schedule, Schedule? stored) => schedule with
     {
@@ -42,13 +42,16 @@ public static class ScheduleRules
             : schedule.CronDays ?? (stored is not null && stored.Cron == schedule.Cron ? stored.CronDays ?? CronDays.Both : CronDays.Either),
     };
 
-    /// <summary>Whether two schedules have the same dates.</summary>
+    /// <summary>Returns whether two schedules have the same timing settings.</summary>
     public static bool HaveSameDates(Schedule one, Schedule other) =>
         one.Cron == other.Cron && one.CronDays == other.CronDays && one.Every == other.Every && one.TimeZone == other.TimeZone
         && one.Jitter == other.Jitter && one.Quiet.SequenceEqual(other.Quiet);
 
-    /// <summary>The dates of a schedule that has not been stored; null when some field is wrong, or when it would never start anything.</summary>
-    /// <param name="fail">Told each problem with its field.</param>
+    /// <summary>
+    /// Validates a schedule before it is saved and returns its occurrence calculator. Returns null if a field is invalid or the schedule
+    /// would never start a session.
+    /// </summary>
+    /// <param name="fail">Called with the field name and message of each error.</param>
     public static ScheduleTimes? Check(TenantId tenant, Schedule schedule, DateTimeOffset now, Action<string, string> fail)
     {
         var times = Times(tenant, schedule, fail);
@@ -68,7 +71,7 @@ public static class ScheduleRules
         return null;
     }
 
-    /// <summary>The dates; null when a field that they come from is wrong.</summary>
+    /// <summary>Creates the schedule's occurrence calculator, or returns null if a timing field is invalid.</summary>
     internal static ScheduleTimes? Times(TenantId tenant, Schedule schedule, Action<string, string> fail)
     {
         var failed = false;
@@ -79,7 +82,7 @@ public static class ScheduleRules
         }
 
         if (schedule.Cron is null == schedule.Every is null) Fail("cron", "is required unless 'every' is set; specify exactly one of the two");
-        // Without a word it is one that an earlier release stored, which read it so.
+        // Schedules saved by earlier releases have no setting for this; those releases required both day fields to match.
         var cron = schedule.Cron is { } line ? CronOf(line, schedule.CronDays ?? CronDays.Both, Fail) : null;
         var every = TimeSpan.Zero;
         if (schedule.Every is { } interval
@@ -114,7 +117,7 @@ public static class ScheduleRules
         return periods.ToImmutable();
     }
 
-    // Two seconds of one minute: of three dates in a row two are then in the same minute.
+    // Check three consecutive occurrences: if the expression fires twice within a minute, two of them fall in the same minute.
     private static bool IsTooOften(ScheduleTimes times, DateTimeOffset first) =>
         times.NextOfRule(first) is { } second
         && (second - first < ShortestInterval || (times.NextOfRule(second) is { } third && third - second < ShortestInterval));

@@ -7,12 +7,12 @@ using Cavra.Actors.Schedules;
 namespace Cavra.Actors.Domain.Schedules;
 
 /// <summary>
-/// The dates of a schedule, calculated without a clock: preview, lists and the schedule itself come to the same. A <i>date</i> is what the rule
-/// says; its run starts there, or later by the jitter.
+/// Calculates a schedule's occurrences without reading the clock, so previews, lists and the scheduler always agree. An occurrence is a
+/// time produced by the cron expression or interval. Its session starts at that time plus jitter.
 /// </summary>
 public sealed class ScheduleTimes
 {
-    // Each is a whole period of quiet that a date fell into: years of them.
+    // Each iteration skips a whole quiet period, so this limit covers years.
     private const int MostQuietPeriods = 5000;
 
     private const int MostCounted = 1000;
@@ -28,13 +28,15 @@ public sealed class ScheduleTimes
         CronDates? cron, TimeSpan every, DateTimeOffset anchor, TimeZoneInfo zone, QuietHours quiet, TimeSpan jitter, string seed) =>
         (_cron, _every, _anchor, Zone, _quiet, _jitter, _seed) = (cron, every, anchor, zone, quiet, jitter, seed);
 
-    /// <summary>The zone of the rule.</summary>
     public TimeZoneInfo Zone { get; }
 
-    /// <summary>The dates of a stored schedule; null when this host cannot tell them, for example because it does not know the time zone.</summary>
+    /// <summary>
+    /// Returns the calculator for a stored schedule, or null if this server cannot evaluate it, for example because the time zone is
+    /// unknown.
+    /// </summary>
     public static ScheduleTimes? Of(TenantId tenant, Schedule schedule) => ScheduleRules.Times(tenant, schedule, static (_, _) => { });
 
-    /// <summary>The first date of the rule after an instant, quiet or not; null when there is none.</summary>
+    /// <summary>Returns the first occurrence after the given time, ignoring quiet hours, or null if there is none.</summary>
     public DateTimeOffset? NextOfRule(DateTimeOffset after, bool inclusive = false)
     {
         if (_cron is not null) return _cron.Next(after, Zone, inclusive);
@@ -43,7 +45,7 @@ public sealed class ScheduleTimes
         return after >= _anchor && inclusive && rest == 0 && passed > 0 ? after.ToUniversalTime() : _anchor.AddTicks(passed - rest + _every.Ticks);
     }
 
-    /// <summary>The first date after an instant outside of the quiet hours; null when there is none that can be foreseen.</summary>
+    /// <summary>Returns the first occurrence after the given time that is outside quiet hours, or null if none is found.</summary>
     public DateTimeOffset? Next(DateTimeOffset after)
     {
         var date = NextOfRule(after);
@@ -57,12 +59,11 @@ public sealed class ScheduleTimes
         return null;
     }
 
-    /// <summary>Whether a date is in the quiet hours.</summary>
     public bool IsQuiet(DateTimeOffset date) => _quiet.EndFrom(date) != date;
 
     /// <summary>
-    /// When the run of a date starts. The jitter is made from schedule and date, so that everybody comes to the same; it leads neither past the
-    /// next date nor into quiet hours.
+    /// Returns the start time of an occurrence, including jitter. The jitter is derived from the schedule and the occurrence, so all
+    /// servers compute the same value. It never extends past the next occurrence or into quiet hours.
     /// </summary>
     public DateTimeOffset StartOf(DateTimeOffset date)
     {
@@ -75,15 +76,17 @@ public sealed class ScheduleTimes
         return date.AddSeconds(Math.Floor((bound - date).TotalSeconds * share * 0.999));
     }
 
-    /// <summary>When to look at a date again: at its start or, when that has passed, at the end of the quiet hours in which it waits.</summary>
+    /// <summary>
+    /// Returns when to evaluate an occurrence again: at its start time or, if that has passed, at the end of the current quiet hours.
+    /// </summary>
     public DateTimeOffset LookFor(DateTimeOffset date, DateTimeOffset now) =>
         StartOf(date) is var start && start > now ? start : _quiet.EndFrom(now) ?? now;
 
-    /// <summary>The next starts after an instant, at most so many.</summary>
+    /// <summary>Returns up to <paramref name="count"/> start times after <paramref name="now"/>.</summary>
     public ImmutableArray<ScheduleDate> Upcoming(DateTimeOffset now, int count)
     {
         var dates = ImmutableArray.CreateBuilder<ScheduleDate>(count);
-        // The run of a date that has passed may still be to come.
+        // Because of jitter, a past occurrence can still have a future start time.
         for (var date = Next(now - _jitter); date is { } at && dates.Count < count; date = Next(at))
         {
             var start = StartOf(at);
@@ -93,7 +96,7 @@ public sealed class ScheduleTimes
         return dates.ToImmutable();
     }
 
-    /// <summary>How many dates between two instants are held back by the quiet hours; counting ends at 1,000 dates.</summary>
+    /// <summary>Counts the occurrences between two times that fall in quiet hours. Examines at most 1,000 occurrences.</summary>
     public int CountQuiet(DateTimeOffset after, DateTimeOffset until)
     {
         var (count, quiet) = (0, 0);
@@ -105,6 +108,6 @@ public sealed class ScheduleTimes
         return quiet;
     }
 
-    /// <summary>The longest time between a date and its start.</summary>
+    /// <summary>The maximum delay between an occurrence and its start time.</summary>
     internal TimeSpan Jitter => _jitter;
 }

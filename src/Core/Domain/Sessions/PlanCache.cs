@@ -5,8 +5,8 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Domain.Sessions;
 
 /// <summary>
-/// Compiled plans, so that thousands of sessions a second from one runbook share one plan. At most 1,024; when full it starts anew, which costs a
-/// compilation each and needs no bookkeeping.
+/// Caches compiled plans so that sessions of the same runbook share one plan, even at thousands of starts per second. The cache is cleared
+/// when it reaches 1,024 entries, which costs recompilation but needs no eviction bookkeeping.
 /// </summary>
 internal sealed class PlanCache
 {
@@ -14,17 +14,17 @@ internal sealed class PlanCache
     private readonly Dictionary<string, Task<CompiledPlan>> _plans = new(StringComparer.Ordinal);
     private readonly Dictionary<QuickKey, PlanReply> _quick = [];
 
-    /// <summary>The answer to a request that was judged before, under the same policy and directory; null when it was not.</summary>
+    /// <summary>Returns the cached reply for a request evaluated under the same policy and directory version, or null on a miss.</summary>
     internal PlanReply? Find(in QuickKey key) => _quick.TryGetValue(key, out var reply) ? reply : null;
 
-    /// <summary>Keeps the answer to a request without inputs.</summary>
+    /// <summary>Caches the reply to a request that has no inputs.</summary>
     internal void Add(in QuickKey key, PlanReply reply)
     {
         if (_quick.Count >= Limit) _quick.Clear();
         _quick[key] = reply;
     }
 
-    /// <summary>Returns the cached plan, or compiles it. Equal requests that arrive meanwhile wait for the same compilation.</summary>
+    /// <summary>Returns the cached plan, or compiles it. Concurrent identical requests share one compilation.</summary>
     internal Task<CompiledPlan> GetOrCompileAsync(CompileRequest request, Func<CompileRequest, Task<CompiledPlan>> compile)
     {
         var cacheKey = request.CacheKey();
@@ -34,7 +34,7 @@ internal sealed class PlanCache
     }
 }
 
-/// <summary>What an answer without inputs depends on; equal keys have equal answers.</summary>
+/// <summary>Everything that determines the reply to a plan request without inputs.</summary>
 internal readonly record struct QuickKey(
     string RunbookDigest,
     int Version,

@@ -3,80 +3,84 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions;
 
-/// <summary>
-/// The limits of time and number that a session keeps; the host binds them from its settings. Deadlines already given out stay as they are.
-/// </summary>
+/// <summary>Timeouts and limits for sessions, bound from the server's settings. Changes do not affect deadlines that are already set.</summary>
 public sealed record SessionOptions
 {
-    // Beyond a day for every SLA that can be configured, and within the range of a duration.
+    // Enough doublings for any configurable SLA to exceed a day, without overflowing a `TimeSpan`.
     private const int MostDoublings = 17;
     private static readonly TimeSpan RarestApproval = TimeSpan.FromDays(1);
 
-    /// <summary>Until when a chosen worker must say ACK (<c>CAVRA_ASSIGNMENT__ACK_TIMEOUT</c>); 5 s by default.</summary>
+    /// <summary>
+    /// The time for a selected worker to acknowledge its assignment (<c>CAVRA_ASSIGNMENT__ACK_TIMEOUT</c>). The default is 5 seconds.
+    /// </summary>
     public TimeSpan AckTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>From the ACK until the pre-flight must be reported; 60 s.</summary>
+    /// <summary>The time from the acknowledgement until the worker must report its pre-flight result. The default is 60 seconds.</summary>
     public TimeSpan PreflightTimeout { get; init; } = TimeSpan.FromSeconds(60);
 
     /// <summary>
-    /// Waits after the first, second, ... failed assignment (<c>CAVRA_ASSIGNMENT__BACKOFF</c>); the last one counts for all beyond. 5, 15, 45 s by
-    /// default.
+    /// The delays after successive failed assignments (<c>CAVRA_ASSIGNMENT__BACKOFF</c>). The last value applies to all further failures.
+    /// The default is 5, 15 and 45 seconds.
     /// </summary>
     public ImmutableArray<TimeSpan> AssignmentBackoff { get; init; } = [TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(15), TimeSpan.FromSeconds(45)];
 
-    /// <summary>Assignment attempts before the session fails (<c>CAVRA_ASSIGNMENT__ATTEMPTS</c>); 3 by default.</summary>
+    /// <summary>The number of assignment attempts before the session fails (<c>CAVRA_ASSIGNMENT__ATTEMPTS</c>). The default is 3.</summary>
     public int AssignmentAttempts { get; init; } = 3;
 
-    /// <summary>How long a session waits for a worker that fits (<c>CAVRA_ASSIGNMENT__QUEUE_TIMEOUT</c>); 30 min.</summary>
+    /// <summary>How long a session waits for a matching worker (<c>CAVRA_ASSIGNMENT__QUEUE_TIMEOUT</c>). The default is 30 minutes.</summary>
     public TimeSpan QueueTimeout { get; init; } = TimeSpan.FromMinutes(30);
 
-    /// <summary>What a result may take beyond its step's timeout before the worker counts as out of reach; 30 s.</summary>
+    /// <summary>
+    /// The extra time after a step's timeout before a missing result marks the worker as unreachable. The default is 30 seconds.
+    /// </summary>
     public TimeSpan ResultSlack { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long stopping a running step may take; 30 s.</summary>
+    /// <summary>The time allowed for stopping a running step. The default is 30 seconds.</summary>
     public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>
-    /// How long a crashed worker has to restart and confirm that its step has stopped; 5 min. After that, operators may be repairing things by hand,
-    /// so only they start the rollback.
+    /// How long a crashed worker has to restart and confirm that its step has stopped. After that, operators may be making manual repairs,
+    /// so only they can start the rollback. The default is 5 minutes.
     /// </summary>
     public TimeSpan CrashConfirmationWindow { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Approval SLA for prod (<c>CAVRA_APPROVALS__SLA__PROD</c>); 10 min by default.</summary>
+    /// <summary>The approval SLA for prod (<c>CAVRA_APPROVALS__SLA__PROD</c>). The default is 10 minutes.</summary>
     public TimeSpan ApprovalSlaProd { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>Approval SLA for staging (<c>CAVRA_APPROVALS__SLA__STAGING</c>); 30 min by default.</summary>
+    /// <summary>The approval SLA for staging (<c>CAVRA_APPROVALS__SLA__STAGING</c>). The default is 30 minutes.</summary>
     public TimeSpan ApprovalSlaStaging { get; init; } = TimeSpan.FromMinutes(30);
 
-    /// <summary>Approval SLA for dev (<c>CAVRA_APPROVALS__SLA__DEV</c>); 30 min by default.</summary>
+    /// <summary>The approval SLA for dev (<c>CAVRA_APPROVALS__SLA__DEV</c>). The default is 30 minutes.</summary>
     public TimeSpan ApprovalSlaDev { get; init; } = TimeSpan.FromMinutes(30);
 
     /// <summary>
-    /// How long before an open approval expires its approvers are reminded (<c>CAVRA_APPROVALS__REMIND_BEFORE</c>), at most half of the SLA;
-    /// 2 min, zero for never.
+    /// How long before an approval expires its approvers are reminded (<c>CAVRA_APPROVALS__REMIND_BEFORE</c>), capped at half of the SLA.
+    /// The default is 2 minutes; zero disables reminders.
     /// </summary>
     public TimeSpan ApprovalReminder { get; init; } = TimeSpan.FromMinutes(2);
 
-    /// <summary>How long after a question people are told of it again, while nobody answers (<c>CAVRA_QUESTIONS__REMIND_AFTER</c>).</summary>
+    /// <summary>The delays after which reminders are sent for an unanswered question (<c>CAVRA_QUESTIONS__REMIND_AFTER</c>).</summary>
     public ImmutableArray<TimeSpan> QuestionReminders { get; init; } = [TimeSpan.FromMinutes(10), TimeSpan.FromHours(1), TimeSpan.FromDays(1)];
 
-    /// <summary>How long a session that waits for targets keeps its worker's place; 15 s.</summary>
+    /// <summary>How long a session keeps its worker slot while it waits for target locks. The default is 15 seconds.</summary>
     public TimeSpan TargetWaitTimeout { get; init; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>What workers get after a restart or a database outage, before a deadline that they could not meet counts; 20 s.</summary>
+    /// <summary>
+    /// The extra time that workers get for deadlines that passed during a server restart or database outage. The default is 20 seconds.
+    /// </summary>
     public TimeSpan RestartGrace { get; init; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>A wait shorter than this has no durable reminder (docs/adr/0003); 2 s.</summary>
+    /// <summary>Waits shorter than this do not register a durable Orleans reminder (docs/adr/0003). The default is 2 seconds.</summary>
     public TimeSpan ReminderAfter { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Before an effect that failed (a frame, a grain call) is tried again; 1 s.</summary>
+    /// <summary>The delay before retrying a failed side effect, such as sending a frame or calling a grain. The default is 1 second.</summary>
     public TimeSpan EffectRetry { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>How often a session that waits for a worker asks the dispatcher again; 1 min.</summary>
+    /// <summary>How often a session that is waiting for a worker repeats its request to the dispatcher. The default is 1 minute.</summary>
     public TimeSpan SearchRefresh { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>How long an approval of an environment may wait: its SLA, doubled for each time that nobody answered, up to a day.</summary>
-    /// <param name="unanswered">How often it was asked for before.</param>
+    /// <summary>Returns how long an approval stays open: the environment's SLA, doubled for each earlier expiry, up to one day.</summary>
+    /// <param name="unanswered">The number of earlier requests for the same approval that expired.</param>
     public TimeSpan ApprovalSla(TargetEnvironment environment, int unanswered = 0)
     {
         var sla = environment switch
@@ -88,7 +92,7 @@ public sealed record SessionOptions
         return RetryDelay.Calculate(Math.Min(unanswered, MostDoublings) + 1, sla, sla > RarestApproval ? sla : RarestApproval);
     }
 
-    /// <summary>When approvers are reminded of an approval that was requested and expires then; null for never.</summary>
+    /// <summary>Returns when to remind the approvers of an approval, or null if no reminder is sent.</summary>
     public DateTimeOffset? RemindAt(DateTimeOffset requested, DateTimeOffset expires)
     {
         if (ApprovalReminder <= TimeSpan.Zero || expires <= requested) return null;
@@ -96,7 +100,7 @@ public sealed record SessionOptions
         return expires - (ApprovalReminder < half ? ApprovalReminder : half);
     }
 
-    /// <summary>The wait after the n-th failed assignment (1, 2, ...).</summary>
+    /// <summary>Returns the delay after the given number of failed assignments, starting at 1.</summary>
     public TimeSpan Backoff(int failures) =>
         AssignmentBackoff.IsEmpty ? TimeSpan.Zero : AssignmentBackoff[Math.Clamp(failures, 1, AssignmentBackoff.Length) - 1];
 }

@@ -5,9 +5,9 @@ using Cavra.Actors.Sources;
 
 namespace Cavra.Actors.Domain.Sources;
 
-/// <summary>Sources, stored. Calls throw <see cref="StoreUnavailableException"/> when the database is away.</summary>
+/// <summary>Stores Git repository sources. Methods throw <see cref="StoreUnavailableException"/> if the database is unavailable.</summary>
 public interface ISourceStore : IRegistryStore<RunbookSource>
 {
-    /// <summary>Keeps how far a source was followed, and tells of it; false when the source is gone.</summary>
+    /// <summary>Saves a source's sync state with its audit entry and notifications. Returns false if the source no longer exists.</summary>
     Task<bool> Note(RunbookSource source, SourceState state, AuditEntry audit, IReadOnlyList<OutboxRow> outbox);
 }

@@ -2,19 +2,18 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Domain.Sources;
 
-/// <summary>Where a git repository is.</summary>
-/// <param name="IsSsh">Whether it is reached by SSH; else by HTTPS.</param>
-/// <param name="Host">Name or address of its server.</param>
-/// <param name="Port">The server's port.</param>
+/// <summary>The server address of a Git repository.</summary>
+/// <param name="IsSsh">True for SSH, false for HTTPS.</param>
+/// <param name="Host">The server's name or IP address.</param>
 public sealed partial record RepositoryAddress(bool IsSsh, string Host, int Port)
 {
     private const int SshPort = 22;
     private const int HttpsPort = 443;
 
-    /// <summary>What an address must look like.</summary>
+    /// <summary>The validation message for an invalid repository URL.</summary>
     public const string Rule = "must be https://HOST/PATH, ssh://USER@HOST/PATH or USER@HOST:PATH, without a password";
 
-    /// <summary>Reads an address; null when it is none.</summary>
+    /// <summary>Parses a repository URL, or returns null if it is invalid.</summary>
     public static RepositoryAddress? Read(string text)
     {
         if (Pattern().Match(text) is not { Success: true } match) return null;
@@ -24,12 +23,12 @@ public sealed partial record RepositoryAddress(bool IsSsh, string Host, int Port
         return port is > 0 and <= ushort.MaxValue ? new(isSsh, match.Groups["host"].Value.Trim('[', ']'), port) : null;
     }
 
-    /// <summary>Whether a text may name a branch or tag, as git has it.</summary>
+    /// <summary>Returns whether the text is a valid Git branch or tag name.</summary>
     public static bool IsRef(string text) => Ref().IsMatch(text) && !text.Contains("..", StringComparison.Ordinal)
         && !text.Contains("//", StringComparison.Ordinal) && !text.Contains("@{", StringComparison.Ordinal)
         && !text.Split('/').Any(part => part.StartsWith('.') || part.EndsWith(".lock", StringComparison.Ordinal));
 
-    /// <summary>Whether a text may name a folder of a repository; empty is the whole of it.</summary>
+    /// <summary>Returns whether the text is a valid folder path in a repository. An empty path means the root.</summary>
     public static bool IsFolder(string text) =>
         !text.StartsWith('/') && !text.Any(c => char.IsControl(c) || c == '\\') && !text.Split('/').Any(part => part is "." or ".." or ".git");
 

@@ -5,14 +5,13 @@ using Cavra.Actors.Sources;
 namespace Cavra.Actors.Domain.Sources;
 
 /// <summary>
-/// An audit entry that created, changed or removed a source. The audit log is append-only and every release writes it, so it also shows who
-/// controlled the source of a past proposal.
+/// An audit entry for the creation, change or removal of a source. The audit log is append-only and every release writes it, so it also
+/// shows who controlled the source of a past proposal.
 /// </summary>
-/// <param name="At">When it happened.</param>
 /// <param name="Action"><see cref="PutAction"/> or <see cref="RemoveAction"/>.</param>
-/// <param name="Actor">The subject who did it.</param>
+/// <param name="Actor">The subject who made the change.</param>
 /// <param name="Detail">The entry's detail, as written by <see cref="Describe"/> or by an earlier release.</param>
-/// <param name="LastKnownOwner">The subject's owner according to the directory, for entries of earlier releases.</param>
+/// <param name="LastKnownOwner">The subject's owner according to the directory. Used for entries of earlier releases.</param>
 public sealed partial record SourceChange(DateTimeOffset At, string Action, string Actor, string Detail, string? LastKnownOwner)
 {
     /// <summary>The audit action for creating or changing a source.</summary>
@@ -40,7 +39,7 @@ public sealed partial record SourceChange(DateTimeOffset At, string Action, stri
         var wasRemoved = false;
         foreach (var change in changes.Where(c => proposal.DecidedAt is null || c.At <= proposal.DecidedAt))
         {
-            // A source that was removed and added again before the proposal is a new source.
+            // A source that was removed and re-added before the proposal is a different source, so discard its earlier editors.
             if (wasRemoved && change.At <= proposal.ProposedAt) editors.Clear();
             wasRemoved = change.Action == RemoveAction;
             if (wasRemoved || HarmlessChange().IsMatch(change.Detail)) continue;

@@ -7,21 +7,18 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sources;
 
-/// <summary>What a look at a repository changes, and who hears of it.</summary>
-/// <param name="State">How far it was followed now.</param>
-/// <param name="Audit">What is said of it in the audit log.</param>
-/// <param name="Notices">Whom connectors tell.</param>
+/// <summary>The result of syncing a repository: the new sync state, an audit entry and the notifications to send.</summary>
 public sealed record SourceNews(SourceState State, AuditEntry Audit, IReadOnlyList<OutboxRow> Notices)
 {
     private const int MaxTold = 5;
 
-    /// <summary>Who stores the runbooks of a source.</summary>
+    /// <summary>Returns the subject under which a source saves its runbooks.</summary>
     public static string Subject(string source) => RunbookSource.SubjectPrefix + source;
 
-    /// <summary>A commit was taken.</summary>
-    /// <param name="state">How far the source was followed with it.</param>
-    /// <param name="taken">What changed.</param>
-    /// <param name="isRewritten">Whether the commit before is no longer a part of the history.</param>
+    /// <summary>Creates the update for a commit that was applied.</summary>
+    /// <param name="state">The sync state that includes the commit.</param>
+    /// <param name="taken">The runbooks that the commit saved or archived.</param>
+    /// <param name="isRewritten">Whether the previous commit is no longer in the Git history.</param>
     public static SourceNews Taken(
         RunbookSource source, SourceState state, TakenRunbooks taken, bool isRewritten, DateTimeOffset now)
     {
@@ -31,8 +28,8 @@ public sealed record SourceNews(SourceState State, AuditEntry Audit, IReadOnlyLi
     }
 
     /// <summary>
-    /// A commit was refused, or none could be read; what was taken before stays. Null when that is known already. People are told once of each
-    /// commit.
+    /// Creates the update for a rejected commit or a failed fetch. Previously synced runbooks stay active. Returns null if the same problem
+    /// is already recorded. At most one notification is sent per commit.
     /// </summary>
     public static SourceNews? Refused(RunbookSource source, SourceProblem problem)
     {
@@ -44,7 +41,7 @@ public sealed record SourceNews(SourceState State, AuditEntry Audit, IReadOnlyLi
         return new(state, Entry(source, "source.refuse", $"{problem.Code}: {problem.Detail}", problem.Since), isTold ? [Notice(source, problem)] : []);
     }
 
-    // Of a server that does not answer, git says how many milliseconds it waited: others each time.
+    // Strip digits so that Git timeouts with different durations compare equal.
     private static string Words(SourceProblem problem) => string.Concat(problem.Detail.Where(c => !char.IsAsciiDigit(c)));
 
     private static DateTimeOffset Since(SourceProblem? before, SourceProblem problem) =>

@@ -4,11 +4,12 @@ using Cavra.Actors.Targets;
 namespace Cavra.Actors.Domain.Targets;
 
 /// <summary>
-/// Sessions that wait for targets, oldest first. One whose targets an older one waits for too comes after it, also while they are free.
+/// The sessions waiting for target locks, oldest first. A session waits for older sessions that need any of the same targets, even if those
+/// targets are free.
 /// </summary>
 internal sealed class TargetQueue
 {
-    /// <summary>Most sessions that wait in one tenant; beyond it they are not noted and ask again by themselves.</summary>
+    /// <summary>The maximum number of waiting sessions per tenant. Further sessions are not queued and retry on their own.</summary>
     public const int Limit = 10_000;
 
     private static readonly Comparer<TargetRequest> Order = Comparer<TargetRequest>.Create(static (a, b) =>
@@ -19,7 +20,7 @@ internal sealed class TargetQueue
 
     public int Count => _all.Count;
 
-    /// <summary>Those that wait, oldest first; a copy.</summary>
+    /// <summary>A copy of the waiting requests, oldest first.</summary>
     public ImmutableArray<TargetRequest> All => [.. _all];
 
     public void Add(TargetRequest request)
@@ -35,7 +36,7 @@ internal sealed class TargetQueue
         if (_bySession.Remove(session, out var request)) _all.Remove(request);
     }
 
-    /// <summary>The oldest that comes before a request and wants one of its targets; null when the request is next.</summary>
+    /// <summary>Returns the oldest earlier session that needs one of the request's targets, or null if there is none.</summary>
     public (SessionId Session, string Target)? Before(TargetRequest request)
     {
         foreach (var other in _all)

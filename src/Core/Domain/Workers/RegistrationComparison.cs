@@ -2,7 +2,7 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Domain.Workers;
 
-/// <summary>Whether two registrations say the same, so that reconnecting workers cost no write.</summary>
+/// <summary>Compares worker registrations, so that a worker that reconnects unchanged causes no database write.</summary>
 internal static class RegistrationComparison
 {
     public static bool Same(AgentRegistration a, AgentRegistration b) =>

@@ -4,14 +4,14 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Domain.Workers;
 
-/// <summary>What may happen to a worker. Time comes with the command.</summary>
+/// <summary>A command for the worker state machine. Each command carries the current time.</summary>
 internal abstract record WorkerCommand(DateTimeOffset Now)
 {
     public sealed record Register(AgentRegistration Registration, DateTimeOffset Now) : WorkerCommand(Now);
 
     public sealed record Heartbeat(AgentHeartbeat Body, DateTimeOffset Now) : WorkerCommand(Now);
 
-    /// <summary>Time has passed: whatever is due by now happens.</summary>
+    /// <summary>Advances time and processes all deadlines that have passed.</summary>
     public sealed record Tick(DateTimeOffset Now) : WorkerCommand(Now);
 
     public sealed record OpenChannel(string ChannelId, TransportChannel Transport, DateTimeOffset Now) : WorkerCommand(Now);
@@ -20,15 +20,17 @@ internal abstract record WorkerCommand(DateTimeOffset Now)
 
     public sealed record CloseChannel(string ChannelId, DateTimeOffset Now) : WorkerCommand(Now);
 
-    /// <summary>Asks for a place; <paramref name="Number"/> tells this reservation from earlier ones of the same assignment.</summary>
+    /// <summary>Reserves a slot on the worker.</summary>
+    /// <param name="Number">Distinguishes this reservation from earlier ones for the same assignment.</param>
     public sealed record Reserve(Reservation Place, DateTimeOffset Now, long Number = 0) : WorkerCommand(Now);
 
-    /// <summary>A frame is about to go down; <paramref name="Ends"/> for one that ends the worker's hold and keeps no place.</summary>
+    /// <summary>Marks an assignment's slot as used, just before a frame is sent.</summary>
+    /// <param name="Ends">Whether the frame ends the assignment, in which case no slot is reserved for it.</param>
     public sealed record Use(SessionId Session, AssignmentId Assignment, bool Ends, DateTimeOffset Now) : WorkerCommand(Now);
 
     /// <summary>
-    /// Gives a place back; with <paramref name="OnlyUnused"/> only if no frame went down for it and it is still the reservation
-    /// <paramref name="Number"/>.
+    /// Releases a slot. With <paramref name="OnlyUnused"/>, it is released only if no frame was sent for it and its reservation number is
+    /// still <paramref name="Number"/>.
     /// </summary>
     public sealed record Release(AssignmentId Assignment, bool OnlyUnused, DateTimeOffset Now, long Number = 0) : WorkerCommand(Now);
 
@@ -40,9 +42,11 @@ internal abstract record WorkerCommand(DateTimeOffset Now)
 
     public sealed record Undrain(DateTimeOffset Now) : WorkerCommand(Now);
 
-    /// <summary>
-    /// The worker leaves; while it drains, as soon as its last session has ended. Sessions that only wait for people let it go
-    /// (<paramref name="LetGo"/>) and keep their places for when it is back. Or somebody removes it (<paramref name="IsRemoval"/>), now or not at all.
-    /// </summary>
+    /// <summary>Unregisters the worker. A draining worker is unregistered when its last session ends.</summary>
+    /// <param name="LetGo">
+    /// The assignments of sessions that are only waiting for a person. They do not block the command and keep their slots until the worker
+    /// returns.
+    /// </param>
+    /// <param name="IsRemoval">Whether an operator is removing the worker. A removal is immediate or refused, never deferred.</param>
     public sealed record Unregister(DateTimeOffset Now, ImmutableHashSet<AssignmentId>? LetGo = null, bool IsRemoval = false) : WorkerCommand(Now);
 }

@@ -2,7 +2,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Workers;
 
-/// <summary>What a command led to: events, nothing (a repeat), or a refusal. A refusal may still carry events that time alone caused.</summary>
+/// <summary>
+/// The result of a worker command: events, no events (a duplicate command), or a refusal. A refusal can include events caused by elapsed
+/// time.
+/// </summary>
 internal readonly record struct WorkerDecision(ImmutableArray<WorkerEvent> Events, Refusal? Refusal)
 {
     public static WorkerDecision NoOp { get; } = new([], null);

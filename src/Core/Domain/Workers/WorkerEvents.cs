@@ -4,13 +4,13 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Domain.Workers;
 
-/// <summary>What happened to a worker.</summary>
+/// <summary>An event produced by the worker state machine.</summary>
 internal abstract record WorkerEvent
 {
-    /// <summary>Decided by someone: stored before it is applied and answered.</summary>
+    /// <summary>Whether the event results from an explicit request and must be saved before it is applied and acknowledged.</summary>
     public virtual bool IsDecision => false;
 
-    /// <summary>Observed: applied at once and stored as soon as may be.</summary>
+    /// <summary>Whether the event is saved. Observed events are applied immediately and saved as soon as possible.</summary>
     public virtual bool IsStored => IsDecision;
 
     public sealed record Registered(AgentRegistration Registration, DateTimeOffset At) : WorkerEvent
@@ -20,7 +20,7 @@ internal abstract record WorkerEvent
 
     public sealed record HeartbeatTaken(DateTimeOffset At) : WorkerEvent;
 
-    /// <summary>Registered again with the same things: a sign of life only.</summary>
+    /// <summary>The worker registered again with unchanged settings, which only proves that it is alive.</summary>
     public sealed record SeenAgain(DateTimeOffset At) : WorkerEvent;
 
     public sealed record WentOffline(DateTimeOffset At) : WorkerEvent
@@ -47,13 +47,15 @@ internal abstract record WorkerEvent
 
     public sealed record ChannelSeen(int RoundTripMs, DateTimeOffset At) : WorkerEvent;
 
-    /// <summary>The channel is gone; with sessions held the grace begins.</summary>
+    /// <summary>The channel was lost. If the worker holds sessions, the failover grace period starts.</summary>
     public sealed record ChannelLost(DateTimeOffset? GraceEndsAt) : WorkerEvent;
 
-    /// <summary>The sessions it holds are to be told that it is lost.</summary>
+    /// <summary>The worker's sessions must be notified that the worker is lost.</summary>
     public sealed record SessionsLost : WorkerEvent;
 
-    /// <summary>The sessions it holds are to be told that it is there (again), so that they send what it may have missed.</summary>
+    /// <summary>
+    /// The worker's sessions must be notified that the worker is connected, so that they resend frames that it may have missed.
+    /// </summary>
     public sealed record SessionsBack : WorkerEvent;
 
     public sealed record PlaceTaken(SlotReservation Place) : WorkerEvent;

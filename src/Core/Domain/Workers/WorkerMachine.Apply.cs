@@ -3,7 +3,7 @@ using Cavra.Actors.Policy.Workers;
 
 namespace Cavra.Actors.Domain.Workers;
 
-/// <summary>How events change a worker. Total: an event that no longer fits changes nothing it should not.</summary>
+/// <summary>Applies events to a worker's status. Any event can be applied in any state; stale events are harmless.</summary>
 internal static partial class WorkerMachine
 {
     public static WorkerStatus Apply(WorkerStatus status, ImmutableArray<WorkerEvent> events)
@@ -77,7 +77,7 @@ internal static partial class WorkerMachine
             Silent = false,
             Faulty = false,
 
-            // A registration whose write had no answer at first counts later, and takes nothing from what was heard since.
+            // A registration whose write initially got no response is applied late. It must not overwrite a newer sign of life.
             SignOfLifeAt = e.At > status.SignOfLifeAt ? e.At : status.SignOfLifeAt,
         };
 
@@ -99,7 +99,7 @@ internal static partial class WorkerMachine
 
     private static WorkerStatus RunningChanged(WorkerStatus status, WorkerEvent.RunningChanged e)
     {
-        // What runs waits for nobody, whatever was heard before.
+        // A running assignment cannot be waiting, regardless of earlier reports.
         if (e.Running)
             status = WaitingChanged(status, e.Assignment, waiting: false);
         return status.Held.TryGetValue(e.Assignment, out var place) && place.Running != e.Running

@@ -4,11 +4,13 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Domain.Workers;
 
-/// <summary>Places: who may hold one, and how it ends.</summary>
+/// <summary>Rules for reserving and releasing worker slots.</summary>
 internal static partial class WorkerMachine
 {
-    /// <summary>Why no place can be had now, as a rule and its detail; null when one can.</summary>
-    /// <param name="returns">For a session that was approved for this worker: then also among the places that are kept aside.</param>
+    /// <summary>Returns the rule and detail that prevent a slot reservation, or null if a slot is available.</summary>
+    /// <param name="returns">
+    /// Whether the session was approved for this worker. Such a session can also use the slots for waiting sessions.
+    /// </param>
     public static (string Rule, string Detail)? Unavailable(WorkerStatus status, bool returns = false)
     {
         if (!status.Registered)
@@ -29,8 +31,8 @@ internal static partial class WorkerMachine
     }
 
     /// <summary>
-    /// Places that others may have: of sessions that wait for people, when these are more than the worker keeps aside. First those that have no files
-    /// there, then those that were held the longest.
+    /// Returns the slots that can be reclaimed when more sessions are waiting for a person than the worker allows. Slots without files on
+    /// the worker come first, then the oldest.
     /// </summary>
     public static IEnumerable<SlotReservation> Spare(WorkerStatus status) =>
         status.WaitingCount <= status.Aside
@@ -38,8 +40,8 @@ internal static partial class WorkerMachine
             : status.Held.Values.Where(p => p.Waiting).OrderBy(p => p.HasFiles).ThenBy(p => p.ReservedAt).ThenBy(p => p.Session.Value);
 
     /// <summary>
-    /// Places of waiting sessions that the worker does not have any more, as after a start with an empty data folder: its heartbeat names what it
-    /// holds, and not them. Of one that was reserved since an instant it may not have heard yet.
+    /// Returns the slots of waiting sessions that the worker's heartbeat no longer lists, as after a restart with an empty data directory.
+    /// Slots reserved at or after <paramref name="since"/> are ignored, because the worker may not know them yet.
     /// </summary>
     public static IEnumerable<SlotReservation> Forgotten(WorkerStatus status, AgentHeartbeat heartbeat, DateTimeOffset since)
     {
@@ -49,9 +51,9 @@ internal static partial class WorkerMachine
     }
 
     /// <summary>
-    /// Whether an answered heartbeat is the orchestrator's word that things may start. Not while a session may go on without the worker: its channel
-    /// is gone, which a worker that was frozen does not know, or the session was told that the worker is lost and has not said since that it counts
-    /// on it.
+    /// Returns whether the heartbeat reply may authorize the worker to start commands. It must not while a session could fail over: either
+    /// the channel is lost, which a frozen worker would not notice, or a session was notified of the loss and has not confirmed its
+    /// assignment since.
     /// </summary>
     public static bool MayStart(WorkerStatus status, ImmutableArray<HeldSession> named) =>
         status.Held.Count == 0
@@ -63,7 +65,8 @@ internal static partial class WorkerMachine
 
         if (status.Held.TryGetValue(wanted.Assignment, out var held))
         {
-            // Reserved again is reserved from now on, where it could be had anew: the dispatcher counts its new offer from this answer.
+            // A repeated reservation restarts the timeout if the slot is still available, because the dispatcher times its new offer from
+            // this reply.
             var renewed = held with { ReservedAt = command.Now, Number = command.Number };
             var others = status with { Held = status.Held.Remove(wanted.Assignment) };
             var renews = !held.Used && held != renewed && Unavailable(others, wanted.Returns) is null;
@@ -87,13 +90,13 @@ internal static partial class WorkerMachine
         if (status.Held.TryGetValue(command.Assignment, out var held))
             return held is { Used: true, Doubtful: false } ? WorkerDecision.NoOp : WorkerDecision.Of(new WorkerEvent.PlaceUsed(command.Assignment));
 
-        // The session's commit is the truth: after a restart of the orchestrator the place is kept, even past the limit.
+        // The session's committed state is authoritative: after a server restart, reserve the slot even if it exceeds the limit.
         var events = ImmutableArray.CreateBuilder<WorkerEvent>(3);
         var earlier = Earlier(status, command.Session);
         if (earlier is not null) events.Add(new WorkerEvent.PlaceReleased(earlier.Assignment));
         events.Add(new WorkerEvent.PlaceTaken(new SlotReservation(command.Assignment, command.Session, null, command.Now, Used: true)));
 
-        // A session never waits without end for a worker whose channel does not open.
+        // Start a grace period so that the session does not wait forever for a channel that never opens.
         var alone = status.Held.Count == (earlier is null ? 0 : 1);
         if (status.Channel is null && (alone || status is { GraceEndsAt: null, SessionsToldLost: false }))
             events.Add(new WorkerEvent.ChannelLost(command.Now + timing.OfflineAfter));
@@ -110,7 +113,9 @@ internal static partial class WorkerMachine
             : WorkerDecision.Of(released);
     }
 
-    /// <summary>A session holds one place at a worker: a new fence ends the one before.</summary>
+    /// <summary>
+    /// Returns the session's existing slot. A session has at most one slot per worker, so a new assignment replaces the previous one.
+    /// </summary>
     private static SlotReservation? Earlier(WorkerStatus status, SessionId session)
     {
         foreach (var place in status.Held.Values)
@@ -126,7 +131,7 @@ internal static partial class WorkerMachine
         var now = command.Now;
         if (Due(status, timing) is not { } due || due > now) return WorkerDecision.NoOp;
         var events = ImmutableArray.CreateBuilder<WorkerEvent>();
-        // In an order that does not hang on the process's string hashes.
+        // Sort so that the event order does not depend on per-process string hashing.
         foreach (var place in status.Held.Values.Where(p => !p.Used && p.ReservedAt + timing.ReservationTimeout <= now).OrderBy(p => p.Session.Value))
             events.Add(new WorkerEvent.PlaceReleased(place.Assignment));
 
@@ -140,7 +145,7 @@ internal static partial class WorkerMachine
         return new(events.DrainToImmutable(), null);
     }
 
-    /// <summary>The earliest instant at which <see cref="WorkerCommand.Tick"/> does something; null when only commands can.</summary>
+    /// <summary>Returns the earliest time at which <see cref="WorkerCommand.Tick"/> has an effect, or null if there is no deadline.</summary>
     public static DateTimeOffset? Due(WorkerStatus status, WorkerTiming timing)
     {
         var due = SilenceDue(status, timing);
@@ -154,7 +159,10 @@ internal static partial class WorkerMachine
         return due;
     }
 
-    /// <summary>When its sessions are told that it is lost, unless it is heard before; null when none is to be told.</summary>
+    /// <summary>
+    /// Returns when the worker's sessions will be notified that it is lost, unless it responds first. Returns null if there are no sessions
+    /// to notify.
+    /// </summary>
     public static DateTimeOffset? LostAt(WorkerStatus status, WorkerTiming timing) => status.Held.Count == 0 || status.SessionsToldLost
         ? null
         : Sooner(SilenceDue(status, timing), status.GraceEndsAt ?? WatchedChannelDue(status, timing) + timing.FailoverGrace);

@@ -4,11 +4,12 @@ using Cavra.Actors.Workers;
 namespace Cavra.Actors.Domain.Workers;
 
 /// <summary>
-/// The worker's rules. Pure: no clock, no I/O. The table of tests/Grains.Tests/Snapshots/worker-states.md is made by walking it.
+/// The pure state machine for workers, with no clock or I/O. Tests explore it to generate the table in
+/// tests/Grains.Tests/Snapshots/worker-states.md.
 /// </summary>
 internal static partial class WorkerMachine
 {
-    /// <summary>The reason of a drain that the worker itself asked for; registering again ends it.</summary>
+    /// <summary>The reason recorded when a worker drains itself. Such a drain ends when the worker registers again.</summary>
     public const string OwnDrain = "the worker requested to be drained";
 
     public static WorkerDecision Decide(WorkerStatus status, WorkerCommand command, WorkerTiming timing) => command switch
@@ -43,7 +44,8 @@ internal static partial class WorkerMachine
         var known = status.Registration;
         if (status.Registered && known is not null && known.CertificateKey != command.Registration.CertificateKey)
         {
-            // A silent worker without sessions may come back with a new key that the CA signed for its name; a live one keeps its place (B07).
+            // An offline worker without sessions may return with a new key that the CA signed for its name. An active worker's registration
+            // cannot be taken over (B07).
             if (!status.Silent || status.Held.Count > 0)
                 return WorkerDecision.Refused(
                     ApiError.WorkerMismatch,

@@ -5,7 +5,7 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Domain.Workers;
 
-/// <summary>A worker as people see it, as the store keeps it, and back.</summary>
+/// <summary>Converts a worker's status to its API view, and to and from its stored record.</summary>
 internal static class WorkerProjection
 {
     private static readonly TimeSpan MostAhead = TimeSpan.FromMinutes(1);
@@ -46,8 +46,8 @@ internal static class WorkerProjection
     }
 
     /// <summary>
-    /// Whether a view was overtaken by one that is known. More than <see cref="MostAhead"/> between them is no overtaking: the known one's host had
-    /// its clock wrong, or the new one's does not say the time yet.
+    /// Returns whether the view is older than the known one. A gap of <see cref="MostAhead"/> or more is not treated as stale, because it
+    /// indicates a wrong clock or a server that sends no timestamp.
     /// </summary>
     public static bool IsOvertaken(WorkerView view, WorkerView? known) =>
         known is not null && view.AsOf < known.AsOf && known.AsOf - view.AsOf < MostAhead;
@@ -58,7 +58,7 @@ internal static class WorkerProjection
         Version = version,
         Registration = status.Registration ?? throw new InvalidOperationException("Cannot save a worker that has not registered."),
 
-        // Draining first: it is a decision, while silence is found again after a restart.
+        // Draining takes priority over offline: a drain must survive a restart, while missing heartbeats are detected again.
         State = !status.Registered ? WorkerState.Offline
             : status.Draining ? WorkerState.Draining
             : status.Silent ? WorkerState.Offline
@@ -71,7 +71,7 @@ internal static class WorkerProjection
         Registered = status.Registered,
     };
 
-    /// <summary>After a start of the orchestrator: every worker has a full grace from now on.</summary>
+    /// <summary>Restores a worker's status after a server start. The worker gets a full grace period from now.</summary>
     public static WorkerStatus Restore(WorkerRecord record, IReadOnlyCollection<OpenAssignment> open, WorkerTiming timing, DateTimeOffset now)
     {
         var status = new WorkerStatus

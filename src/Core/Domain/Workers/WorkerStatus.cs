@@ -4,13 +4,13 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Domain.Workers;
 
-/// <summary>All that is known of a worker. Immutable; <see cref="WorkerMachine"/> alone makes the next one.</summary>
+/// <summary>The complete, immutable state of a worker. Only <see cref="WorkerMachine"/> creates new instances.</summary>
 internal sealed record WorkerStatus
 {
-    /// <summary>Nothing is known: it never registered.</summary>
+    /// <summary>The status of a worker that has never registered.</summary>
     public static WorkerStatus None { get; } = new();
 
-    // Durable.
+    // Persisted state.
     public AgentRegistration? Registration { get; init; }
     public bool Registered { get; init; }
     public DateTimeOffset? RegisteredAt { get; init; }
@@ -18,26 +18,29 @@ internal sealed record WorkerStatus
     public bool Silent { get; init; }
     public bool Faulty { get; init; }
 
-    /// <summary>The last instant at which it was found errored or offline, or came back from it.</summary>
+    /// <summary>When the worker last entered or left the errored or offline state.</summary>
     public DateTimeOffset? LastBadAt { get; init; }
 
-    // Memory only.
+    // In-memory state.
 
-    /// <summary>Why it cannot run what this release plans: it finishes what it has and gets nothing new. Null when it can.</summary>
+    /// <summary>
+    /// The reason that the worker cannot run this release's plans, or null if it can. An outdated worker finishes its sessions but gets no
+    /// new ones.
+    /// </summary>
     public string? Outdated { get; init; }
 
-    /// <summary>Last heartbeat, registration or start of this activation: from here the silence is counted.</summary>
+    /// <summary>The time of the last heartbeat, registration or grain activation. The offline timeout is measured from this time.</summary>
     public DateTimeOffset SignOfLifeAt { get; init; }
     public DateTimeOffset? LastHeartbeatAt { get; init; }
     public OpenedChannel? Channel { get; init; }
 
-    /// <summary>When sessions are told that the worker is lost, unless a channel opens first.</summary>
+    /// <summary>When the worker's sessions will be notified that it is lost, unless a channel opens first.</summary>
     public DateTimeOffset? GraceEndsAt { get; init; }
 
-    /// <summary>Whether the sessions that it holds were told that it is lost.</summary>
+    /// <summary>Whether the worker's sessions have been notified that it is lost.</summary>
     public bool SessionsToldLost { get; init; }
 
-    /// <summary>It asked to leave while it held sessions and leaves with the last of them.</summary>
+    /// <summary>Whether the worker asked to unregister while it held sessions. It is unregistered when the last session ends.</summary>
     public bool LeaveAsked { get; init; }
 
     public ImmutableDictionary<AssignmentId, SlotReservation> Held { get; init; } = ImmutableDictionary<AssignmentId, SlotReservation>.Empty;
@@ -46,12 +49,14 @@ internal sealed record WorkerStatus
 
     public bool Draining => DrainReason is not null;
 
-    /// <summary>Sessions that wait for a person and take no place: a few open approvals would keep everybody else from working.</summary>
+    /// <summary>
+    /// The number of sessions waiting for a person that are excluded from the load. Otherwise a few open approvals could block the worker.
+    /// </summary>
     public int Aside => Math.Min(WaitingCount, Registration?.MaxWaiting ?? 0);
     public int Load => Held.Count - Aside;
     public bool HasRoom => Load < (Registration?.MaxConcurrency ?? 0);
 
-    /// <summary>The state: what keeps it from working comes before what it does.</summary>
+    /// <summary>The worker's overall state. Offline, errored and draining take priority over activity states.</summary>
     public WorkerState State =>
         !Registered || Silent ? WorkerState.Offline
         : Faulty ? WorkerState.Errored
@@ -61,15 +66,14 @@ internal sealed record WorkerStatus
         : WorkerState.Idle;
 }
 
-/// <summary>The open way down to the worker.</summary>
+/// <summary>The open channel for sending frames to a worker.</summary>
 internal sealed record OpenedChannel(string ChannelId, TransportChannel Transport, DateTimeOffset AliveAt, int? RoundTripMs = null);
 
-/// <summary>
-/// A place that a session holds. Until a frame went down for it (<paramref name="Used"/>) it may expire; <paramref name="Number"/> names the
-/// reservation. It is
-/// <paramref name="Doubtful"/> from when the session was told that the worker is lost until the session says that it still relies on it. A
-/// waiting one that <paramref name="HasFiles"/> there is the last to be asked for its place.
-/// </summary>
+/// <summary>A worker slot that a session holds.</summary>
+/// <param name="Used">Whether a frame has been sent for the slot. An unused slot can expire.</param>
+/// <param name="Number">Identifies the reservation.</param>
+/// <param name="Doubtful">True from when the session is notified that the worker is lost until the session confirms the assignment.</param>
+/// <param name="HasFiles">Whether the waiting session has files on the worker. Such slots are reclaimed last.</param>
 internal sealed record SlotReservation(
     AssignmentId Assignment,
     SessionId Session,

@@ -4,11 +4,12 @@ using Cavra.Actors.Runbooks.Rollouts;
 namespace Cavra.Actors.Importers.Ansible;
 
 /// <summary>
-/// Makes a draft of a list of ad-hoc commands, one a line, as people keep them: <c>ansible web -m service -a "name=nginx state=restarted"</c>.
+/// Creates a runbook draft from a list of Ansible ad hoc commands, one per line, such as
+/// <c>ansible web -m service -a "name=nginx state=restarted"</c>.
 /// </summary>
 internal static class AdHocCommands
 {
-    // Options that only change what Ansible prints or how it connects.
+    // Options that affect only Ansible's output and can be ignored.
     private static readonly HashSet<string> Printing = new(StringComparer.Ordinal)
     {
         "-o",
@@ -21,7 +22,7 @@ internal static class AdHocCommands
         "--diff",
     };
 
-    /// <summary>Whether the first line that says something is such a command.</summary>
+    /// <summary>Returns whether the first line that is not blank or a comment is an <c>ansible</c> command.</summary>
     internal static bool IsOne(string text) => Lines(text).FirstOrDefault() is { Text: { } first } && AnsibleWords.Split(first) is ["ansible", ..];
 
     internal static RunbookDraft Read(string text, string file)
@@ -75,7 +76,7 @@ internal static class AdHocCommands
         );
     }
 
-    /// <summary>The options by their short names; null when one of them would change what runs in a way that is not known here.</summary>
+    /// <summary>Parses the options, keyed by their short names. Returns null if an unknown option could change what runs.</summary>
     private static Dictionary<string, string>? Options(IReadOnlyList<string> words, out List<string> patterns)
     {
         var options = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -113,7 +114,7 @@ internal static class AdHocCommands
         _ => null,
     };
 
-    /// <summary>Lines without comments and prompts; a backslash at the end joins the next one.</summary>
+    /// <summary>Returns the command lines without comments and shell prompts. A trailing backslash joins a line with the next one.</summary>
     private static IEnumerable<(int Line, string Text)> Lines(string text)
     {
         var lines = text.Split('\n');

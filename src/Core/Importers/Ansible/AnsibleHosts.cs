@@ -3,14 +3,15 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.Importers.Ansible;
 
 /// <summary>
-/// Ansible's host patterns as our selectors. The inventory's groups are the label <c>group</c>. The file does not say which words are hosts: those
-/// with a dot or a digit at the end are taken for one.
+/// Converts Ansible host patterns to Cavra selectors. Inventory groups map to the <c>group</c> label. A pattern does not distinguish hosts
+/// from groups, so a word is assumed to be a host if it contains a dot or ends in a digit or <c>*</c>.
 /// </summary>
 internal static partial class AnsibleHosts
 {
-    /// <summary>The selector; null where there is none that says the same.</summary>
-    /// <param name="pattern">The pattern.</param>
-    /// <param name="isKnownHost">Tells hosts from groups where the inventory is known; null for a word that it does not have.</param>
+    /// <summary>Converts a host pattern to a selector. Returns null if there is no equivalent selector.</summary>
+    /// <param name="isKnownHost">
+    /// Distinguishes hosts from groups when the inventory is known. Returns null for a name that is not in the inventory.
+    /// </param>
     internal static string? Selector(string pattern, Func<string, bool?>? isKnownHost = null)
     {
         bool IsHost(string word) => isKnownHost?.Invoke(word) ?? LooksLikeHost(word);
@@ -30,10 +31,10 @@ internal static partial class AnsibleHosts
         return terms.Count == 0 ? "all" : string.Join(", ", terms);
     }
 
-    /// <summary>Whether the pattern means the machine on which Ansible runs.</summary>
+    /// <summary>Returns whether the pattern refers to the machine that runs Ansible.</summary>
     internal static bool IsLocal(string pattern) => pattern.Trim() is "localhost" or "127.0.0.1" or "::1";
 
-    /// <summary>Where a play or a command acts; names what cannot be said.</summary>
+    /// <summary>Returns the <c>hosts</c> value for a play or command, and records in the draft any pattern that cannot be converted.</summary>
     internal static string? Read(string pattern, int line, AnsibleVariables variables, RunbookDraft draft)
     {
         if (IsLocal(pattern))

@@ -2,7 +2,10 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Ansible;
 
-/// <summary>Modules for which a plain command says the same, as scripts in which Ansible's templates still stand.</summary>
+/// <summary>
+/// Translates Ansible modules that have a plain command equivalent into shell scripts. Ansible templates are left unexpanded in the
+/// scripts.
+/// </summary>
 internal static class AnsibleModules
 {
     private static readonly string[] HomeFolders = ["~/", "$HOME/", "${HOME}/"];
@@ -31,7 +34,7 @@ internal static class AnsibleModules
         ["ping"] = _ => "true",
     };
 
-    /// <summary>The module's name without the collection that every installation has.</summary>
+    /// <summary>Returns the module name without the <c>ansible.builtin.</c> or <c>ansible.legacy.</c> prefix.</summary>
     internal static string NameOf(string module)
     {
         foreach (var prefix in new[] { "ansible.builtin.", "ansible.legacy." })
@@ -42,7 +45,10 @@ internal static class AnsibleModules
         return module;
     }
 
-    /// <summary>The script for a module, or why there is none.</summary>
+    /// <summary>
+    /// Returns the shell script for a module call. Returns null and sets <paramref name="problem"/> if the module or one of its arguments
+    /// is unsupported.
+    /// </summary>
     internal static string? Script(string module, RawNode value, RawNode? more, out UnknownReference? problem)
     {
         var name = NameOf(module);
@@ -57,7 +63,7 @@ internal static class AnsibleModules
 
     private static string Quote(string text) => AnsibleWords.Quote(text);
 
-    // Ansible knows the home folder wherever it takes a path.
+    // Ansible expands the home directory in every path argument, so leave that prefix unquoted.
     private static string QuotePath(string text)
     {
         var home = Array.Find(HomeFolders, h => text.StartsWith(h, StringComparison.Ordinal));
@@ -81,7 +87,7 @@ internal static class AnsibleModules
         return program is null or "/bin/sh" ? text : $"#!{program}\n{text}";
     }
 
-    /// <summary>The folder in which a command runs, and the files that decide whether it does.</summary>
+    /// <summary>Wraps a command in the shell equivalents of the <c>chdir</c>, <c>creates</c> and <c>removes</c> arguments.</summary>
     private static string Around(ModuleArguments arguments, string command)
     {
         arguments.Take("warn");
@@ -144,7 +150,8 @@ internal static class AnsibleModules
         arguments.Take("return_content");
         var text = arguments.Take("body");
         var given = arguments.Take("method") ?? "GET";
-        // With a body curl would send POST, and without one it needs no word for GET. Ansible follows redirections of what only reads.
+        // curl defaults to POST when there is a body, so GET needs `-X` only in that case. Ansible follows redirects for GET and HEAD,
+        // hence `-L`.
         var method = given.ToUpperInvariant() switch { "GET" => text is null ? "L" : "L -X GET", "HEAD" => "L --head", _ => $" -X {Quote(given)}" };
         var headers = string.Concat(arguments.TakeMap("headers").Select(h => $" -H {Quote($"{h.Name}: {h.Value}")}"));
         var body = text is null ? "" : $" --data-raw {Quote(text)}";
@@ -160,7 +167,7 @@ internal static class AnsibleModules
         var names = arguments.TakeAll("name", "pkg", "package");
         var state = arguments.Take("state") ?? "present";
         var update = arguments.TakeYes("update_cache", "update-cache") == true ? "apt-get update && " : "";
-        // How old apt's lists may be before they are fetched again: a command fetches them each time.
+        // Ignore the maximum age of apt's package lists: the generated command refreshes them every time.
         arguments.Take("cache_valid_time");
         const string apt = "DEBIAN_FRONTEND=noninteractive apt-get";
         var upgrade = arguments.Take("upgrade");
@@ -177,14 +184,14 @@ internal static class AnsibleModules
         {
             _ when upgrade is not null => null,
             "present" or "installed" => string.Format(null, form, $"{update}{MissingByApt(names, apt)}", MissingByYum(names)),
-            // apt-get also installs the newest version over an older one; yum leaves that alone.
+            // `apt-get install` also upgrades an installed package. `yum install` does not, so it needs a separate update.
             "latest" => string.Format(null, form, $"{update}{apt} install -y {packages}", $"yum install -y {packages} && yum update -y {packages}"),
             "absent" or "removed" => string.Format(null, form, $"{update}{apt} remove -y {packages}", $"yum remove -y {packages}"),
             _ => null,
         };
     }
 
-    // What is installed stays as it is, unless a version is asked for.
+    // Installed packages are not upgraded unless the task specifies a version.
     private static string MissingByApt(IReadOnlyList<string> names, string apt)
     {
         var versions = names.Where(n => n.Contains('=', StringComparison.Ordinal)).Select(Quote).ToList();

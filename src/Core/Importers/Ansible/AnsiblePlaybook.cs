@@ -3,10 +3,10 @@ using Cavra.Actors.Runbooks.Rollouts;
 
 namespace Cavra.Actors.Importers.Ansible;
 
-/// <summary>Makes a draft of a playbook: the tasks of all plays, one after the other.</summary>
+/// <summary>Converts an Ansible playbook to a runbook draft that contains the tasks of all plays in order.</summary>
 internal static class AnsiblePlaybook
 {
-    // What is read here, and what has no meaning without Ansible.
+    // Play keywords that are imported or that have no meaning outside Ansible.
     private static readonly HashSet<string> Known = new(StringComparer.Ordinal)
     {
         "name",
@@ -33,13 +33,13 @@ internal static class AnsiblePlaybook
         "ignore_errors",
     };
 
-    // Without these the same tasks run on the same hosts in the same order.
+    // Play keywords that can be dropped without changing which tasks run, on which hosts or in what order.
     private static readonly HashSet<string> Harmless = new(StringComparer.Ordinal)
     {
         "vars_files", "remote_user", "port", "no_log", "throttle", "timeout", "debugger", "diff", "force_handlers", "fact_path",
     };
 
-    /// <summary>Whether a YAML document is a list of plays.</summary>
+    /// <summary>Returns whether a YAML document is a list of plays.</summary>
     internal static bool IsOne(RawNode? root) =>
         root is RawList { Items: [RawMap first, ..] }
         && (first["hosts"] is not null || first.Fields.Any(f => AnsibleModules.NameOf(f.Name) == "import_playbook"));
@@ -69,7 +69,7 @@ internal static class AnsiblePlaybook
 
     private static void Play(RawMap play, AnsibleVariables variables, RunbookDraft draft)
     {
-        // Old playbooks have a list of single variables.
+        // Older playbooks declare `vars` as a list of single-variable mappings.
         IEnumerable<RawMap> declared = play["vars"] is RawMap values ? [values] : (play["vars"] as RawList)?.Items.OfType<RawMap>() ?? [];
         foreach (var some in declared)
             variables.Declare(some);
@@ -130,14 +130,14 @@ internal static class AnsiblePlaybook
         _ => "runbooks have no equivalent setting; reproduce its effect in the steps",
     };
 
-    /// <summary>A host that fails keeps Ansible from no other one, unless the play says how many may fail.</summary>
+    /// <summary>Returns a rollout that continues after a host fails, as Ansible does, unless the play sets a failure threshold.</summary>
     internal static DraftRollout? GoingOn(string? hosts, DraftRollout? rollout) => DraftStep.AreSeveral(hosts) && rollout?.StopAfter is null
         ? (rollout ?? new DraftRollout()) with { StopAfter = "100%" }
         : rollout;
 
     private static DraftRollout? Rollout(RawMap play, RunbookDraft draft)
     {
-        // A list of two is a first batch that proves the change, and the size of the others.
+        // A two-item `serial` list gives the size of the canary batch and the size of the remaining batches.
         var (canary, atOnce) = play["serial"] switch
         {
             RawScalar one => (null, one.Text),

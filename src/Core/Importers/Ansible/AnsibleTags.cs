@@ -2,10 +2,10 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Ansible;
 
-/// <summary>Tags decide which tasks run. Without a word from the operator all do, but those with the tag never.</summary>
+/// <summary>Translates Ansible tags, which select the tasks to run. By default all tasks run except those tagged <c>never</c>.</summary>
 internal static class AnsibleTags
 {
-    /// <summary>The tags of a play, block or task; a list, or a text with commas.</summary>
+    /// <summary>Returns the tags of a play, block or task, given as either a list or a comma-separated string.</summary>
     internal static IEnumerable<string> Of(RawMap map) => map["tags"] switch
     {
         RawScalar text => Split(text),
@@ -13,8 +13,8 @@ internal static class AnsibleTags
         _ => [],
     };
 
-    /// <summary>Makes a step that Ansible would skip one that runs when the operator asks for one of its tags.</summary>
-    /// <param name="tags">All tags that the task has, also from around it.</param>
+    /// <summary>Makes a step tagged <c>never</c> conditional, so that it runs only when the operator selects one of its tags.</summary>
+    /// <param name="tags">All tags of the task, including those inherited from its play and blocks.</param>
     internal static void Apply(IReadOnlyList<string> tags, RawMap task, DraftStep step, RunbookDraft draft)
     {
         if (tags.FirstOrDefault(t => t.Contains("{{", StringComparison.Ordinal)) is { } template)

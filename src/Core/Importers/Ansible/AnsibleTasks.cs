@@ -2,14 +2,16 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Ansible;
 
-/// <summary>What the tasks of a play or block have in common: where and as whom they run, their tags, whether a failure stops the next one.</summary>
+/// <summary>
+/// The settings that tasks inherit from their play or block: hosts, rollout, become user, tags and whether errors are ignored.
+/// </summary>
 internal sealed record PlayScope(string? Hosts, DraftRollout? Rollout, string? Account)
 {
     internal IReadOnlyList<string> Tags { get; init; } = [];
 
     internal bool IgnoresErrors { get; init; }
 
-    /// <summary>The same for what stands inside a task or block.</summary>
+    /// <summary>Returns the scope for the contents of a play, block or task, with its own settings applied.</summary>
     internal PlayScope Within(RawMap map) => this with
     {
         Account = AnsibleTasks.AccountOf(map, Account),
@@ -18,12 +20,13 @@ internal sealed record PlayScope(string? Hosts, DraftRollout? Rollout, string? A
     };
 }
 
-/// <summary>Tasks as steps, in order.</summary>
+/// <summary>Converts Ansible tasks to draft steps, in order.</summary>
 internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draft)
 {
     private const int MaxDepth = 20;
 
-    // These decide whether, where or how often a task runs: without them it would be another one.
+    // Keywords that control whether, where or how often a task runs, each with its workaround. Dropping one would change the task's
+    // behavior.
     private static readonly Dictionary<string, string> Deciding = new(StringComparer.Ordinal)
     {
         ["when"] = "add the command with a 'when' condition based on inputs or an earlier step's outputs",
@@ -74,7 +77,7 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
         }
     }
 
-    /// <summary>The account that `become` asks for; null without it.</summary>
+    /// <summary>Returns the user that <c>become</c> switches to, or null if <c>become</c> is not enabled.</summary>
     internal static string? AccountOf(RawMap map, string? outer) => map["become"] is RawScalar { IsYes: false } ? null
         : map.IsYes("become") || (outer is not null && map["become_user"] is not null) ? map.Text("become_user") ?? outer ?? "root" : outer;
 
@@ -118,7 +121,7 @@ internal sealed class AnsibleTasks(AnsibleVariables variables, RunbookDraft draf
             draft.Miss(part.Line, $"{part.Name} of the task '{name}'", Named(part.Name));
     }
 
-    /// <summary>Adds one call of a module.</summary>
+    /// <summary>Adds a step for one module call, or a placeholder step if the call cannot be translated.</summary>
     internal void Add(string name, RawField module, RawNode? arguments, RawMap task, PlayScope scope)
     {
         variables.Line = module.Line;

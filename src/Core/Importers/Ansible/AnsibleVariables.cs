@@ -4,7 +4,7 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Ansible;
 
-/// <summary>Variables of a playbook: inputs with a default, and credentials for secrets.</summary>
+/// <summary>Converts playbook variables to runbook inputs with defaults, and secret variables to credentials.</summary>
 internal sealed partial class AnsibleVariables(RunbookDraft draft)
 {
     private static readonly HashSet<string> Magic = new(StringComparer.Ordinal)
@@ -24,10 +24,10 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
 
     private readonly Dictionary<string, ScriptReference> _known = new(StringComparer.Ordinal);
 
-    /// <summary>Where the text stands whose references are resolved.</summary>
+    /// <summary>The source line of the text whose references are being resolved.</summary>
     internal int Line { get; set; } = 1;
 
-    /// <summary>Whether that text is for a shell.</summary>
+    /// <summary>Whether the text being resolved is a command line or shell script.</summary>
     internal bool IsForShell { get; set; }
 
     internal void Declare(RawMap variables)
@@ -35,7 +35,7 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
         foreach (var variable in variables.Fields) Declare(variable);
     }
 
-    /// <summary>A question to the operator is an input; one whose answer is hidden, a secret.</summary>
+    /// <summary>Declares a <c>vars_prompt</c> entry as an input, or as a secret if the prompt is private.</summary>
     internal void DeclarePrompt(RawMap prompt)
     {
         var name = prompt.Text("name") ?? "answer";
@@ -45,7 +45,7 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
             (input.Default, input.IsRequired, input.Description) = (prompt.Text("default"), prompt.Text("default") is null, prompt.Text("prompt"));
     }
 
-    /// <summary>The result of a task is known only while the playbook runs.</summary>
+    /// <summary>Records a <c>register</c> variable as unresolvable, because a task's result exists only while the playbook runs.</summary>
     internal void Register(string name) =>
         _known[name] = new UnknownReference(
             $"{{{{ {name} }}}}, the result of a task",
@@ -55,7 +55,7 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
     internal ScriptReference Resolve(Match match) =>
         Find(match) is var found && found is InputReference input && !IsForShell ? input with { IsData = true } : found;
 
-    /// <summary>The input for a variable that names hosts.</summary>
+    /// <summary>Returns the input for a variable used as a host pattern, creating it if needed, and sets its type to <c>hosts</c>.</summary>
     internal DraftInput? HostsInput(string name, string? value, int line)
     {
         var input = draft.Inputs.Find(i => i.Name == DraftInput.NameOf(name)) ?? Input(name, line);
@@ -67,11 +67,11 @@ internal sealed partial class AnsibleVariables(RunbookDraft draft)
         return input;
     }
 
-    /// <summary>All that Jinja fills in.</summary>
+    /// <summary>Matches any Jinja expression or statement.</summary>
     [GeneratedRegex(@"\{\{.*?\}\}|\{%.*?%\}", RegexOptions.ExplicitCapture | RegexOptions.Singleline, matchTimeoutMilliseconds: 30_000)]
     internal static partial Regex References();
 
-    /// <summary>A name alone, or with a constant as default.</summary>
+    /// <summary>Matches a bare variable reference, optionally with a constant <c>default</c> filter.</summary>
     [GeneratedRegex(
         """\A\{\{\s*(?<name>[A-Za-z_]\w*)\s*(\|\s*default\(\s*('(?<default>[^'\\]*)'|"(?<default>[^"\\]*)"|(?<default>\d+))\s*\)\s*)?\}\}\z""",
         RegexOptions.ExplicitCapture,

@@ -3,10 +3,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Importers.Ansible;
 
-/// <summary>Words of a command line in which templates such as <c>{{ x }}</c> may stand.</summary>
+/// <summary>Splits and quotes the words of a command line that may contain templates such as <c>{{ x }}</c>.</summary>
 internal static partial class AnsibleWords
 {
-    /// <summary>The words as a shell would split them, without quotes; null when a quote is not closed.</summary>
+    /// <summary>Splits text into words as a shell would and removes the quotes. Returns null if a quote is not closed.</summary>
     internal static string[]? Split(string text)
     {
         var words = new List<string>();
@@ -51,7 +51,7 @@ internal static partial class AnsibleWords
         return quote == '\0' ? [.. words] : null;
     }
 
-    /// <summary>The text as one word of a script.</summary>
+    /// <summary>Quotes text as a single shell word, leaving its templates intact.</summary>
     internal static string Quote(string text)
     {
         if (Plain().IsMatch(text)) return text;

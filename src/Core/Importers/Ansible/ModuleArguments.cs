@@ -3,14 +3,18 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Ansible;
 
-/// <summary>What a module is told. Each argument is taken once; what is left over was not understood, and then the step is not taken.</summary>
+/// <summary>
+/// The arguments of an Ansible module call. Reading an argument consumes it. Any argument left over is unsupported, so the task is not
+/// imported.
+/// </summary>
 internal sealed partial class ModuleArguments
 {
     private readonly Dictionary<string, RawNode> _values = new(StringComparer.Ordinal);
 
-    /// <param name="value">A mapping, or a text such as <c>name=nginx state=restarted</c>.</param>
-    /// <param name="more">The task's <c>args</c>.</param>
-    /// <param name="isCommand">Whether the text is a command line in which only some names are arguments.</param>
+    /// <summary>Parses the arguments of a module call.</summary>
+    /// <param name="value">A mapping, or a string such as <c>name=nginx state=restarted</c>.</param>
+    /// <param name="more">The task's <c>args</c> mapping.</param>
+    /// <param name="isCommand">Whether the string is a command line, in which only a few names such as <c>chdir</c> are arguments.</param>
     internal ModuleArguments(RawNode value, RawNode? more, bool isCommand)
     {
         foreach (var field in Fields(value).Concat(Fields(more))) _values.TryAdd(field.Name, field.Value);
@@ -31,13 +35,13 @@ internal sealed partial class ModuleArguments
         }
     }
 
-    /// <summary>The text without names.</summary>
+    /// <summary>The free-form text that remains after the <c>name=value</c> pairs are removed.</summary>
     internal string Free { get; private set; } = "";
 
-    /// <summary>An argument that nobody took, or null.</summary>
+    /// <summary>The name of the first argument that has not been consumed, or null.</summary>
     internal string? Left => _values.Count > 0 ? _values.Keys.First() : null;
 
-    /// <summary>The first of these arguments that is given.</summary>
+    /// <summary>Removes and returns the first scalar argument with one of these names, or returns null.</summary>
     internal string? Take(params ReadOnlySpan<string> names)
     {
         foreach (var name in names)
@@ -48,7 +52,7 @@ internal sealed partial class ModuleArguments
         return null;
     }
 
-    /// <summary>An argument that may be a list.</summary>
+    /// <summary>Removes and returns an argument given as either a list or a comma-separated string.</summary>
     internal IReadOnlyList<string> TakeAll(params ReadOnlySpan<string> names)
     {
         foreach (var name in names)
@@ -61,7 +65,7 @@ internal sealed partial class ModuleArguments
         return Take(names) is { Length: > 0 } one ? one.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) : [];
     }
 
-    /// <summary>Names and values of an argument that is a mapping.</summary>
+    /// <summary>Removes a mapping argument and returns its names and values.</summary>
     internal IReadOnlyList<(string Name, string Value)> TakeMap(string name)
     {
         if (_values.GetValueOrDefault(name) is not RawMap map || !map.Fields.All(f => f.Value is RawScalar)) return [];
@@ -69,7 +73,7 @@ internal sealed partial class ModuleArguments
         return [.. map.Fields.Select(f => (f.Name, ((RawScalar)f.Value).Text))];
     }
 
-    /// <summary>Yes, no, or null when it is not said.</summary>
+    /// <summary>Removes and returns a Boolean argument, or returns null if it is absent.</summary>
     internal bool? TakeYes(params ReadOnlySpan<string> names) => Take(names) is { } text ? new RawScalar(0, text).IsYes : null;
 
     private static IEnumerable<RawField> Fields(RawNode? node) => node is RawMap map ? map.Fields : [];

@@ -3,7 +3,7 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
-/// <summary>What <c>awx export</c> writes: all objects of an installation, or some of them.</summary>
+/// <summary>Imports the output of <c>awx export</c>, which contains some or all objects of an AWX instance.</summary>
 internal sealed partial class AwxExport
 {
     private static readonly HashSet<string> Lists = new(StringComparer.Ordinal)
@@ -23,18 +23,15 @@ internal sealed partial class AwxExport
         (_root, File, Projects, Inventories) = (root, Path.GetFileName(file), new(root), new(root));
     }
 
-    /// <summary>The file's name.</summary>
     internal string File { get; }
 
     internal AwxProjects Projects { get; }
 
     internal AwxInventories Inventories { get; }
 
-    /// <summary>The files that are made of an export; null when the text is none.</summary>
-    /// <exception cref="ImportException">It is one, but broken or without anything that could become a runbook.</exception>
-    /// <param name="file">Its name.</param>
-    /// <param name="text">Its text.</param>
-    /// <param name="now">The clock, for schedules that have not begun.</param>
+    /// <summary>Converts an AWX export to runbook, host and schedule files. Returns null if the text is not an AWX export.</summary>
+    /// <param name="now">The current time, used for schedules that have not started yet.</param>
+    /// <exception cref="ImportException">The export is malformed or contains nothing that can become a runbook.</exception>
     internal static ImportedFolder? Of(string file, string text, DateTimeOffset now)
     {
         if (!ImportDialect.IsJson(text) && !TopLevel().IsMatch(text)) return null;
@@ -45,26 +42,28 @@ internal sealed partial class AwxExport
         }
         catch (ImportException e) when (e.Code == ImportException.Malformed && !ImportDialect.IsJson(text))
         {
-            // What a reader of YAML says may quote the file, and with it a secret.
+            // Drop the YAML parser's message: it may quote a secret from the file.
             throw new ImportException(e.Code, e.Line, "invalid YAML");
         }
 
         if (root is not RawMap { Fields.Count: > 0 } map) return null;
-        // Other versions may have further lists.
+        // Other AWX versions may export additional lists, so allow unknown keys when `job_templates` is present.
         if (map["job_templates"] is not RawList && !map.Fields.All(f => Lists.Contains(f.Name))) return null;
         return new AwxExport(map, file).Read(now);
     }
 
-    /// <summary>Names a part that several runbooks have in common, once.</summary>
+    /// <summary>Reports an unsupported part that several runbooks share. Duplicate reports are ignored.</summary>
     internal void Miss(int line, string what, string instead)
     {
         if (_named.Add(what)) _missing.Add(new MissingPart(line, what, instead));
     }
 
-    /// <summary>The runbook that is made of a template, also of a workflow; null when there is none.</summary>
+    /// <summary>Returns the draft created from a job template or workflow, or null if there is none.</summary>
     internal RunbookDraft? Find(AwxKey key) => _made.Find(m => m.Key.Fits(key) && (key.Type.Length == 0 || m.Type == key.Type)).Draft;
 
-    /// <summary>Whether a credential names an account other than root to become. It is looked at, and never said.</summary>
+    /// <summary>
+    /// Returns whether a credential's become user is set to a user other than root. The username is never written to the output.
+    /// </summary>
     internal bool BecomesOther(RawMap reference) => AwxKey.Of(reference) is { } key
         && Objects("credentials").Find(c => AwxKey.OfObject(c).Fits(key))?["inputs"] is RawMap inputs
         && inputs.Text("become_username") is { } account && account != "root";
@@ -79,7 +78,7 @@ internal sealed partial class AwxExport
         }
 
         foreach (var template in templates) Add("job_template", template, AwxJobTemplate.Read(template, Free(template), this));
-        // Those that use others come behind them.
+        // Import each workflow after the workflows that it uses.
         for (var left = workflows; left.Count > 0;)
         {
             var ready = left.Where(w => !AwxWorkflow.Uses(w).Any(u => left.Exists(o => AwxKey.OfObject(o).Fits(u)))).ToList();
@@ -150,7 +149,7 @@ internal sealed partial class AwxExport
 
     private List<RawMap> Objects(string name) => [.. ((_root[name] as RawList)?.Items ?? []).OfType<RawMap>()];
 
-    /// <summary>An id that no other runbook of the export has.</summary>
+    /// <summary>Reserves and returns a runbook ID that is unique within the export.</summary>
     private string Free(RawMap map)
     {
         var id = ImportedRunbook.IdOf(map.Text("name") ?? "");

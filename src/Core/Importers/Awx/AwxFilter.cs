@@ -2,12 +2,12 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Importers.Awx;
 
-/// <summary>The filter of a smart inventory as a selector, where both mean the same hosts.</summary>
+/// <summary>Translates the filter of an AWX smart inventory to a host selector that matches the same hosts.</summary>
 internal static partial class AwxFilter
 {
-    /// <summary>The selector; null when there is none with that meaning.</summary>
+    /// <summary>Returns the host selector for a filter, or null if there is no exact equivalent.</summary>
     /// <param name="filter">Conditions such as <c>groups__name=web and name__startswith=eu-</c>.</param>
-    /// <param name="inventories">Where its hosts come from.</param>
+    /// <param name="inventories">The inventories that the filter selects hosts from.</param>
     internal static string? Selector(string? filter, IReadOnlyList<AwxInventory> inventories)
     {
         if (string.IsNullOrWhiteSpace(filter)) return null;
@@ -26,7 +26,8 @@ internal static partial class AwxFilter
                 return $"name={values[0]}*";
             case "name" when values.All(v => inventories.Any(i => i.ByName.ContainsKey(v))):
                 return $"name={string.Join('|', values)}";
-            // AWX means the hosts of the group itself; here they are in the groups around it too.
+            // AWX matches only a group's direct members, but a Cavra group also includes the hosts of its child groups. Only leaf groups
+            // are equivalent.
             case "groups__name" when how != "startswith" && values.All(v => IsPlain(v, inventories)):
                 return $"group={string.Join('|', values)}";
             case "inventory__name" when how != "startswith":

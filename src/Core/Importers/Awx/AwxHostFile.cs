@@ -3,7 +3,7 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
-/// <summary>An inventory as a file that <c>cavra host import</c> reads: the tree of groups that Ansible has, as JSON.</summary>
+/// <summary>Writes an AWX inventory as a file for <c>cavra host import</c>, using Ansible's group tree in JSON.</summary>
 internal sealed class AwxHostFile
 {
     private const int MostNamed = 12;
@@ -21,7 +21,7 @@ internal sealed class AwxHostFile
 
     private AwxHostFile(AwxInventory inventory, AwxExport export) => (_inventory, _export) = (inventory, export);
 
-    /// <summary>The file; null when it would have no host.</summary>
+    /// <summary>Returns the host file for an inventory, or null if it would contain no hosts.</summary>
     internal static ImportedFile? Write(AwxInventory inventory, AwxExport export)
     {
         if (inventory.IsFound) return null;
@@ -49,7 +49,7 @@ internal sealed class AwxHostFile
             foreach (var host in hosts) Variables(json, host.Name, host.Variables, host.Name);
             json.WriteEndObject();
             json.WriteStartObject("children");
-            // Hosts that another inventory has too stand here for both.
+            // A host that belongs to several inventories is written only once, so add it to each inventory's group here.
             foreach (var other in _export.Inventories.All.Where(i => !i.IsFound))
                 Group(json, other.Group, hosts.Where(h => other.ByName.ContainsKey(h.Name)));
             foreach (var group in _inventory.Groups)
@@ -91,7 +91,8 @@ internal sealed class AwxHostFile
     }
 
     /// <summary>
-    /// Hosts carry texts. A false that became a text would be true for Ansible, so what is none stays away, unless it says how to reach a host.
+    /// Writes the variables that are plain strings. Cavra stores host variables as strings and Ansible would treat the string "false" as
+    /// true, so other types are skipped, except for <c>ansible_</c> connection variables.
     /// </summary>
     private void Variables(Utf8JsonWriter json, string field, IReadOnlyList<RawField>? variables, string owner)
     {

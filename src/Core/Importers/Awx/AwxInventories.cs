@@ -3,7 +3,7 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
-/// <summary>All inventories of an export, and where a template acts.</summary>
+/// <summary>Holds all inventories of an AWX export and resolves the hosts that a job template targets.</summary>
 internal sealed class AwxInventories
 {
     private readonly List<AwxInventory> _all = [];
@@ -23,10 +23,12 @@ internal sealed class AwxInventories
 
     internal IReadOnlyList<AwxInventory> All => _all;
 
-    /// <summary>The first inventory that has a host: here a host stands once.</summary>
+    /// <summary>Returns the first inventory that contains the host. Cavra defines each host only once.</summary>
     internal AwxInventory OwnerOf(string host) => _all.Find(i => !i.IsFound && i.ByName.ContainsKey(host))!;
 
-    /// <summary>The hosts of a template: a selector, or the input by which the operator names them.</summary>
+    /// <summary>
+    /// Returns the <c>hosts</c> value for a template's step: a selector, or a reference to an input if the template prompts for hosts.
+    /// </summary>
     internal string Hosts(RawMap template, RunbookDraft draft)
     {
         var scope = ScopeOf(template, draft);
@@ -53,11 +55,17 @@ internal sealed class AwxInventories
         return $"{{{{inputs.{name}}}}}";
     }
 
-    /// <summary>The limit of a schedule as the value of an input; null when its template does not ask for one, or it is not clear.</summary>
+    /// <summary>
+    /// Converts a schedule's <c>limit</c> to an input assignment. Returns null if the template does not prompt for a limit or the limit is
+    /// ambiguous.
+    /// </summary>
     internal string? Limit(RunbookDraft draft, string limit) =>
         _asked.TryGetValue(draft, out var asked) && Narrowed(limit, asked.Scope) is { } hosts ? $"{asked.Input}={hosts}" : null;
 
-    /// <summary>Null when a person has to say it; then it is an open point, unless the operator is asked anyway.</summary>
+    /// <summary>
+    /// Returns the hosts of a template's inventory, or null if the user must specify them. That case is reported as an open issue unless
+    /// the template prompts for the inventory.
+    /// </summary>
     private AwxScope? ScopeOf(RawMap template, RunbookDraft draft)
     {
         if (AwxKey.Of(template["inventory"]) is not { } key)
@@ -100,13 +108,13 @@ internal sealed class AwxInventories
         return new($"group={inventory?.Group ?? GroupOf(key.Name)}", inventory is null ? [] : [inventory], IsWhole: true);
     }
 
-    /// <summary>The hosts that a limit leaves; null when that is not clear.</summary>
+    /// <summary>Returns the selector for the hosts in the scope that match the limit, or null if the limit is ambiguous.</summary>
     private static string? Narrowed(string limit, AwxScope scope)
     {
         if (limit.Length == 0) return scope.All;
         List<string> groups = [.. scope.From.SelectMany(i => i.Groups).Select(g => g.Name)];
         bool? IsHost(string word) => scope.From.Count == 0 ? null : scope.Has(word) ? true : groups.Contains(word) ? false : null;
-        // A pattern such as web* means groups too.
+        // In Ansible, a pattern such as `web*` also matches group names.
         var isClear = !limit.Split(',', ':').Select(p => p.Trim(' ', '&', '!')).Any(p => p.EndsWith('*') && p.Length > 1
             && groups.Exists(g => g.StartsWith(p[..^1], StringComparison.Ordinal)));
         return (isClear ? AnsibleHosts.Selector(limit, IsHost) : null) switch
@@ -119,7 +127,10 @@ internal sealed class AwxInventories
         };
     }
 
-    /// <summary>The first host of which another inventory says something else. Templates share inventories, so it is looked for once.</summary>
+    /// <summary>
+    /// Returns the first host that another inventory defines differently, or null. The result is cached because templates share
+    /// inventories.
+    /// </summary>
     private AwxHost? Unclear(AwxInventory inventory)
     {
         if (_unclear.TryGetValue(inventory, out var found)) return found;
@@ -130,10 +141,10 @@ internal sealed class AwxInventories
     private static string GroupOf(string name) => "inventory_" + ImportedRunbook.IdOf(name)["rb-".Length..].Replace('-', '_');
 }
 
-/// <summary>The hosts among which a template's limit chooses.</summary>
-/// <param name="All">The selector for all of them.</param>
-/// <param name="From">The inventories that have them; none when these are not in the export.</param>
-/// <param name="IsWhole">Whether every host of those is one of them.</param>
+/// <summary>The set of hosts that a template's <c>limit</c> selects from.</summary>
+/// <param name="All">The selector that matches every host in the set.</param>
+/// <param name="From">The inventories that contain the hosts. Empty if they are not in the export.</param>
+/// <param name="IsWhole">Whether the set includes every host of those inventories.</param>
 internal sealed record AwxScope(string All, IReadOnlyList<AwxInventory> From, bool IsWhole)
 {
     internal bool Has(string host) => From.Any(i => i.ByName.ContainsKey(host));

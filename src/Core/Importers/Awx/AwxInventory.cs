@@ -3,7 +3,7 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
-/// <summary>An inventory of the export: its hosts with their own variables, and its groups.</summary>
+/// <summary>An inventory in an AWX export, with its hosts, host variables and groups.</summary>
 internal sealed class AwxInventory
 {
     private readonly RawMap _map;
@@ -23,7 +23,10 @@ internal sealed class AwxInventory
 
     internal RawNode? Variables => _map["variables"];
 
-    /// <summary>The group in which its hosts are here, beside their own: a tenant has one inventory.</summary>
+    /// <summary>
+    /// The Cavra group that all hosts of this inventory join, in addition to their own groups. It is needed because a tenant has only one
+    /// inventory.
+    /// </summary>
     internal string Group { get; }
 
     internal IReadOnlyList<AwxHost> Hosts { get; }
@@ -32,19 +35,19 @@ internal sealed class AwxInventory
 
     internal IReadOnlyDictionary<string, AwxHost> ByName { get; }
 
-    /// <summary>Whether its hosts are found anew each time, by a filter over others.</summary>
+    /// <summary>Whether this is a smart or constructed inventory, whose hosts are computed from other inventories.</summary>
     internal bool IsFound => _map.Text("kind") is not null;
 
-    /// <summary>That filter; null for an inventory that is put together in another way.</summary>
+    /// <summary>The host filter of a smart inventory, or null for any other kind.</summary>
     internal string? Filter => _map.Text("kind") == "smart" ? _map.Text("host_filter") : null;
 
-    /// <summary>Whether it has hosts, and each is AWX itself.</summary>
+    /// <summary>Whether the inventory has hosts and all of them are the AWX machine itself.</summary>
     internal bool IsLocal => Hosts.Count > 0 && Hosts.All(h => h.IsLocal);
 
     private static IEnumerable<RawMap> Objects(RawMap? related, string name) =>
         ((related?[name] as RawList)?.Items ?? []).OfType<RawMap>();
 
-    /// <summary>Both sides may say it.</summary>
+    /// <summary>Returns a host's groups. The export may record a membership on either the host or the group.</summary>
     private IReadOnlyList<string> GroupsOf(RawMap host)
     {
         var name = host.Text("name");
@@ -54,7 +57,6 @@ internal sealed class AwxInventory
     }
 }
 
-/// <summary>A host of an inventory.</summary>
 internal sealed class AwxHost(string name, RawMap map, IReadOnlyList<string> groups)
 {
     internal string Name { get; } = name;
@@ -65,16 +67,15 @@ internal sealed class AwxHost(string name, RawMap map, IReadOnlyList<string> gro
 
     internal IReadOnlyList<RawField>? Variables { get; } = AwxVariables.Read(map["variables"]);
 
-    /// <summary>Whether jobs leave it out.</summary>
     internal bool IsOff => map["enabled"] is RawScalar { IsNo: true };
 
-    /// <summary>Whether a play on it runs on the machine of AWX.</summary>
+    /// <summary>Whether plays that target this host run on the AWX machine itself.</summary>
     internal bool IsLocal => Name is "localhost" or "127.0.0.1" or "::1"
         || Variables?.Any(v => v is { Name: "ansible_connection", Value: RawScalar { Text: "local" } }) == true;
 
     internal bool HasName => InventoryHost.IsName(Name);
 
-    /// <summary>Whether another inventory says the same about the host.</summary>
+    /// <summary>Returns whether another inventory's entry for this host has the same groups, enabled state and variables.</summary>
     internal bool IsSame(AwxHost other) =>
         Groups.SequenceEqual(other.Groups, StringComparer.Ordinal) && IsOff == other.IsOff
         && (map["variables"] as RawScalar)?.Text.Trim() == (other.Map["variables"] as RawScalar)?.Text.Trim();
@@ -82,7 +83,6 @@ internal sealed class AwxHost(string name, RawMap map, IReadOnlyList<string> gro
     private RawMap Map => map;
 }
 
-/// <summary>A group of an inventory.</summary>
 internal sealed class AwxGroup(string name, RawMap map)
 {
     internal string Name { get; } = name;

@@ -3,12 +3,12 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
-/// <summary>A job template as a runbook with one step: its playbook.</summary>
+/// <summary>Converts an AWX job template to a runbook with a single step that runs its playbook.</summary>
 internal static class AwxJobTemplate
 {
     private static readonly TimeSpan Longest = TimeSpan.FromHours(24);
 
-    // What is read here, and what only the pages of AWX need.
+    // Fields that are imported or that only the AWX UI uses.
     private static readonly HashSet<string> Known = new(StringComparer.Ordinal)
     {
         "name", "description", "organization", "natural_key", "related", "job_type", "inventory", "project", "playbook", "scm_branch", "limit",
@@ -45,7 +45,7 @@ internal static class AwxJobTemplate
             Words = playbook.Words,
             Credentials = playbook.Credentials,
             Hosts = hosts,
-            // Ansible goes through the tasks with all hosts together.
+            // Use a single wave, because Ansible runs each task on all hosts before it starts the next task.
             Rollout = new DraftRollout(AtOnce: "100%"),
             Become = template.IsYes("become_enabled") ? "root" : null,
             Timeout = Timeout(template, draft),
@@ -94,7 +94,7 @@ internal static class AwxJobTemplate
         Option(template, "start_at_task", "", "--start-at-task", "", null, playbook, draft);
     }
 
-    /// <summary>An option with a text, which the operator may be asked for.</summary>
+    /// <summary>Adds a command-line option with a string value. The value becomes an input if the template prompts for it on launch.</summary>
     private static void Option(
         RawMap template, string field, string question, string option, string input, string? everything, AwxPlaybook playbook, RunbookDraft draft)
     {
@@ -145,7 +145,7 @@ internal static class AwxJobTemplate
         }
     }
 
-    /// <summary>Without one a job of AWX never ends by itself.</summary>
+    /// <summary>Returns the step timeout. An AWX job without a timeout runs indefinitely, so the maximum is the default.</summary>
     private static string Timeout(RawMap template, RunbookDraft draft)
     {
         if (!int.TryParse(template.Text("timeout"), CultureInfo.InvariantCulture, out var seconds) || seconds <= 0)

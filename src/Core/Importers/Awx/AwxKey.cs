@@ -2,11 +2,11 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
-/// <summary>By what objects of an export name each other. Two organizations may have objects of one name.</summary>
-/// <param name="Type">Such as <c>job_template</c>; empty where the file does not say it.</param>
+/// <summary>The key by which objects in an AWX export refer to each other. Names are unique only within an organization.</summary>
+/// <param name="Type">The object type, such as <c>job_template</c>. Empty if the export omits it.</param>
 internal sealed record AwxKey(string Type, string Organization, string Name)
 {
-    /// <summary>What a reference names; null when there is none.</summary>
+    /// <summary>Returns the key that a reference points to, or null if the reference is missing.</summary>
     internal static AwxKey? Of(RawNode? reference) => reference switch
     {
         RawMap map when map.Text("name") is { } name => new(map.Text("type") ?? "", OrganizationOf(map), name),
@@ -14,11 +14,14 @@ internal sealed record AwxKey(string Type, string Organization, string Name)
         _ => null,
     };
 
-    /// <summary>The key of an object itself.</summary>
+    /// <summary>Returns an object's own key.</summary>
     internal static AwxKey OfObject(RawMap map) =>
         Of(map["natural_key"]) ?? new("", OrganizationOf(map), map.Text("name") ?? "");
 
-    /// <summary>Whether both mean the same object of one list: some versions leave the organization out.</summary>
+    /// <summary>
+    /// Returns whether both keys identify the same object in a list. An empty organization matches any other, because some AWX versions
+    /// omit it.
+    /// </summary>
     internal bool Fits(AwxKey other) =>
         Name == other.Name && (Organization.Length == 0 || other.Organization.Length == 0 || Organization == other.Organization);
 

@@ -3,7 +3,7 @@ using Cavra.Actors.Runbooks.StepConnectors.Ansible;
 
 namespace Cavra.Actors.Importers.Awx;
 
-/// <summary>The command of a playbook's step while it is made: options, variables and secrets.</summary>
+/// <summary>Builds the command of a playbook step from options, variables and secrets.</summary>
 internal sealed partial class AwxPlaybook(RunbookDraft draft)
 {
     private readonly List<string> _options = [];
@@ -14,10 +14,10 @@ internal sealed partial class AwxPlaybook(RunbookDraft draft)
 
     internal IReadOnlyList<SecretReference> Credentials => _credentials;
 
-    /// <summary>Adds the playbook, or an option with its value.</summary>
+    /// <summary>Adds the playbook path, or an option and its value.</summary>
     internal void Add(params ReadOnlySpan<string> words) => _options.AddRange(words);
 
-    /// <summary>Sets a variable to a text of the file.</summary>
+    /// <summary>Sets a variable to a literal string from the export.</summary>
     internal void Text(string name, string text)
     {
         var plain = $"{name}={text}";
@@ -25,10 +25,9 @@ internal sealed partial class AwxPlaybook(RunbookDraft draft)
         else Json(name, AwxVariables.Quoted(text));
     }
 
-    /// <summary>Sets a variable to a value that is JSON.</summary>
     internal void Json(string name, string json) => Variable($"{{{AwxVariables.Quoted(name)}: {json}}}");
 
-    /// <summary>Sets a variable to what the operator gives: a text, a number, or a list.</summary>
+    /// <summary>Sets a variable to the value of a runbook input: a string, a number or a list.</summary>
     internal void Input(string name, DraftInput input)
     {
         var value = $"{{{{inputs.{input.Name}}}}}";
@@ -38,7 +37,8 @@ internal sealed partial class AwxPlaybook(RunbookDraft draft)
     }
 
     /// <summary>
-    /// Sets a variable to a secret. Its credential is a file of variables, where the value has a line of its own, so that it is masked.
+    /// Sets a variable from a credential. The credential is a variables file with the value on its own line, so that the value is redacted
+    /// in output.
     /// </summary>
     internal void Secret(string name, int line)
     {
@@ -50,7 +50,7 @@ internal sealed partial class AwxPlaybook(RunbookDraft draft)
         draft.Miss(line, $"the secret {name}", $"save it with: {file} | cavra credential put {credential} --scope ENVIRONMENT");
     }
 
-    /// <summary>Opens encrypted files of the playbook.</summary>
+    /// <summary>Adds the credential with the Ansible Vault password that decrypts the playbook's encrypted files.</summary>
     internal void Vault(string name, int line)
     {
         var credential = CredentialOf(name);
@@ -63,7 +63,7 @@ internal sealed partial class AwxPlaybook(RunbookDraft draft)
 
     private void Variable(string text) => _variables.AddRange(["-e", text]);
 
-    /// <summary>The credential for a secret variable.</summary>
+    /// <summary>Returns the name of the credential that stores a secret variable.</summary>
     internal static string CredentialOf(string name) => "cred-" + ImportedRunbook.IdOf(name)["rb-".Length..];
 
     [GeneratedRegex(@"\A[A-Za-z_][A-Za-z0-9_]*\z", RegexOptions.None, matchTimeoutMilliseconds: 1000)]

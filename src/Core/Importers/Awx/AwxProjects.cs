@@ -4,8 +4,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>
-/// Projects: the repositories in which playbooks lie. An export does not have their files, so each becomes a folder that a person puts beside the
-/// runbooks.
+/// Maps AWX projects, the repositories that hold playbooks, to folders. An export does not include project files, so the user must place
+/// each folder next to the runbooks.
 /// </summary>
 internal sealed class AwxProjects(RawMap export)
 {
@@ -14,10 +14,10 @@ internal sealed class AwxProjects(RawMap export)
 
     private readonly Dictionary<(AwxKey Project, string Branch), AwxFolder> _folders = [];
 
-    /// <summary>The folders that runbooks need.</summary>
+    /// <summary>The project folders that the imported runbooks reference.</summary>
     internal IEnumerable<AwxFolder> Folders => _folders.Values;
 
-    /// <summary>The folder for a template's playbook; null when the template has no project.</summary>
+    /// <summary>Returns the folder for a template's playbook, or null if the template has no project.</summary>
     internal AwxFolder? Of(RawMap template)
     {
         if (AwxKey.Of(template["project"]) is not { } key) return null;
@@ -31,20 +31,19 @@ internal sealed class AwxProjects(RawMap export)
         return _folders[(found ?? key, branch)] = new AwxFolder(free, Get(project, branch, free));
     }
 
-    /// <summary>How its files come there.</summary>
+    /// <summary>Returns the command or instruction that fetches a project's files into the folder.</summary>
     private static string Get(RawMap? project, string branch, string folder)
     {
         if (project?.Text("scm_url") is not { } url) return $"copy them to {folder}";
         var address = AwxSecrets.Address(url);
         if (project.Text("scm_type") is not "git") return $"copy them from {address} to {folder}";
         branch = branch.Length > 0 ? branch : project.Text("scm_branch") ?? "";
-        // A branch, a tag or a commit.
+        // `scm_branch` may name a branch, a tag or a commit.
         var state = branch.Length > 0 ? $" && git -C {folder} checkout {ShellQuoting.Quote(branch)}" : "";
         return $"git clone --recurse-submodules {ShellQuoting.Quote(address)} {folder}{state}";
     }
 }
 
-/// <summary>A folder that belongs beside the runbooks.</summary>
-/// <param name="Path">The folder.</param>
-/// <param name="Get">How its files come there.</param>
+/// <summary>A project folder that must be placed next to the imported runbooks.</summary>
+/// <param name="Get">The command or instruction that fetches the folder's files.</param>
 internal sealed record AwxFolder(string Path, string Get);

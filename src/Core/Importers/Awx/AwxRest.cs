@@ -3,12 +3,14 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
-/// <summary>Names the fields of a template that have no counterpart, by name alone: one of them is a key by which hosts start jobs.</summary>
+/// <summary>
+/// Reports template fields that have no runbook equivalent. Only the names are reported, because <c>host_config_key</c> is a secret that
+/// lets hosts start jobs.
+/// </summary>
 internal static class AwxRest
 {
-    /// <param name="template">A template or a workflow.</param>
-    /// <param name="known">Fields that were read, or mean nothing outside AWX.</param>
-    /// <param name="draft">Gets the others.</param>
+    /// <summary>Adds the unsupported fields of a job template or workflow to the draft's missing parts.</summary>
+    /// <param name="known">The fields that were imported or that have no meaning outside AWX.</param>
     internal static void Report(RawMap template, IReadOnlySet<string> known, RunbookDraft draft)
     {
         foreach (var part in template.Fields.Where(f => !known.Contains(f.Name) && IsSet(f))) draft.Miss(part.Line, part.Name, Instead(part.Name));

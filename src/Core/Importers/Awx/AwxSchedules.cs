@@ -4,10 +4,13 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Importers.Awx;
 
-/// <summary>Schedules as the commands that add them. One that cannot be said exactly is named, never guessed.</summary>
+/// <summary>
+/// Builds a script of <c>cavra schedule add</c> commands from AWX schedules. A schedule with no exact equivalent is reported, never
+/// approximated.
+/// </summary>
 internal sealed class AwxSchedules(DateTimeOffset now, AwxInventories inventories)
 {
-    // Old exports name the rest of a schedule's own answers by these.
+    // Schedule fields that are not launch overrides. Older exports store a schedule's other overrides as additional fields.
     private static readonly HashSet<string> Known = new(StringComparer.Ordinal)
     {
         "name", "description", "rrule", "enabled", "extra_data", "unified_job_template", "natural_key", "related", "dtstart", "dtend", "next_run",
@@ -21,15 +24,15 @@ internal sealed class AwxSchedules(DateTimeOffset now, AwxInventories inventorie
     private readonly HashSet<string> _names = new(StringComparer.Ordinal);
     private readonly StringBuilder _text = new();
 
-    /// <summary>The commands; null when there are none.</summary>
+    /// <summary>The generated script, or null if it has no commands.</summary>
     internal ImportedFile? File => _text.Length == 0 ? null : new("schedules.sh", Head + _text);
 
-    /// <summary>Adds a schedule of a runbook that was made.</summary>
+    /// <summary>Adds the command for a schedule of an imported runbook.</summary>
     internal void Add(RawMap schedule, RunbookDraft draft)
     {
         var runbook = draft.Id;
         var title = schedule.Text("name") ?? "schedule";
-        // It stands with its template and in the list of all.
+        // The export lists a schedule twice: under its template and in the top-level list.
         if (!_seen.Add((runbook, title))) return;
         var what = $"the schedule {title}";
         if (schedule["enabled"] is RawScalar { IsNo: true })
@@ -55,7 +58,9 @@ internal sealed class AwxSchedules(DateTimeOffset now, AwxInventories inventorie
             .Append(inputs).Append(" \"$@\"\n");
     }
 
-    /// <summary>What a schedule answers to the questions of its template; null when the runbook has no input for one.</summary>
+    /// <summary>
+    /// Returns the <c>--input</c> arguments for a schedule's launch overrides, or null if an override has no matching runbook input.
+    /// </summary>
     private string? Inputs(RawMap schedule, RunbookDraft draft, out string unknown)
     {
         var text = new StringBuilder();
@@ -74,7 +79,7 @@ internal sealed class AwxSchedules(DateTimeOffset now, AwxInventories inventorie
         foreach (var answer in answers)
         {
             unknown = answer.Name;
-            // The runbook has it as a credential.
+            // The runbook already reads this variable from a credential.
             if (draft.Steps.Exists(s => s.Credentials.Any(c => c.Credential == AwxPlaybook.CredentialOf(answer.Name)))) continue;
             if (AwxSecrets.IsLikely(answer.Name, answer.Value)) return null;
             if (AwxVariables.HasTemplate(answer.Value)) return null;

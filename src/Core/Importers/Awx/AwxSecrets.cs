@@ -5,21 +5,20 @@ using Cavra.Actors.Runbooks.Reading;
 namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>
-/// An export may hold secrets: AWX hides those of credentials and of some questions, but not what people wrote into variables, addresses and
-/// descriptions.
+/// Detects secrets in an AWX export. AWX masks credentials and some survey answers, but not secrets in variables, URLs or descriptions.
 /// </summary>
 internal static partial class AwxSecrets
 {
     private const string Hidden = "$encrypted$";
 
-    /// <summary>Whether a variable may hold a secret, by its name or its value.</summary>
+    /// <summary>Returns whether a variable's name or value suggests that it holds a secret.</summary>
     internal static bool IsLikely(string name, string value) =>
         SecretNames.IsLikely(name, value) || value.Contains(Hidden, StringComparison.Ordinal) || InText().IsMatch(value);
 
-    /// <summary>Whether one may stand anywhere in a value.</summary>
+    /// <summary>Returns whether a value or any value nested in it may hold a secret.</summary>
     internal static bool IsLikely(string name, RawNode value) => value switch
     {
-        // use_token: true
+        // Booleans and null are never secrets, as in `use_token: true`.
         RawScalar { IsPlain: true } text when AwxVariables.Json(text) is "true" or "false" or "null" => false,
         RawScalar text => IsLikely(name, text.Text) || text.Tag.Contains("vault", StringComparison.Ordinal),
         RawList list => list.Items.Any(i => IsLikely(name, i)),
@@ -27,11 +26,11 @@ internal static partial class AwxSecrets
         _ => false,
     };
 
-    /// <summary>A text for people; null when a secret may stand in it.</summary>
+    /// <summary>Returns the free text unchanged, or null if it may contain a secret.</summary>
     internal static string? Prose(string? text) =>
         text is null || text.Contains(Hidden, StringComparison.Ordinal) || SecretNames.IsLikely("", text) || InText().IsMatch(text) ? null : text;
 
-    /// <summary>The address of a repository without password and token. With ssh an account is no secret.</summary>
+    /// <summary>Removes any password or token from a repository URL. An SSH username is not secret and is kept.</summary>
     internal static string Address(string address)
     {
         address = address.Split('?', '#')[0];

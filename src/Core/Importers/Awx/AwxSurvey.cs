@@ -2,14 +2,14 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
-/// <summary>The questions that AWX asks before a job starts: inputs, and credentials for the hidden ones.</summary>
+/// <summary>
+/// Converts an AWX survey, the questions asked before a job starts, to runbook inputs. Password questions become credentials.
+/// </summary>
 internal static class AwxSurvey
 {
-    /// <summary>Reads the questions of a template; nothing when they are switched off.</summary>
-    /// <param name="template">The template.</param>
-    /// <param name="given">Its variables. Those that a question sets are taken out.</param>
-    /// <param name="playbook">Gets a variable for each answer; null for a workflow, which hands them on.</param>
-    /// <param name="draft">Gets the inputs.</param>
+    /// <summary>Adds an input to the draft for each survey question of a template. Does nothing if the survey is disabled.</summary>
+    /// <param name="given">The template's extra variables. Variables that a question sets are removed from the list.</param>
+    /// <param name="playbook">Receives a variable for each answer. Null for a workflow, which passes the answers to its nodes.</param>
     internal static void Read(RawMap template, List<RawField> given, AwxPlaybook? playbook, RunbookDraft draft)
     {
         if (!template.IsYes("survey_enabled")) return;
@@ -86,7 +86,10 @@ internal static class AwxSurvey
         }
     }
 
-    /// <summary>AWX leaves the variable out when nobody answers and there is no default. Here it would be an empty text.</summary>
+    /// <summary>
+    /// Sets the input's default. AWX leaves a variable undefined when it has no answer and no default. Cavra would pass an empty string, so
+    /// such an input becomes required.
+    /// </summary>
     private static void Answer(RawMap question, RawNode? before, DraftInput input, string type, RunbookDraft draft)
     {
         var value = Default(question, before);
@@ -115,7 +118,7 @@ internal static class AwxSurvey
         _ => (before as RawScalar)?.Text ?? "",
     };
 
-    /// <summary>Old exports have one text with a line for each.</summary>
+    /// <summary>Returns a question's choices. Older exports store them as one string with a choice on each line.</summary>
     private static string[] Choices(RawNode? choices) => choices switch
     {
         RawList list => [.. list.Items.OfType<RawScalar>().Select(t => t.Text)],

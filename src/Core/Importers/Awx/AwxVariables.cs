@@ -4,12 +4,12 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
-/// <summary>Variables as AWX keeps them: a text that is YAML or JSON, in which a number is no text.</summary>
+/// <summary>Parses AWX variables, which are stored as a YAML or JSON string, and preserves their types.</summary>
 internal static partial class AwxVariables
 {
     private static readonly JsonWriterOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>The variables; null when the text cannot be read.</summary>
+    /// <summary>Returns the variables, or null if they cannot be parsed.</summary>
     internal static IReadOnlyList<RawField>? Read(RawNode? node)
     {
         if (node is RawMap whole) return whole.Fields;
@@ -29,7 +29,7 @@ internal static partial class AwxVariables
         }
     }
 
-    /// <summary>Whether Ansible would fill something in.</summary>
+    /// <summary>Returns whether a value or any nested key or value contains a Jinja template.</summary>
     internal static bool HasTemplate(RawNode value) => value switch
     {
         RawScalar text => HasTemplate(text.Text),
@@ -38,15 +38,15 @@ internal static partial class AwxVariables
         _ => false,
     };
 
-    /// <summary>Whether Ansible would fill something in.</summary>
+    /// <summary>Returns whether the text contains a Jinja expression, statement or comment.</summary>
     internal static bool HasTemplate(string text) =>
         text.Contains("{{", StringComparison.Ordinal) || text.Contains("{%", StringComparison.Ordinal)
         || text.Contains("{#", StringComparison.Ordinal);
 
-    /// <summary>Whether a value is a text for Ansible.</summary>
+    /// <summary>Returns whether Ansible would parse the value as a string.</summary>
     internal static bool IsText(RawNode value) => value is RawScalar text && (!text.IsPlain || Scalar(text) is ['"', ..]);
 
-    /// <summary>A value as JSON; null where versions of YAML read it differently, such as 0644 or a date.</summary>
+    /// <summary>Returns the value as JSON, or null if YAML versions parse it differently, as with <c>0644</c> or a date.</summary>
     internal static string? Json(RawNode value)
     {
         using var bytes = new MemoryStream();
@@ -58,7 +58,6 @@ internal static partial class AwxVariables
         return Encoding.UTF8.GetString(bytes.ToArray());
     }
 
-    /// <summary>A text as JSON.</summary>
     internal static string Quoted(string text) => $"\"{JavaScriptEncoder.UnsafeRelaxedJsonEscaping.Encode(text)}\"";
 
     private static bool Write(Utf8JsonWriter json, RawNode value)
@@ -88,7 +87,7 @@ internal static partial class AwxVariables
         }
     }
 
-    /// <summary>A single value as the YAML of AWX reads it, which is that of Ansible: version 1.1.</summary>
+    /// <summary>Converts a scalar to JSON using YAML 1.1 rules, as AWX and Ansible do. Returns null if its type is ambiguous.</summary>
     private static string? Scalar(RawScalar text) => text switch
     {
         { IsPlain: false } => Quoted(text.Text),
@@ -109,7 +108,7 @@ internal static partial class AwxVariables
     [GeneratedRegex(@"\A[-+]?(0|[1-9][0-9]*)(\.[0-9]+)?\z", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
     private static partial Regex Number();
 
-    // Octal and hexadecimal numbers, those with underscores, exponents or colons, dates, infinity.
+    // Matches octal and hexadecimal numbers, numbers with underscores, exponents or colons, dates and infinity.
     [GeneratedRegex("""
         \A(
             [-+]?[0-9][0-9_]*(\.[0-9_]*)?([eE][-+]?[0-9]+)? | [-+]?0x[0-9a-fA-F_]+ | [-+]?0b[01_]+ | [-+]?\.[0-9][0-9_]*([eE][-+]?[0-9]+)?

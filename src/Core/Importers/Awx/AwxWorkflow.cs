@@ -3,10 +3,13 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Awx;
 
-/// <summary>A workflow whose nodes follow each other as a runbook that uses those of its templates. Branches are left to a person.</summary>
+/// <summary>
+/// Converts a linear AWX workflow to a runbook whose steps use the runbooks of its templates. A workflow with branches must be converted
+/// manually.
+/// </summary>
 internal static class AwxWorkflow
 {
-    // What a workflow or a node gives to all that it starts, in place of what the templates say.
+    // Fields with which a workflow or node overrides the settings of the templates that it starts.
     private static readonly string[] Given =
     [
         "inventory", "limit", "scm_branch", "job_type", "job_tags", "skip_tags", "diff_mode", "verbosity", "timeout", "forks",
@@ -19,11 +22,14 @@ internal static class AwxWorkflow
         "created", "modified", "status", "summary_fields", .. Given,
     ];
 
-    /// <summary>The workflows that a workflow starts. A job template may have the name of one.</summary>
+    /// <summary>
+    /// Returns the keys of the workflows that a workflow starts. Keys are filtered by type because a job template may share a workflow's
+    /// name.
+    /// </summary>
     internal static IEnumerable<AwxKey> Uses(RawMap workflow) =>
         Nodes(workflow).Select(n => AwxKey.Of(n["unified_job_template"])).OfType<AwxKey>().Where(k => k.Type is "" or "workflow_job_template");
 
-    /// <summary>The runbook; null when the nodes branch, which is named.</summary>
+    /// <summary>Returns the draft for a workflow. If the workflow has branches or no nodes, reports that and returns null.</summary>
     internal static RunbookDraft? Read(RawMap workflow, string id, AwxExport export)
     {
         var name = workflow.Text("name") ?? "Workflow";
@@ -53,7 +59,7 @@ internal static class AwxWorkflow
     private static List<RawMap> Nodes(RawMap workflow) =>
         [.. (((workflow["related"] as RawMap)?["workflow_nodes"] as RawList)?.Items ?? []).OfType<RawMap>()];
 
-    /// <summary>The nodes in their order, when each but the last is followed by one that needs its success.</summary>
+    /// <summary>Returns the nodes in execution order, or null unless they form a single chain of success links.</summary>
     private static List<RawMap>? Line(List<RawMap> nodes)
     {
         var next = nodes.ToDictionary(n => n, n => Followers(n, "success_nodes"));
@@ -112,7 +118,7 @@ internal static class AwxWorkflow
         draft.Steps.Add(step);
     }
 
-    /// <summary>What the used runbook is given. The workflow's variables win over those of the node.</summary>
+    /// <summary>Maps variables to the inputs of the runbook that a step uses. Workflow variables take precedence over node variables.</summary>
     private static void Inputs(RawMap node, DraftStep step, RunbookDraft used, List<RawField> variables, RunbookDraft draft)
     {
         List<RawField> given = [.. variables, .. AwxVariables.Read(node["extra_data"]) ?? []];

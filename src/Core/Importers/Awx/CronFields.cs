@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Importers.Awx;
 
-/// <summary>The fields of a cron line for the parts of an RRULE. Whatever it has no field for makes the line none, never a near one.</summary>
+/// <summary>Converts the parts of an iCalendar RRULE to cron fields. The conversion fails if a part has no exact cron equivalent.</summary>
 internal sealed class CronFields
 {
     private static readonly string[] Days = ["SU", "MO", "TU", "WE", "TH", "FR", "SA"];
@@ -17,13 +17,13 @@ internal sealed class CronFields
         (_minutes, _hours) = (Text(start.Minute), Text(start.Hour));
     }
 
-    /// <summary>The line; with the second first where it is not 0.</summary>
+    /// <summary>The cron expression. It starts with a seconds field only if the second is not 0.</summary>
     internal string Line => $"{(_start.Second == 0 ? "" : $"{Text(_start.Second)} ")}{_minutes} {_hours} {_days} {_months} {_weekdays}";
 
-    /// <summary>Whether both kinds of day count together.</summary>
+    /// <summary>Whether a date must match both the day-of-month and the day-of-week field.</summary>
     internal bool IsBoth => _days != "*" && _weekdays != "*";
 
-    /// <summary>Null when no line has the same dates.</summary>
+    /// <summary>Converts a rule to cron fields, or returns null if no cron expression has the same run times.</summary>
     internal static CronFields? Of(Dictionary<string, string> rule, DateTime start)
     {
         var fields = new CronFields(rule, start);
@@ -77,7 +77,7 @@ internal sealed class CronFields
 
     private bool Yearly()
     {
-        // Without a month, the second Sunday is that of the year.
+        // Without BYMONTH, an ordinal such as "second Sunday" counts from the start of the year, which cron cannot express.
         var isOfYear = !Has("BYMONTH") && Has("BYDAY");
         var isOneMonth = Has("BYMONTH") && !_rule["BYMONTH"].Contains(',', StringComparison.Ordinal);
         if ((isOfYear && Ordinal() is not null) || (Has("BYSETPOS") && !isOneMonth)) return false;
@@ -98,13 +98,13 @@ internal sealed class CronFields
         return Has("BYSETPOS") ? SetPosition(_rule["BYSETPOS"], [.. _rule["BYDAY"].Split(',')]) : Place(Ordinal()!, _rule["BYDAY"][^2..]);
     }
 
-    /// <summary>The n-th of some days in a month.</summary>
+    /// <summary>Converts BYSETPOS, which selects the nth occurrence of a set of weekdays in a month.</summary>
     private bool SetPosition(string position, HashSet<string> days)
     {
         if (days.Count == 1) return Place(position, days.First());
         if (position is not ("1" or "-1") || !days.IsSubsetOf(Days)) return false;
         if (days.Count == 7) _days = position == "1" ? "1" : "L";
-        // The weekday next to the first or last day, which never lies in another month.
+        // In cron, `1W` and `LW` mean the weekday nearest the first or last day, and never cross into another month.
         else if (days.Count == 5 && !days.Contains("SA") && !days.Contains("SU")) _days = position == "1" ? "1W" : "LW";
         else return false;
         return true;
@@ -119,7 +119,7 @@ internal sealed class CronFields
         return true;
     }
 
-    /// <summary>The number in front of the only day, as in 2TU.</summary>
+    /// <summary>Returns the ordinal prefix of a single BYDAY value, such as the 2 in <c>2TU</c>, or null if there is none.</summary>
     private string? Ordinal() =>
         _rule.GetValueOrDefault("BYDAY") is { Length: > 2 } day && !day.Contains(',', StringComparison.Ordinal) ? day[..^2] : null;
 
@@ -149,7 +149,7 @@ internal sealed class CronFields
             int.TryParse(n, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number >= least && number <= most);
     }
 
-    /// <summary>Each n-th value, in step with the start.</summary>
+    /// <summary>Returns a cron field that selects every nth value, aligned with the start value.</summary>
     private static string Steps(int start, int interval, int least, int most)
     {
         if (interval == 1) return "*";

@@ -1,17 +1,17 @@
 namespace Cavra.Actors.Importers.Awx;
 
 /// <summary>
-/// A pattern for the numbers between two bounds, as inputs have no bounds. Numbers that JSON does not take, such as 007, do not fit.
+/// Builds a regular expression for the numbers in a range, because inputs have no minimum or maximum setting. Numbers that are invalid in
+/// JSON, such as <c>007</c>, do not match.
 /// </summary>
 internal static class NumberPattern
 {
-    // As many digits as every integer of a runbook may have.
+    // The largest number with 18 digits, the most that a runbook integer can always hold.
     private const long Most = 999_999_999_999_999_999;
 
-    /// <param name="least">The least, or null.</param>
-    /// <param name="most">The greatest, or null.</param>
-    /// <param name="isWhole">Whether there may be no fraction.</param>
-    /// <returns>Null when no number is between them.</returns>
+    /// <summary>
+    /// Returns a pattern for the numbers in an inclusive range, or null if the range is empty. A null bound leaves that end open.
+    /// </summary>
     internal static string? Of(long? least, long? most, bool isWhole)
     {
         var fraction = isWhole ? "" : "(\\.[0-9]+)?";
@@ -31,12 +31,14 @@ internal static class NumberPattern
         return from == to ? last : $"({string.Join('|', Ranges(from, to - 1))})(\\.[0-9]+)?|{last}";
     }
 
-    /// <summary>Parts of the range in which each digit goes through a range of its own.</summary>
+    /// <summary>
+    /// Splits a range into subranges that can each be matched with one character class per digit, and returns their patterns.
+    /// </summary>
     private static IEnumerable<string> Ranges(long from, long to)
     {
         while (from <= to)
         {
-            // The longest run from here on in which the last digits take every value.
+            // Find the largest block, starting at the current number, whose trailing digits take every value.
             var (size, digits) = (1L, 0);
             while (from % (size * 10) == 0 && from + (size * 10) - 1 <= to && from > 0) (size, digits) = (size * 10, digits + 1);
             var first = from / size;

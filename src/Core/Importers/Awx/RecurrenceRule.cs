@@ -3,10 +3,9 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Importers.Awx;
 
-/// <summary>When a schedule of AWX starts something: one RRULE of iCalendar with its DTSTART, as a cron line that has the same dates.</summary>
-/// <param name="Cron">The line.</param>
-/// <param name="Zone">The time zone of its clocks.</param>
-/// <param name="IsBoth">Whether days have to fit both the day of month and the day of week.</param>
+/// <summary>An AWX schedule (one iCalendar RRULE with its DTSTART) converted to a cron expression with the same run times.</summary>
+/// <param name="Zone">The time zone in which the expression is evaluated.</param>
+/// <param name="IsBoth">Whether a date must match both the day-of-month and the day-of-week field.</param>
 internal sealed partial record RecurrenceRule(string Cron, string Zone, bool IsBoth)
 {
     private static readonly HashSet<string> Known = new(StringComparer.Ordinal)
@@ -14,10 +13,10 @@ internal sealed partial record RecurrenceRule(string Cron, string Zone, bool IsB
         "FREQ", "INTERVAL", "WKST", "BYMINUTE", "BYHOUR", "BYDAY", "BYMONTHDAY", "BYMONTH", "BYSETPOS",
     };
 
-    /// <summary>Reads a rule; null, with what no cron line says, when there is none with the same dates.</summary>
-    /// <param name="text">The rule as AWX keeps it, its parts with blanks between them.</param>
-    /// <param name="now">The clock: a rule that begins later would begin too early.</param>
-    /// <param name="problem">What no cron line says.</param>
+    /// <summary>Parses a rule. Returns null if no cron expression has the same run times.</summary>
+    /// <param name="text">The rule as AWX stores it, with its parts separated by spaces.</param>
+    /// <param name="now">The current time. A rule with a future start is rejected because its cron schedule would start too early.</param>
+    /// <param name="problem">Why the rule cannot be converted. Meaningful only when the result is null.</param>
     internal static RecurrenceRule? Read(string text, DateTimeOffset now, out string problem)
     {
         var parts = text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);

@@ -3,20 +3,20 @@ using Cavra.Actors.Runbooks.Hosts;
 
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>Hosts, groups and variables of an Ansible inventory, whatever form they were written in.</summary>
+/// <summary>Collects the hosts, groups and variables of an Ansible inventory, independent of its file format.</summary>
 internal sealed class AnsibleGroups(HostFileBuilder found)
 {
     private const string Top = "all", Ungrouped = "ungrouped";
     private const int MostGroups = 10_000, MostMemberships = 200_000;
 
-    // Counted once for all hosts that are in the same groups.
+    // Limits the total of inherited groups and variables. Hosts with the same set of groups count once.
     private const int MostInherited = 10_000_000;
     private readonly Dictionary<string, Group> _groups = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Host> _hosts = new(StringComparer.Ordinal);
     private int _memberships;
     private int _inherited;
 
-    /// <summary>Adds hosts to a group: a name or a pattern with ranges.</summary>
+    /// <summary>Adds hosts to a group. The pattern is a host name that may contain ranges.</summary>
     public void AddHosts(string group, string pattern, IReadOnlyCollection<KeyValuePair<string, string?>> variables, int line)
     {
         var members = Of(group, line).Hosts;
@@ -35,20 +35,18 @@ internal sealed class AnsibleGroups(HostFileBuilder found)
         }
     }
 
-    /// <summary>Sets a variable of a group.</summary>
     public void SetVariable(string group, string key, string? value, int line) => Of(group, line).Variables[key] = value;
 
-    /// <summary>Puts a group into another one.</summary>
     public void AddChild(string group, string child, int line)
     {
         Of(child, line);
         Of(group, line).Children.Add(child);
     }
 
-    /// <summary>Notes a group that may be empty.</summary>
+    /// <summary>Declares a group, which may remain empty.</summary>
     public void AddGroup(string group, int line) => Of(group, line);
 
-    /// <summary>Gives the hosts to the builder.</summary>
+    /// <summary>Resolves each host's inherited variables and adds the hosts to the host file builder.</summary>
     public void Finish()
     {
         var depths = Depths();
@@ -76,7 +74,8 @@ internal sealed class AnsibleGroups(HostFileBuilder found)
             foreach (var parent in parents[group]) open.Push(parent);
         }
 
-        // As Ansible does: the inner group wins over the outer one, at one depth the later name, and the host over all.
+        // Use Ansible's precedence: a child group overrides its parent, the later name wins at equal depth, and host variables override all
+        // groups.
         var ordered = groups.OrderBy(g => depths[g]).ThenBy(g => g, StringComparer.Ordinal).Select(g => _groups[g].Variables).ToList();
         return new AnsibleScope(found, groups.Except([Top, Ungrouped]), ordered, order);
     }
@@ -101,7 +100,7 @@ internal sealed class AnsibleGroups(HostFileBuilder found)
         return _groups[name] = new Group(line);
     }
 
-    /// <summary>How far below the top each group is, by its longest way there.</summary>
+    /// <summary>Returns each group's depth, which is its longest path from the <c>all</c> group. Throws if the groups form a cycle.</summary>
     private Dictionary<string, int> Depths()
     {
         var depths = _groups.Keys.ToDictionary(g => g, g => g == Top ? 0 : 1, StringComparer.Ordinal);

@@ -2,22 +2,19 @@ using Cavra.Actors.Runbooks.Hosts;
 
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>A host from Ansible's variables: those that say how to reach it are honoured, the others become labels.</summary>
+/// <summary>Converts an Ansible host. Connection variables become its connection settings, and other variables become labels.</summary>
 internal static class AnsibleHost
 {
-    /// <summary>The variable that names a host's environment.</summary>
+    /// <summary>The name of the variable that sets a host's environment.</summary>
     public const string EnvironmentKey = "cavra_environment";
     private static readonly string[] SshArguments = ["ansible_ssh_args", "ansible_ssh_common_args", "ansible_ssh_extra_args"];
 
     private static readonly string[] Passwords = ["ansible_become_password", "ansible_become_pass", "ansible_sudo_pass"];
 
-    /// <summary>Adds the host, unless Ansible does not reach it over SSH.</summary>
-    /// <param name="found">Takes the host.</param>
-    /// <param name="name">Its name.</param>
-    /// <param name="line">Where it stands.</param>
-    /// <param name="own">Its own variables, which win over those of its groups.</param>
-    /// <param name="scope">What its groups give it.</param>
-    /// <param name="order">Which variables are the better labels.</param>
+    /// <summary>Adds the host to the builder, or skips it if Ansible connects to it without SSH.</summary>
+    /// <param name="own">The host's own variables, which override those of its groups.</param>
+    /// <param name="scope">The groups and variables that the host inherits.</param>
+    /// <param name="order">The order of preference for turning variables into labels.</param>
     public static void Add(HostFileBuilder found, string name, int line, Dictionary<string, string?> own, AnsibleScope scope, LabelOrder order)
     {
         var template = new AnsibleTemplate(name, Value);
@@ -29,7 +26,7 @@ internal static class AnsibleHost
 
         var labels = own.Where(v => AnsibleScope.IsLabel(v.Key)).Concat(scope.Labels.Where(l => !own.ContainsKey(l.Key)));
         labels = order.Sort(labels).Select(l => new KeyValuePair<string, string?>(l.Key, template.Fill(l.Value)));
-        // The groups are what people select by, whatever else there is.
+        // Always put the group label first, because selectors rely on it.
         if (scope.Groups is not null) labels = labels.Where(l => l.Key != LabelTerm.GroupKey).Prepend(new(LabelTerm.GroupKey, scope.Groups));
         if (Passwords.Any(key => Value(key) is not null)) found.LeaveOutPassword(name);
         if (Filled("ansible_become") is { } become && IsYes(become)) found.NoteAccount(name, Filled("ansible_become_user") ?? "root");

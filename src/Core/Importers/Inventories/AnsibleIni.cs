@@ -2,10 +2,11 @@ using Cavra.Actors.Runbooks.Hosts;
 
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>Reads Ansible's INI inventories: hosts with variables, <c>[group]</c>, <c>[group:vars]</c>, <c>[group:children]</c>.</summary>
+/// <summary>
+/// Parses Ansible INI inventories: hosts with variables, and <c>[group]</c>, <c>[group:vars]</c> and <c>[group:children]</c> sections.
+/// </summary>
 internal static class AnsibleIni
 {
-    /// <summary>Reads the text into groups.</summary>
     public static void Read(string text, AnsibleGroups groups)
     {
         var (group, part) = ("ungrouped", "");
@@ -58,7 +59,7 @@ internal static class AnsibleIni
             variables[word[..sign]] = Typed(word[(sign + 1)..]);
         }
 
-        // A port after the name, unless the colon belongs to a range or to an IPv6 address.
+        // A colon after the name introduces a port, unless it is part of a range or an IPv6 address.
         var name = words[0];
         var colon = name.LastIndexOf(':');
         if (colon > name.LastIndexOf(']') && (name.IndexOf(':', StringComparison.Ordinal) == colon || name.Contains(']', StringComparison.Ordinal)))
@@ -70,10 +71,10 @@ internal static class AnsibleIni
         groups.AddHosts(group, name, variables, number);
     }
 
-    // Ansible reads values here as Python does, which has two words for truth.
+    // Ansible parses INI values as Python literals, so only `True` and `False` are Booleans.
     private static string Typed(string value) => value is "True" or "False" ? AnsibleFlag.Label(value) : value;
 
-    // A quoted value is a literal of Python, in which a doubled backslash is one, as in CORP\\ann. Behind the value there may be a comment.
+    // A quoted value is a Python literal, so a doubled backslash is an escape, as in `CORP\\ann`. A comment may follow the value.
     private static string Value(string text)
     {
         var end = text.Length > 1 && text[0] is '"' or '\'' ? text.IndexOf(text[0], 1) : -1;

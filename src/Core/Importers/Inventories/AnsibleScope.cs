@@ -2,16 +2,20 @@ using Cavra.Actors.Runbooks.Hosts;
 
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>What hosts that are in the same groups have in common. It is worked out once: inventories have few such sets and many hosts.</summary>
+/// <summary>
+/// The groups and variables shared by all hosts that belong to the same set of groups. It is computed once per set, because inventories
+/// have many hosts but few distinct sets.
+/// </summary>
 internal sealed class AnsibleScope
 {
     private readonly IReadOnlyList<IReadOnlyDictionary<string, string?>> _variables;
     private readonly Dictionary<string, string?> _reach = new(StringComparer.Ordinal);
 
-    /// <param name="found">Notes what cannot be a label.</param>
-    /// <param name="groups">The groups that a selector may name.</param>
-    /// <param name="variables">Variables of all groups, the inner ones last.</param>
-    /// <param name="order">Which of them are the better labels.</param>
+    /// <summary>Merges the variables of a set of groups.</summary>
+    /// <param name="found">Records the variables that cannot become labels.</param>
+    /// <param name="groups">The group names that a selector can match.</param>
+    /// <param name="variables">The variables of each group, innermost group last.</param>
+    /// <param name="order">The order of preference for turning variables into labels.</param>
     public AnsibleScope(
         HostFileBuilder found, IEnumerable<string> groups, IReadOnlyList<IReadOnlyDictionary<string, string?>> variables, LabelOrder order)
     {
@@ -23,16 +27,16 @@ internal sealed class AnsibleScope
         Labels = [.. found.Labels(order.Sort(labels.Except(templates))).Select(l => new KeyValuePair<string, string?>(l.Key, l.Value)), .. templates];
     }
 
-    /// <summary>The groups as words of one label, or null.</summary>
+    /// <summary>The group names combined into one label value, or null if there are none.</summary>
     public string? Groups { get; }
 
-    /// <summary>What can become a label, at most as many as a host may have; templates still to be filled in.</summary>
+    /// <summary>The variables that can become labels, capped at the per-host limit. Templates are not yet expanded.</summary>
     public IReadOnlyList<KeyValuePair<string, string?>> Labels { get; }
 
-    /// <summary>Whether a variable says something about the host, and not how Ansible reaches it.</summary>
+    /// <summary>Returns whether a variable describes the host, as opposed to how Ansible connects to it.</summary>
     public static bool IsLabel(string key) => !key.StartsWith("ansible_", StringComparison.Ordinal) && key != AnsibleHost.EnvironmentKey;
 
-    /// <summary>The value of a variable, of the innermost group that has it.</summary>
+    /// <summary>Returns a variable's value from the innermost group that defines it.</summary>
     public string? Value(string key)
     {
         if (!IsLabel(key)) return _reach.GetValueOrDefault(key);

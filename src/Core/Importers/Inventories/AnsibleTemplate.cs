@@ -2,27 +2,28 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>Fills in the templates that are only names, such as <c>{{ inventory_hostname }}.example.com</c>. All others stay with Ansible.</summary>
-/// <param name="name">The host's name.</param>
-/// <param name="valueOf">The values of its variables.</param>
+/// <summary>
+/// Expands templates that are simple variable references, such as <c>{{ inventory_hostname }}.example.com</c>. Other templates are left
+/// unchanged.
+/// </summary>
+/// <param name="valueOf">Returns the value of one of the host's variables.</param>
 internal sealed partial class AnsibleTemplate(string name, Func<string, string?> valueOf)
 {
     private const int MostNames = 100, MaxLength = 4096;
     private int _names;
 
-    /// <summary>The text with its values; unchanged where one of them is not known.</summary>
+    /// <summary>Returns the text with its variables expanded, or the original text if any variable is unknown.</summary>
     public string? Fill(string? text)
     {
         _names = 0;
         return text is null || !IsOne(text) ? text : Filled(text) ?? text;
     }
 
-    /// <summary>Whether a text has a template in it.</summary>
     public static bool IsOne(string text) => text.Contains("{{", StringComparison.Ordinal) || text.Contains("{%", StringComparison.Ordinal);
 
     private string? Filled(string text)
     {
-        // A value may name others, also itself.
+        // Bound the recursion: a value may reference other variables, including itself.
         if (text.Length > MaxLength || _names > MostNames) return null;
         var isWhole = true;
         var filled = Name().Replace(text, match =>

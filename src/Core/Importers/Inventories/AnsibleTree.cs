@@ -3,18 +3,20 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>Reads Ansible's inventories that are trees: YAML files, and the JSON of <c>ansible-inventory --list</c> and of scripts.</summary>
+/// <summary>
+/// Reads tree-structured Ansible inventories: YAML files, and the JSON from <c>ansible-inventory --list</c> or inventory scripts.
+/// </summary>
 internal static class AnsibleTree
 {
     private const string Meta = "_meta";
 
-    /// <summary>Reads a tree into groups. Hosts are a mapping with variables (YAML) or a list of names (JSON); children likewise.</summary>
+    /// <summary>Reads an inventory tree. Hosts and child groups are either a mapping (YAML) or a list of names (JSON).</summary>
     public static void Read(RawNode root, AnsibleGroups groups, HostFileBuilder found)
     {
         if (root is not RawMap map) throw new HostFileException(root.Mark.Line, "An Ansible inventory must be a mapping of groups, such as 'all:'.");
         foreach (var group in map.Fields.Where(f => f.Name != Meta)) Group(group, groups, found);
         if (map[Meta] is not RawMap meta || meta["hostvars"] is not RawMap hosts) return;
-        // A host that only has variables is in no group.
+        // A host that appears only under `hostvars` belongs to no group.
         foreach (var host in hosts.Fields) Host("ungrouped", host, groups, found);
     }
 
@@ -22,7 +24,7 @@ internal static class AnsibleTree
     {
         var line = group.Mark.Line;
         groups.AddGroup(group.Name, line);
-        // The oldest form of the JSON: a group is its list of hosts.
+        // In the oldest JSON format, a group is just a list of hosts.
         if (group.Value is RawList old) Hosts(group.Name, old, groups, found);
         if (group.Value is not RawMap parts)
         {

@@ -4,12 +4,12 @@ using CsvHelper;
 
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>Reads a table: column names in the first line; comma, semicolon, tab or bar between the fields.</summary>
+/// <summary>Reads hosts from a table whose first line has the column names. The delimiter is a comma, semicolon, tab or vertical bar.</summary>
 internal static class CsvHosts
 {
     private const int MaxRow = 64 * 1024;
 
-    // How far column names are looked for when the first line has none.
+    // The number of rows to search for the header when the first row is not one.
     private const int MaxTitleRows = 10;
 
     private static readonly CsvReaderOptions Options = new()
@@ -22,7 +22,6 @@ internal static class CsvHosts
         IncludeValuesInExceptions = false,
     };
 
-    /// <summary>Reads the text.</summary>
     public static void Read(string text, HostFileBuilder found)
     {
         try
@@ -47,7 +46,8 @@ internal static class CsvHosts
         }
     }
 
-    // Spreadsheets also save rows and columns that were only formatted: empty rows are passed over, empty fields at the end dropped.
+    // Spreadsheets also export rows and columns that contain only formatting, so empty rows are skipped and trailing empty fields are
+    // ignored.
     private static bool Next(CsvReader rows, out List<string> row)
     {
         while (rows.Read())

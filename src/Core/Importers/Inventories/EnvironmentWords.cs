@@ -3,7 +3,9 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>What the words of a file mean as environments: the usual ones, and those that the import is told, such as <c>qa=staging</c>.</summary>
+/// <summary>
+/// Maps environment names in a host file to Cavra environments, using built-in aliases and user-supplied ones such as <c>qa=staging</c>.
+/// </summary>
 public sealed class EnvironmentWords
 {
     private const int Most = 50;
@@ -25,10 +27,10 @@ public sealed class EnvironmentWords
 
     private EnvironmentWords(ImmutableDictionary<string, TargetEnvironment> words) => _words = words;
 
-    /// <summary>Only the usual ones.</summary>
+    /// <summary>A map that contains only the built-in aliases.</summary>
     public static EnvironmentWords Common { get; } = new(Usual);
 
-    /// <summary>Reads <c>test=staging, qa=staging</c>; null when it is not written so.</summary>
+    /// <summary>Parses a list such as <c>test=staging, qa=staging</c>. Returns null if the list is invalid.</summary>
     public static EnvironmentWords? Parse(string? text)
     {
         if (string.IsNullOrWhiteSpace(text)) return Common;
@@ -45,10 +47,10 @@ public sealed class EnvironmentWords
         return new(words);
     }
 
-    /// <summary>The environment that a word means, or null.</summary>
+    /// <summary>Returns the environment for an alias, or null if the alias is unknown.</summary>
     public TargetEnvironment? Find(string word) => _words.TryGetValue(word, out var environment) ? environment : null;
 
-    /// <summary>How to tell an import what a word means.</summary>
+    /// <summary>Returns a hint that explains how to map an unknown name to an environment.</summary>
     internal static string Advice(string word) =>
         $"Map it to an environment, for example with --environment-map {HostSelector.Shown(word)}=staging (API: environment_map).";
 }

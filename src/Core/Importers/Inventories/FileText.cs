@@ -1,10 +1,10 @@
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>Decodes a file as editors and spreadsheets save it: UTF-8 or UTF-16, with or without a byte-order mark.</summary>
+/// <summary>Decodes files saved by editors and spreadsheets: UTF-8 or UTF-16, with or without a byte order mark.</summary>
 internal static class FileText
 {
-    /// <summary>The text with plain line ends.</summary>
-    /// <exception cref="HostFileException">It is neither.</exception>
+    /// <summary>Returns the decoded text with LF line endings.</summary>
+    /// <exception cref="HostFileException">The file is too large or is not UTF-8 or UTF-16 text.</exception>
     public static string Decode(ReadOnlySpan<byte> bytes)
     {
         if (bytes.Length > HostFile.MaxBytes) throw new HostFileException(0, $"The file is larger than {HostFile.MaxBytes >> 20} MiB.");
@@ -23,7 +23,7 @@ internal static class FileText
         }
     }
 
-    // Without a mark, names of hosts have a zero in every second byte of UTF-16.
+    // Without a byte order mark, detect UTF-16 by the zero in every second byte of ASCII host names.
     private static Encoding Encoding(ReadOnlySpan<byte> bytes) => bytes switch
     {
         [0xFF, 0xFE, ..] or [not 0, 0, not 0, 0, ..] => new UnicodeEncoding(bigEndian: false, byteOrderMark: true, throwOnInvalidBytes: true),

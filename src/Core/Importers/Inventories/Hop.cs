@@ -2,12 +2,15 @@ using System.Buffers;
 
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>A jump host as ssh takes it: <c>[ssh://][user@]host[:port]</c>.</summary>
+/// <summary>A jump host in ssh syntax: <c>[ssh://][user@]host[:port]</c>.</summary>
 internal sealed record Hop(string Host, string? User, int? Port)
 {
     private static readonly SearchValues<char> OptionsWithValue = SearchValues.Create("BbcDEeFIiJLlmOopQRSWw");
 
-    /// <summary>Reads the jump hosts between commas, the first one first; none for the word none, null when one of them cannot be read.</summary>
+    /// <summary>
+    /// Parses a comma-separated list of jump hosts in connection order. Returns an empty array for <c>none</c>, or null if any entry is
+    /// invalid.
+    /// </summary>
     public static ImmutableArray<Hop>? ParseAll(string text)
     {
         if (text.Trim().Equals("none", StringComparison.OrdinalIgnoreCase)) return [];
@@ -15,7 +18,10 @@ internal sealed record Hop(string Host, string? User, int? Port)
         return hops.TrueForAll(h => h is not null) ? [.. hops.OfType<Hop>()] : null;
     }
 
-    /// <summary>The jump hosts in arguments for ssh: -J, ProxyJump, or a ProxyCommand that is ssh itself; null for one that cannot be read.</summary>
+    /// <summary>
+    /// Extracts jump hosts from ssh arguments: <c>-J</c>, <c>ProxyJump</c>, or a <c>ProxyCommand</c> that runs ssh. Returns null if the
+    /// setting cannot be parsed.
+    /// </summary>
     public static ImmutableArray<Hop>? OfArguments(string arguments)
     {
         if (ShellWords.Split(arguments) is not { } words) return arguments.Contains("Proxy", StringComparison.OrdinalIgnoreCase) ? null : [];
@@ -34,7 +40,10 @@ internal sealed record Hop(string Host, string? User, int? Port)
         return [];
     }
 
-    /// <summary>The jump host of a ProxyCommand such as <c>ssh -W %h:%p user@host</c>; none for the word none, null for any other command.</summary>
+    /// <summary>
+    /// Extracts the jump host from a <c>ProxyCommand</c> such as <c>ssh -W %h:%p user@host</c>. Returns an empty array for <c>none</c>, or
+    /// null for any other command.
+    /// </summary>
     public static ImmutableArray<Hop>? OfCommand(string command)
     {
         if (command.Trim().Equals("none", StringComparison.OrdinalIgnoreCase)) return [];
@@ -50,17 +59,17 @@ internal sealed record Hop(string Host, string? User, int? Port)
             else place = words[at];
         }
 
-        // Before -W there was a program on the jump host that did the same.
+        // Older configurations run netcat on the jump host instead of using `-W`.
         var forwards = options.GetValueOrDefault('W')?.Replace("[%h]", "%h", StringComparison.Ordinal) == "%h:%p"
             || (at < words.Count && words[at].Split('/')[^1] is "nc" or "ncat" or "netcat" && words.Contains("%h", StringComparer.Ordinal));
         if (!forwards || place is null || options.ContainsKey('J') || options.ContainsKey('F') || Parse(place) is not { } hop) return null;
         var port = int.TryParse(options.GetValueOrDefault('p'), NumberStyles.None, CultureInfo.InvariantCulture, out var given) ? given : hop.Port;
         var user = hop.User ?? options.GetValueOrDefault('l');
-        // %r is the account on the host behind it.
+        // `%r` expands to the username on the target host.
         return [new(hop.Host, user == "%r" ? null : user, port)];
     }
 
-    // Letters without a value may stand in front of one that has one: -qW %h:%p.
+    // Flags may be combined with an option that takes a value, as in `-qW %h:%p`.
     private static int Take(string letters, List<string> words, int at, Dictionary<char, string> options)
     {
         var first = letters.AsSpan().IndexOfAny(OptionsWithValue);
@@ -77,7 +86,7 @@ internal sealed record Hop(string Host, string? User, int? Port)
         var (user, rest) = at > 0 ? (place[..at], place[(at + 1)..]) : (null, place);
         var close = rest.IndexOf(']', StringComparison.Ordinal);
         var colon = rest.LastIndexOf(':');
-        // Without brackets an IPv6 address has no port behind it.
+        // An IPv6 address can have a port only if it is in brackets.
         var hasPort = colon > close && (close > 0 || rest.IndexOf(':', StringComparison.Ordinal) == colon);
         var host = (hasPort ? rest[..colon] : rest).Trim('[', ']');
         if (host.Length == 0 || host.Contains("{{", StringComparison.Ordinal)) return null;

@@ -3,13 +3,13 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>Which fields of a table or a list of objects mean what. Every other field is a label.</summary>
+/// <summary>Maps the columns of a table, or the fields of a JSON object, to host properties. Every other field becomes a label.</summary>
 internal sealed class HostFields
 {
     private const string Address = "address";
     private const string Certificate = "certificate";
 
-    // In this order: the first word that is there counts, and a field means one thing. With `name` there, `hostname` is the address.
+    // Order matters: the first alias present wins, and each field maps to one property. If `name` is present, `hostname` is the address.
     private static readonly (string Part, string[] Words)[] Meanings =
     [
         ("name",
@@ -40,7 +40,7 @@ internal sealed class HostFields
         ("environment", ["environment", "env"]),
     ];
 
-    // What Cavra itself adds to a host.
+    // Fields that Cavra generates for a host.
     private static readonly string[] Ignored = ["source", "missing_since", "version", "updated_at", "updated_by", "host_key_fingerprints"];
 
     private readonly Dictionary<string, int> _parts = new(StringComparer.Ordinal);
@@ -51,10 +51,10 @@ internal sealed class HostFields
     {
     }
 
-    /// <summary>Two fields that would become one label, or null.</summary>
+    /// <summary>A label name that more than one field maps to, or null.</summary>
     public string? Twice => _labels.GroupBy(l => l.Label, StringComparer.Ordinal).FirstOrDefault(g => g.Count() > 1)?.Key;
 
-    /// <summary>Finds the meaning of each field; null when none is the name.</summary>
+    /// <summary>Creates a mapper for the field names, or returns null if none of them is the host name.</summary>
     public static HostFields? Of(IReadOnlyList<string> names)
     {
         var words = names.Select(Word).ToList();
@@ -66,7 +66,7 @@ internal sealed class HostFields
         }
 
         if (!fields._parts.ContainsKey("name")) return null;
-        // Others name the certificate of a web server so; Cavra's own lists have both fields.
+        // Other tools use `certificate` for a TLS certificate. Map it only when `login_from` is also present, as in Cavra's own exports.
         if (!fields._parts.ContainsKey("login_from")) fields._parts.Remove(Certificate);
         for (var i = 0; i < words.Count; i++)
         {
@@ -80,7 +80,7 @@ internal sealed class HostFields
         return fields;
     }
 
-    /// <summary>Adds the host of one row.</summary>
+    /// <summary>Converts a row to a host and adds it to the builder.</summary>
     public void Add(IReadOnlyList<RawNode> row, int line, HostFileBuilder found)
     {
         var name = Text(row, "name");
@@ -115,7 +115,7 @@ internal sealed class HostFields
     private static bool IsAddress(string word) =>
         Meanings[1].Words.Contains(word, StringComparer.Ordinal) && word.Contains("ip", StringComparison.Ordinal);
 
-    // Exports of virtual machines list all addresses of one.
+    // Virtual machine exports list all of a machine's addresses in one field.
     private static string? OneOf(string? addresses, string name, HostFileBuilder found)
     {
         if (addresses?.Split([' ', ',', ';', '\n'], StringSplitOptions.RemoveEmptyEntries) is not [var first, _, ..]) return addresses;
@@ -123,7 +123,7 @@ internal sealed class HostFields
         return first;
     }
 
-    // As a word of ours: "Private IP address" and "IP (internal)" have blanks and brackets.
+    // Converts a heading such as "Private IP address" or "IP (internal)" to snake case.
     private static string Word(string name)
     {
         var word = new StringBuilder(name.Length);

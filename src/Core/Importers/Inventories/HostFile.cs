@@ -4,83 +4,79 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>Forms of a file that lists hosts. The reader tells INI, YAML and JSON apart by their content.</summary>
+/// <summary>The format of a host file. INI, YAML and JSON are distinguished by content.</summary>
 [JsonConverter(typeof(KebabCaseEnumConverter<HostFileFormat>))]
 public enum HostFileFormat
 {
     /// <summary>An Ansible inventory: INI, YAML, or the output of <c>ansible-inventory --list</c>.</summary>
     Ansible,
 
-    /// <summary>A client configuration of OpenSSH.</summary>
+    /// <summary>An OpenSSH client configuration file.</summary>
     SshConfig,
 
-    /// <summary>A table with column names in its first line.</summary>
+    /// <summary>A table with column names in the first line.</summary>
     Csv,
 
-    /// <summary>A list of hosts, also as <c>cavra host list -o json</c> writes it.</summary>
+    /// <summary>A JSON list of hosts, such as the output of <c>cavra host list -o json</c>.</summary>
     Json,
 }
 
-/// <summary>A host as a file lists it; null where the file says nothing.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Line">Where it stands in the file; 0 when that is not known.</param>
+/// <summary>A host as listed in a host file. A property is null if the file does not specify it.</summary>
+/// <param name="Line">The host's line in the file, or 0 if unknown.</param>
 public sealed record ListedHost(string Name, int Line)
 {
-    /// <summary>Host name or IP address; the name when absent.</summary>
+    /// <summary>The DNS name or IP address. Defaults to the host's name.</summary>
     public string? Address { get; init; }
 
-    /// <summary>TCP port.</summary>
     public int? Port { get; init; }
 
-    /// <summary>Account that logs in.</summary>
+    /// <summary>The SSH username.</summary>
     public string? User { get; init; }
 
-    /// <summary>Host to connect through; empty when the file says that there is none.</summary>
+    /// <summary>The host to connect through. Empty if the file specifies a direct connection.</summary>
     public string? JumpHost { get; init; }
 
-    /// <summary>Id of the credential that holds the private key.</summary>
+    /// <summary>The ID of the credential that holds the private key.</summary>
     public string? KeyCredential { get; init; }
 
-    /// <summary>Whether steps log in by a certificate.</summary>
+    /// <summary>Whether steps log in with an SSH certificate.</summary>
     public bool? Certificate { get; init; }
 
-    /// <summary>Addresses from which such a certificate counts.</summary>
+    /// <summary>The source addresses from which the SSH certificate is valid.</summary>
     public string? LoginFrom { get; init; }
 
-    /// <summary>The program by which its account acts as another one.</summary>
+    /// <summary>The privilege escalation program, such as sudo or doas.</summary>
     public BecomeMethod? BecomeMethod { get; init; }
 
-    /// <summary>Id of the credential with the password that this program asks for.</summary>
+    /// <summary>The ID of the credential that holds the privilege escalation password.</summary>
     public string? BecomeCredential { get; init; }
 
-    /// <summary>Accepted host keys; default when the file has none.</summary>
+    /// <summary>The accepted SSH host keys, or <c>default</c> if the file lists none.</summary>
     public ImmutableArray<string> HostKeys { get; init; }
 
-    /// <summary>The environment.</summary>
     public TargetEnvironment? Environment { get; init; }
 
-    /// <summary>Whether it only stands there as the jump host of another one.</summary>
+    /// <summary>Whether the host appears in the file only as another host's jump host.</summary>
     public bool IsImplied { get; init; }
 
-    /// <summary>Labels.</summary>
     public ImmutableSortedDictionary<string, string> Labels { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 
-    /// <summary>The account of the hosts behind it, for a jump host whose own account nobody says.</summary>
+    /// <summary>The user to use for a jump host that specifies none. It is taken from a host that connects through the jump host.</summary>
     public string? OtherUser { get; init; }
 
-    /// <summary>The jump hosts to it, the first one first, until their names are known (<see cref="ListedWays"/>).</summary>
+    /// <summary>The jump hosts in connection order, before <see cref="ListedWays"/> resolves them to host names.</summary>
     internal ImmutableArray<ListedHost> Way { get; init; }
 
-    /// <summary>Of a jump host: whether its address, port and account are all that ssh would take.</summary>
+    /// <summary>For a jump host, whether its address, port and user are complete, so that ssh would not take them from anywhere else.</summary>
     internal bool IsExact { get; init; }
 }
 
-/// <summary>What a file says.</summary>
-/// <param name="Hosts">Its hosts; none with a problem.</param>
-/// <param name="Problems">Why it cannot be imported, in the order of its lines.</param>
-/// <param name="Warnings">What was left out.</param>
+/// <summary>The result of parsing a host file.</summary>
+/// <param name="Hosts">The hosts in the file. Empty if there are any problems.</param>
+/// <param name="Problems">The errors that prevent the import, in line order.</param>
+/// <param name="Warnings">Messages about data that was skipped.</param>
 public sealed record HostFile(ImmutableArray<ListedHost> Hosts, ImmutableArray<string> Problems, ImmutableArray<string> Warnings)
 {
-    /// <summary>Most bytes of a file.</summary>
+    /// <summary>The maximum size of a host file, in bytes.</summary>
     public const int MaxBytes = 8 << 20;
 }

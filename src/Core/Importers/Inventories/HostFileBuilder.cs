@@ -5,8 +5,8 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>Gathers what a reader finds: hosts, problems, and what was left out.</summary>
-/// <param name="environments">What the file's own words for environments mean.</param>
+/// <summary>Collects the hosts, errors and warnings that a reader finds in a host file.</summary>
+/// <param name="environments">Maps the file's environment names to Cavra environments.</param>
 internal sealed class HostFileBuilder(EnvironmentWords environments)
 {
     private const int MostMessages = 20;
@@ -21,7 +21,7 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
     private readonly List<string> _leftOut = [];
     private int _leftOutCount;
 
-    /// <summary>Adds a host; a name may be there once.</summary>
+    /// <summary>Adds a host, or records an error if its name is invalid or a duplicate.</summary>
     public void Add(ListedHost host)
     {
         if (!InventoryHost.IsName(host.Name))
@@ -33,7 +33,7 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
         else if (!_hosts.TryAdd(host.Name, host)) Problem(host.Line, $"Host {host.Name} is listed twice, first on line {_hosts[host.Name].Line}.");
     }
 
-    /// <summary>Notes a host that is not imported.</summary>
+    /// <summary>Records that a host is not imported, and why.</summary>
     public void LeaveOut(string host, string reason)
     {
         _leftOutCount++;
@@ -42,28 +42,28 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
         Warn(message);
     }
 
-    /// <summary>Notes why the file cannot be imported.</summary>
+    /// <summary>Records an error that prevents the import.</summary>
     public void Problem(int line, string message)
     {
         if (_problems.Count < MostMessages) _problems.Add(line > 0 ? $"Line {line.ToString(CultureInfo.InvariantCulture)}: {message}" : message);
         else if (_problems.Count == MostMessages) _problems.Add("More problems were found but are not shown.");
     }
 
-    /// <summary>Notes what was left out.</summary>
+    /// <summary>Records a warning, ignoring duplicates.</summary>
     public void Warn(string message)
     {
         if (_warnings.Count < MostMessages && !_warnings.Contains(message, StringComparer.Ordinal)) _warnings.Add(message);
     }
 
-    /// <summary>Notes a jump host that nobody can read out of an option.</summary>
+    /// <summary>Warns that a jump host could not be parsed from an ssh proxy option.</summary>
     public void WarnOfProxy(string host, string option) =>
         Warn($"The {option} of {HostSelector.Shown(host)} was not imported; set its jump host manually.");
 
-    /// <summary>Reads a port.</summary>
+    /// <summary>Parses a port number. Records an error and returns null if it is invalid.</summary>
     public int? Port(string? text, int line)
     {
         if (string.IsNullOrWhiteSpace(text)) return null;
-        // Spreadsheets also write whole numbers as 22.0.
+        // Spreadsheets may write integers as `22.0`.
         var number = text.Trim();
         if (number.EndsWith(".0", StringComparison.Ordinal)) number = number[..^2];
         if (int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port is > 0 and < 65536) return port;
@@ -71,7 +71,7 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
         return null;
     }
 
-    /// <summary>Reads how an account becomes another one.</summary>
+    /// <summary>Parses a privilege escalation method. Records a warning and returns null if it is unsupported.</summary>
     public BecomeMethod? BecomeMethod(string? text)
     {
         if (string.IsNullOrWhiteSpace(text)) return null;
@@ -81,7 +81,7 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
         return null;
     }
 
-    /// <summary>Reads an environment. A word that nobody knows is named once: it stands at many hosts.</summary>
+    /// <summary>Parses an environment name. Each unknown name is reported only once, because many hosts usually share it.</summary>
     public TargetEnvironment? Environment(string? text, int line)
     {
         if (string.IsNullOrWhiteSpace(text)) return null;
@@ -92,8 +92,7 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
     }
 
     /// <summary>
-    /// Labels from a file's other fields, as many as a host may have; those that come first are kept. What cannot be one, or may be a secret, is left
-    /// out with a warning.
+    /// Converts fields to labels in order, up to the per-host limit. Invalid labels and possible secrets are skipped with a warning.
     /// </summary>
     public ImmutableSortedDictionary<string, string> Labels(IEnumerable<KeyValuePair<string, string?>> fields)
     {
@@ -110,7 +109,9 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
         return labels.ToImmutable();
     }
 
-    /// <summary>Words for a label that may hold several, such as a host's groups. What cannot be selected is left out with a warning.</summary>
+    /// <summary>
+    /// Joins values into one multi-valued label, such as a host's groups. Values that a selector cannot match are skipped with a warning.
+    /// </summary>
     public string? Words(string key, IEnumerable<string> words)
     {
         var taken = new List<string>();
@@ -127,20 +128,20 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
         return taken.Count == 0 ? null : string.Join(' ', taken);
     }
 
-    /// <summary>Notes a host with a password for sudo, which is not imported.</summary>
+    /// <summary>Records that a host has a sudo password, which is not imported.</summary>
     public void LeaveOutPassword(string host) => _passwords.Add(host);
 
-    /// <summary>Notes a host on which everything is done as another account; here the steps say that.</summary>
+    /// <summary>Records that Ansible runs all tasks on a host as another user. In Cavra, each step sets that user.</summary>
     public void NoteAccount(string host, string account)
     {
         if (!_accounts.TryGetValue(account, out var hosts)) _accounts[account] = hosts = new(StringComparer.Ordinal);
         hosts.Add(host);
     }
 
-    /// <summary>Notes a field whose value is a list or a mapping.</summary>
+    /// <summary>Records a field that cannot be a label because its value is a list or a mapping.</summary>
     public void NoLabel(string key) => _noLabels.Add(key);
 
-    /// <summary>What was gathered.</summary>
+    /// <summary>Resolves jump hosts and returns the collected hosts, errors and warnings.</summary>
     public HostFile Build()
     {
         if (_problems.Count == 0) Connect();
@@ -187,9 +188,9 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
     }
 }
 
-/// <summary>A file that cannot be read on.</summary>
+/// <summary>Thrown when an error in a host file stops parsing.</summary>
 internal sealed class HostFileException(int line, string message) : Exception(message)
 {
-    /// <summary>Where; 0 when that is not known.</summary>
+    /// <summary>The line of the error, or 0 if unknown.</summary>
     public int Line { get; } = line;
 }

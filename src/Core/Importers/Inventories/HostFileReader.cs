@@ -2,13 +2,13 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>Reads a file that lists hosts, in any of the known formats.</summary>
+/// <summary>Reads a host file in any supported format.</summary>
 public static partial class HostFileReader
 {
-    /// <summary>Reads a file. What is wrong with it stands in the answer.</summary>
-    /// <param name="bytes">The file, UTF-8 or UTF-16.</param>
-    /// <param name="format">Its format; found by its content when null.</param>
-    /// <param name="environments">What its words for environments mean; the usual ones when null.</param>
+    /// <summary>Parses a host file. Errors are returned in the result instead of thrown.</summary>
+    /// <param name="bytes">The file contents, in UTF-8 or UTF-16.</param>
+    /// <param name="format">The file format, or null to detect it from the content.</param>
+    /// <param name="environments">The environment aliases, or null to use the built-in ones.</param>
     public static HostFile Read(ReadOnlySpan<byte> bytes, HostFileFormat? format, EnvironmentWords? environments = null)
     {
         var found = new HostFileBuilder(environments ?? EnvironmentWords.Common);
@@ -55,18 +55,19 @@ public static partial class HostFileReader
     private static HostFileFormat FormatOf(string text)
     {
         if (IsJson(text)) return HostFileFormat.Json;
-        // An inventory may have a variable called host.
+        // Check for INI sections first, because an Ansible inventory may have a variable named `host`.
         if (!Section().IsMatch(text) && SshHost().IsMatch(text)) return HostFileFormat.SshConfig;
         if (IsYaml(text)) return HostFileFormat.Ansible;
         var first = text.AsSpan().TrimStart();
         var end = first.IndexOf('\n');
         if (end >= 0) first = first[..end];
-        // Neither an INI host nor a section has these; a list of arguments in quotes may hold a comma.
+        // INI host lines and section headers have no such delimiters, except for commas in quoted variable values, so exclude lines with
+        // `=`.
         var isTable = first is not ['[' or '#', ..] && first.IndexOfAny(",;\t|") > 0 && !first.Contains('=');
         return isTable ? HostFileFormat.Csv : HostFileFormat.Ansible;
     }
 
-    // An INI inventory may begin with [web]; a list in JSON begins with [{ or is empty.
+    // An INI inventory may start with `[web]`, whereas a JSON list starts with `[{` or is empty.
     private static bool IsJson(string text)
     {
         var start = text.AsSpan().TrimStart();

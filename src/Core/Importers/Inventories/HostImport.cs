@@ -5,14 +5,14 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>
-/// Compares a file with the inventory. The file decides on address, port, user, environment and labels; host keys, credentials and jump hosts that it
-/// does not mention stay as they are.
+/// Plans an import by comparing a host file with the inventory. The file determines address, port, user, environment and labels. Existing
+/// host keys, credentials and jump hosts are kept unless the file specifies them.
 /// </summary>
 public sealed class HostImport
 {
     private const int MostProblems = 20;
 
-    // Fewer may go at once without a question: small inventories change in large parts.
+    // Up to this many hosts may go missing without confirmation, because a small inventory often changes by a large fraction.
     private const int FewMissing = 10;
 
     private readonly IReadOnlyDictionary<string, InventoryHost> _before;
@@ -26,7 +26,7 @@ public sealed class HostImport
     private HostImport(IReadOnlyDictionary<string, InventoryHost> inventory, HostImportOptions options)
         => (_before, _options, _after) = (inventory, options, inventory.ToDictionary(StringComparer.Ordinal));
 
-    /// <summary>Plans an import.</summary>
+    /// <summary>Returns the inventory changes that importing the file would make.</summary>
     public static HostImportPlan Plan(
         IReadOnlyDictionary<string, InventoryHost> inventory, HostFile file, HostImportOptions options, DateTimeOffset now)
         => file.Problems.IsEmpty ? new HostImport(inventory, options).Plan(file, now) : new() { Problems = file.Problems };
@@ -38,7 +38,7 @@ public sealed class HostImport
         var own = _before.Values.Where(h => h.Source == _options.Source && h.MissingSince is null).ToList();
         var missing = own.Where(h => !names.Contains(h.Name)).Select(h => h with { MissingSince = now }).ToList();
         foreach (var host in missing) _after[host.Name] = host;
-        // A host that is only another name of one in the file is not lost.
+        // Do not count a host as missing if the file lists its name as an alias of another host.
         var aliases = file.Hosts.SelectMany(h => h.Labels.GetValueOrDefault(LabelTerm.AliasKey, "").Split(' ')).ToHashSet(StringComparer.Ordinal);
         if (_problems.Count == 0) CheckWhole(missing.Count(h => !aliases.Contains(h.Name)), own.Count);
         if (_problems.Count > 0) return new() { Problems = [.. _problems.Take(MostProblems)] };
@@ -111,7 +111,7 @@ public sealed class HostImport
 
     private void Problem(ListedHost host, string message)
     {
-        // More than are shown need not be kept.
+        // Keep only as many problems as are displayed.
         if (_problems.Count < MostProblems) _problems.Add($"{(host.Line > 0 ? $"Line {host.Line}: " : "")}Host {host.Name} {message}");
     }
 }

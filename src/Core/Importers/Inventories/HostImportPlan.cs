@@ -3,52 +3,50 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>How a file's hosts come into the inventory.</summary>
-/// <param name="Source">The source's name. Hosts that it no longer lists are marked as missing.</param>
+/// <summary>Options for importing a host file into the inventory.</summary>
+/// <param name="Source">The name of the import source. Hosts from this source that the file no longer lists are marked as missing.</param>
 public sealed record HostImportOptions(string Source)
 {
-    /// <summary>Most characters of a source's name.</summary>
+    /// <summary>The maximum length of a source name.</summary>
     public const int MaxSource = 200;
 
-    /// <summary>For hosts whose environment the file does not say.</summary>
+    /// <summary>The default environment for hosts that have none in the file.</summary>
     public TargetEnvironment? Environment { get; init; }
 
-    /// <summary>What the file's words for environments mean.</summary>
+    /// <summary>Maps the file's environment names to Cavra environments.</summary>
     public EnvironmentWords Environments { get; init; } = EnvironmentWords.Common;
 
-    /// <summary>For hosts whose user the file does not say.</summary>
+    /// <summary>The default user for hosts that have none in the file.</summary>
     public string? User { get; init; }
 
-    /// <summary>For hosts that have no credential yet.</summary>
+    /// <summary>The default SSH key credential for hosts that do not have one yet.</summary>
     public string? KeyCredential { get; init; }
 
-    /// <summary>Whether hosts of other sources, and those added by hand, may be taken over.</summary>
+    /// <summary>Whether the import may take over hosts that belong to other sources or were added manually.</summary>
     public bool Adopt { get; init; }
 
-    /// <summary>Whether more than half of the source's hosts may go missing at once.</summary>
+    /// <summary>Whether one import may mark more than half of the source's hosts as missing.</summary>
     public bool AllowMissing { get; init; }
 }
 
-/// <summary>A host that an import changes.</summary>
-/// <param name="Host">The host afterwards.</param>
-/// <param name="Fields">The fields that differ.</param>
+/// <summary>A host that an import modifies.</summary>
+/// <param name="Host">The host after the import.</param>
+/// <param name="Fields">The names of the fields that change.</param>
 public sealed record ChangedHost(InventoryHost Host, ImmutableArray<string> Fields);
 
-/// <summary>What an import changes, each list in the order of names.</summary>
+/// <summary>The changes that an import makes to the inventory. Each list is sorted by host name.</summary>
 public sealed record HostImportPlan
 {
-    /// <summary>Hosts that are new.</summary>
     public ImmutableArray<InventoryHost> Added { get; init; } = [];
 
-    /// <summary>Hosts that differ.</summary>
     public ImmutableArray<ChangedHost> Changed { get; init; } = [];
 
-    /// <summary>Hosts that the source no longer lists, marked.</summary>
+    /// <summary>The hosts that the source no longer lists, marked as missing.</summary>
     public ImmutableArray<InventoryHost> Missing { get; init; } = [];
 
-    /// <summary>Number of the file's hosts that stay as they are.</summary>
+    /// <summary>The number of hosts in the file that do not change.</summary>
     public int Unchanged { get; init; }
 
-    /// <summary>Why nothing can be imported; then the lists are empty.</summary>
+    /// <summary>The errors that prevent the import. If there are any, the other lists are empty.</summary>
     public ImmutableArray<string> Problems { get; init; } = [];
 }

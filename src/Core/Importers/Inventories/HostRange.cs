@@ -3,11 +3,11 @@ using Cavra.Actors.Runbooks.Hosts;
 
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>Ansible's ranges in host names: <c>web[01:20]</c>, <c>db-[a:f]</c>, with a step <c>n[0:10:2]</c>.</summary>
+/// <summary>Expands Ansible ranges in host names, such as <c>web[01:20]</c>, <c>db-[a:f]</c> or, with a step, <c>n[0:10:2]</c>.</summary>
 internal static class HostRange
 {
-    /// <summary>The names that a pattern stands for; itself without a range.</summary>
-    /// <exception cref="HostFileException">The range cannot be read, or means too many hosts.</exception>
+    /// <summary>Returns the host names that a pattern expands to. A pattern without a range expands to itself.</summary>
+    /// <exception cref="HostFileException">The range is invalid or expands to too many hosts.</exception>
     public static List<string> Expand(string pattern, int line)
     {
         var names = new List<string> { "" };
@@ -35,7 +35,7 @@ internal static class HostRange
         if (parts[0] is [var first] && parts[1] is [var last] && char.IsAsciiLetter(first) && char.IsAsciiLetter(last) && first <= last)
             return [.. Steps(first, last, step).Select(c => ((char)c).ToString())];
         if (!TryNumber(parts[0], out var from) || !TryNumber(parts[1], out var to) || from > to) throw Wrong(pattern, line);
-        // 01 means two digits for all, and then the end must have as many.
+        // A leading zero, as in `01`, sets a fixed width, and the upper bound must have the same width.
         var width = parts[0].StartsWith('0') ? parts[0].Length : 0;
         if (width > 1 && parts[1].Length != width) throw Wrong(pattern, line);
         return [.. Steps(from, to, step).Select(n => n.ToString("D" + width, CultureInfo.InvariantCulture))];
@@ -43,7 +43,7 @@ internal static class HostRange
 
     private static IEnumerable<int> Steps(int from, int to, int step)
     {
-        // One more than may be: the caller sees that it is too many.
+        // Yield one value past the limit so that the caller can detect the overflow.
         for (long n = from, count = 0; n <= to && count <= InventoryHost.MaxHosts; n += step, count++)
             yield return (int)n;
     }

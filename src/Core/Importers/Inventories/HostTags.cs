@@ -2,10 +2,10 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>Tags and labels as other tools write them: a mapping, a list, or text. Those without a value are groups of the host.</summary>
+/// <summary>Parses tags exported by other tools as a mapping, a list or a string. A tag without a value becomes a host group.</summary>
 internal static class HostTags
 {
-    /// <summary>The labels, and the words that stand alone.</summary>
+    /// <summary>Returns the key-value tags as labels, and the tags without a value separately.</summary>
     public static (List<KeyValuePair<string, string?>> Labels, List<string> Words) Read(RawNode? tags)
     {
         var (labels, words) = (new List<KeyValuePair<string, string?>>(), new List<string>());
@@ -25,7 +25,7 @@ internal static class HostTags
         return (labels, words);
     }
 
-    /// <summary>Words alone, as a list or in a text.</summary>
+    /// <summary>Returns the names in a list or a delimited string.</summary>
     public static IEnumerable<string> Words(RawNode? words) => words switch
     {
         RawList list => list.Items.OfType<RawScalar>().Select(i => i.Text.Trim()).Where(w => w.Length > 0),
@@ -37,7 +37,7 @@ internal static class HostTags
 
     private static void Add(RawNode item, List<KeyValuePair<string, string?>> labels, List<string> words)
     {
-        // Clouds list objects with a key and a value.
+        // Cloud providers export tags as objects with a key and a value.
         if (item is RawMap map && map.Fields.FirstOrDefault(f => f.Name is "Key" or "key" or "name")?.Value is RawScalar key)
             labels.Add(new(key.Text, (map.Fields.FirstOrDefault(f => f.Name is "Value" or "value")?.Value as RawScalar)?.Text));
         else if (item is RawScalar { Text: var text }) Add(text.Trim(), labels, words);

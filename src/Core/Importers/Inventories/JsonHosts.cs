@@ -2,10 +2,12 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>Reads a list of objects, each a host; also inside <c>hosts</c> or <c>items</c>, as the API's own list has it.</summary>
+/// <summary>
+/// Reads hosts from a list of objects. The list may be nested under <c>hosts</c> or <c>items</c>, as in Cavra's API responses.
+/// </summary>
 internal static class JsonHosts
 {
-    /// <summary>The list, or null when the document is none (then it may be an inventory of Ansible).</summary>
+    /// <summary>Returns the document's host list, or null if it has none. In that case the document may be an Ansible inventory.</summary>
     public static RawList? ListOf(RawNode root) => root switch
     {
         RawList list => list,
@@ -14,7 +16,6 @@ internal static class JsonHosts
         _ => null,
     };
 
-    /// <summary>Reads the hosts.</summary>
     public static void Read(RawList list, HostFileBuilder found)
     {
         var number = 0;

@@ -3,8 +3,8 @@ using Cavra.Actors.Runbooks.Hosts;
 namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>
-/// Which variables are the better labels where a host has more than it may have labels: those that several hosts share and others do not. What all
-/// hosts have alike selects nothing, and what each has for itself selects no more than its name.
+/// Ranks variables for hosts that have more variables than the label limit. Variables shared by some hosts but not all rank first: a value
+/// common to all hosts selects nothing, and a unique value selects no better than the host name.
 /// </summary>
 internal sealed class LabelOrder
 {
@@ -13,8 +13,9 @@ internal sealed class LabelOrder
     private readonly HashSet<string> _ofGroups;
     private readonly int _hosts;
 
-    /// <param name="groups">Variables of the groups in which not all hosts are.</param>
-    /// <param name="hosts">The hosts' own variables.</param>
+    /// <summary>Counts how the inventory's variables are distributed across hosts.</summary>
+    /// <param name="groups">The variables of each group except <c>all</c>.</param>
+    /// <param name="hosts">The variables set directly on each host.</param>
     public LabelOrder(IEnumerable<IReadOnlyDictionary<string, string?>> groups, IEnumerable<IReadOnlyDictionary<string, string?>> hosts)
     {
         _ofGroups = groups.SelectMany(g => g.Keys).ToHashSet(StringComparer.Ordinal);
@@ -30,7 +31,9 @@ internal sealed class LabelOrder
         }
     }
 
-    /// <summary>The variables, the better labels first; in their own order where all have place.</summary>
+    /// <summary>
+    /// Sorts variables with the most useful labels first. Keeps the original order if all of them fit within the label limit.
+    /// </summary>
     public IReadOnlyCollection<KeyValuePair<string, string?>> Sort(IEnumerable<KeyValuePair<string, string?>> variables)
     {
         var all = variables.ToList();

@@ -4,8 +4,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>
-/// Gives each host of a file the name of its jump host. That is a host of the file if one has the address, port and account that ssh takes, else one
-/// that is added.
+/// Resolves each host's jump chain to a jump host name. A listed host is reused if its address, port and user match what ssh would use.
+/// Otherwise a host is added.
 /// </summary>
 internal sealed class ListedWays
 {
@@ -17,8 +17,8 @@ internal sealed class ListedWays
     private ListedWays(Dictionary<string, ListedHost> hosts) =>
         (_hosts, _byAddress) = (hosts, hosts.Values.ToLookup(AddressOf, h => h.Name, StringComparer.OrdinalIgnoreCase));
 
-    /// <summary>Replaces the hosts that are behind others, and adds what is missing on their way.</summary>
-    /// <exception cref="HostFileException">The way is too long.</exception>
+    /// <summary>Sets the jump host of every host that has a jump chain, and adds the jump hosts that are not listed.</summary>
+    /// <exception cref="HostFileException">A jump chain is too long.</exception>
     public static void Resolve(Dictionary<string, ListedHost> hosts)
     {
         var behind = hosts.Values.Where(h => !h.Way.IsDefaultOrEmpty).Select(h => h.Name).ToList();
@@ -31,13 +31,13 @@ internal sealed class ListedWays
         var host = _hosts[name];
         if (host.Way.IsDefaultOrEmpty) return;
         if (depth > Deepest) throw new HostFileException(host.Line, $"Host {name} is behind more than {JumpHosts.Most} jump hosts.");
-        // From here on it counts as known, which ends a circle.
+        // Mark the host as resolved before recursing, to break cycles.
         _hosts[name] = host with { Way = default };
         string? before = null;
         foreach (var hop in host.Way)
         {
             var next = NameOf(hop, before, host, depth);
-            // What is said for a whole group also stands at the jump host itself.
+            // A jump host inherits its group's proxy setting, so stop when the chain reaches the host itself.
             if (next == name) break;
             before = next;
         }
@@ -56,17 +56,18 @@ internal sealed class ListedWays
     private string? Listed(ListedHost hop, string? before, int depth)
     {
         var names = _byAddress[AddressOf(hop)];
-        // Ansible's hosts have names of their own, and a person means one of them.
+        // In an Ansible inventory, a hop usually refers to a host by its inventory name, so try that first.
         if (!hop.IsExact && _hosts.ContainsKey(hop.Name)) names = names.Prepend(hop.Name);
         foreach (var name in names)
         {
             Resolve(name, depth + 1);
             var host = _hosts[name];
-            // ssh's own file says all that ssh takes; of Ansible's a part is elsewhere.
+            // An ssh config specifies everything that ssh uses. An Ansible inventory may omit the user or port, so a missing value matches
+            // any value.
             var isSameUser = host.User == hop.User || (!hop.IsExact && (host.User is null || hop.User is null));
             var isSamePort = (host.Port ?? 22) == (hop.Port ?? 22) || (!hop.IsExact && (host.Port is null || hop.Port is null));
             if (!isSameUser || !isSamePort || (before is not null && (host.JumpHost ?? "") != before)) continue;
-            // What the file does not say at the host, it says here.
+            // Fill in a user or port that the hop specifies but the host entry does not.
             _hosts[name] = host with { User = host.User ?? hop.User, Port = host.Port ?? hop.Port };
             return name;
         }
@@ -77,7 +78,7 @@ internal sealed class ListedWays
     private string Added(ListedHost hop)
     {
         var plain = hop.Name.Replace(':', '-');
-        // The name says in what it differs from the host that has the plain one.
+        // If the base name is taken, append whatever distinguishes this host from the existing one.
         var taken = _hosts.GetValueOrDefault(plain);
         string?[] differences =
         [

@@ -1,15 +1,18 @@
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>Inventories often hold passwords beside addresses. A label is shown to everybody who may read runs, so none becomes one.</summary>
+/// <summary>
+/// Detects likely secrets, which inventories often store next to addresses. Labels are visible to everyone who can read runs, so a secret
+/// must never become a label.
+/// </summary>
 public static class SecretNames
 {
     private static readonly string[] Words = ["pass", "pwd", "secret", "token", "private", "apikey", "api_key", "credential", "vault"];
 
-    // Of networks, private says from where they can be reached.
+    // Next to one of these terms, "private" describes a network and not a secret, as in `private_ip`.
     private static readonly string[] OfNetwork =
         ["ip", "ips", "ipv4", "ipv6", "address", "addresses", "dns", "host", "hostname", "domain", "subnet", "network", "vlan", "zone", "cidr"];
 
-    /// <summary>Whether a field may hold a secret, by its name or by its value.</summary>
+    /// <summary>Returns whether a field's name or value suggests that it holds a secret.</summary>
     public static bool IsLikely(string name, string value) =>
         Words.Any(w => name.Contains(w, StringComparison.OrdinalIgnoreCase) && !(w == "private" && IsOfNetwork(name)))
         || value.StartsWith("$ANSIBLE_VAULT", StringComparison.Ordinal)

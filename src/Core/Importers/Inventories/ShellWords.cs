@@ -1,26 +1,25 @@
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>Whose words a line has.</summary>
+/// <summary>The quoting and comment rules used to split a line into words.</summary>
 internal enum ShellDialect
 {
-    /// <summary>Those of a shell; a backslash keeps the next character.</summary>
+    /// <summary>Shell rules: a backslash escapes the next character.</summary>
     Shell,
 
-    /// <summary>The same, and # begins a comment everywhere.</summary>
+    /// <summary>Shell rules, and an unquoted <c>#</c> starts a comment anywhere in the line.</summary>
     Ansible,
 
     /// <summary>
-    /// Those of ssh's configuration: # begins a comment behind a blank, and a backslash means itself before a letter, as in CORP\ann.
+    /// ssh config rules: <c>#</c> starts a comment only at the start of a word, and a backslash before a letter is literal, as in
+    /// <c>CORP\ann</c>.
     /// </summary>
     Ssh,
 }
 
-/// <summary>Splits a line into words: blanks, quotes and backslashes.</summary>
+/// <summary>Splits a line into words at whitespace, honoring quotes and backslash escapes.</summary>
 internal static class ShellWords
 {
-    /// <summary>The words without their quotes; null when a quotation mark is not closed.</summary>
-    /// <param name="line">The line.</param>
-    /// <param name="dialect">Whose words these are.</param>
+    /// <summary>Returns the words of a line with quotes removed, or null if a quote is not closed.</summary>
     public static List<string>? Split(string line, ShellDialect dialect = ShellDialect.Shell)
     {
         var words = new List<string>();

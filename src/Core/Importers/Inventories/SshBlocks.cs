@@ -3,24 +3,25 @@ using Cavra.Actors.Runbooks.Hosts;
 
 namespace Cavra.Actors.Importers.Inventories;
 
-/// <summary>The blocks of a client configuration of OpenSSH, and what they say of a host: of each option the first value that fits.</summary>
+/// <summary>
+/// The <c>Host</c> and <c>Match</c> blocks of an OpenSSH client configuration. As in ssh, the first matching value of each option wins.
+/// </summary>
 internal sealed class SshBlocks
 {
-    /// <summary>ProxyJump and ProxyCommand: the first of the two counts.</summary>
+    /// <summary>The option key shared by <c>ProxyJump</c> and <c>ProxyCommand</c>. Whichever appears first wins.</summary>
     public const string Proxy = "proxy";
 
     private static readonly string[] Known = ["hostname", "port", "user"];
     private readonly List<Block> _blocks = [new(["*"])];
 
-    // Most blocks name their hosts: a look at each of them for each host would take minutes in large files.
+    // Index the blocks by literal host name. Checking every block for every host would take minutes on large files.
     private readonly Dictionary<string, List<int>> _byName = new(StringComparer.Ordinal);
     private readonly List<int> _withPatterns = [0];
     private readonly Dictionary<string, Dictionary<string, string>> _known = new(StringComparer.Ordinal);
 
-    /// <summary>The names that are no patterns, in their order, with the line of the first block that has them.</summary>
+    /// <summary>The literal host names in file order, each with the line of the first block that lists it.</summary>
     public Dictionary<string, int> Names { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Reads the text.</summary>
     public static SshBlocks Read(string text, HostFileBuilder found)
     {
         var blocks = new SshBlocks();
@@ -38,7 +39,7 @@ internal sealed class SshBlocks
         return blocks;
     }
 
-    /// <summary>What the blocks say of a host.</summary>
+    /// <summary>Returns the effective options for a host.</summary>
     public Dictionary<string, string> Of(string name)
     {
         if (_known.TryGetValue(name, out var options)) return options;
@@ -46,7 +47,7 @@ internal sealed class SshBlocks
         List<int> own = _byName.TryGetValue(name, out var found) ? found : [];
         for (int i = 0, k = 0; i < own.Count || k < _withPatterns.Count;)
         {
-            // Both lists are in the order of the file.
+            // Merge the two lists, which are both in file order.
             var isOwn = i < own.Count && (k == _withPatterns.Count || own[i] <= _withPatterns[k]);
             var block = _blocks[isOwn ? own[i++] : _withPatterns[k++]];
             if (block.Values.Count == 0 || !block.Fits(name)) continue;
@@ -72,7 +73,7 @@ internal sealed class SshBlocks
             case "include":
                 found.Warn("Included files were skipped; import them separately.");
                 break;
-            // A command is the whole rest of the line.
+            // The command is the entire rest of the line.
             case "proxycommand":
                 _blocks[^1].Values.TryAdd(Proxy, "command " + value);
                 break;

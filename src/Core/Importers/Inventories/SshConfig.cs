@@ -3,7 +3,8 @@ using Cavra.Actors.Runbooks.Hosts;
 namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>
-/// Reads a client configuration of OpenSSH. Each name after <c>Host</c> that is no pattern is a host, unless it is another name of a machine.
+/// Reads hosts from an OpenSSH client configuration. Each literal name after <c>Host</c> becomes a host, unless it is an alias for a
+/// machine that is already listed.
 /// </summary>
 internal sealed class SshConfig
 {
@@ -12,7 +13,6 @@ internal sealed class SshConfig
 
     private SshConfig(string text, HostFileBuilder found) => (_found, _blocks) = (found, SshBlocks.Read(text, found));
 
-    /// <summary>Reads the text.</summary>
     public static void Read(string text, HostFileBuilder found) => new SshConfig(text, found).Read();
 
     private void Read()
@@ -26,7 +26,8 @@ internal sealed class SshConfig
             var address = AddressOf(name, options);
             var (port, user) = (options.GetValueOrDefault("port"), options.GetValueOrDefault("user"));
             var machine = (address, port ?? "22", user, options.GetValueOrDefault(SshBlocks.Proxy));
-            // Another name that leads to the same place: as a host of its own, selectors would mean the machine twice.
+            // Record another name for the same destination as an alias. As a separate host, it would make selectors match the machine
+            // twice.
             if (!machines.TryAdd(machine, name))
             {
                 if (!others.TryGetValue(machines[machine], out var names)) others[machines[machine]] = names = [];
@@ -54,7 +55,10 @@ internal sealed class SshConfig
     private static string AddressOf(string name, Dictionary<string, string> options) => options.TryGetValue("hostname", out var address)
         ? address.Replace("%h", name, StringComparison.Ordinal).Replace("%%", "%", StringComparison.Ordinal) : name;
 
-    /// <summary>The jump hosts to a host, each as ssh finds it in the same file; null when they cannot be read.</summary>
+    /// <summary>
+    /// Returns a host's jump chain, with each hop resolved against the same configuration. Returns null if the proxy option cannot be
+    /// parsed.
+    /// </summary>
     private ImmutableArray<ListedHost>? Way(string name, Dictionary<string, string> options, int depth)
     {
         if (options.GetValueOrDefault(SshBlocks.Proxy) is not { } proxy) return [];
@@ -68,7 +72,7 @@ internal sealed class SshConfig
         var way = ImmutableArray.CreateBuilder<ListedHost>();
         foreach (var hop in hops)
         {
-            // ssh refuses a way over the host itself; it is meant for the others.
+            // ssh rejects a chain through the host itself, so the setting must be meant for other hosts.
             if (hop.Host == name) return [];
             var own = _blocks.Of(hop.Host);
             if (way.Count == 0 && Way(hop.Host, own, depth + 1) is { } before) way.AddRange(before);

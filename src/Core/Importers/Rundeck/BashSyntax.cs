@@ -2,10 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Importers.Rundeck;
 
-/// <summary>Tells scripts that need bash from those that every /bin/sh runs.</summary>
+/// <summary>Distinguishes scripts that require bash from scripts that any <c>/bin/sh</c> can run.</summary>
 internal static partial class BashSyntax
 {
-    /// <summary>Whether a script has something that only bash knows. Comments and texts in single quotes do not count.</summary>
+    /// <summary>Returns whether a script uses bash-only syntax, ignoring comments and single-quoted strings.</summary>
     internal static bool IsIn(string script) => Known().IsMatch(NoCode().Replace(script, m => m.Value is ['#', ..] ? "" : "''"));
 
     [GeneratedRegex(@"'[^']*'|(?<=^|\s)#[^\n]*", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]

@@ -4,12 +4,12 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Rundeck;
 
-/// <summary>Makes a draft of a Rundeck job.</summary>
+/// <summary>Converts a Rundeck job to a runbook draft.</summary>
 internal static partial class RundeckJob
 {
     private static readonly TimeSpan Longest = TimeSpan.FromHours(24);
 
-    // What only Rundeck's own pages and storage need.
+    // Fields that are imported or that only Rundeck's UI and storage use.
     private static readonly HashSet<string> Bookkeeping = new(StringComparer.Ordinal)
     {
         "name",
@@ -34,7 +34,7 @@ internal static partial class RundeckJob
         "averageDuration",
     };
 
-    /// <summary>Whether a YAML document is a list of jobs.</summary>
+    /// <summary>Returns whether a YAML document is a list of Rundeck jobs.</summary>
     internal static bool IsOne(RawNode? root) =>
         root is RawList { Items: [RawMap first, ..] } && first["sequence"] is not null && first["name"] is not null;
 
@@ -65,10 +65,10 @@ internal static partial class RundeckJob
         return draft;
     }
 
-    /// <summary>Fields that mean something in one position only; in the other one the product does the same.</summary>
+    /// <summary>Reports Boolean job settings that differ from Cavra's behavior. Each one needs a report for only one of its values.</summary>
     private static void Switches(RawMap job, string? hosts, RunbookDraft draft)
     {
-        // Runs on the same hosts exclude each other; what acts on no host has nothing to lock.
+        // Runs lock their hosts against concurrent runs, but a job with no hosts has nothing to lock.
         if (job.IsYes("multipleExecutions"))
             draft.Miss(
                 job["multipleExecutions"]!.Line,
@@ -95,7 +95,7 @@ internal static partial class RundeckJob
             );
     }
 
-    /// <summary>Whether a value says nothing, as many of an export.</summary>
+    /// <summary>Returns whether a value is blank or empty, as many fields in an export are.</summary>
     internal static bool IsEmpty(RawNode value) => value switch
     {
         RawScalar text => string.IsNullOrWhiteSpace(text.Text),
@@ -120,7 +120,7 @@ internal static partial class RundeckJob
         _ => "runbooks have no equivalent setting; omit it, or reproduce its effect in a step",
     };
 
-    /// <summary>Rundeck's limit is for the whole job, so no step may take longer either.</summary>
+    /// <summary>Applies the job's timeout to every step. Rundeck's timeout covers the whole job, so no single step may exceed it.</summary>
     private static void Timeout(string text, int line, RunbookDraft draft)
     {
         var total = TimeSpan.Zero;

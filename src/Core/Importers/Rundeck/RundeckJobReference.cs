@@ -3,7 +3,7 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Rundeck;
 
-/// <summary>A step that runs another job: it becomes the use of the runbook that the import makes of that job.</summary>
+/// <summary>Converts a Rundeck step that runs another job to a step that uses the runbook imported from that job.</summary>
 internal static partial class RundeckJobReference
 {
     private static readonly HashSet<string> Known = new(StringComparer.Ordinal)
@@ -11,7 +11,7 @@ internal static partial class RundeckJobReference
         "name", "group", "project", "uuid", "useName", "args", "arg", "childNodes", "enabled", "ignoreNotifications", "importOptions", "nodeStep",
     };
 
-    /// <summary>The step; what the other job is given by its options becomes <c>with</c>.</summary>
+    /// <summary>Returns the step for a job reference. The options passed to the job become the step's <c>with</c> values.</summary>
     internal static DraftStep Read(RawMap job, string step, RundeckOptions options, RunbookDraft draft)
     {
         var id = ImportedRunbook.IdOf(job.Text("name") ?? "");
@@ -56,7 +56,7 @@ internal static partial class RundeckJobReference
         return first is null ? written : null;
     }
 
-    /// <summary>Words as a shell splits them, without anything else that a shell does.</summary>
+    /// <summary>Splits a line into words using shell quoting rules, without any expansion.</summary>
     private static List<string> Words(string line)
     {
         var words = new List<string>();

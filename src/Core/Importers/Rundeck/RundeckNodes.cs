@@ -2,10 +2,10 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Rundeck;
 
-/// <summary>Where a job runs: its node filters as our selector, its dispatch options as rollout.</summary>
+/// <summary>Converts a Rundeck job's node filters to a host selector and its dispatch options to a rollout.</summary>
 internal static class RundeckNodes
 {
-    // excludeFilterUncheck is about what a page shows, and the precedence counted for filters of old releases only.
+    // `excludeFilterUncheck` affects only the UI, and `excludePrecedence` applies only to filters from old releases.
     private static readonly HashSet<string> Known = new(StringComparer.OrdinalIgnoreCase)
     {
         "filter", "filterExclude", "include", "exclude", "dispatch", "excludeFilterUncheck", "excludePrecedence",
@@ -16,7 +16,7 @@ internal static class RundeckNodes
         var filters = job["nodefilters"] switch
         {
             RawMap map => map,
-            // People also write the filter itself there.
+            // Hand-written jobs may put the filter string directly under `nodefilters`.
             RawScalar { Text.Length: > 0 } text => new RawMap(text.Line, [new RawField(text.Line, "filter", text)]),
             _ => new RawMap(job.Line, []),
         };
@@ -39,7 +39,7 @@ internal static class RundeckNodes
     private static string Hosts(List<RawField> parts, RundeckOptions options, RunbookDraft draft)
     {
         var selector = new RundeckSelector(options, draft);
-        // Rundeck does not look at the old filters beside a new one.
+        // Rundeck ignores the legacy `include` and `exclude` filters when `filter` is present.
         var isNew = parts.Exists(f => f.Name == "filter");
         var filters = parts.Where(f => f.Name is "filter" or "filterExclude" || (!isNew && f.Name is "include" or "exclude")).ToList();
         var isSaid = filters.TrueForAll(f => Text(f.Value) is { } text
@@ -54,7 +54,7 @@ internal static class RundeckNodes
         return draft.HostsInput(filters[0].Line);
     }
 
-    /// <summary>A filter as one text. Old files have a mapping of attributes instead.</summary>
+    /// <summary>Returns a filter as a single string. Older files use a mapping of attributes instead.</summary>
     private static string? Text(RawNode value) => value switch
     {
         RawScalar text => text.Text.Trim(),

@@ -3,7 +3,7 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Rundeck;
 
-/// <summary>The options of a job: inputs, and credentials for the secure ones.</summary>
+/// <summary>Converts the options of a Rundeck job to runbook inputs, and secure options to credentials.</summary>
 internal sealed partial class RundeckOptions
 {
     private static readonly HashSet<string> Known = new(StringComparer.Ordinal)
@@ -37,7 +37,7 @@ internal sealed partial class RundeckOptions
     internal static RundeckOptions Read(RawNode? node, RunbookDraft draft)
     {
         var options = new RundeckOptions();
-        // Old files have a mapping of names.
+        // Older files use a mapping keyed by option name instead of a list.
         var fields = node switch
         {
             RawList list => list.Items.OfType<RawMap>().Select(o => (Name: o.Text("name") ?? "", Option: o)),
@@ -48,7 +48,7 @@ internal sealed partial class RundeckOptions
         return options;
     }
 
-    /// <summary>What a reference such as <c>${option.x}</c>, <c>@option.x@</c> or <c>$RD_OPTION_X</c> stands for.</summary>
+    /// <summary>Resolves a reference such as <c>${option.x}</c>, <c>@option.x@</c> or <c>$RD_OPTION_X</c> to an input or a secret.</summary>
     internal ScriptReference Resolve(Match match)
     {
         if (match.Groups["option"] is { Success: true, Value: var option })
@@ -62,7 +62,7 @@ internal sealed partial class RundeckOptions
             ? "read the value on the host, for example with $(hostname)" : "use a literal value, or declare an input for it");
     }
 
-    /// <summary>Everything that Rundeck puts in place before a script runs.</summary>
+    /// <summary>Matches every reference that Rundeck expands before it runs a script.</summary>
     [GeneratedRegex(
         @"\$\{option\.(?<option>[^}\s]+)\}|@option\.(?<option>[^@\s]+)@|\$\{(unquotedoption|node|job|data|export|globals|execution)\.[^}]*\}|@(node|job|data|export|globals|execution)\.[^@\s]+@|\$\{RD_OPTION_(?<variable>\w+)\}|\$RD_OPTION_(?<variable>\w+)|\$\{?RD_\w+",
         RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
@@ -97,8 +97,8 @@ internal sealed partial class RundeckOptions
     }
 
     /// <summary>
-    /// Decides on options with several values, once it is known where they stand. Rundeck makes one text of them. Where a shell takes that apart at
-    /// blanks, or another job is given it, the input is a list. A command in which a list cannot stand is left to a person.
+    /// Converts multivalued options after all their uses are known. Rundeck joins the values into one string. The input becomes a list if a
+    /// shell splits that string on whitespace or if it is passed to another job. A use that cannot accept a list becomes an open point.
     /// </summary>
     internal void SettleSeveral(RunbookDraft draft)
     {
@@ -134,7 +134,7 @@ internal sealed partial class RundeckOptions
             _ => [],
         };
         if (values.Count == 0) return;
-        // Values that are not enforced are suggestions: an enum would refuse all others.
+        // Values that are not enforced are only suggestions, and an enum would reject every other value.
         if (option.IsYes("enforced")) input.Enum = values;
         else input.Description = $"{input.Description} Examples: {string.Join(", ", values)}.".Trim();
     }

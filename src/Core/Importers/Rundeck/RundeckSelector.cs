@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.Importers.Rundeck;
 
 /// <summary>
-/// Rundeck's node filters as one selector. All attributes of a filter must fit, and one of the values of each; an exclude filter takes away the nodes
-/// that it fits.
+/// Combines Rundeck node filters into one host selector. A node matches a filter if it has one of the listed values for every attribute. An
+/// exclude filter removes the nodes that it matches.
 /// </summary>
 internal sealed partial class RundeckSelector(RundeckOptions options, RunbookDraft draft)
 {
@@ -12,32 +12,34 @@ internal sealed partial class RundeckSelector(RundeckOptions options, RunbookDra
     private readonly List<string> _labels = [];
     private readonly List<DraftInput> _inputs = [];
 
-    /// <summary>Takes the filter of the nodes that the job runs on; false when a selector cannot say the same.</summary>
+    /// <summary>Adds a filter for the nodes that the job runs on. Returns false if a selector cannot express it.</summary>
     internal bool Include(string filter) =>
         Read(filter) is var (fitting, others) && fitting.All(t => Add(t.Key, t.Value, isNegated: false)) && AddAllBut(others);
 
-    /// <summary>Takes the filter of the nodes that the job leaves out.</summary>
+    /// <summary>Adds a filter for the nodes that the job excludes. Returns false if a selector cannot express it.</summary>
     internal bool Exclude(string filter) => Read(filter) switch
     {
         var (fitting, others) when others.Count == 0 => AddAllBut(fitting),
-        // All but those that are not so: those that are.
+        // Excluding the nodes that do not match is the same as including the nodes that do.
         var (fitting, others) when fitting.Count == 0 => others.All(t => Add(t.Key, t.Value, isNegated: false)),
         _ => false,
     };
 
-    /// <summary>The selector; null when nothing was selected.</summary>
+    /// <summary>Returns the selector, or null if no terms were added.</summary>
     internal string? Write()
     {
         if (_names.Count + _labels.Count == 0) return null;
         if (_names is ["all"] && _labels.Count > 0) return string.Join(", ", _labels);
-        // Names and labels do not mix, but the label `name` is the host's name.
+        // A selector cannot mix host names and labels, so express the names with the built-in `name` label.
         if (_labels.Count > 0) return string.Join(", ", _names.Count == 0 ? _labels : [$"name={string.Join('|', _names)}", .. _labels]);
-        // The operator names hosts; such an input takes selectors, not a text with limits.
+        // An input that names hosts accepts a selector, so change its type to `hosts` and drop its pattern.
         foreach (var input in _inputs) (input.Type, input.Pattern) = ("hosts", null);
         return string.Join(", ", _names);
     }
 
-    /// <summary>The attributes that must fit and those that must not; a repeated one has more values. Null when the text is no filter.</summary>
+    /// <summary>
+    /// Parses a filter into positive and negated terms, merging the values of repeated attributes. Returns null if the filter is invalid.
+    /// </summary>
     private static (List<(string Key, string Value)> Fitting, List<(string Key, string Value)> Others)? Read(string filter)
     {
         var (fitting, others) = (new List<(string Key, string Value)>(), new List<(string Key, string Value)>());
@@ -58,7 +60,7 @@ internal sealed partial class RundeckSelector(RundeckOptions options, RunbookDra
         return end == text.Length ? (fitting, others) : null;
     }
 
-    // A node is left out when it has all of the attributes: only one of them can be said as a condition.
+    // A node is excluded only if it matches all the terms. A selector can express that negation only for a single term.
     private bool AddAllBut(List<(string Key, string Value)> terms) => terms switch
     {
         [] => true,
@@ -78,7 +80,7 @@ internal sealed partial class RundeckSelector(RundeckOptions options, RunbookDra
         else
         {
             if (value is ['/', .. var pattern, '/']) value = pattern;
-            // Rundeck knows patterns in lists for tags only.
+            // Rundeck supports patterns inside a list only for tags.
             if (!Values().IsMatch(value) || (key != "tags" && value.Contains(',') && value.Contains(".*", StringComparison.Ordinal))) return false;
         }
 
@@ -91,7 +93,7 @@ internal sealed partial class RundeckSelector(RundeckOptions options, RunbookDra
 
         var (label, sign) = (key == "tags" ? "group" : key, isNegated ? "!=" : "=");
         if (key != "tags" || !value.Contains('+', StringComparison.Ordinal)) _labels.Add($"{label}{sign}{string.Join('|', values)}");
-        // a+b means both tags.
+        // `a+b` requires both tags.
         else if (values.Length == 1 && !isNegated) _labels.AddRange(values[0].Split('+').Select(v => $"{label}{sign}{v}"));
         else return false;
         return true;
@@ -107,7 +109,7 @@ internal sealed partial class RundeckSelector(RundeckOptions options, RunbookDra
     [GeneratedRegex(@"\A\$\{option\.(?<option>[^}\s]+)\}\z", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
     private static partial Regex Option();
 
-    /// <summary>Plain names, of which each may end with any text.</summary>
+    /// <summary>Matches a comma-separated list of plain names, each optionally ending in <c>.*</c>.</summary>
     [GeneratedRegex(
         @"\A[A-Za-z0-9_.+-]*[A-Za-z0-9_-](\.\*)?(,[A-Za-z0-9_.+-]*[A-Za-z0-9_-](\.\*)?)*\z|\A\.\*\z",
         RegexOptions.ExplicitCapture,

@@ -3,7 +3,7 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Rundeck;
 
-/// <summary>The steps of a job, in order.</summary>
+/// <summary>Converts the steps of a Rundeck job to draft steps, in order.</summary>
 internal static partial class RundeckSteps
 {
     private static readonly HashSet<string> Known = new(StringComparer.Ordinal)
@@ -23,7 +23,8 @@ internal static partial class RundeckSteps
         "enabled",
     };
 
-    /// <param name="place">Says where a step acts.</param>
+    /// <summary>Adds the steps of a job's <c>sequence</c> to the draft.</summary>
+    /// <param name="place">Sets a step's hosts and rollout.</param>
     internal static void Read(RawNode? sequence, RundeckOptions options, RunbookDraft draft, Action<DraftStep> place)
     {
         var map = sequence as RawMap;
@@ -32,7 +33,7 @@ internal static partial class RundeckSteps
         foreach (var command in commands) Add(command, options, draft, place);
         if (map is null) return;
         if (map.IsYes("keepgoing")) KeepGoing(map["keepgoing"]!.Line, draft);
-        // Exports name the strategy there once more, without settings.
+        // Exports repeat the strategy name under `pluginConfig` with no settings, so report only non-empty values.
         foreach (var part in map.Fields.Where(f => f.Name == "pluginConfig" && !RundeckJob.IsEmpty(f.Value)))
             draft.Miss(part.Line, "pluginConfig", "use step outputs to capture values instead of a log filter");
         var strategy = map.Text("strategy") ?? "node-first";
@@ -74,7 +75,7 @@ internal static partial class RundeckSteps
         var name = command.Text("description") ?? NameOf(command, script);
         var step = new DraftStep(command.Line, name);
         if (script is not null && command["errorhandler"] is RawMap handler) script = WithHandler(script, handler, draft);
-        // Rundeck leaves a script without a first line to the account's shell, which is bash nearly everywhere.
+        // Rundeck runs a script without a shebang in the user's login shell, which is almost always bash.
         if (script is not null && !script.StartsWith("#!", StringComparison.Ordinal) && BashSyntax.IsIn(script)) script = "#!/bin/bash\n" + script;
         if (script is not null) problem = StepScript.Write(step, script, RundeckOptions.References(), options.Resolve);
         if (problem is not null)
@@ -119,7 +120,9 @@ internal static partial class RundeckSteps
         return line.Length > 60 ? line[..57] + "..." : line;
     }
 
-    /// <summary>The step as one script, or why there is none.</summary>
+    /// <summary>
+    /// Returns the step as a single script. Returns null and sets <paramref name="problem"/> if the step cannot be converted.
+    /// </summary>
     private static string? Script(RawMap command, out UnknownReference? problem)
     {
         problem = null;
@@ -166,12 +169,12 @@ internal static partial class RundeckSteps
         return script.Insert(line, $"set -- {args}\n");
     }
 
-    /// <summary>An error handler runs in the same shell, behind the command that failed.</summary>
+    /// <summary>Appends an error handler that runs in the same shell after the command fails.</summary>
     private static string WithHandler(string script, RawMap handler, RunbookDraft draft)
     {
         var isScript = handler.Text("exec") is null && handler.Text("script") is null;
         var second = handler.Text("exec") ?? handler.Text("script") ?? "";
-        // `set -e` has no effect in front of ||, and a first line that names an interpreter must stay the first.
+        // `set -e` has no effect on the left side of `||`, and a shebang must remain the first line.
         if (
             isScript
             || script.StartsWith("#!", StringComparison.Ordinal)
@@ -187,7 +190,7 @@ internal static partial class RundeckSteps
         return $"(\n{Indented(script)}) || {{\n{Indented(second)}{end}}}\n";
     }
 
-    // Lines of a here-document or of a text in quotes may not move.
+    // Do not indent multi-line scripts: that would change here-documents and quoted strings.
     private static string Indented(string script) => script.Contains('\n', StringComparison.Ordinal) ? script.TrimEnd() + "\n" : $"  {script}\n";
 
     [GeneratedRegex(

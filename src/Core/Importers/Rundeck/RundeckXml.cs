@@ -4,13 +4,13 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Importers.Rundeck;
 
-/// <summary>Reads the XML form of Rundeck's jobs into the shape of the YAML form, so that one reader serves both.</summary>
+/// <summary>Parses Rundeck XML jobs into the same structure as the YAML format, so that one importer handles both.</summary>
 internal static class RundeckXml
 {
     private const int MaxDepth = 50;
 
-    /// <summary>The jobs.</summary>
-    /// <exception cref="ImportException">It is no XML, has a DTD, or is no list of jobs.</exception>
+    /// <summary>Returns the jobs in an XML document.</summary>
+    /// <exception cref="ImportException">The XML is invalid, contains a DTD or is not a job list.</exception>
     internal static RawList Read(string text)
     {
         var root = Load(text);
@@ -112,7 +112,7 @@ internal static class RundeckXml
         return new RawMap(LineOf(command), fields);
     }
 
-    /// <summary>An element that needs no care of its own.</summary>
+    /// <summary>Converts an element that needs no special handling.</summary>
     private static RawNode Any(XElement element, int depth)
     {
         if (depth > MaxDepth) throw new ImportException(ImportException.TooLarge, LineOf(element), $"nested deeper than {MaxDepth} levels");

@@ -10,7 +10,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Cases;
 
-/// <summary>One row of a table of cases: a command, who asks for it where and when, and what policy must say.</summary>
+/// <summary>A policy test case: a command, the requester, hosts and time of the request, and the expected verdicts.</summary>
 public sealed class PolicyCase
 {
     private const string Tenant = "cases";
@@ -38,22 +38,22 @@ public sealed class PolicyCase
         };
     }
 
-    /// <summary>Its line in the file.</summary>
+    /// <summary>The line number of the test case in its file.</summary>
     public int Line { get; }
 
-    /// <summary>The command, for people.</summary>
+    /// <summary>The command, formatted for display.</summary>
     public string Command => _command.ToString();
 
-    /// <summary>The verdict that it expects in each column.</summary>
+    /// <summary>The expected verdict for each profile column.</summary>
     public ImmutableArray<string> Verdicts => _row.Texts("verdicts");
 
-    /// <summary>The rule that must be among the reasons wherever it is not simply allowed; null when any will do.</summary>
+    /// <summary>The rule that must match whenever the verdict is not <c>allow</c>, or null to accept any rule.</summary>
     public string? Rule => _row.Text("rule");
 
-    /// <summary>Who must agree wherever people are asked; null when that is not part of the case.</summary>
+    /// <summary>The expected quorum whenever approval is required, or null to skip this check.</summary>
     public string? Approval => _row.Text("approval");
 
-    /// <summary>What policy says in one profile.</summary>
+    /// <summary>Evaluates the test case against the policy in one profile.</summary>
     public CaseAnswer Judge(EnvironmentProfile profile, PolicyData data)
     {
         var question = Question(profile);
@@ -112,12 +112,11 @@ public sealed class PolicyCase
     };
 }
 
-/// <summary>What policy says of a case in one profile.</summary>
-/// <param name="Decision">The decision.</param>
-/// <param name="Quorum">Who must agree; null where no requirement asks people.</param>
+/// <summary>The result of evaluating a policy test case in one profile.</summary>
+/// <param name="Quorum">The required approvers, or null if no requirement demands approval.</param>
 public sealed record CaseAnswer(PolicyDecision Decision, string? Quorum)
 {
-    /// <summary>What is not as a case expects, in words; null when all is.</summary>
+    /// <summary>Describes how this result differs from what the test case expects. Returns null if the result matches.</summary>
     public string? Mismatch(PolicyCase expected, string verdict)
     {
         if (Verdict != verdict)
@@ -130,7 +129,7 @@ public sealed record CaseAnswer(PolicyDecision Decision, string? Quorum)
             : $"expected approval by {people}, got {Quorum ?? "no approval requirement"}";
     }
 
-    /// <summary>The verdict in the word that tables of cases use.</summary>
+    /// <summary>The verdict as it is written in test case files.</summary>
     public string Verdict => Decision.Verdict switch
     {
         Cavra.Actors.Policy.Verdict.Allow => "allow",

@@ -6,14 +6,16 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Cases;
 
-/// <summary>Tables of cases, such as <c>policies/cases.yaml</c>: what policy must say of commands and changes.</summary>
+/// <summary>
+/// Parses files of policy test cases, such as <c>policies/cases.yaml</c>, which list the expected verdicts for commands and changes.
+/// </summary>
 public static class PolicyCases
 {
-    /// <summary>The profiles in which each case is judged, in the order of its verdicts.</summary>
+    /// <summary>The profiles in which each test case is evaluated, in the same order as its verdicts.</summary>
     public static readonly ImmutableArray<EnvironmentProfile> Columns =
         [EnvironmentProfile.DevFlex, EnvironmentProfile.StagingStandard, EnvironmentProfile.ProdStandard, EnvironmentProfile.ProdCritical];
 
-    // The requirements of a case without a moment of its own are judged on a Wednesday at noon.
+    // A test case without an `at` field is evaluated on a Wednesday at noon.
     private static readonly DateTimeOffset UsualTime = new(2026, 1, 7, 12, 0, 0, TimeSpan.Zero);
 
     private static readonly Shape Words = new ListShape("A list of strings.", new WordShape("A string.", 20_000), 0, 200);
@@ -49,7 +51,7 @@ public static class PolicyCases
                 "An environment profile.", 64), 4, 4, Unique: true)),
         new FieldShape("cases", new ListShape("The test cases.", Case, 0, 5000), true));
 
-    /// <summary>Reads a table; null with the problems when anything in it is wrong.</summary>
+    /// <summary>Parses a file of test cases. Returns null and reports the problems if the file is invalid.</summary>
     public static ImmutableArray<PolicyCase>? Read(string text, out IReadOnlyList<RunbookProblem> problems)
     {
         var list = new ProblemList();

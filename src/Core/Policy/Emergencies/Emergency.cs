@@ -2,21 +2,24 @@ using Cavra.Actors.Policy.Requirements;
 
 namespace Cavra.Actors.Policy.Emergencies;
 
-/// <summary>Which changes one person may make alone while they are on call. Without any, nobody may.</summary>
+/// <summary>
+/// A policy rule that lets an on-call engineer make certain changes without a second approver. If the policy has no such rule, emergency
+/// changes are disabled.
+/// </summary>
 internal sealed record Emergency
 {
-    /// <summary>Its name in the file.</summary>
+    /// <summary>The rule's ID in the policy file.</summary>
     public required string Id { get; init; }
 
-    /// <summary>The schedule that has the person on call.</summary>
+    /// <summary>The on-call schedule that the requester must be on call for.</summary>
     public required string OnCall { get; init; }
 
-    /// <summary>Which steps it covers. It must cover every step that changes something.</summary>
+    /// <summary>The condition that selects the covered steps. It must match every mutating step.</summary>
     public required RequirementCondition When { get; init; }
 
-    /// <summary>On how many hosts at most.</summary>
+    /// <summary>The maximum number of hosts that the run may change.</summary>
     public required int Hosts { get; init; }
 
-    /// <summary>Its line in the file.</summary>
+    /// <summary>The rule's line number in the policy file.</summary>
     public required int Line { get; init; }
 }

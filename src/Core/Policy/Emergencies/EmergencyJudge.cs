@@ -8,18 +8,20 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Emergencies;
 
-/// <summary>Whether somebody may make a change alone. What policy denies stays denied, whoever asks.</summary>
+/// <summary>
+/// Decides whether a requester may make an emergency change without a second approver. An emergency never overrides a policy denial.
+/// </summary>
 public static class EmergencyJudge
 {
-    /// <summary>The rule under which a gate opens without the people whom it names.</summary>
+    /// <summary>The ID of the rule that opens a gate without its required approvers.</summary>
     public const string RuleId = "emergency.alone";
 
-    /// <summary>The permission that stands in for the approvals; or why there is none.</summary>
-    /// <param name="data">The policy data in force.</param>
-    /// <param name="plan">The plan as it would be without an emergency.</param>
-    /// <param name="change">Who asks, and when.</param>
-    /// <param name="reason">Why, in that person's words.</param>
-    /// <param name="budget">The cost that is left for the request.</param>
+    /// <summary>Returns a grant that replaces the plan's approvals, or a refusal that explains why no emergency rule applies.</summary>
+    /// <param name="data">The active policy.</param>
+    /// <param name="plan">The plan as compiled without an emergency.</param>
+    /// <param name="change">The requester and time of the request.</param>
+    /// <param name="reason">The requester's justification.</param>
+    /// <param name="budget">The remaining evaluation budget of the request.</param>
     public static (EmergencyGrant? Grant, Refusal? Refused) Judge(
         PolicyData data, SessionPlan plan, ChangeRequest change, string reason, EvaluationBudget budget)
     {
@@ -52,7 +54,10 @@ public static class EmergencyJudge
             : Refuse(results[0].Problem!);
     }
 
-    /// <summary>Explains why the change record no longer allows an emergency run; null when it does, or when no rule depends on it.</summary>
+    /// <summary>
+    /// Explains why the change record no longer allows an emergency run. Returns null if the run is still allowed or no rule depends on the
+    /// record.
+    /// </summary>
     internal static RuleHit? FindLapsedGrant(PolicyData data, SessionPlan plan, ChangeRequest change, EvaluationBudget budget)
     {
         var own = ListRules(data, change);

@@ -4,7 +4,7 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Policy.Emergencies;
 
-/// <summary>Reads the emergencies of the policy data; one that cannot be judged is refused with its place.</summary>
+/// <summary>Reads the <c>emergencies</c> section of a policy file. Reports the location of each rule that cannot be evaluated.</summary>
 internal static class EmergencyReader
 {
     public static ImmutableArray<Emergency> Read(RawReader data, ProblemList problems, ProblemList impossible)
@@ -13,7 +13,7 @@ internal static class EmergencyReader
         foreach (var (map, i) in data.List("emergencies").OfType<RawMap>().Select((m, i) => (m, i)))
         {
             var read = new RawReader(map);
-            // The shape check has named what is missing.
+            // Shape validation has already reported the missing fields.
             if ((read.Text("id"), read.Text("on_call"), read.Text("when"), read.Int("hosts")) is not ({ } id, { } schedule, { } text, { } hosts))
                 continue;
             if (all.Any(e => e.Id == id))

@@ -12,8 +12,7 @@ internal sealed class EmergencyScope(Emergency rule, PolicyData data, SessionPla
     private readonly ChangeFacts _facts = new(plan, change, rule.When.Labels.ToHashSet(StringComparer.Ordinal));
     private readonly Dictionary<string, object?> _now = ChangeFacts.Time(change.At, TimeZoneInfo.Utc);
 
-    /// <summary>Whether the condition holds for a step. A condition that cannot be decided grants nothing.</summary>
-    /// <param name="changes">Whether the step may change something.</param>
+    /// <summary>Returns whether the rule's condition is true for a step. Returns false if the condition cannot be evaluated.</summary>
     public bool Covers(PlannedStep step, bool changes)
     {
         var isOnHosts = IsOnHosts(step, changes);
@@ -28,10 +27,9 @@ internal sealed class EmergencyScope(Emergency rule, PolicyData data, SessionPla
     }
 
     /// <summary>
-    /// Whether a step acts on its hosts. A group's step without hosts of its own does so only if it connects to nothing else: a group around a
-    /// statement for another team's database must not bring that statement under the rule.
+    /// Returns whether a step acts on its hosts. A step in a host group without direct hosts counts only if it connects to nothing else.
+    /// Otherwise, wrapping a statement for another team's database in a group would bring it under the rule.
     /// </summary>
-    /// <param name="changes">Whether the step may change something.</param>
     public bool IsOnHosts(PlannedStep step, bool changes)
     {
         if (!step.Hosts.IsDefaultOrEmpty)

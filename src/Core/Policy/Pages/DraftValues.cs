@@ -7,10 +7,10 @@ using Cavra.Actors.Runbooks.Pages;
 namespace Cavra.Actors.Policy.Pages;
 
 /// <summary>
-/// Which words of a night's commands are values of that night: what the alert brought, what an earlier command printed before anybody had typed it,
-/// and what a person wrote into a gap of the page.
+/// Replaces incident-specific values in an investigation's commands with placeholders. A value is incident-specific if it came from the
+/// alert, appeared in command output before anyone typed it, or was entered for a placeholder in the Markdown runbook.
 /// </summary>
-/// <param name="alert">What the alert brought, by name.</param>
+/// <param name="alert">The alert's values, by name.</param>
 internal sealed partial class DraftValues(IReadOnlyDictionary<string, string> alert)
 {
     private const int MostWords = 20_000;
@@ -21,7 +21,7 @@ internal sealed partial class DraftValues(IReadOnlyDictionary<string, string> al
     private readonly HashSet<string> _typed = new(StringComparer.Ordinal);
     private readonly HashSet<string> _printed = new(StringComparer.Ordinal);
 
-    /// <summary>Notes what a command typed and printed.</summary>
+    /// <summary>Records the words in a command's text and output.</summary>
     public void Saw(DoneCommand command)
     {
         _typed.UnionWith(Word().Matches(command.Text ?? "").Select(m => m.Value));
@@ -32,7 +32,10 @@ internal sealed partial class DraftValues(IReadOnlyDictionary<string, string> al
         }
     }
 
-    /// <summary>A command with its values as gaps; as it was typed where one of them could become code, as in the pattern of sed.</summary>
+    /// <summary>
+    /// Replaces the values in a command with placeholders. Returns the command unchanged if a value could be interpreted as code, such as
+    /// in a <c>sed</c> pattern.
+    /// </summary>
     public string Fill(string text)
     {
         var known = new Dictionary<string, string>(_names, StringComparer.Ordinal);
@@ -42,7 +45,7 @@ internal sealed partial class DraftValues(IReadOnlyDictionary<string, string> al
         _names.Clear();
         foreach (var (value, name) in known)
             _names[value] = name;
-        // Its rollback, which comes next, has the same words.
+        // Mark the words as typed so that the command's rollback, which is processed next, also keeps them literal.
         _typed.UnionWith(Word().Matches(text).Select(m => m.Value));
         return text;
     }
@@ -61,7 +64,7 @@ internal sealed partial class DraftValues(IReadOnlyDictionary<string, string> al
         var isFirst = true;
         return Word().Replace(text, word =>
         {
-            // The program itself is none, nor what stands in quotes.
+            // Never replace the program name or quoted text.
             var isProgram = isFirst || IsBehindPipe(text, word.Index);
             isFirst = false;
             if (isProgram || IsQuoted(text, word.Index))
@@ -72,10 +75,12 @@ internal sealed partial class DraftValues(IReadOnlyDictionary<string, string> al
         });
     }
 
-    /// <summary>Whether a command is one of the page with its gaps filled in.</summary>
+    /// <summary>Returns whether a typed command equals a runbook command with its placeholders filled in.</summary>
     public static bool Fits(string written, string? typed) => Filled(written, typed ?? "") is not null;
 
-    /// <summary>The command as the page has it; what stood in its gaps has their names from here on.</summary>
+    /// <summary>
+    /// Records the placeholder name for each value in the typed command, so that later commands reuse the names. Returns the template.
+    /// </summary>
     public string Take(string written, string typed)
     {
         foreach (var (name, value) in Filled(written, typed) ?? [])
@@ -83,7 +88,7 @@ internal sealed partial class DraftValues(IReadOnlyDictionary<string, string> al
         return written;
     }
 
-    /// <summary>What was written into the gaps; null when it is another command.</summary>
+    /// <summary>Returns the value entered for each placeholder, or null if the typed command does not match the template.</summary>
     private static Dictionary<string, string>? Filled(string written, string typed)
     {
         var (pattern, gaps, at) = (new StringBuilder(@"\A"), PageValues.GapsIn(written), 0);
@@ -107,7 +112,7 @@ internal sealed partial class DraftValues(IReadOnlyDictionary<string, string> al
         return values;
     }
 
-    // Words of the language and numbers below ten stand in many outputs by chance.
+    // Skip ordinary words and short numbers, which often appear in output by chance.
     private bool IsValue(string word) => word.Length > 2 && word[0] != '-' && _printed.Contains(word) && !_typed.Contains(word)
         && word.Any(c => char.IsAsciiDigit(c) || c is '/' or '-' or '.');
 

@@ -5,12 +5,12 @@ using Cavra.Actors.Policy.Rules;
 
 namespace Cavra.Actors.Policy.Pages;
 
-/// <summary>Programs by which a line of a page is known as a command and no output.</summary>
+/// <summary>Recognizes well-known programs, to distinguish commands from sample output in a Markdown runbook.</summary>
 internal static class KnownPrograms
 {
     private const string Shell = "if then else elif fi for while until do done case esac { } ( ) function";
 
-    // Policy has no opinion on these, and pages are full of them.
+    // Programs that are common in Markdown runbooks but that the default policy does not mention.
     private const string More =
         "ansible ansible-playbook apt-key aws az bash bundle bunzip2 bzip2 cargo cf composer consul createdb crictl ctr curl dig doctl dotnet dpkg-reconfigure "
             + "drush emacs etcdctl fly flux gcloud gem gh go gpg gradle gsutil helm htop icinga2 influx ipmitool irb istioctl java journalctl k9s kcat keytool "
@@ -25,7 +25,7 @@ internal static class KnownPrograms
         .Concat(PolicyData.Default.ShellBuiltins).Concat(Shell.Split(' ')).Concat(More.Split(' '))
         .ToFrozenSet(StringComparer.Ordinal);
 
-    /// <summary>Whether every line that begins a command begins with a program that is known.</summary>
+    /// <summary>Returns whether every command in a script starts with a known program. Skips continuation lines and here-documents.</summary>
     public static bool BeginEachLineOf(string script)
     {
         var (goesOn, until) = (false, (string?)null);
@@ -48,10 +48,10 @@ internal static class KnownPrograms
         return true;
     }
 
-    /// <summary>Whether a line begins with a known program, or with nothing that runs.</summary>
+    /// <summary>Returns whether a line starts with a known program or runs no program at all.</summary>
     public static bool Begins(string line)
     {
-        // What a variable is set to runs as well.
+        // A command substitution in an assignment also runs a program.
         if (line.IndexOf("=$(", StringComparison.Ordinal) is > 0 and var set && IsAssignment(line[..(set + 1)].Trim()))
             return Begins(line[(set + 3)..]);
         var words = line.Split([' ', '\t', ';'], StringSplitOptions.RemoveEmptyEntries);
@@ -59,7 +59,7 @@ internal static class KnownPrograms
         if (program is null || program[0] == '#')
             return true;
         var name = InnerCommands.NameOf(program);
-        // A path with a known end is a program wherever it lies; ./script.sh is one too.
+        // Accept a known program name in any directory, and local scripts such as `./script.sh`.
         return Names.Contains(name) || ReadingCommands.Knows(name) || program.StartsWith("./", StringComparison.Ordinal);
     }
 

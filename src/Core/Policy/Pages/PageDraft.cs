@@ -5,63 +5,62 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Policy.Pages;
 
-/// <summary>A command of an investigation, as it was typed.</summary>
-/// <param name="Text">The command; null for a stored runbook.</param>
-/// <param name="Hosts">Its hosts as they were typed: names and selectors.</param>
+/// <summary>A command that was run during an investigation, as the user typed it.</summary>
+/// <param name="Text">The command text, or null if a stored runbook was run instead.</param>
+/// <param name="Hosts">The host names and selectors, as typed.</param>
 public sealed record DoneCommand(string? Text, ImmutableArray<string> Hosts)
 {
-    /// <summary>The stored runbook that ran in place of a command.</summary>
+    /// <summary>The stored runbook that ran instead of a command.</summary>
     public string? Runbook { get; init; }
 
-    /// <summary>The account that it became.</summary>
+    /// <summary>The user that the command ran as.</summary>
     public string? Become { get; init; }
 
-    /// <summary>What undoes it.</summary>
+    /// <summary>The command that rolls this command back.</summary>
     public string? Rollback { get; init; }
 
-    /// <summary>Why nothing undoes it.</summary>
+    /// <summary>The reason why the command has no rollback.</summary>
     public string? NoRollback { get; init; }
 
-    /// <summary>Whether it worked.</summary>
     public bool Worked { get; init; } = true;
 
-    /// <summary>The end of what it printed.</summary>
+    /// <summary>The tail of the command's output.</summary>
     public string Output { get; init; } = "";
 }
 
-/// <summary>What somebody said between the commands.</summary>
+/// <summary>A comment that a user wrote between the commands of an investigation.</summary>
 public sealed record Said(string Author, string Text);
 
-/// <summary>What was done in a night, from which a page is made.</summary>
-/// <param name="Title">What was wrong.</param>
-/// <param name="Environment">Where it was: <c>prod</c>.</param>
-/// <param name="Done">Commands (<see cref="DoneCommand"/>) and what people said (<see cref="Said"/>), in order.</param>
+/// <summary>The investigation from which a Markdown runbook is drafted.</summary>
+/// <param name="Title">A description of the incident.</param>
+/// <param name="Environment">The environment name, such as <c>prod</c>.</param>
+/// <param name="Done">The <see cref="DoneCommand"/> and <see cref="Said"/> entries, in chronological order.</param>
 public sealed record DraftSource(string Id, string Title, string Environment, IReadOnlyList<object> Done)
 {
-    /// <summary>What the alert brought, by name.</summary>
+    /// <summary>The alert's values, by name.</summary>
     public IReadOnlyDictionary<string, string> Alert { get; init; } = ImmutableDictionary<string, string>.Empty;
 
-    /// <summary>The page that lay beside it.</summary>
+    /// <summary>The Markdown runbook that was attached to the investigation, if any.</summary>
     public string? Page { get; init; }
 }
 
 /// <summary>
-/// Writes the page of a night: the commands that worked, once each, with what people said before them, and <c>&lt;name&gt;</c> for what came from the
-/// alert or an earlier output. What people said stands in quotes, where nothing is a command.
+/// Drafts a Markdown runbook from an investigation. Each successful command appears once, after the comments that preceded it. Values from
+/// the alert or from earlier output become <c>&lt;name&gt;</c> placeholders. Comments become block quotes, so they are never parsed as
+/// commands.
 /// </summary>
 public static partial class PageDraft
 {
     private const int MaxTitle = 150;
     private const int MaxId = 40;
 
-    /// <summary>A runbook's id made of words.</summary>
+    /// <summary>Derives a runbook ID from free text.</summary>
     public static string IdFor(string words)
     {
         var id = NoIdCharacters().Replace(words.ToLowerInvariant(), "-").Trim('-');
         return "rb-" + (id.Length == 0 ? "draft" : id.Length <= MaxId ? id : id[..MaxId].Trim('-'));
     }
 
-    /// <summary>The page.</summary>
     public static string Write(DraftSource source)
     {
         var commands = source.Done.OfType<DoneCommand>().ToList();
@@ -71,7 +70,7 @@ public static partial class PageDraft
         var known = PageFindings.Of(source.Page ?? "").Where(f => f.Kind is not (PageFindingKind.Text or PageFindingKind.Instruction)).ToList();
         var page = new StringBuilder();
         Front(page, source, server);
-        // A heading that asks has its answers below it: the commands would become ways to choose from.
+        // Strip the question mark: under a question heading, the commands would be parsed as alternatives to choose from.
         page.Append(CultureInfo.InvariantCulture, $"\n# {Line(source.Title).TrimEnd('?', ' ')}\n");
         var seen = new HashSet<(string?, string?, string)>();
         var said = new List<Said>();
@@ -96,7 +95,10 @@ public static partial class PageDraft
         return page.ToString();
     }
 
-    /// <summary>The one host that people named: next time it is another one.</summary>
+    /// <summary>
+    /// Returns the host name if the commands name exactly one host. That host becomes an input, because the next incident will affect a
+    /// different host.
+    /// </summary>
     private static string? Server(List<DoneCommand> commands)
     {
         var named = commands.SelectMany(c => c.Hosts).Where(h => !h.Contains('=', StringComparison.Ordinal)).Distinct(StringComparer.Ordinal);
@@ -143,10 +145,11 @@ public static partial class PageDraft
         string Host(string host) => host == server ? "<server>" : host;
     }
 
-    /// <param name="replaced">Words of the command that another run fills in.</param>
+    /// <summary>Appends a rollback block, which is left empty if the rollback refers to a value that was replaced by a placeholder.</summary>
+    /// <param name="replaced">The words of the command that were replaced by placeholders.</param>
     private static void Undo(StringBuilder page, string rollback, IEnumerable<string> replaced)
     {
-        // It would undo that night's change, and not the next one's.
+        // A rollback with incident-specific values would revert the original change instead of the next run's change.
         var isOfThatNight = replaced.Select(word => word.TrimEnd('/').Split('/')[^1])
             .Any(name => name.Length > 0 && rollback.Contains(name, StringComparison.Ordinal));
         if (isOfThatNight)
@@ -161,7 +164,7 @@ public static partial class PageDraft
         page.Append(CultureInfo.InvariantCulture, $"\n{fence}sh\n");
         foreach (var option in options)
             page.Append(option).Append('\n');
-        // What a script says in its first comment is no option of the step.
+        // Add a blank line so that the script's leading comment is not parsed as a step option.
         if (script.StartsWith('#'))
             page.Append('\n');
         if (script.Length > 0)

@@ -9,17 +9,17 @@ using Markdig.Syntax;
 namespace Cavra.Actors.Policy.Pages;
 
 /// <summary>
-/// What a page has for people who work with it: commands, with what must be known first, and what they do by hand. It asks rather than guesses:
-/// whatever it calls a command is one, and many commands stay text.
+/// Finds the commands and manual instructions in a Markdown document, and any questions to resolve before a command runs. Detection is
+/// conservative: it avoids false positives, so many commands are left as text.
 /// </summary>
 public static partial class PageFindings
 {
-    /// <summary>Whether a page says that it is a runbook, good or not.</summary>
+    /// <summary>Returns whether a Markdown document declares itself a runbook, even if it is not a valid one.</summary>
     public static bool IsRunbook(string text) => PageTree.IsRunbook(text);
 
-    /// <summary>Reads a page; answers nothing for one that has no end of headings and blocks.</summary>
-    /// <param name="text">The page, with or without front matter.</param>
-    /// <param name="policy">Says what only reads; the data of this build when null.</param>
+    /// <summary>Scans a Markdown document. Returns no findings if the document has too many headings and blocks.</summary>
+    /// <param name="text">The document, with or without front matter.</param>
+    /// <param name="policy">The policy that determines which commands are read-only. Defaults to the built-in policy.</param>
     public static ImmutableArray<PageFinding> Of(string text, PolicyData? policy = null)
     {
         if (PageTree.Parse(text) is not var (body, page))
@@ -75,7 +75,7 @@ public static partial class PageFindings
             var lines = PageBlock.Lines(code);
             if (PageBlock.Of(code, new ProblemList(), takesUnmarked: true) is not { } block)
             {
-                // Pages without marks are the rule; their author is told what is missing.
+                // Most documents omit the language tag, so tell the author to add it.
                 if (code.Info is null or "" && lines.Count > 0 && lines.All(l => KnownPrograms.Begins(l)))
                     Add(code.Line + 2, PageFindingKind.Text, string.Join('\n', lines),
                         "this looks like a command; mark its code block with ```sh to run it");
@@ -84,7 +84,7 @@ public static partial class PageFindings
             }
 
             var typed = block.Script;
-            // In a runbook whatever is marked runs.
+            // In a runbook, every tagged code block runs, even if its programs are unknown.
             if (!isRunbook && !KnownPrograms.BeginEachLineOf(typed))
             {
                 Show(lines);
@@ -92,7 +92,7 @@ public static partial class PageFindings
             }
 
             var (kind, why) = Judge(typed, block);
-            // A runbook puts it as a question before the step.
+            // A runbook turns the condition into a confirmation prompt before the step.
             if (isRunbook && kind != PageFindingKind.Instruction && PageWords.Condition(_before) is { } condition)
                 why = string.Join("; ", new[] { "asks for confirmation first: " + condition, why }.OfType<string>());
             Add(block.Mark.Line, kind, typed, why, [.. block.Hosts]);
@@ -130,7 +130,7 @@ public static partial class PageFindings
             return (reads ? PageFindingKind.Reads : PageFindingKind.Changes, null);
         }
 
-        // An id or a device of the author's own machine.
+        // Finds a token that also appears in sample output, such as an ID or a device name from the author's machine.
         private string? Example(string typed) =>
             Token().Matches(typed).Select(m => m.Value).FirstOrDefault(t => t.Any(char.IsAsciiDigit) && t.Length > 4 && _shown.Contains(t));
 

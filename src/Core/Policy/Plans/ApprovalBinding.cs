@@ -4,13 +4,14 @@ using Cavra.Actors.Runbooks.Digests;
 namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>
-/// Binds a decision to one use: tenant, session, worker, step, attempt, what runs and under which policy. The same token on another step, session,
-/// attempt or worker does not fit.
+/// Binds an approval to one tenant, session, worker, step, attempt, step digest and policy revision. A token is invalid for any other
+/// combination.
 /// </summary>
 public static class ApprovalBinding
 {
     /// <summary>
-    /// The <c>approval_token</c> of a command: <c>appr-</c> and a digest that the worker computes again from what it is about to run.
+    /// Computes a command's <c>approval_token</c>: <c>appr-</c> followed by a digest. The worker recomputes the digest from the step that
+    /// it is about to run.
     /// </summary>
     public static string Token(
         TenantId tenant,

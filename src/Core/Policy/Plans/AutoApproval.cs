@@ -6,18 +6,18 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>
-/// A gate may open by itself when the stored runbook's confidence reaches the threshold, blast radius is at most medium and the environment is
-/// dev or staging; never for critical steps and those that need two approvals. A step proven to only read has full confidence, unless its author
-/// says who decides it. Nothing a client sends plays a part.
+/// Decides whether a gate can be approved automatically. The stored runbook's confidence must meet the threshold, the blast radius must be
+/// at most medium, and the environment must be dev or staging. Critical steps and steps that need two approvals never qualify. A step that
+/// is proven read-only has full confidence unless its author specifies a quorum. Client input never affects the decision.
 /// </summary>
 internal sealed class AutoApproval(EnvironmentProfile profile, PolicyData policy)
 {
-    /// <summary>Rule id of a gate that opens by itself.</summary>
+    /// <summary>The rule ID recorded for an auto-approved gate.</summary>
     public const string Rule = "auto.confidence";
 
     private readonly TargetEnvironment _environment = EnvironmentProfiles.Of(profile).Environment;
 
-    /// <summary>Why a human must decide, or null when the step meets auto-approval.</summary>
+    /// <summary>Returns the rule that requires manual approval of the step, or null if the step can be auto-approved.</summary>
     public RuleHit? Obstacle(PlannedStep planned, RunbookStep step)
     {
         if (planned.Decision.TwoKey)
@@ -44,7 +44,7 @@ internal sealed class AutoApproval(EnvironmentProfile profile, PolicyData policy
             );
     }
 
-    /// <summary>The rule by which a gate over these steps opens.</summary>
+    /// <summary>Returns the rule that justifies auto-approving a gate over these steps.</summary>
     public RuleHit Reason(IEnumerable<(PlannedStep Planned, RunbookStep Step)> covered)
     {
         if (covered.Select(s => ReviewedPreview.Of(s.Planned.Decision)).FirstOrDefault(r => r is not null) is { } reviewed)

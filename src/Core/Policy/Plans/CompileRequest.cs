@@ -10,68 +10,71 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Plans;
 
-/// <summary>A credential that exists, as far as planning needs to know it.</summary>
-/// <param name="Id">Its id.</param>
-/// <param name="Environments">The environments that it has a value for, each with a capability that the worker must have, or null.</param>
+/// <summary>The details of an existing credential that planning needs.</summary>
+/// <param name="Environments">
+/// Maps each environment in which the credential has a value to the required worker capability, or to null if there is none.
+/// </param>
 public sealed record KnownCredential(string Id, ImmutableDictionary<TargetEnvironment, string?> Environments);
 
-/// <summary>Everything that a plan depends on; two equal requests give equal plans.</summary>
+/// <summary>All inputs to plan compilation. Equal requests produce equal plans.</summary>
 public sealed record CompileRequest
 {
-    /// <summary>The runbook.</summary>
     public required Runbook Runbook { get; init; }
 
-    /// <summary>Its stored version.</summary>
+    /// <summary>The stored version of the runbook.</summary>
     public required int Version { get; init; }
 
-    /// <summary>Digest of that version (<see cref="RunbookCanonical.Digest"/>).</summary>
+    /// <summary>The digest of the runbook version. See <see cref="RunbookCanonical.Digest"/>.</summary>
     public required string RunbookDigest { get; init; }
 
-    /// <summary>The repository that brought it; null when a person stored it.</summary>
+    /// <summary>The repository that the runbook was synced from, or null if a user saved it directly.</summary>
     public RunbookOrigin? Origin { get; init; }
 
-    /// <summary>The profile.</summary>
     public required EnvironmentProfile Profile { get; init; }
 
-    /// <summary>The mode asked for, or null for the default.</summary>
+    /// <summary>The requested approval mode, or null for the default.</summary>
     public ValidationMode? Mode { get; init; }
 
-    /// <summary>One decision covers every step that is known before the start.</summary>
+    /// <summary>Whether a single approval covers every step that is known before the run starts.</summary>
     public bool ApproveOnce { get; init; }
 
-    /// <summary>Steps that may change something, or ask a person, are left out.</summary>
+    /// <summary>Whether to omit steps that are mutating or that prompt a user.</summary>
     public bool OnlyReads { get; init; }
 
-    /// <summary>Inputs, each as JSON text.</summary>
+    /// <summary>The input values by name, each as JSON text.</summary>
     public ImmutableSortedDictionary<string, string> InputsJson { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 
-    /// <summary>The policy data in force.</summary>
+    /// <summary>The active policy.</summary>
     public required PolicyData Policy { get; init; }
 
-    /// <summary>The credentials that exist, by id; null when they are not known here and are left to the worker's pre-flight.</summary>
+    /// <summary>
+    /// The existing credentials by ID. Null if they are unknown here, in which case the worker's pre-flight check validates them.
+    /// </summary>
     public IReadOnlyDictionary<string, KnownCredential>? Credentials { get; init; }
 
-    /// <summary>The inventory, by name.</summary>
+    /// <summary>The inventory hosts, by name.</summary>
     public IReadOnlyDictionary<string, InventoryHost> Hosts { get; init; } = ImmutableDictionary<string, InventoryHost>.Empty;
 
-    /// <summary>Sizes of the stored files that inputs name, by digest.</summary>
+    /// <summary>The sizes of the stored files that the inputs refer to, by digest.</summary>
     public IReadOnlyDictionary<string, long> Files { get; init; } = ImmutableDictionary<string, long>.Empty;
 
-    /// <summary>What a second judge said of the plan that this request makes without it; null when there is none.</summary>
+    /// <summary>The external policy engine's decisions on the plan as compiled without them, or null if no engine is configured.</summary>
     public SecondOpinions? Opinions { get; init; }
 
-    /// <summary>What the organisation's requirements demand of the plan that this request makes without them; null when nothing.</summary>
+    /// <summary>
+    /// The result of evaluating the organization's requirements against the plan as compiled without them, or null if none apply.
+    /// </summary>
     public RequirementFindings? Requirements { get; init; }
 
-    /// <summary>The steps that the requester may run without approval in an emergency; null when others are asked.</summary>
+    /// <summary>The grant that lets the requester run steps without approval in an emergency, or null for normal approval.</summary>
     public EmergencyGrant? Emergency { get; init; }
 
-    /// <summary>The revision of everything that judged.</summary>
+    /// <summary>The combined revision of the built-in policy and the external policy engine, if any.</summary>
     internal string PolicyRevision => Opinions is null ? Policy.Revision : Policy.Revision + "+" + Opinions.Revision;
 
     /// <summary>
-    /// A key for a cache of compiled plans. Whoever caches must drop entries when <see cref="Credentials"/> or <see cref="Hosts"/> change, and keep
-    /// none made with <see cref="Opinions"/>.
+    /// Computes a key for caching the compiled plan. Callers must invalidate entries when <see cref="Credentials"/> or <see cref="Hosts"/>
+    /// change, and must not cache plans compiled with <see cref="Opinions"/>.
     /// </summary>
     public string CacheKey()
     {
@@ -83,9 +86,12 @@ public sealed record CompileRequest
     }
 }
 
-/// <summary>What came of it: the plan, and why it may not start (empty when it may). Without a plan not even a sheet can be shown.</summary>
+/// <summary>
+/// The result of plan compilation: the plan and any problems that prevent it from starting. The plan is null if compilation failed too
+/// early to display one.
+/// </summary>
 public sealed record CompiledPlan(SessionPlan? Plan, ImmutableArray<Refusal> Problems)
 {
-    /// <summary>Its hosts with their labels; default when there are too many to keep.</summary>
+    /// <summary>The plan's hosts with their labels, or a default array if there are too many to retain.</summary>
     public ImmutableArray<LabelledHosts> Hosts { get; init; }
 }

@@ -4,20 +4,20 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
 
-/// <summary>What follows a failure, and what a profile demands for it.</summary>
+/// <summary>Determines how a step failure is handled and whether the profile requires a rollback.</summary>
 internal static class FailureRules
 {
     /// <summary>
-    /// What a failed step leads to. The step may override the environment's default, but where rollback is mandatory only towards more caution:
-    /// rollback before pause before fail. In dev, where nobody may be there to answer a pause, a failure undoes the steps before it that ask for
-    /// that.
+    /// Returns the action to take when a step fails. A step can override the environment's default, but where rollback is mandatory it can
+    /// only choose a safer action (rollback is safer than pause, and pause is safer than fail). In dev, a paused run may go unattended, so
+    /// a failure rolls back the earlier steps that request it.
     /// </summary>
-    /// <param name="undoesEarlier">Whether a step before it is undone after a failure.</param>
+    /// <param name="undoesEarlier">Whether any earlier step is rolled back after a failure.</param>
     public static OnFailure Resolve(RunbookStep step, StepPhase phase, bool undoesEarlier, ProfileRules profile)
     {
         if (step.OnFailure == OnFailure.Continue && (!profile.RollbackMandatory || OnlyLooks(step, phase)))
             return OnFailure.Continue;
-        // Whoever could not do what was asked is there, and says how it goes on.
+        // A failed manual step does not roll back by default, because its operator is present and can decide how to continue.
         var rollsBack = step is { Rollback: not null, Ask: null } && (step.RequiresRollback || profile.RollbackMandatory);
         rollsBack |= profile.Environment == TargetEnvironment.Dev && undoesEarlier;
         var byDefault = rollsBack ? OnFailure.Rollback : profile.Environment == TargetEnvironment.Dev ? OnFailure.Fail : OnFailure.Pause;
@@ -26,13 +26,16 @@ internal static class FailureRules
         return profile.RollbackMandatory && Caution(wanted) < Caution(byDefault) ? byDefault : wanted;
     }
 
-    /// <summary>Retries after the first run: what the runbook says, else none for what destroys, one for idempotent checks, else none.</summary>
+    /// <summary>
+    /// Returns the number of retries after the first attempt. Unless the runbook sets it, idempotent non-destructive checks get one retry
+    /// and other steps get none.
+    /// </summary>
     public static int Retries(RunbookStep step, StepPhase phase, bool destructive) =>
         step.MaxRetries ?? (!destructive && IsCheck(step, phase) && step.Idempotent ? 1 : 0);
 
     /// <summary>
-    /// Whether the profile wants a rollback that the step lacks. Checks before and after change nothing and are exempt while their blast radius is
-    /// low and they destroy nothing.
+    /// Returns whether the profile requires a rollback that the step does not have. Non-destructive checks with a low blast radius are
+    /// exempt.
     /// </summary>
     public static bool LacksRollback(RunbookStep step, StepPhase phase, bool destructive, ProfileRules profile) =>
         profile.RollbackMandatory && step.Rollback is null && !step.Irreversible

@@ -10,21 +10,23 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Plans;
 
-/// <summary>Where a session waits for people.</summary>
+/// <summary>Determines where a session waits for approval.</summary>
 /// <param name="steps">The steps that may run.</param>
-/// <param name="count">How many steps the plan has.</param>
-/// <param name="automatic">Judges which gates open by themselves.</param>
-/// <param name="isAsked">Whether somebody asked for the mode by its name.</param>
-/// <param name="emergency">The rule by which gates open although nobody was asked; null when people are.</param>
+/// <param name="count">The total number of steps in the plan.</param>
+/// <param name="isAsked">Whether the approval mode was requested explicitly.</param>
+/// <param name="emergency">The grant that opens gates without approval, or null for normal approval.</param>
 internal sealed class GatePlanner(
     IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> steps, int count, AutoApproval automatic, bool isAsked,
     EmergencyGrant? emergency = null)
 {
-    /// <summary>Groups in which steps have previews: these run right before the group, and what they found is decided on with it.</summary>
+    /// <summary>
+    /// The keys of the groups whose steps have previews. The previews run just before the group, and their results are approved together
+    /// with it.
+    /// </summary>
     private readonly HashSet<string> _previewed =
         [.. steps.Where(s => s.Planned.Preview is not null).Select(s => s.Step.Wave?.Key).OfType<string>()];
 
-    /// <summary>Set when the quorums of some gate are too many to be one expression.</summary>
+    /// <summary>Whether any gate has too many quorums to combine into one expression.</summary>
     public bool TooManyQuorums { get; private set; }
 
     public ImmutableArray<PlannedGate> Plan(ValidationMode mode) => mode switch
@@ -37,9 +39,9 @@ internal sealed class GatePlanner(
     };
 
     /// <summary>
-    /// One gate over everything that is known, from the first step on that needs a person. A step whose command depends on what others find has a
-    /// gate of its own: nobody can agree to it before. Where that first step is one of several for each host, the gate stands before all of them: no
-    /// server waits outside its balancer for people.
+    /// Plans one gate for all steps known in advance, starting at the first step that needs manual approval. A step whose command depends
+    /// on earlier output gets its own gate, because it cannot be approved in advance. If the first step is in a per-host group, the gate
+    /// precedes the whole group so that no host waits for approval while it is out of its load balancer.
     /// </summary>
     public ImmutableArray<PlannedGate> PlanOnce()
     {
@@ -63,8 +65,8 @@ internal sealed class GatePlanner(
         var gates = ImmutableArray.CreateBuilder<PlannedGate>();
         foreach (var phase in steps.GroupBy(s => s.Planned.Phase))
         {
-            // No way back where one is mandatory, or not known yet what exactly runs: the step has a gate of its own, so that it is decided with what
-            // was seen before it.
+            // A step gets its own gate if it lacks a mandatory rollback or its command is not yet known, so that the approver can see the
+            // earlier results.
             var own = phase.Where(s => (HasNoWayBack(s.Planned) && s.Step.Wave is null) || IsLate(s) || IsPreviewed(s)).ToList();
             var together = phase.Except(own).ToList();
             var name = phase.Key.WireName();
@@ -91,12 +93,12 @@ internal sealed class GatePlanner(
     }
 
     /// <summary>
-    /// What is decided together: a step, or all steps that are done for one host after the other. Nobody is asked for each host again, unless what
-    /// runs there is only known then.
+    /// Splits the steps into units that are approved together: a single step or a whole per-host group. Approval is not repeated for each
+    /// host unless a command is known only at run time.
     /// </summary>
     private IEnumerable<List<(PlannedStep Planned, RunbookStep Step)>> Units() => Together(steps, s => !IsLate(s));
 
-    /// <summary>Steps of one group that follow each other, as far as they join; every other one alone.</summary>
+    /// <summary>Merges consecutive steps of the same group that satisfy the predicate. Every other step forms its own unit.</summary>
     private static IEnumerable<List<(PlannedStep Planned, RunbookStep Step)>> Together(
         IEnumerable<(PlannedStep Planned, RunbookStep Step)> some, Func<(PlannedStep Planned, RunbookStep Step), bool> joins)
     {
@@ -132,17 +134,17 @@ internal sealed class GatePlanner(
     private PlannedGate Own((PlannedStep Planned, RunbookStep Step) step, RuleHit? why, bool asksPeople = false) =>
         Over([step], [step.Planned.Number], step.Planned.Number, why, asksPeople);
 
-    // Whoever names a mode that exists to ask people wants them asked, however sure the runbook is of itself.
+    // Explicitly requesting a manual approval mode disables auto-approval, regardless of the runbook's confidence.
     private PlannedGate Over(
         IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> covered, ImmutableArray<int> numbers, int before, RuleHit? why,
         bool asksPeople = false)
     {
         var obstacles = covered.Select(s => automatic.Obstacle(s.Planned, s.Step)).OfType<RuleHit>().Distinct().ToList();
-        // Of many steps each kind of reason once; each step says its own.
+        // For a gate over many steps, list each rule only once. Each step still reports its own reasons.
         if (covered.Count > 10 || covered is [{ Step.Wave: not null }, _, ..])
             obstacles = [.. obstacles.DistinctBy(o => o.Id)];
         var opens = obstacles.Count == 0 && !asksPeople;
-        // A step outside the emergency rule keeps its approval, and so does the gate that it shares with others.
+        // A step that the emergency rule does not cover still needs approval, and so does any gate that includes it.
         var granted = emergency is not null
             && covered.All(s => emergency.Covers(s.Planned.Number) || (!asksPeople && automatic.Obstacle(s.Planned, s.Step) is null))
                 ? emergency.Rule
@@ -162,8 +164,8 @@ internal sealed class GatePlanner(
     }
 
     /// <summary>
-    /// One quorum that meets the demand of every step covered. One that another implies is left out: who decides is always an approver, so any quorum
-    /// of two people implies two approvers.
+    /// Returns one quorum that satisfies every covered step, omitting quorums that others imply. Everyone who decides is an approver, so
+    /// any quorum of two people implies two approvers.
     /// </summary>
     private string Combined(IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> covered)
     {
@@ -177,7 +179,10 @@ internal sealed class GatePlanner(
         return (twoKeys ? all.WithTwoKeys() : all).Text;
     }
 
-    /// <summary>Whether what runs is known only when others have run. In a group that does not hold for previews.</summary>
+    /// <summary>
+    /// Returns whether the step's command is known only after other steps have run. Within a group, waiting only for a preview does not
+    /// count.
+    /// </summary>
     private static bool IsLate((PlannedStep Planned, RunbookStep Step) step) =>
         step.Planned.Template is { IsLate: true } && !(step.Step.Wave is not null && StepTemplates.AwaitsPreviewAlone(step.Planned));
 

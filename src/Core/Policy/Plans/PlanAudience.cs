@@ -7,12 +7,12 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Plans;
 
-/// <summary>The part of a plan that depends on people: whether its gates can be decided at all, and by whom.</summary>
+/// <summary>Determines who can approve each gate of a plan and whether each quorum can be met.</summary>
 public static class PlanAudience
 {
     /// <summary>
-    /// The answer to a plan request. A gate that the directory less the requester cannot meet is <c>quorum_unsatisfiable</c>; a gate that opens by
-    /// itself needs nobody.
+    /// Builds the reply to a plan request. Reports <c>quorum_unsatisfiable</c> if the users in the directory, excluding the requester,
+    /// cannot meet a gate's quorum. Auto-approved gates need no approvers.
     /// </summary>
     public static PlanReply Judge(CompiledPlan compiled, string requester, IReadOnlyCollection<Subject> directory)
     {

@@ -13,12 +13,13 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>
-/// Makes the plan of a session from a runbook: steps numbered across phases, inputs in place, every step judged, gates, digests. Pure; the result may
-/// be shared by all sessions that start from the same request. What depends on people is <see cref="PlanAudience"/>.
+/// Compiles a runbook into a session plan: numbers the steps across phases, substitutes inputs, evaluates policy for each step, and
+/// computes gates and digests. Compilation is pure, so sessions that start from the same request can share the result. Checks that depend
+/// on users are in <see cref="PlanAudience"/>.
 /// </summary>
 public static class PlanCompiler
 {
-    /// <summary>Compiles. Problems come with the code that the answer carries first.</summary>
+    /// <summary>Compiles the plan. Problems are ordered by priority, and the first one supplies the response's error code.</summary>
     public static CompiledPlan Compile(CompileRequest request)
     {
         var profile = EnvironmentProfiles.Of(request.Profile);
@@ -113,7 +114,7 @@ public static class PlanCompiler
         return rounds.Count == 0 ? default : [.. rounds];
     }
 
-    /// <summary>The runbook's requirements, what its connectors need, and the capabilities that its credentials are bound to.</summary>
+    /// <summary>Combines the runbook's worker requirements with the capabilities that its connectors and credentials require.</summary>
     private static WorkerRequirements Requirements(
         CompileRequest request, TargetEnvironment environment, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
@@ -121,7 +122,7 @@ public static class PlanCompiler
         var bound = steps.SelectMany(s => s.Planned.Credentials)
             .Select(c => request.Credentials?.GetValueOrDefault(c.Id)?.Environments.GetValueOrDefault(environment)).OfType<string>();
         var connectors = steps.SelectMany(s => StepConnectorTable.Of(s.Planned).Capabilities(s.Planned).Concat(PlannedFields.Needs(s.Step)));
-        // Workers before these came would see another digest.
+        // Require a capability for each newer feature, because older workers would compute a different digest.
         string[] files = steps.Exists(s =>
             !s.Planned.Files.IsDefaultOrEmpty || s.Planned is { Hosts.IsDefaultOrEmpty: false, Outputs.IsDefaultOrEmpty: false }
         )
@@ -143,7 +144,8 @@ public static class PlanCompiler
     }
 
     /// <summary>
-    /// The step's decision as the operator sees it: a gate that a human decides makes it <c>require_approval</c>, with the gate's reason first.
+    /// Merges the covering gates into the step's decision. A manual gate changes the verdict to <c>require_approval</c> and puts the gate's
+    /// reason first.
     /// </summary>
     private static PlannedStep WithGates(PlannedStep step, ImmutableArray<PlannedGate> gates)
     {

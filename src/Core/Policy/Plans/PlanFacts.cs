@@ -4,10 +4,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
 
-/// <summary>The facts that are recorded with a run.</summary>
+/// <summary>Builds the requester, host and blast radius facts that are recorded with a session.</summary>
 public static class PlanFacts
 {
-    /// <summary>Those of a run that is about to start.</summary>
+    /// <summary>Builds the facts for a session that is about to start.</summary>
     public static RunFacts Of(PlanRequest request, SessionOrigin? origin, PlanReply planned) => new()
     {
         Requester = origin?.Source ?? request.Actor.Source,
@@ -17,10 +17,12 @@ public static class PlanFacts
         Hosts = planned.Hosts,
     };
 
-    /// <summary>A plan's hosts with the labels that the inventory gives them now; default when that is more than is kept.</summary>
+    /// <summary>
+    /// Groups a plan's hosts by their current inventory labels. Returns a default array if the result exceeds the size limit.
+    /// </summary>
     internal static ImmutableArray<LabelledHosts> Hosts(SessionPlan plan, IReadOnlyDictionary<string, InventoryHost> inventory)
     {
-        // No label has a control character.
+        // Tabs and newlines are safe separators because labels cannot contain control characters.
         var alike = AffectedHosts.ListForRun(plan).Select(n => inventory[n])
             .GroupBy(h => string.Join('\n', h.Labels.Select(l => $"{l.Key}\t{l.Value}")))
             .Select(g => (Hosts: new LabelledHosts([.. g.Select(h => h.Name)], g.First().Labels), Length: g.Key.Length + g.Sum(h => h.Name.Length)))

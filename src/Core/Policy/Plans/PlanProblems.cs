@@ -7,10 +7,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Plans;
 
-/// <summary>Why a plan may not start, in the order in which the answer prefers them.</summary>
+/// <summary>Finds the problems that prevent a plan from starting, in the order in which they are reported.</summary>
 internal static class PlanProblems
 {
-    /// <summary>Longest single argument that the kernel takes, bytes (MAX_ARG_STRLEN less its end).</summary>
+    /// <summary>The kernel's size limit for one argument: MAX_ARG_STRLEN minus the terminating NUL.</summary>
     private const int MaxArgumentBytes = 131_071;
 
     public static Refusal EnvironmentNotAllowed(Runbook runbook, ProfileRules profile) =>
@@ -26,7 +26,7 @@ internal static class PlanProblems
             Errors = problems.ToImmutableSortedDictionary(p => "inputs." + p.Key, p => p.Value, StringComparer.Ordinal),
         };
 
-    /// <summary>Hosts that a step names and that cannot be had, with the place of each.</summary>
+    /// <summary>Returns a refusal that lists each step whose hosts cannot be resolved, or null if there are no such steps.</summary>
     public static Refusal? HostsInvalid(IReadOnlyDictionary<int, string> problems) =>
         problems.Count == 0
             ? null
@@ -54,7 +54,9 @@ internal static class PlanProblems
             RollbackRequired(request, steps, profile),
         }.OfType<Refusal>();
 
-    /// <summary>What inputs made of paths, targets and arguments is checked like what a runbook writes itself.</summary>
+    /// <summary>
+    /// Validates paths, targets and arguments after input substitution, with the same rules as for literal values in a runbook.
+    /// </summary>
     private static Refusal? Reach(IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> steps, IReadOnlyDictionary<int, string> values)
     {
         var errors = ImmutableSortedDictionary.CreateBuilder<string, ImmutableArray<string>>(StringComparer.Ordinal);

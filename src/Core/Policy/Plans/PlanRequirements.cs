@@ -7,11 +7,13 @@ namespace Cavra.Actors.Policy.Plans;
 /// <summary>Applies the policy's requirements and emergency rules to a plan.</summary>
 public static class PlanRequirements
 {
-    /// <summary>Returns the plan with what the requirements demand and what an emergency grants. All their conditions share one cost limit.</summary>
-    /// <param name="request">The request, without findings.</param>
-    /// <param name="compiled">The plan of that request.</param>
-    /// <param name="change">Who asks, for which ticket, and when.</param>
-    /// <param name="emergencyReason">The requester's reason for an emergency; null without one.</param>
+    /// <summary>
+    /// Recompiles the plan with the policy's requirements and any emergency grant applied. All conditions share one evaluation budget.
+    /// </summary>
+    /// <param name="request">The compile request, without requirement findings.</param>
+    /// <param name="compiled">The plan compiled from that request.</param>
+    /// <param name="change">The requester, ticket and time of the change.</param>
+    /// <param name="emergencyReason">The requester's justification for an emergency, or null if none is declared.</param>
     public static CompiledPlan Apply(CompileRequest request, CompiledPlan compiled, ChangeRequest change, string? emergencyReason)
     {
         if (compiled.Plan is null)

@@ -6,19 +6,19 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>
-/// Steps as people decide them. What is done for a thousand hosts, some after the others, is a thousand steps of the plan and one to read: the
-/// command, and for which hosts. Steps for which policy decided differently stay apart.
+/// Collapses repeated per-host steps for display to approvers. A step that runs on a thousand hosts in waves can be a thousand plan steps,
+/// but is shown once with its command and hosts. Steps with different policy decisions are not merged.
 /// </summary>
 public static class RepeatedSteps
 {
-    /// <summary>A step to show, with all hosts that it is done for, and what people see of it beside its command.</summary>
+    /// <summary>A step prepared for display, with all the hosts that it runs for and the fields shown next to its command.</summary>
     public sealed record Shown(PlannedStep Step, ImmutableArray<NamedValue> Fields);
 
-    /// <summary>The steps, each repeated one once, where it is done first.</summary>
+    /// <summary>Returns the steps with all repetitions of a step merged into its first occurrence.</summary>
     public static IEnumerable<Shown> Together(IEnumerable<PlannedStep> steps) =>
         steps.Select(s => s with { Rollout = ShownRollout(s) }).GroupBy(s => s.Repeat?.First ?? s.Number).Select(alike => One([.. alike]));
 
-    /// <summary>Says of each step of a group which one it repeats.</summary>
+    /// <summary>Marks each step in a multi-host group with the number of the first step that it repeats.</summary>
     internal static IEnumerable<(PlannedStep Planned, RunbookStep Step)> Mark(IEnumerable<(PlannedStep Planned, RunbookStep Step)> steps)
     {
         var first = new Dictionary<(string Group, int Place, string Decision), int>();
@@ -41,9 +41,12 @@ public static class RepeatedSteps
         [step.Omitted, step.Quorum, step.Decision.Verdict.WireName(), step.RollbackDecision?.Verdict.WireName(), step.BlastRadius.WireName(),
             .. step.Decision.Rules.Select(r => r.Id)]);
 
-    /// <summary>A step of the plan has a few hosts of its group, of which no more can fail. People agree to the limit for all of them.</summary>
+    /// <summary>
+    /// Returns the step's rollout with the failure limit of its whole group. A plan step covers only some of the group's hosts, but
+    /// approvers agree to the limit for all of them.
+    /// </summary>
     public static Rollout? ShownRollout(PlannedStep step) =>
-        // On hosts of its own, such as the balancer, a step has its own limit.
+        // A step that targets hosts outside the wave, such as a load balancer, keeps its own limit.
         step is not { Wave: { } wave, Rollout: { } rollout } || step.Hosts.Select(h => h.Name).Except(wave.Hosts, StringComparer.Ordinal).Any()
             ? step.Rollout
             : rollout with { StopAfter = wave.StopAfter };
@@ -71,7 +74,9 @@ public static class RepeatedSteps
         return new(together, [.. fields.IsDefault ? [] : fields, new NamedValue("repeated", note)]);
     }
 
-    /// <summary>As the author wrote it: a first wave that is smaller than the next one goes first.</summary>
+    /// <summary>
+    /// Reconstructs the rollout that the author wrote. A first wave that is smaller than the others is reported as the initial batch.
+    /// </summary>
     private static Rollout Order(ImmutableArray<PlannedStep> alike, int hosts)
     {
         var waves = alike.Select(s => s.Rollout!.AtOnce).ToList();

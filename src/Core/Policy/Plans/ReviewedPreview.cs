@@ -5,20 +5,19 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>
-/// In prod a preview asks nobody when its runbook came by a signed commit: whoever signed has seen what it runs. That lifts what the built-in rules
-/// ask one person for. Two approvals, and whatever the organisation or a second judge demands, stay.
+/// Exempts a preview in prod from approval when its runbook came from a signed commit, because the signer has reviewed the command. Only a
+/// single approval required by the built-in rules is waived. Two-person approval, organization requirements and decisions of an external
+/// policy engine still apply.
 /// </summary>
 internal static class ReviewedPreview
 {
-    /// <summary>The decision with the rule, where it holds.</summary>
-    /// <param name="planned">The step.</param>
-    /// <param name="step">It as its runbook has it.</param>
-    /// <param name="own">What the built-in rules say.</param>
-    /// <param name="decision">The same with what others demand.</param>
+    /// <summary>Adds the exemption to the decision if the step qualifies.</summary>
+    /// <param name="own">The decision of the built-in rules.</param>
+    /// <param name="decision">The decision including requirements and the external policy engine.</param>
     public static PolicyDecision With(CompileRequest request, PlannedStep planned, RunbookStep step, PolicyDecision own, PolicyDecision decision)
     {
         var isReviewed = step.IsPreview && request.Origin is { Signed: true }
-            // What another runbook or the operator brings, nobody has signed.
+            // The signature does not cover used runbooks or files that the operator supplies.
             && request.Runbook.Uses.IsEmpty && (planned.Files.IsDefault || planned.Files.All(f => f.Input == InputFile.OfStep));
         if (!isReviewed || EnvironmentProfiles.Of(request.Profile).Environment != TargetEnvironment.Prod
             || PolicyStrictness.Of(own) > 1 || PolicyStrictness.Of(decision) > PolicyStrictness.Of(own) || decision.Rules.Length > own.Rules.Length)
@@ -28,6 +27,6 @@ internal static class ReviewedPreview
         return decision with { Reason = hit.Reason, Rules = [hit, .. decision.Rules] };
     }
 
-    /// <summary>The rule among those of a decision; null when it does not hold.</summary>
+    /// <summary>Returns the exemption's entry in the decision, or null if the exemption does not apply.</summary>
     public static RuleHit? Of(PolicyDecision decision) => decision.Rules.FirstOrDefault(r => r.Id == RuleHit.ReviewedPreview);
 }

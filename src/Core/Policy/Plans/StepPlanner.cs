@@ -12,7 +12,8 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Policy.Plans;
 
 /// <summary>
-/// Makes one planned step: inputs in place, decision, failure behaviour. Gates and digests come after, because they need all steps.
+/// Plans individual steps: substitutes inputs, evaluates policy and resolves failure behavior. Gates and digests are computed afterward
+/// because they depend on all steps.
 /// </summary>
 internal sealed class StepPlanner(CompileRequest request, CheckedInputs given)
 {
@@ -25,24 +26,26 @@ internal sealed class StepPlanner(CompileRequest request, CheckedInputs given)
     private readonly HashSet<string> _changed = new(StringComparer.Ordinal);
     private bool _undoesEarlier;
 
-    /// <summary>Why the condition of a step cannot be decided, by its number.</summary>
+    /// <summary>Errors from evaluating step conditions, by step number.</summary>
     public IReadOnlyDictionary<int, string> ConditionProblems => _data.Problems;
 
-    /// <summary>Why hosts of a step cannot be had, by its number.</summary>
+    /// <summary>Errors from resolving step hosts, by step number.</summary>
     public SortedDictionary<int, string> HostProblems => _hosts.Problems;
 
-    /// <summary>Why the values of a step's templates cannot stand where its commands have them, by its number.</summary>
+    /// <summary>Errors for template values that are not allowed at their position in a command, by step number.</summary>
     public Dictionary<int, string> ValueProblems { get; } = [];
 
-    /// <summary>Whether the people whom requirements name for a step are too many to be one quorum.</summary>
+    /// <summary>Whether the approvers required for any step are too many to combine into one quorum.</summary>
     public bool HasTooManyQuorums { get; private set; }
 
-    /// <summary>The step as it would run. What policy says of it depends on all others: <see cref="Decide"/>.</summary>
+    /// <summary>
+    /// Plans a step without its policy decision. The decision depends on all other steps and is added by <see cref="Decide"/>.
+    /// </summary>
     public PlannedStep Plan(int number, StepPhase phase, RunbookStep step)
     {
         var (omitted, template) = _data.Plan(number, step);
         var hosts = omitted is null ? _hosts.Find(number, step, _inputs) : default;
-        // Also of a step that will not run: its command is shown.
+        // Resolve values even for an omitted step, because its command is still displayed.
         var known = StepTemplates.WithNames(
             _inputs,
             StepTemplates.Needs(step.Command).Union(step.Rollback is { } undo ? StepTemplates.Needs(undo.Command) : [], StringComparer.Ordinal)
@@ -106,11 +109,12 @@ internal sealed class StepPlanner(CompileRequest request, CheckedInputs given)
         if (ReadingProof.Holds(planned, request.Profile, request.Policy))
             _reading.Add(number);
         else if (request.OnlyReads)
-            // What hangs on the answer or the finding of another step is not proven either, so nothing waits for a step that is left out.
+            // A step that depends on another step's answer or output is not proven read-only either, so no remaining step waits for an
+            // omitted one.
             planned = planned with { Omitted = planned.Omitted ?? "this run is read-only", Template = null };
         else if (omitted is null && step.Ask is null)
             _changed.UnionWith((hosts.IsDefault ? [] : hosts.Select(h => h.Name)).Concat(step.Wave?.For ?? []));
-        // Who only looks disturbs nobody, and is not kept from looking at what another run holds.
+        // Read-only steps do not lock their hosts, so they neither block other runs nor wait for them.
         if (step.Lock && !hosts.IsDefaultOrEmpty && _reading.Contains(number))
             planned = planned with { Targets = Targets(step, default) };
         return planned with { RequiresRollback = planned is { OnFailure: OnFailure.Rollback, Rollback: not null } };
@@ -119,13 +123,13 @@ internal sealed class StepPlanner(CompileRequest request, CheckedInputs given)
     private OnFailure OnFailureOf(StepPhase phase, RunbookStep step)
     {
         var resolved = FailureRules.Resolve(step, phase, _undoesEarlier, _profile);
-        // Whoever gave the command sees how it ended, and gives the next one: nothing waits in between.
+        // A failed ad hoc command ends instead of pausing, because the user sees the result and issues the next command.
         return resolved == OnFailure.Pause && request.Runbook.RunbookId == AdHocCommand.RunbookId ? OnFailure.Fail : resolved;
     }
 
     /// <summary>
-    /// What the author says, and at least what policy counts, unless the step only reads: hosts that the run changes, in however many steps and one
-    /// after the other, and commands that reach further than their hosts.
+    /// Returns the higher of the declared blast radius and the one that policy computes. Policy considers all hosts that the run changes
+    /// across its steps, and commands that affect more than their own hosts. Read-only steps keep the declared value.
     /// </summary>
     private BlastRadius CountedRadius(PlannedStep planned, RunbookStep step)
     {
@@ -139,7 +143,7 @@ internal sealed class StepPlanner(CompileRequest request, CheckedInputs given)
         return new[] { planned.BlastRadius, counted, ofRollback }.Max();
     }
 
-    /// <summary>Files that its command or its rollback names, and the folder that goes with it.</summary>
+    /// <summary>Returns the input files that the step's command or rollback refers to, plus the step's folder.</summary>
     private ImmutableArray<InputFile> Files(RunbookStep step)
     {
         if (given.Files.IsEmpty && step.Folder is null)
@@ -151,7 +155,9 @@ internal sealed class StepPlanner(CompileRequest request, CheckedInputs given)
         return files.IsEmpty ? default : files;
     }
 
-    /// <summary>What the step itself uses, and the keys and passwords of its hosts, which are leased like all else.</summary>
+    /// <summary>
+    /// Returns the step's declared credentials plus the keys and passwords of its hosts, which are leased like any other credential.
+    /// </summary>
     private static ImmutableArray<CredentialUse> Credentials(RunbookStep step, ImmutableArray<PlannedHost> hosts)
     {
         var own = step.Credentials.Select(c => new CredentialUse(c.Id, c.Env, Seconds(c.Ttl))).ToImmutableArray();
@@ -162,7 +168,7 @@ internal sealed class StepPlanner(CompileRequest request, CheckedInputs given)
         return [.. own, .. keys.Select(id => new CredentialUse(id, null, Seconds(StepCredential.MaxTtl)))];
     }
 
-    /// <summary>What the step lists, and what its connector reaches for it.</summary>
+    /// <summary>Returns the step's declared network destinations plus those that its connector connects to.</summary>
     private ImmutableArray<string> Network(RunbookStep step, StepConnector connector, IReadOnlyDictionary<string, string> known)
     {
         var reached = Commands(step).SelectMany(c => connector.Reaches(connector.Fill(c, known)));
@@ -171,7 +177,9 @@ internal sealed class StepPlanner(CompileRequest request, CheckedInputs given)
 
     private static IEnumerable<StepCommand> Commands(RunbookStep step) => new[] { step.Command, step.Rollback?.Command }.OfType<StepCommand>();
 
-    /// <summary>Hosts are locked like declared targets: two runs do not restart the same service at once.</summary>
+    /// <summary>
+    /// Returns the targets to lock. Hosts are locked like declared targets so that two runs cannot restart the same service concurrently.
+    /// </summary>
     private ImmutableArray<string> Targets(RunbookStep step, ImmutableArray<PlannedHost> hosts)
     {
         var declared = InputSubstitution.Fill(step.Targets, _inputs);
@@ -181,7 +189,7 @@ internal sealed class StepPlanner(CompileRequest request, CheckedInputs given)
 
     private PolicyDecision Undecided => new() { Verdict = Verdict.Deny, Reason = "", Revision = request.PolicyRevision };
 
-    /// <summary>The step with its blast radius and what policy says of it, once all steps are planned.</summary>
+    /// <summary>Adds the blast radius and the policy decision to a step. Call this after all steps are planned.</summary>
     public PlannedStep Decide(PlannedStep planned, RunbookStep step)
     {
         planned = planned with { BlastRadius = CountedRadius(planned, step) };
@@ -214,7 +222,7 @@ internal sealed class StepPlanner(CompileRequest request, CheckedInputs given)
         };
     }
 
-    /// <summary>Who must agree: whom the step names, and whom requirements name.</summary>
+    /// <summary>Combines the step's own quorum with the quorums that requirements demand.</summary>
     private QuorumExpression? Quorum(int number, RunbookStep step)
     {
         var demanded = request.Requirements?.Quorums(number) ?? [];
@@ -225,7 +233,8 @@ internal sealed class StepPlanner(CompileRequest request, CheckedInputs given)
     }
 
     /// <summary>
-    /// A rollback that needs two approvals, or another account, is approved together with its step: at the failure nobody may be there to ask.
+    /// A rollback that needs two approvals or runs as another user is approved together with its step, because no approver may be available
+    /// when the step fails.
     /// </summary>
     private static PolicyDecision WithRollback(PolicyDecision decision, PolicyDecision back)
     {

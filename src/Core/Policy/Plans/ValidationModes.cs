@@ -3,16 +3,16 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Plans;
 
-/// <summary>Defaults and limits of validation modes.</summary>
+/// <summary>Defines the default approval mode and the modes that each environment allows.</summary>
 public static class ValidationModes
 {
-    /// <summary>The mode when none is asked for.</summary>
+    /// <summary>Returns the approval mode to use when the request does not specify one.</summary>
     public static ValidationMode Default(Runbook runbook, TargetEnvironment environment) =>
         environment == TargetEnvironment.Prod || Any(runbook, BlastRadius.High) ? ValidationMode.PerStep
         : environment == TargetEnvironment.Staging ? ValidationMode.PerPhase
         : ValidationMode.CriticalOnly;
 
-    /// <summary>Why the mode is not allowed, or null.</summary>
+    /// <summary>Returns an error message if the mode is not allowed; otherwise null.</summary>
     public static string? Problem(ValidationMode mode, Runbook runbook, TargetEnvironment environment) =>
         (mode, environment) switch
         {

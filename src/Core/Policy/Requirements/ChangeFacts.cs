@@ -9,10 +9,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Requirements;
 
-/// <summary>The facts of a change as conditions name them.</summary>
+/// <summary>Builds the variables (facts) that requirement conditions can read about a change.</summary>
 internal sealed class ChangeFacts(SessionPlan plan, ChangeRequest change, IReadOnlyCollection<string> labels)
 {
-    /// <summary>Every fact with its members; none for a text or a list.</summary>
+    /// <summary>Maps each fact name to its member names. Strings and lists have no members.</summary>
     public static readonly FrozenDictionary<string, string[]> Names = new Dictionary<string, string[]>
     {
         ["environment"] = [],
@@ -45,8 +45,9 @@ internal sealed class ChangeFacts(SessionPlan plan, ChangeRequest change, IReadO
     private readonly Dictionary<string, object?[]> _lists = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// Lists the facts of a step, without the time: once for each account that it uses. A group's step with hosts of its own is listed with and
-    /// without the group's hosts, because more hosts make a condition such as <c>hosts.all(...)</c> hold less often.
+    /// Returns one set of facts (a view) for each user that the step runs as, without the <c>now</c> fact. A group step that also has
+    /// direct hosts gets views with and without the group's hosts, because additional hosts can make a condition such as
+    /// <c>hosts.all(...)</c> false.
     /// </summary>
     public List<Dictionary<string, object?>> ListViews(PlannedStep step, bool reads)
     {
@@ -55,7 +56,7 @@ internal sealed class ChangeFacts(SessionPlan plan, ChangeRequest change, IReadO
         return [.. StepAccounts.SplitByAccount(step, plan.EnvironmentProfile).SelectMany(_ => lists, (s, hosts) => CreateView(s, reads, hosts))];
     }
 
-    /// <summary>Makes every condition that reads the hosts of a view undecidable.</summary>
+    /// <summary>Marks a view's hosts as unavailable, so that any condition that reads them cannot be evaluated.</summary>
     public static void HideHosts(Dictionary<string, object?> view)
     {
         view["run"] = ((Dictionary<string, object?>)view["run"]!).Where(f => f.Key != "hosts").ToDictionary(StringComparer.Ordinal);
@@ -91,7 +92,7 @@ internal sealed class ChangeFacts(SessionPlan plan, ChangeRequest change, IReadO
         };
     }
 
-    // What is not known is absent, so that a condition on it cannot be decided.
+    // Omit unknown values so that a condition that reads them cannot be evaluated.
     private static Dictionary<string, object?> Known(params (string Name, object? Value)[] facts) =>
         facts.Where(f => f.Value is not null).ToDictionary(f => f.Name, f => f.Value, StringComparer.Ordinal);
 
@@ -119,7 +120,7 @@ internal sealed class ChangeFacts(SessionPlan plan, ChangeRequest change, IReadO
             ("security_effect", Said(change, change.Origin?.SecurityEffect))),
     };
 
-    /// <summary>What the clocks of a zone show.</summary>
+    /// <summary>Builds the <c>now</c> fact from the local time in the given time zone.</summary>
     public static Dictionary<string, object?> Time(DateTimeOffset at, TimeZoneInfo zone)
     {
         var local = TimeZoneInfo.ConvertTime(at, zone);

@@ -7,52 +7,50 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Requirements;
 
-/// <summary>What a requirement knows of a change beside its plan: who asks, for which ticket, when, and what the hosts' labels say.</summary>
+/// <summary>The context, apart from the plan, against which requirements are evaluated: the requester, ticket, time and host labels.</summary>
 public sealed record ChangeRequest
 {
-    /// <summary>Who asks.</summary>
     public required string Requester { get; init; }
 
-    /// <summary>The person behind it.</summary>
+    /// <summary>The person who is responsible for the request, such as the owner of a service account.</summary>
     public required string Person { get; init; }
 
-    /// <summary>What asks.</summary>
+    /// <summary>The type of requester.</summary>
     public required SessionSource Kind { get; init; }
 
-    /// <summary>Its roles and groups; default when they are not known.</summary>
+    /// <summary>The requester's roles and groups, or a default array if they are unknown.</summary>
     public required ImmutableArray<string> Groups { get; init; }
 
-    /// <summary>The ticket.</summary>
     public required string TicketId { get; init; }
 
-    /// <summary>When.</summary>
+    /// <summary>The time of the request.</summary>
     public required DateTimeOffset At { get; init; }
 
-    /// <summary>The runbook's owner; null when that is not known.</summary>
+    /// <summary>The runbook's owner, or null if unknown.</summary>
     public string? RunbookOwner { get; init; }
 
-    /// <summary>What asks and why, as it was said; undecided for past runs.</summary>
+    /// <summary>The trigger and the stated purpose of the request. Unknown for past runs.</summary>
     public SessionOrigin? Origin { get; init; }
 
-    /// <summary>Whether it is known what was said of the change.</summary>
+    /// <summary>Whether the origin is known. If it is not, conditions on <c>purpose</c> cannot be evaluated.</summary>
     public bool HasOrigin { get; init; }
 
-    /// <summary>The labels of each host.</summary>
+    /// <summary>The labels of each host, by host name.</summary>
     public required ImmutableDictionary<string, ImmutableSortedDictionary<string, string>> Labels { get; init; }
 
-    /// <summary>The current inventory; empty when nobody has looked.</summary>
+    /// <summary>The current inventory, or empty if it was not loaded.</summary>
     public IReadOnlyDictionary<string, InventoryHost> Inventory { get; init; } = ImmutableDictionary<string, InventoryHost>.Empty;
 
-    /// <summary>The break-glass that is in force for the ticket; null when there is none or nobody has looked.</summary>
+    /// <summary>The ticket's active break-glass grant, or null if there is none or it was not looked up.</summary>
     public string? BreakGlass { get; init; }
 
-    /// <summary>The ticket's change record; null when nobody has looked.</summary>
+    /// <summary>The result of looking up the ticket's change record, or null if it was not looked up.</summary>
     public ChangeAnswer? Record { get; init; }
 
-    /// <summary>Who is on call, for those who read why they are asked; none for a run of the past.</summary>
+    /// <summary>The current on-call engineers, which are named in approval reasons. Empty for past runs.</summary>
     public ImmutableArray<OnCallNow> OnCall { get; init; } = [];
 
-    /// <summary>A change that somebody asks for now.</summary>
+    /// <summary>Creates the context for a change that is being requested now.</summary>
     public static ChangeRequest Of(Actor actor, string ticket, DateTimeOffset now, CompileRequest request, SessionPlan plan) => new()
     {
         Requester = actor.Subject,
@@ -67,7 +65,7 @@ public sealed record ChangeRequest
         Inventory = request.Hosts,
     };
 
-    /// <summary>A run, by the facts that were recorded with it.</summary>
+    /// <summary>Creates the context for an existing session from its recorded facts.</summary>
     public static ChangeRequest Of(RunFacts facts, string requester, string? owner, string ticket, DateTimeOffset at) => new()
     {
         Requester = requester,

@@ -7,7 +7,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Requirements;
 
-/// <summary>The values that the facts of <see cref="ChangeFacts"/> can have.</summary>
+/// <summary>Defines the possible values of each fact in <see cref="ChangeFacts"/>.</summary>
 internal static class FactDomains
 {
     private static readonly ValueDomain BlastRadii = ValueDomain.CreateChoice(Enum.GetValues<BlastRadius>().Select(radius => radius.WireName()));
@@ -43,6 +43,6 @@ internal static class FactDomains
         StringComparer.Ordinal, "ticket", "requester.name", "requester.owner", "runbook.id", "runbook.owner", "step.id", "step.as",
         "purpose.reason", "purpose.expected_outcome", "purpose.security_effect");
 
-    /// <summary>Returns the values of a fact such as <c>now.weekday</c>; null for a list or an unknown name.</summary>
+    /// <summary>Returns the possible values of a fact such as <c>now.weekday</c>, or null for a list or an unknown name.</summary>
     public static ValueDomain? FindDomain(string name) => Texts.Contains(name) ? ValueDomain.Text : Domains.GetValueOrDefault(name);
 }

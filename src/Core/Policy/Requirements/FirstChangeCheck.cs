@@ -6,18 +6,21 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Policy.Requirements;
 
 /// <summary>
-/// Evaluates requirements again before a run's first change. A run can wait hours for approvers, workers or locks, and both the time and the ticket's
-/// change record can change meanwhile. A requirement that already held at the start is not evaluated again.
+/// Re-evaluates requirements before a run's first change. A run can wait hours for approvers, workers or locks, and both the time and the
+/// ticket's change record can change meanwhile. A requirement that already applied at the start is not evaluated again.
 /// </summary>
 public static class FirstChangeCheck
 {
-    /// <summary>Whether running a step ends the checks. A preview, a note to people and a read as another account do not.</summary>
+    /// <summary>
+    /// Returns whether a step counts as a change, after which requirements are no longer re-evaluated. Previews, notifications and reads as
+    /// another user do not count.
+    /// </summary>
     public static bool IsChange(PolicyData data, SessionPlan plan, PlannedStep step) =>
         !RequirementJudge.OnlyReads(data, plan, step)
         && !(step.Rollback is null && ReadingProof.NeedsNoRollback(step, plan.EnvironmentProfile, data))
         && !(step.StepId is { } id && plan.Steps.Any(s => s.Preview?.FoundBy == id));
 
-    /// <summary>Finds the denial of a step by a time window that has closed; null when there is none.</summary>
+    /// <summary>Returns the rule that denies a step because its time window has closed, or null if there is none.</summary>
     public static RuleHit? FindClosedWindow(PolicyData data, SessionPlan plan, PlannedStep step, ChangeRequest change)
     {
         var windows = ListUnmet(data, step).Where(r => r is { Approval: null, When: { ReadsTime: true, ReadsChange: false } }).ToList();
@@ -28,17 +31,18 @@ public static class FirstChangeCheck
             .FirstOrDefault(d => !d.Demand.IsUndecided || budget.IsExceeded).Demand?.Hit;
     }
 
-    /// <summary>Whether the ticket's change record could stop the run.</summary>
+    /// <summary>Returns whether the ticket's change record could block the run and so must be fetched.</summary>
     /// <param name="steps">The steps that have not run yet.</param>
-    /// <param name="change">The run, without a change record.</param>
+    /// <param name="change">The request context, without a change record.</param>
     public static bool NeedsRecord(PolicyData data, SessionPlan plan, IReadOnlyList<PlannedStep> steps, ChangeRequest change) =>
-        // Without the record, a condition that depends on it cannot be decided and counts as met. One that uses `has` hides that.
+        // Without the record, a condition that reads it cannot be evaluated and counts as true. A condition that uses `has` hides the
+        // missing record, so always fetch it in that case.
         data.Requirements.Select(r => r.When).Concat(data.Emergencies.Select(e => e.When)).Any(w => w is { ReadsChange: true, TestsPresence: true })
         || FindRecordDenial(data, plan, steps, change) is not null;
 
     /// <summary>
-    /// Finds a rule about the change record that now denies one of the steps, or asks for an approval that the plan does not have; null when there is
-    /// none. All steps count, because nothing is checked after the first change.
+    /// Returns a change record rule that now denies one of the steps or requires an approval that the plan lacks, or null if there is none.
+    /// All remaining steps are checked, because no check runs after the first change.
     /// </summary>
     /// <param name="steps">The steps that have not run yet.</param>
     public static RuleHit? FindRecordDenial(PolicyData data, SessionPlan plan, IReadOnlyList<PlannedStep> steps, ChangeRequest change)

@@ -4,10 +4,10 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Policy.Requirements;
 
-/// <summary>Who is meant by a quorum that names on-call schedules, and whether that can be relied on.</summary>
+/// <summary>Describes who is on call for the schedules that a quorum names, and whether that information is current.</summary>
 internal static class OnCallWords
 {
-    /// <summary>Sentences behind a reason; empty for a quorum without schedules, and for a change of the past.</summary>
+    /// <summary>Returns sentences to append to an approval reason. Returns an empty string if the quorum names no schedules.</summary>
     public static string Of(QuorumExpression quorum, ImmutableArray<OnCallNow> known) => string.Concat(
         quorum.Alternatives.SelectMany(a => a).Select(c => OnCallRole.ScheduleOf(c.Role)).OfType<string>().Distinct(StringComparer.Ordinal)
             .Select(name => " " + Of(name, known.FirstOrDefault(k => k.Schedule == name))));

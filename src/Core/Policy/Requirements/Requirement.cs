@@ -2,40 +2,46 @@ using Cavra.Actors.Runbooks.Approvals;
 
 namespace Cavra.Actors.Policy.Requirements;
 
-/// <summary>What an organisation demands of a change by who asks, where it acts and when. It makes decisions stricter, never looser.</summary>
+/// <summary>
+/// An organization rule that requires approval for a change, or denies it, based on the requester, hosts and time. A requirement can only
+/// make a decision stricter.
+/// </summary>
 internal sealed record Requirement
 {
-    /// <summary>How the ids of its rule hits begin.</summary>
+    /// <summary>The prefix of the rule IDs that requirements add to decisions.</summary>
     public const string RulePrefix = "requirement.";
 
-    /// <summary>Its name in the file.</summary>
+    /// <summary>The requirement's ID in the policy file.</summary>
     public required string Id { get; init; }
 
-    /// <summary>When it holds.</summary>
+    /// <summary>The condition under which the requirement applies.</summary>
     public required RequirementCondition When { get; init; }
 
-    /// <summary>The time zone of <c>now</c>.</summary>
+    /// <summary>The time zone in which the <c>now</c> fact is evaluated.</summary>
     public required TimeZoneInfo Zone { get; init; }
 
-    /// <summary>Who must agree; null when it denies.</summary>
+    /// <summary>The required approvers, or null if the requirement denies the change.</summary>
     public QuorumExpression? Approval { get; init; }
 
-    /// <summary>Why, in the organisation's words.</summary>
+    /// <summary>The organization's explanation of the requirement.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>Whether it also holds for steps that are proven to only read.</summary>
+    /// <summary>Whether the requirement also applies to steps that are proven read-only.</summary>
     public bool Reads { get; init; }
 
-    /// <summary>Whether a break-glass of the ticket lifts a denial.</summary>
+    /// <summary>Whether a break-glass grant for the ticket overrides the denial.</summary>
     public bool ExceptBreakGlass { get; init; }
 
-    /// <summary>Its line in the file.</summary>
+    /// <summary>The requirement's line number in the policy file.</summary>
     public int Line { get; init; }
 
-    /// <summary>Whether one of them is a reason of a decision: people then agree before the step, in every mode.</summary>
+    /// <summary>
+    /// Returns whether a decision requires approval because of a requirement. Such a step must be approved before it runs, in every
+    /// approval mode.
+    /// </summary>
     public static bool Asks(PolicyDecision decision) =>
         decision.Verdict == Verdict.RequireApproval && decision.Rules.Any(r => r.Id.StartsWith(RulePrefix, StringComparison.Ordinal));
 
-    /// <summary>The id of its rule hits.</summary>
+    /// <summary>The rule ID that this requirement adds to decisions.</summary>
     public string RuleId => RulePrefix + Id;
 }

@@ -4,7 +4,9 @@ using Cavra.Actors.Runbooks.Schema;
 
 namespace Cavra.Actors.Policy.Requirements;
 
-/// <summary>The condition of a requirement: the language of a step's <c>when</c>, over the facts of a change (<see cref="ChangeFacts"/>).</summary>
+/// <summary>
+/// A requirement's condition. It uses the same expression language as a step's <c>when</c>, over the facts in <see cref="ChangeFacts"/>.
+/// </summary>
 internal sealed partial class RequirementCondition
 {
     private readonly CelExpression _expression;
@@ -17,33 +19,33 @@ internal sealed partial class RequirementCondition
         ReadsSteps = names.Exists(n => n.Name is "hosts" or "step");
         ReadsChange = names.Exists(n => n.Name == "change");
         ReadsTime = names.Exists(n => n.Name == "now");
-        // has(h.team) asks whether the label is there, so that none may be made up for it.
+        // `has(h.team)` tests whether a label exists, so missing labels must not be filled with defaults.
         TestsPresence = expression.Tokens.Any(t => t.Text == "has");
         Labels = TestsPresence ? [] : [.. Members(expression).Distinct(StringComparer.Ordinal)];
     }
 
-    /// <summary>As it stands in the file.</summary>
+    /// <summary>The condition as written in the policy file.</summary>
     public string Text { get; }
 
-    /// <summary>The facts that it reads; without a member where it reads all of them.</summary>
+    /// <summary>The facts that the condition reads. The member is null if the condition reads the whole fact.</summary>
     public ImmutableArray<(string Name, string? Member)> Facts { get; }
 
-    /// <summary>Whether its answer can differ between the steps of a run.</summary>
+    /// <summary>Whether the result can differ between the steps of a run.</summary>
     public bool ReadsSteps { get; }
 
-    /// <summary>Whether it asks for the ticket's change record.</summary>
+    /// <summary>Whether the condition reads the ticket's change record.</summary>
     public bool ReadsChange { get; }
 
-    /// <summary>Whether its answer can differ from one minute to the next.</summary>
+    /// <summary>Whether the condition reads the current time.</summary>
     public bool ReadsTime { get; }
 
-    /// <summary>Whether it uses <c>has</c>, and so handles missing facts itself.</summary>
+    /// <summary>Whether the condition uses <c>has</c> and therefore handles missing facts itself.</summary>
     public bool TestsPresence { get; }
 
-    /// <summary>Labels that it may read; a host without one has an empty text there.</summary>
+    /// <summary>The host labels that the condition may read. A missing label evaluates to an empty string.</summary>
     public ImmutableArray<string> Labels { get; }
 
-    /// <summary>Reads a condition; null with what is wrong and the column where.</summary>
+    /// <summary>Parses a condition. Returns null with an error message and its column if the condition is invalid.</summary>
     public static RequirementCondition? Parse(string text, out string problem, out int column)
     {
         if (CelExpression.Parse(text, out problem, out column) is not { } expression)
@@ -67,7 +69,7 @@ internal sealed partial class RequirementCondition
         return new RequirementCondition(expression, text);
     }
 
-    /// <summary>Whether it holds. One that cannot be decided holds, so that a missing fact never makes a decision looser.</summary>
+    /// <summary>Evaluates the condition. Returns true if it cannot be evaluated, so that a missing fact never relaxes a decision.</summary>
     public bool Holds(Dictionary<string, object?> facts, EvaluationBudget budget, out string? problem)
     {
         if (_expression.Holds(facts, budget, out problem) is not { } holds)
@@ -86,10 +88,13 @@ internal sealed partial class RequirementCondition
         return holds;
     }
 
-    /// <summary>Describes a part that can never be true; null when there is none.</summary>
+    /// <summary>Describes a part of the condition that can never be true, or returns null if there is none.</summary>
     public string? FindImpossiblePart() => _expression.FindImpossiblePart(FactDomains.FindDomain);
 
-    /// <summary>Names at the root of a path with the first member, less the variables of macros such as <c>h</c> in <c>exists(h, ...)</c>.</summary>
+    /// <summary>
+    /// Lists the root name and first member of each path in the expression, excluding macro variables such as <c>h</c> in
+    /// <c>exists(h, ...)</c>.
+    /// </summary>
     private static IEnumerable<(string Name, string? Member, int Column)> Names(CelExpression expression)
     {
         var tokens = expression.Tokens;

@@ -6,11 +6,11 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Requirements;
 
-/// <summary>Evaluates requirements for the steps of one plan, and words what they demand.</summary>
-/// <param name="explainsEnd">Whether a denial says when the change becomes possible again.</param>
+/// <summary>Evaluates requirements for the steps of one plan and builds the reason for each approval or denial.</summary>
+/// <param name="explainsEnd">Whether a denial should state when the change is allowed again.</param>
 internal sealed class RequirementEvaluator(PolicyData data, SessionPlan plan, ChangeRequest change, EvaluationBudget budget, bool explainsEnd)
 {
-    // The end of a window is searched for a little more than a week ahead, so that "never on Fridays" has one.
+    // Search slightly more than a week ahead, so that a weekly restriction such as "never on Fridays" has an end time.
     private static readonly TimeSpan MaxLookahead = TimeSpan.FromDays(8);
     private static readonly TimeSpan SearchInterval = TimeSpan.FromHours(1);
 
@@ -18,13 +18,15 @@ internal sealed class RequirementEvaluator(PolicyData data, SessionPlan plan, Ch
     private readonly Dictionary<string, Demand?> _runDemands = new(StringComparer.Ordinal);
     private readonly Dictionary<string, DateTimeOffset?> _ends = new(StringComparer.Ordinal);
 
-    /// <summary>Lists what each of the requirements demands of a step. Stops after the one that exceeds the budget.</summary>
+    /// <summary>
+    /// Lists the approval or denial that each requirement imposes on a step. Stops after the requirement that exceeds the budget.
+    /// </summary>
     public IEnumerable<(Requirement Requirement, Demand Demand)> ListDemands(IEnumerable<Requirement> requirements, PlannedStep step, bool reads)
     {
         List<Dictionary<string, object?>>? views = null;
         foreach (var requirement in requirements.TakeWhile(_ => !budget.IsExceeded))
         {
-            // Most conditions read only facts of the run, and are evaluated once.
+            // Most conditions read only run-level facts, so they are evaluated once and cached.
             if (requirement.When.ReadsSteps || !_runDemands.TryGetValue(requirement.Id, out var demand))
             {
                 views ??= _facts.ListViews(step, reads);
@@ -36,10 +38,13 @@ internal sealed class RequirementEvaluator(PolicyData data, SessionPlan plan, Ch
         }
     }
 
-    /// <summary>Names a requirement with its file and line.</summary>
+    /// <summary>Formats a requirement's ID, file and line for use in messages.</summary>
     public string DescribePlace(Requirement requirement) => $"requirement {requirement.Id} in {data.Source}, line {requirement.Line}";
 
-    /// <summary>Explains why a change record blocks changes, as a sentence with a leading space. Empty if it allows them or is unknown.</summary>
+    /// <summary>
+    /// Explains why a change record blocks changes, as a sentence with a leading space. Returns an empty string if the record allows
+    /// changes or is unknown.
+    /// </summary>
     public static string DescribeRecord(ChangeRequest change) => change.Record?.Record switch
     {
         null => "",
@@ -85,7 +90,10 @@ internal sealed class RequirementEvaluator(PolicyData data, SessionPlan plan, Ch
         return new(new(requirement.RuleId, $"{denied} ({place}).{until}{note}"), null, IsDenial: true) { IsUndecided = problem is not null };
     }
 
-    /// <summary>Returns the first minute at which the condition no longer holds. It is searched once per plan, and confirmed for each step.</summary>
+    /// <summary>
+    /// Returns the first minute at which the condition becomes false. The search runs once per plan, and its result is verified for each
+    /// step.
+    /// </summary>
     private DateTimeOffset? GetEnd(Requirement requirement, Dictionary<string, object?> facts)
     {
         if (!explainsEnd || !requirement.When.ReadsTime)

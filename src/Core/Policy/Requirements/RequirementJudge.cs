@@ -5,21 +5,21 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Requirements;
 
-/// <summary>Holds a plan against the requirements of the policy data: who asks, where it acts, and when.</summary>
+/// <summary>Checks a whole plan against the policy's requirements on the requester, hosts and time.</summary>
 public static class RequirementJudge
 {
-    /// <summary>What is demanded of a plan that was made without them; null when nothing is.</summary>
-    /// <param name="budget">The cost that is left for the request; a full budget when null.</param>
+    /// <summary>Evaluates the requirements against a plan that was compiled without them. Returns null if none apply.</summary>
+    /// <param name="budget">The remaining evaluation budget of the request, or null for a full budget.</param>
     public static RequirementFindings? Judge(PolicyData data, SessionPlan plan, ChangeRequest change, EvaluationBudget? budget = null) =>
         Judge(data, plan, change, step => OnlyReads(data, plan, step), budget ?? new(), explainsEnd: true);
 
-    /// <summary>The same for a change of the past, for which nobody has to know when it becomes possible again.</summary>
-    /// <param name="reads">Which steps are proven to only read.</param>
+    /// <summary>Evaluates the requirements against a past run's plan. Denials do not state when the change is allowed again.</summary>
+    /// <param name="reads">For each step, whether it is proven read-only.</param>
     internal static RequirementFindings? OfThePast(
         PolicyData data, SessionPlan plan, ChangeRequest change, ImmutableArray<bool> reads, EvaluationBudget budget) =>
         Judge(data, plan, change, step => reads[step.Number - 1], budget, explainsEnd: false);
 
-    /// <summary>Whether a step is proven to only read, and so changes nothing that a window protects.</summary>
+    /// <summary>Returns whether a step is proven read-only, so that change windows do not restrict it.</summary>
     public static bool OnlyReads(PolicyData data, SessionPlan plan, PlannedStep step) => ReadingProof.Holds(step, plan.EnvironmentProfile, data);
 
     private static RequirementFindings? Judge(

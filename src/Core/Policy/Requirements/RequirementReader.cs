@@ -5,7 +5,10 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Policy.Requirements;
 
-/// <summary>Reads the requirements of the policy data. One that cannot be judged is refused with its place; the former data stay in force.</summary>
+/// <summary>
+/// Reads the <c>requirements</c> section of a policy file. An invalid requirement is reported with its location, and the previous policy
+/// stays active.
+/// </summary>
 internal static class RequirementReader
 {
     public static ImmutableArray<Requirement> Read(RawReader data, ProblemList problems, ProblemList impossible)
@@ -30,7 +33,7 @@ internal static class RequirementReader
     {
         var read = new RawReader(map);
         var (deny, approval) = (read.Text("deny"), read.Text("approval"));
-        // The shape check has named what is missing.
+        // Shape validation has already reported the missing fields.
         if (read.Text("id") is not { } id || read.Text("when") is not { } text)
             return null;
         if (deny is null == approval is null)

@@ -4,34 +4,31 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
 
-/// <summary>One row.</summary>
+/// <summary>The restrictions that one environment profile enforces.</summary>
 public sealed record ProfileRules
 {
-    /// <summary>The profile.</summary>
     public required EnvironmentProfile Profile { get; init; }
 
-    /// <summary>Its name on the wire; also the name of its sandbox profile.</summary>
+    /// <summary>The profile's wire name, which is also the name of its sandbox profile.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Where it acts.</summary>
+    /// <summary>The environment that the profile targets.</summary>
     public required TargetEnvironment Environment { get; init; }
 
-    /// <summary>What the sandbox is made of, by name.</summary>
+    /// <summary>The names of the controls that the profile's sandbox applies.</summary>
     public ImmutableArray<string> Controls => SandboxProfile.Find(Name)!.Controls;
 
-    /// <summary>Only programs on the allow-list may run.</summary>
+    /// <summary>Whether only programs on the allow list may run.</summary>
     public required bool AllowListOnly { get; init; }
 
-    /// <summary>Everything is audited beyond the usual events.</summary>
+    /// <summary>Whether all activity is audited in addition to the usual events.</summary>
     public bool Audited { get; init; }
 
-    /// <summary>Every step of the main phase needs a rollback.</summary>
+    /// <summary>Whether every step in the main phase requires a rollback.</summary>
     public required bool RollbackMandatory { get; init; }
 }
 
-/// <summary>
-/// The environment profiles. They are code and not configuration: nothing that a tenant or an operator can change makes a profile weaker.
-/// </summary>
+/// <summary>Defines the environment profiles. They are hard-coded so that no tenant or operator setting can weaken them.</summary>
 public static class EnvironmentProfiles
 {
     private static readonly FrozenDictionary<EnvironmentProfile, ProfileRules> Rows = new ProfileRules[]
@@ -67,12 +64,10 @@ public static class EnvironmentProfiles
         },
     }.ToFrozenDictionary(r => r.Profile);
 
-    /// <summary>All rows.</summary>
     public static IReadOnlyCollection<ProfileRules> All => Rows.Values;
 
-    /// <summary>The row of a profile.</summary>
     public static ProfileRules Of(EnvironmentProfile profile) => Rows[profile];
 
-    /// <summary>The row of that wire name, or null.</summary>
+    /// <summary>Returns the rules of the profile with this wire name, or null if there is none.</summary>
     public static ProfileRules? Find(string name) => Rows.Values.FirstOrDefault(r => r.Name == name);
 }

@@ -3,18 +3,19 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>
-/// A second judge beside the built-in evaluator. It may only add: of both decisions the stricter one counts, and no answer is a denial.
+/// An external policy engine that runs in addition to the built-in evaluator. The stricter of the two decisions applies, and a missing
+/// response counts as a denial.
 /// </summary>
 public interface IPolicyJudge
 {
-    /// <summary>How often it gave no usable answer since the process began.</summary>
+    /// <summary>The number of times since process start that the engine returned no usable response.</summary>
     long Failures { get; }
 
-    /// <summary>One decision for each question, in their order. Does not throw: what goes wrong is a denial with its reason.</summary>
+    /// <summary>Returns one decision per question, in the same order. Never throws: an error becomes a denial that states the cause.</summary>
     Task<ImmutableArray<PolicyDecision>> Judge(ImmutableArray<PolicyQuestion> questions, CancellationToken cancellationToken);
 }
 
-/// <summary>What a second judge said of the steps of a plan.</summary>
+/// <summary>An external policy engine's decisions on the steps of a plan.</summary>
 public sealed class SecondOpinions
 {
     private readonly ImmutableDictionary<(int Step, bool IsRollback), PolicyDecision> _decisions;
@@ -22,10 +23,10 @@ public sealed class SecondOpinions
     private SecondOpinions(ImmutableDictionary<(int Step, bool IsRollback), PolicyDecision> decisions, string revision) =>
         (_decisions, Revision) = (decisions, revision);
 
-    /// <summary>The revision of its policy.</summary>
+    /// <summary>The revision of the external engine's policy.</summary>
     public string Revision { get; }
 
-    /// <summary>Asks about every step and rollback of a plan.</summary>
+    /// <summary>Queries the engine for every step and rollback in a plan.</summary>
     public static async Task<SecondOpinions> Ask(IPolicyJudge judge, SessionPlan plan, CancellationToken cancellationToken)
     {
         var asked = ImmutableArray.CreateBuilder<((int Step, bool IsRollback) Key, PolicyQuestion Question)>();
@@ -42,11 +43,11 @@ public sealed class SecondOpinions
             decisions.Select(d => d.Revision).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).LastOrDefault() ?? "");
     }
 
-    /// <summary>The decision of both, of one command.</summary>
+    /// <summary>Returns the stricter of the built-in and external decisions for a step or its rollback.</summary>
     public PolicyDecision With(PolicyDecision own, int step, bool isRollback) =>
         PolicyStrictness.Stricter(own, _decisions.GetValueOrDefault((step, isRollback)) ?? new PolicyDecision
         {
-            // A question that was not asked: plans of equal requests are equal, so this is a fault, and it is closed.
+            // Equal requests produce equal plans, so a missing decision indicates a bug. Fail closed.
             Verdict = Verdict.Deny,
             Reason = "The external policy engine (OPA) did not evaluate this command.",
             Rules = [new RuleHit("opa.not-asked", "The external policy engine (OPA) did not evaluate this command.")],

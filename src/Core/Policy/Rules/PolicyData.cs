@@ -10,20 +10,19 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
 
-/// <summary>What a rule does to the steps that it matches.</summary>
+/// <summary>The effect of a policy rule on the steps that it matches.</summary>
 internal enum RuleEffect
 {
     /// <summary>The step may not run.</summary>
     Deny,
 
-    /// <summary>Two people must agree.</summary>
+    /// <summary>The step requires two approvals.</summary>
     TwoKeys,
 
-    /// <summary>One person must agree.</summary>
+    /// <summary>The step requires one approval.</summary>
     Approval,
 }
 
-/// <summary>An entry of the allow-list.</summary>
 internal sealed record AllowEntry(
     ImmutableArray<string> Programs,
     ImmutableArray<string> Subcommands,
@@ -31,26 +30,29 @@ internal sealed record AllowEntry(
     ImmutableArray<EnvironmentProfile> Profiles
 )
 {
-    /// <summary>Services that may be named; any when empty.</summary>
+    /// <summary>The services that the command may name. Empty allows any service.</summary>
     public ImmutableArray<string> Services { get; init; } = [];
 
-    /// <summary>Targets that the step may declare; any or none when empty.</summary>
+    /// <summary>The targets that the step may declare. Empty allows any targets, or none.</summary>
     public ImmutableArray<string> Targets { get; init; } = [];
 
-    /// <summary>Accounts that steps become by sudo or doas, for which alone it holds; it holds for all, and without any, when empty.</summary>
+    /// <summary>
+    /// Restricts the entry to commands that switch to one of these users with sudo or doas. Empty applies to every command, with or without
+    /// a user switch.
+    /// </summary>
     public ImmutableArray<string> Accounts { get; init; } = [];
 
-    /// <summary>Whether it holds only for commands that read.</summary>
+    /// <summary>Whether the entry is limited to read-only use of the programs.</summary>
     public bool Reads { get; init; }
 
-    /// <summary>Files that it may write, and no others; any when empty.</summary>
+    /// <summary>The only files that the command may write. Empty allows any file.</summary>
     public ImmutableArray<string> Writes { get; init; } = [];
 
-    /// <summary>Its line in the file.</summary>
+    /// <summary>The entry's line number in the policy file.</summary>
     public int Line { get; init; }
 }
 
-/// <summary>A rule on commands. Empty conditions do not restrict; the others must all hold.</summary>
+/// <summary>A policy rule that matches commands. Empty conditions are ignored, and all other conditions must match.</summary>
 internal sealed record CommandRule
 {
     public required string Id { get; init; }
@@ -59,7 +61,7 @@ internal sealed record CommandRule
 
     public required string Reason { get; init; }
 
-    /// <summary>Its line in the file.</summary>
+    /// <summary>The rule's line number in the policy file.</summary>
     public int Line { get; init; }
 
     public ImmutableArray<EnvironmentProfile> Profiles { get; init; } = [];
@@ -76,23 +78,25 @@ internal sealed record CommandRule
 
     public ImmutableArray<string> Opaque { get; init; } = [];
 
-    /// <summary>Services of which one is named.</summary>
+    /// <summary>The rule matches if the command names any of these services.</summary>
     public ImmutableArray<string> Services { get; init; } = [];
 
-    /// <summary>Accounts that the command gets by sudo or doas on a host.</summary>
+    /// <summary>The rule matches if the command switches to any of these users with sudo or doas on a host.</summary>
     public ImmutableArray<string> Accounts { get; init; } = [];
 
-    /// <summary>Targets of which the step declares one.</summary>
+    /// <summary>The rule matches if the step declares any of these targets.</summary>
     public ImmutableArray<string> Targets { get; init; } = [];
 }
 
-/// <summary>From when on a change has medium and high blast radius: numbers of hosts, and commands that reach further than their hosts.</summary>
+/// <summary>
+/// The host counts at which a change has a medium or high blast radius, and the commands whose impact extends beyond their hosts.
+/// </summary>
 internal sealed record BlastBounds(int Medium, int High, ImmutableArray<EnvironmentProfile> Profiles)
 {
-    /// <summary>Commands with their radius.</summary>
+    /// <summary>Command rules and the minimum blast radius of the commands that they match.</summary>
     public ImmutableArray<(CommandRule Rule, BlastRadius Radius)> Commands { get; init; } = [];
 
-    /// <summary>The radius of a command in a run that changes so many hosts.</summary>
+    /// <summary>Returns the blast radius of a command in a run that changes the given number of hosts.</summary>
     public BlastRadius Of(int hosts, PolicyQuestion question)
     {
         if (!Profiles.IsEmpty && !Profiles.Contains(question.Profile))
@@ -106,31 +110,31 @@ internal sealed record BlastBounds(int Medium, int High, ImmutableArray<Environm
 }
 
 /// <summary>
-/// The content of <c>policies/data.yaml</c>: command scopes and rules. Immutable; <see cref="Revision"/> is the digest of the text, so that a
-/// decision names exactly the data that made it.
+/// The immutable contents of <c>policies/data.yaml</c>: command scopes and rules. <see cref="Revision"/> is the digest of the text, so each
+/// decision identifies the exact policy that produced it.
 /// </summary>
 public sealed class PolicyData
 {
-    /// <summary>Longest text of a file, bytes.</summary>
+    /// <summary>The maximum size of a policy file.</summary>
     public const int MaxBytes = TreeLimits.Bytes;
 
     private const string ShippedFile = "policies/data.yaml";
 
     internal PolicyData(string revision) => Revision = revision;
 
-    /// <summary>SHA-256 of the text, lower-case hex.</summary>
+    /// <summary>The SHA-256 of the policy text, in lowercase hex.</summary>
     public string Revision { get; }
 
-    /// <summary>The file that it was read from, as denials name it.</summary>
+    /// <summary>The name of the policy file, as shown in denial messages.</summary>
     public string Source { get; internal init; } = ShippedFile;
 
-    /// <summary>The text.</summary>
+    /// <summary>The original text of the policy file.</summary>
     public string Text { get; internal init; } = "";
 
-    /// <summary>Why nothing at all is allowed; null for data that could be read.</summary>
+    /// <summary>If the policy could not be read, the reason why every command is denied; otherwise null.</summary>
     internal string? Closed { get; private init; }
 
-    /// <summary>The line of the file where the allow-list starts.</summary>
+    /// <summary>The line number at which the allow list starts in the policy file.</summary>
     internal int AllowLine { get; init; }
 
     internal ImmutableArray<string> TrustedFolders { get; init; } = [];
@@ -147,39 +151,38 @@ public sealed class PolicyData
 
     internal ImmutableArray<Emergency> Emergencies { get; init; } = [];
 
-    /// <summary>Whether decisions depend on who asks, for which ticket and when.</summary>
+    /// <summary>Whether decisions depend on the requester, ticket or time.</summary>
     public bool HasRequirements => !Requirements.IsEmpty;
 
-    /// <summary>Conditions that can never be true. Only <see cref="LoadInForce"/> accepts data that has any.</summary>
+    /// <summary>Conditions that can never be true. Only <see cref="LoadInForce"/> accepts a policy that has any.</summary>
     public IReadOnlyList<RunbookProblem> Warnings { get; internal init; } = [];
 
-    /// <summary>Whether a break-glass can lift a denial.</summary>
+    /// <summary>Whether break-glass access can override any requirement's denial.</summary>
     public bool HasBreakGlassExceptions => Requirements.Any(r => r.ExceptBreakGlass);
 
     /// <summary>Whether decisions depend on the ticket's change record.</summary>
     public bool ReadsChangeRecords => Requirements.Any(r => r.When.ReadsChange) || Emergencies.Any(e => e.When.ReadsChange);
 
-    /// <summary>Profiles of prod in which a step that is proven to only read asks nobody.</summary>
+    /// <summary>The prod profiles in which steps that are proven read-only need no approval.</summary>
     internal ImmutableArray<EnvironmentProfile> ReadingUnasked { get; init; } = [];
 
-    /// <summary>From how many hosts on a change has more than low blast radius, whatever its author says.</summary>
+    /// <summary>The thresholds that raise a change's blast radius above the value that its author declared.</summary>
     internal BlastBounds? Blast { get; init; }
 
     internal bool ReadsUnasked(EnvironmentProfile profile) => ReadingUnasked.Contains(profile);
 
-    /// <summary>The data shipped with this build.</summary>
+    /// <summary>The built-in policy that ships with this build.</summary>
     public static PolicyData Default { get; } = LoadDefault();
 
     /// <summary>
-    /// Data that allow nothing, in place of accepted ones that this release cannot read while no earlier ones are known: what they forbade must not
-    /// be allowed meanwhile.
+    /// Creates a policy that denies everything. It replaces an accepted policy that this release cannot read when no earlier version is
+    /// available, so that nothing the accepted policy forbids becomes allowed.
     /// </summary>
     public static PolicyData Unusable(string text, string problem) => new(Digest(text)) { Text = text, Closed = problem };
 
-    /// <summary>Reads the data; null with the problems when anything in it is wrong (line and column each).</summary>
-    /// <param name="text">The file's text.</param>
-    /// <param name="problems">What is wrong, none when the data can be used.</param>
-    /// <param name="source">The file's name for denials.</param>
+    /// <summary>Parses a policy. Returns null if it has any errors or warnings.</summary>
+    /// <param name="problems">The problems found, each with its line and column.</param>
+    /// <param name="source">The file name to show in denial messages.</param>
     public static PolicyData? Load(string text, out IReadOnlyList<RunbookProblem> problems, string? source = null)
     {
         if (LoadInForce(text, out problems, source) is not { } data)
@@ -189,8 +192,8 @@ public sealed class PolicyData
     }
 
     /// <summary>
-    /// Reads data that is already in force. Unlike <see cref="Load"/>, it accepts conditions that can never be true and lists them in
-    /// <see cref="Warnings"/>: earlier releases accepted them, and an upgrade must not stop all runs.
+    /// Parses a policy that is already active. Unlike <see cref="Load"/>, this accepts conditions that can never be true and lists them in
+    /// <see cref="Warnings"/>. Earlier releases accepted them, and an upgrade must not block all runs.
     /// </summary>
     public static PolicyData? LoadInForce(string text, out IReadOnlyList<RunbookProblem> problems, string? source = null)
     {

@@ -6,7 +6,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
 
-/// <summary>Makes policy data from checked raw nodes.</summary>
+/// <summary>Binds validated YAML nodes to a <see cref="PolicyData"/>.</summary>
 internal static class PolicyDataBinder
 {
     public static PolicyData Bind(RawMap root, ProblemList problems, string text, string revision, string source)

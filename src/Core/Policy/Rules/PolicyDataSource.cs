@@ -5,11 +5,11 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Policy.Rules;
 
-/// <summary>Policy data that cannot be used; hosts refuse to start with it.</summary>
+/// <summary>Thrown when a policy file is invalid. Servers refuse to start with an invalid policy file.</summary>
 public sealed class PolicyDataException(string path, IReadOnlyList<RunbookProblem> problems)
     : Exception($"The policy file {path} is invalid: " + string.Join(" ", problems.Select(Sentence)))
 {
-    /// <summary>What is wrong, with places.</summary>
+    /// <summary>The errors in the policy file, with their locations.</summary>
     public IReadOnlyList<RunbookProblem> Problems { get; } = problems;
 
     private static string Sentence(RunbookProblem problem) =>
@@ -17,13 +17,13 @@ public sealed class PolicyDataException(string path, IReadOnlyList<RunbookProble
 }
 
 /// <summary>
-/// The policy data in force. With a file (setting <c>CAVRA_POLICY__DATA</c>) it counts for everybody: it is looked at again at most once a second
-/// when someone asks; a changed file that is good takes effect at once with its new revision, a bad one is reported in <see cref="Problem"/> and the
-/// last good data stay. Without one each tenant has what its admins accepted, or else the data shipped with this build.
+/// Provides the active policy. If <c>CAVRA_POLICY__DATA</c> names a file, that file applies to all tenants and is checked for changes on
+/// access, at most once a second. A valid change takes effect immediately. An invalid change is reported in <see cref="Problem"/>, and the
+/// last valid policy stays active. Without a file, each tenant uses the policy that its admins accepted, or else the built-in policy.
 /// </summary>
 public sealed class PolicyDataSource
 {
-    /// <summary>Least time between two looks at the file.</summary>
+    /// <summary>The minimum time between checks of the policy file.</summary>
     public static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
 
     private readonly string? _path;
@@ -48,22 +48,22 @@ public sealed class PolicyDataSource
         loaded?.Invoke(_current);
     }
 
-    /// <summary>
-    /// Opens a file, or the data shipped with this build when <paramref name="path"/> is null. Throws <see cref="PolicyDataException"/> when it
-    /// cannot be used.
-    /// </summary>
-    /// <param name="changed">Called when the file changed: with null when the new content is in force, else with <see cref="Problem"/>.</param>
-    /// <param name="loaded">Called with the data each time the file was read successfully.</param>
+    /// <summary>Opens a policy file, or uses the built-in policy if <paramref name="path"/> is null.</summary>
+    /// <param name="changed">
+    /// Called when the file changes, with null if the new content is active or with <see cref="Problem"/> if it is invalid.
+    /// </param>
+    /// <param name="loaded">Called with the policy each time the file is read successfully.</param>
+    /// <exception cref="PolicyDataException">The file is unreadable or invalid.</exception>
     public static PolicyDataSource Open(string? path, TimeProvider time, Action<string?>? changed = null, Action<PolicyData>? loaded = null) =>
         new(string.IsNullOrWhiteSpace(path) ? null : path, time, changed, loaded);
 
-    /// <summary>The file that is in force for everybody; null when policy is accepted by admins.</summary>
+    /// <summary>The policy file that applies to all tenants, or null if each tenant's admins accept their own policy.</summary>
     public string? File => _path;
 
-    /// <summary>Why the newest content is not in force, or null.</summary>
+    /// <summary>The reason why the latest policy is not active, or null if it is active.</summary>
     public string? Problem => _path is null ? _accepted.Problem : _unread;
 
-    /// <summary>The data in force.</summary>
+    /// <summary>The active policy. Reloads the file if it has changed.</summary>
     public PolicyData Current
     {
         get
@@ -74,11 +74,11 @@ public sealed class PolicyDataSource
         }
     }
 
-    /// <summary>The data in force for a tenant.</summary>
+    /// <summary>Returns the active policy for a tenant.</summary>
     public PolicyData Of(TenantId tenant) => _path is null && _accepted.Tenants.TryGetValue(tenant, out var own) ? own : Current;
 
-    /// <summary>Takes over what the admins of tenants accepted.</summary>
-    /// <param name="problem">What of it cannot be used, or null.</param>
+    /// <summary>Replaces the policies that tenant admins have accepted.</summary>
+    /// <param name="problem">A description of any accepted policy that is unusable, or null.</param>
     public void Accept(FrozenDictionary<TenantId, PolicyData> tenants, string? problem) => _accepted = new(tenants, problem);
 
     private void Look(string path)

@@ -5,10 +5,10 @@ using Cavra.Actors.Subjects;
 
 namespace Cavra.Actors.Policy.Rules;
 
-/// <summary>Finds in policy data what can be used and is probably not meant.</summary>
+/// <summary>Finds parts of a policy that are valid but probably unintended.</summary>
 public static class PolicyDoubts
 {
-    /// <summary>Parts that contradict each other: the stricter one counts, and the other one never does.</summary>
+    /// <summary>Finds entries that never take effect because a stricter entry contradicts them.</summary>
     public static ImmutableArray<PolicyDoubt> Contradictions(PolicyData data) =>
     [
         .. data.Requirements.Where(r => r.Approval is not null).SelectMany(asks => data.Requirements
@@ -22,8 +22,10 @@ public static class PolicyDoubts
                 + "precedence."))),
     ];
 
-    /// <summary>Quorums that cannot be met as things stand: a group that nobody is in, a schedule that is not there or does not answer.</summary>
-    /// <param name="people">Everybody who could decide; null when not all of them are known.</param>
+    /// <summary>
+    /// Finds quorums that currently cannot be met because a group has no members, or an on-call schedule is missing or unavailable.
+    /// </summary>
+    /// <param name="people">All potential approvers, or null if the full list is unknown.</param>
     public static ImmutableArray<PolicyDoubt> Unmet(PolicyData data, IReadOnlyCollection<Subject>? people, ImmutableArray<OnCallNow> schedules) =>
     [
         .. data.Requirements.Where(r => r.Approval is not null).SelectMany(r => Roles(r.Approval!)
@@ -41,7 +43,7 @@ public static class PolicyDoubts
     private static bool Same(Requirement one, Requirement other) =>
         one.When.Text.Trim() == other.When.Text.Trim() && (!one.When.ReadsTime || one.Zone.Id == other.Zone.Id);
 
-    // A rule without further conditions, over all that the entry allows.
+    // True if the rule has no other conditions and denies every program and profile that the entry allows.
     private static bool Denies(CommandRule rule, AllowEntry entry) =>
         rule is { Effect: RuleEffect.Deny, Arguments.IsEmpty: true, ArgumentPrefixes.IsEmpty: true, Options.IsEmpty: true, Sql.IsEmpty: true }
         && rule is { Opaque.IsEmpty: true, Services.IsEmpty: true, Accounts.IsEmpty: true, Targets.IsEmpty: true }

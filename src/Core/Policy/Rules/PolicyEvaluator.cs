@@ -8,46 +8,43 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Policy.Rules;
 
-/// <summary>What is asked of policy: one command in one profile.</summary>
+/// <summary>The input to policy evaluation: one command in one profile.</summary>
 public sealed record PolicyQuestion
 {
-    /// <summary>The profile.</summary>
     public required EnvironmentProfile Profile { get; init; }
 
-    /// <summary>What would run, inputs in place.</summary>
+    /// <summary>The command to run, with inputs substituted.</summary>
     public required StepCommand Command { get; init; }
 
-    /// <summary>Whether it runs on hosts of the inventory; sudo and doas mean another account there, and nothing on the worker.</summary>
+    /// <summary>Whether the command runs on inventory hosts. sudo and doas switch users there, but have no effect on the worker.</summary>
     public bool IsOnHosts { get; init; }
 
-    /// <summary>The account that the step becomes on its hosts; null for the one that logs in.</summary>
+    /// <summary>The user that the step switches to on its hosts, or null for the login user.</summary>
     public string? As { get; init; }
 
-    /// <summary>The programs by which its hosts do that.</summary>
+    /// <summary>The programs, such as sudo or doas, that the hosts use to switch users.</summary>
     public ImmutableArray<string> BecomeBy { get; init; } = ["sudo"];
 
-    /// <summary>The step's blast radius.</summary>
     public BlastRadius BlastRadius { get; init; }
 
-    /// <summary>The author says that it destroys something.</summary>
+    /// <summary>Whether the author marked the step as destructive.</summary>
     public bool Destructive { get; init; }
 
-    /// <summary>It cannot be undone although the profile wants every step to be undoable.</summary>
+    /// <summary>Whether the step is irreversible in a profile that requires rollbacks.</summary>
     public bool WithoutWayBack { get; init; }
 
-    /// <summary>Egress it asks for, <c>host:port</c>.</summary>
+    /// <summary>The requested egress destinations, as <c>host:port</c>.</summary>
     public ImmutableArray<string> Network { get; init; } = [];
 
-    /// <summary>What the step says that it acts on.</summary>
+    /// <summary>The targets that the step declares.</summary>
     public ImmutableArray<string> Targets { get; init; } = [];
 
-    /// <summary>The credentials that the step declares.</summary>
     internal DeclaredCredentials Credentials { get; init; } = DeclaredCredentials.None;
 
     /// <summary>Finds every program that the command may start.</summary>
     internal CommandFacts AnalyzeCommand() => CommandAnalyzer.Analyze(Command, IsOnHosts, As, BecomeBy);
 
-    /// <summary>The question that a planned step asks; the worker asks it again before it executes.</summary>
+    /// <summary>Creates the policy question for a planned step. The worker evaluates it again before running the step.</summary>
     public static PolicyQuestion Of(PlannedStep step, EnvironmentProfile profile) => new()
     {
         Profile = profile,
@@ -63,7 +60,7 @@ public sealed record PolicyQuestion
         Targets = step.Targets,
     };
 
-    /// <summary>The question that a step's rollback asks, or null without one.</summary>
+    /// <summary>Creates the policy question for a step's rollback, or returns null if the step has none.</summary>
     public static PolicyQuestion? OfRollback(PlannedStep step, EnvironmentProfile profile) => step.Rollback is null ? null : new()
     {
         Profile = profile,
@@ -76,13 +73,13 @@ public sealed record PolicyQuestion
         Targets = step.Targets,
     };
 
-    /// <summary>The question for the preview that runs again right before a step, or null without one.</summary>
+    /// <summary>Creates the policy question for the preview that runs again just before a step, or returns null if the step has none.</summary>
     public static PolicyQuestion? OfPreview(PlannedStep step, EnvironmentProfile profile) => step.Preview is null ? null
         : Of(PreviewCall.Of(step), profile) with { BlastRadius = BlastRadius.Low, Destructive = false, WithoutWayBack = false };
 
     private static ImmutableArray<string> NetworkOf(PlannedStep step) => step.Network.AddRange(StepConnectorTable.Of(step).NetworkOf(step.Hosts));
 
-    /// <summary>Whether something of it runs as another account than the one that logs in.</summary>
+    /// <summary>Whether any part of the command runs as a user other than the login user.</summary>
     public bool IsAsAnother => As is not null || FindSudoAccounts().Any();
 
     /// <summary>Finds the accounts that sudo or doas in the command's own text switch to on its hosts.</summary>
@@ -94,33 +91,33 @@ public sealed record PolicyQuestion
 }
 
 /// <summary>
-/// The built-in evaluator: the same answer for preview, enforcement and the worker. A pure function of question and data;
-/// whatever it cannot read it does not simply allow.
+/// The built-in policy evaluator, shared by previews, enforcement and workers. Evaluation is a pure function of the question and the
+/// policy. A command that cannot be analyzed is never allowed by default.
 /// </summary>
 public static class PolicyEvaluator
 {
-    /// <summary>Rule: two approvals for high blast radius.</summary>
+    /// <summary>The ID of the rule that requires two approvals for a high blast radius.</summary>
     public const string HighBlastRule = "two-key.high-blast";
 
-    /// <summary>Rule: two approvals because the runbook says that the step destroys something.</summary>
+    /// <summary>The ID of the rule that requires two approvals for a step marked as destructive.</summary>
     public const string DeclaredDestructiveRule = "two-key.declared-destructive";
 
-    /// <summary>Rule: two approvals because there is no way back where one is mandatory.</summary>
+    /// <summary>The ID of the rule that requires two approvals for an irreversible step where rollback is mandatory.</summary>
     public const string NoWayBackRule = "two-key.irreversible";
 
-    /// <summary>Rule: the program is not on the allow-list.</summary>
+    /// <summary>The ID of the rule that denies programs that are not on the allow list.</summary>
     public const string AllowListRule = "scope.allow-list";
 
-    /// <summary>Rule: the profile's sandbox has no network.</summary>
+    /// <summary>The ID of the rule that denies network access when the profile's sandbox has none.</summary>
     public const string NoNetworkRule = "network.none";
 
-    /// <summary>Rule: everything it starts is within scope.</summary>
+    /// <summary>The ID of the rule that allows a command when every program that it starts is in scope.</summary>
     public const string InScopeRule = "scope.allowed";
 
-    /// <summary>Rule: the accepted policy cannot be read.</summary>
+    /// <summary>The ID of the rule that denies everything when the accepted policy cannot be read.</summary>
     public const string UnreadableRule = "policy.unreadable";
 
-    /// <summary>Judges one command.</summary>
+    /// <summary>Evaluates one command against the policy.</summary>
     public static PolicyDecision Evaluate(PolicyQuestion question, PolicyData data)
     {
         var hits = new List<(RuleEffect Effect, RuleHit Rule)>();
@@ -150,7 +147,9 @@ public static class PolicyEvaluator
         return Decide(question.Profile, data, hits);
     }
 
-    /// <summary>A denial also names the file and line of its rule, which an administrator can change.</summary>
+    /// <summary>
+    /// Formats the reason for a matched rule. A denial also names the rule's file and line so that an administrator can change it.
+    /// </summary>
     private static string Because(CommandRule rule, string found, PolicyData data)
     {
         var reason = !rule.Opaque.IsEmpty ? $"{rule.Reason.TrimEnd('.')}: {found}." : rule.Reason;
@@ -168,7 +167,7 @@ public static class PolicyEvaluator
                 command.Origin == CommandOrigin.Script && (facts.Functions.Contains(command.Path) || data.ShellBuiltins.Contains(command.Path));
             if (inScript || data.Allow.Any(e => RuleMatching.Allows(data, e, question, command)))
                 continue;
-            // Another use of the same name is not a function call, and is reported instead.
+            // The same name is also used outside a function call, so report that use instead.
             if (command.IsFunction && facts.Commands.Any(c => c.Path == command.Path && !c.IsFunction))
                 continue;
             var hit = (RuleEffect.Deny,
@@ -204,7 +203,7 @@ public static class PolicyEvaluator
         return $"The allowed uses of {command.Program} are listed in {data.Source} (line {entry.Line}){only}.";
     }
 
-    /// <summary>What leads on where other profiles alone allow a program.</summary>
+    /// <summary>Suggests a fix when a program is allowed only in other profiles.</summary>
     private static string Elsewhere(PolicyData data, EnvironmentProfile profile, AllowEntry entry)
     {
         var (own, others) = (EnvironmentProfiles.Of(profile).Name, string.Join(" and ", entry.Profiles.Select(p => EnvironmentProfiles.Of(p).Name)));
@@ -213,7 +212,7 @@ public static class PolicyEvaluator
             : $"It is allowed in {others}. Switch profiles, or add {own} to the entry's `profiles` in {data.Source} (line {entry.Line}).";
     }
 
-    /// <summary>The narrowest entry that would allow a subcommand, as a line of the file; null where none would.</summary>
+    /// <summary>Returns the narrowest allow list entry that would allow the subcommand, as a line of YAML, or null if no entry would.</summary>
     private static string? LineFor(PolicyData data, PolicyQuestion question, FoundCommand command)
     {
         if (command.Subcommand.Verb is not { Dynamic: false } verb || !Subcommand.IsNameOfOne(verb.Text)
@@ -225,7 +224,7 @@ public static class PolicyEvaluator
             : null;
     }
 
-    /// <summary>The command as far as it shows what was refused: a request, the subcommand, or the option that does more than read.</summary>
+    /// <summary>Formats the part of a command that was denied: the HTTP request, the subcommand, or the option that is not read-only.</summary>
     private static string Shown(FoundCommand command)
     {
         if (command is { Program: "curl", Subcommand: { Verb: { Dynamic: false } method, Operands: [var host, ..] } })
@@ -234,7 +233,7 @@ public static class PolicyEvaluator
         if (Subcommand.Knows(command.Program) && command.Subcommand.Verb is { Dynamic: false } verb)
             words = [verb.Text, .. command.Subcommand.Operands.Where(o => !o.Dynamic).Take(1).Select(o => o.Text)];
         else if (Subcommand.Knows(command.Program))
-            // What it does stands in an option, behind those that say where.
+            // The action is given by an option that may follow the connection options, so show all arguments.
             words = command.Arguments.Where(a => !a.Dynamic).Select(a => a.Text);
         var text = new string([.. string.Join(' ', words.Prepend(command.Path)).Select(c => char.IsControl(c) ? '?' : c)]);
         text = text.Length > 60 ? text[..60] + "..." : text;

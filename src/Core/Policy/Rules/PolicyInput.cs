@@ -4,19 +4,18 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>
-/// A question as the <c>input</c> document of an OPA. It holds the command and what <see cref="CommandAnalyzer"/> found in it, so that no policy has
-/// to take argument vectors or shell scripts apart again.
+/// Writes a policy question as an OPA <c>input</c> document. The document includes the results of <see cref="CommandAnalyzer"/>, so
+/// policies do not have to parse argument lists or shell scripts.
 /// </summary>
 public static class PolicyInput
 {
-    /// <summary>Writes the document.</summary>
     public static void Write(Utf8JsonWriter json, PolicyQuestion question)
     {
         var profile = EnvironmentProfiles.Of(question.Profile);
         json.WriteStartObject();
         json.WriteString("profile", profile.Name);
         json.WriteString("environment", profile.Environment.WireName());
-        // As it would be typed: policies that look for sudo in it find it.
+        // Prefix the command with sudo or doas as a user would type it, so that policies that search for sudo still match.
         var isTyped = question.As is not null && !question.Command.Shell;
         Texts(json, "command", !isTyped ? question.Command.Argv
             : [question.BecomeBy[0], .. CommandAnalyzer.BecomeArguments(question.As!, question.Command)]);
@@ -32,7 +31,9 @@ public static class PolicyInput
         json.WriteEndObject();
     }
 
-    /// <summary>Writes the member <c>facts</c>: every program found, what could not be judged, functions of the script.</summary>
+    /// <summary>
+    /// Writes the <c>facts</c> property: the programs found, the parts that could not be analyzed, and the script's functions.
+    /// </summary>
     private static void WriteFacts(Utf8JsonWriter json, PolicyQuestion question, CommandFacts facts)
     {
         json.WriteStartObject("facts");

@@ -5,7 +5,7 @@ using Cavra.Actors.Runbooks.Schema;
 
 namespace Cavra.Actors.Policy.Rules;
 
-/// <summary>Every field of <c>policies/data.yaml</c>.</summary>
+/// <summary>The schema of <c>policies/data.yaml</c>.</summary>
 internal static class PolicyShapes
 {
     private static readonly Shape Profiles = new ListShape("The environment profiles that this entry applies to. Default: all profiles.",

@@ -2,17 +2,19 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
 
-/// <summary>Which of two decisions asks for more. A later decision, under newer data or by another judge, may only ask for more.</summary>
+/// <summary>
+/// Compares policy decisions by strictness. A later decision, from a newer policy or another engine, may only tighten an earlier one.
+/// </summary>
 public static class PolicyStrictness
 {
-    /// <summary>0 may run, 1 one person must agree, 2 two people, 3 may not run.</summary>
+    /// <summary>Returns the strictness of a decision: 0 for allow, 1 for one approval, 2 for two approvals and 3 for deny.</summary>
     public static int Of(PolicyDecision decision) =>
         decision.Verdict == Verdict.Deny ? 3 : decision.TwoKey ? 2 : decision.Verdict == Verdict.RequireApproval ? 1 : 0;
 
-    /// <summary>Whether a fresh judgement of a planned step asks for more than was decided, and so for more than anyone agreed to.</summary>
+    /// <summary>Returns whether a re-evaluated decision is stricter than the one that the step was approved under.</summary>
     /// <param name="mode">
-    /// With <c>final_only</c> people decide after the steps, so an approval that the plan shows was not given before; critical steps and those of
-    /// another account are decided before.
+    /// The approval mode. With <c>final_only</c>, approval comes after the steps, so a planned approval has not been given yet. Critical
+    /// steps and steps that run as another user are still approved in advance.
     /// </param>
     public static bool Exceeds(PolicyDecision fresh, PlannedStep step, ValidationMode? mode)
     {
@@ -24,15 +26,16 @@ public static class PolicyStrictness
     }
 
     /// <summary>
-    /// Whether a step, or its way back, runs as another account than the one that logs in to its hosts. People decide that before it runs.
+    /// Returns whether a step or its rollback runs as a user other than the login user of its hosts. Such a step must be approved before it
+    /// runs.
     /// </summary>
     public static bool IsAsAnother(PlannedStep step) =>
         PolicyQuestion.Of(step, EnvironmentProfile.DevFlex).IsAsAnother
         || PolicyQuestion.OfRollback(step, EnvironmentProfile.DevFlex)?.IsAsAnother == true;
 
     /// <summary>
-    /// Both judgements of one command as one decision: the stricter verdict, the rules of both that stand against it, the deciding one first. The
-    /// revision names both.
+    /// Merges two decisions on one command. The result has the stricter verdict, the restricting rules of both with the deciding rule
+    /// first, and both revisions.
     /// </summary>
     public static PolicyDecision Stricter(PolicyDecision own, PolicyDecision other)
     {

@@ -5,45 +5,48 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Rules;
 
-/// <summary>Whether a step only reads, as far as policy can prove it from the command. What it cannot prove counts as a change.</summary>
+/// <summary>
+/// Determines whether policy can prove from a step's command that the step is read-only. Anything unproven is treated as a change.
+/// </summary>
 public static class ReadingProof
 {
-    // They show nothing of the system. A step of these alone is a note to people, such as `echo "now switch the DNS record"`, and keeps its approval.
+    // These programs read nothing from the system. A step that uses only them is an instruction to the operator, such as `echo "now switch
+    // the DNS record"`, and still needs approval.
     private static readonly FrozenSet<string> SaysOnly =
         FrozenSet.ToFrozenSet(["echo", "printf", "true", "false", "test", "[", "sleep", "seq", "yes", "expr"], StringComparer.Ordinal);
 
-    // Parts of a shell that act on the shell alone.
+    // Shell builtins that affect only the shell itself.
     private static readonly FrozenSet<string> OfTheShell = FrozenSet.ToFrozenSet(
         [":", "cd", "export", "set", "unset", "exit", "return", "break", "continue", "shift", "read", "local", "readonly", "umask", "wait", "getopts", "times",
             "type", "hash", "jobs", "pwd", "declare", "typeset", "let", "mapfile", "readarray", "shopt", "pushd", "popd", "dirs"],
         StringComparer.Ordinal);
 
-    /// <summary>Whether the step, its rollback and its preview are all proven to only read.</summary>
+    /// <summary>Returns whether the step, its rollback and its preview are all proven read-only.</summary>
     public static bool Holds(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
-        // What it keeps leaves the machine, whatever its command does.
+        // Artifacts are copied off the machine, so a step that has any is never read-only.
         step.Keep.IsDefaultOrEmpty
         && Facts(step, profile, data) is { } facts
         && facts.Commands.Any(c => c.Reads && !SaysOnly.Contains(c.Program));
 
-    /// <summary>Whether one command of a step is proven to change nothing and runs as the login account.</summary>
+    /// <summary>Returns whether one command of a step is proven to change nothing and runs as the login user.</summary>
     public static bool IsReadOnly(PolicyQuestion question, PolicyData data) =>
         question.As is null && Prove(question, data) is not null;
 
-    /// <summary>The same as <see cref="Holds"/> for a command of which no more is known.</summary>
+    /// <summary>Performs the check of <see cref="Holds"/> on a standalone command that has no step or credentials.</summary>
     internal static bool Reads(StepCommand command, PolicyData data) =>
         Prove(command, DeclaredCredentials.None, data) is { } facts && facts.Commands.Any(c => c.Reads && !SaysOnly.Contains(c.Program));
 
-    /// <summary>Whether there is nothing to take back of the step.</summary>
+    /// <summary>Returns whether the step is proven to have no side effects.</summary>
     internal static bool ChangesNothing(PlannedStep step, EnvironmentProfile profile, PolicyData data) => Facts(step, profile, data) is not null;
 
     /// <summary>
-    /// Whether a rollback would have nothing to take back, as whichever account the step acts. That root looks is for people to decide all the same.
-    /// The command counts as it is written, so a step that loses its proof stays startable, with approval.
+    /// Returns whether a rollback would have nothing to revert, regardless of the user that the step runs as. Reading as root still needs
+    /// approval. The command is taken as written, so a step that fails the stricter read-only proof can still start with approval.
     /// </summary>
     internal static bool NeedsNoRollback(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         !IsOpen(step) && Harmless((PolicyQuestion.Of(step, profile) with { As = null }).AnalyzeCommand(), data) is not null;
 
-    /// <summary>What a step starts that is proven to change nothing; else null.</summary>
+    /// <summary>Returns the analysis of the step's command if the step is proven to change nothing; otherwise null.</summary>
     private static CommandFacts? Facts(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         step.Become is null && !IsOpen(step) && AreOtherCommandsReadOnly(step, profile, data)
             ? Prove(PolicyQuestion.Of(step, profile), data)
@@ -54,7 +57,10 @@ public static class ReadingProof
         new[] { PolicyQuestion.OfRollback(step, profile), PolicyQuestion.OfPreview(step, profile) }
             .All(question => question is null || IsReadOnly(question, data));
 
-    /// <summary>Whether the command proves nothing: its author says that it changes something, or the run completes it.</summary>
+    /// <summary>
+    /// Returns whether the command text cannot serve as proof, because the author marked the step as mutating or the command is completed
+    /// at run time.
+    /// </summary>
     private static bool IsOpen(PlannedStep step) =>
         step is { Destructive: true } or { Irreversible: true } || step.Template is not null || !step.HostValues.IsDefaultOrEmpty;
 
@@ -70,7 +76,8 @@ public static class ReadingProof
     {
         { Program: "(write)" } => command.Arguments is [{ Dynamic: false, Text: "/dev/null" or "/dev/stdout" or "/dev/stderr" }],
         { Origin: CommandOrigin.StepShell } => true,
-        // What it starts on a host as another account is among the commands too. Where nobody may, nothing has an account.
+        // The program that sudo or doas starts on a host is checked as a separate command. Where switching users is not allowed, no command
+        // has a user set.
         { As: not null } when BecomeWords.IsBecome(command.Program) => RuleMatching.IsTrusted(data, command.Path),
         { Origin: CommandOrigin.Script } when OfTheShell.Contains(command.Path) || facts.Functions.Contains(command.Path) => true,
         _ => command.Reads && RuleMatching.IsTrusted(data, command.Path),

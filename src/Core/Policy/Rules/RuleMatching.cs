@@ -2,10 +2,13 @@ using Cavra.Actors.CommandAnalysis;
 
 namespace Cavra.Actors.Policy.Rules;
 
-/// <summary>Whether rules and allow-list entries fit a found command. What may be an option when it runs counts as one.</summary>
+/// <summary>
+/// Matches rules and allow list entries against analyzed commands. An argument that could expand to an option at run time is treated as
+/// one.
+/// </summary>
 internal static class RuleMatching
 {
-    /// <summary>The words that make the rule fit, for its reason; null when it does not fit.</summary>
+    /// <summary>Returns the matched program or opaque construct for use in the rule's reason, or null if the rule does not match.</summary>
     public static string? Match(CommandRule rule, PolicyQuestion question, CommandFacts facts)
     {
         var profile = question.Profile;
@@ -22,7 +25,7 @@ internal static class RuleMatching
         AllowsBesideHosts(data, entry, question, command)
         && ((!entry.Reads && entry.Subcommands.IsEmpty) || command.Hosts.All(h => question.Network.Contains(h, StringComparer.OrdinalIgnoreCase)));
 
-    /// <summary>Whether the entry allows the command once the step lists the hosts that it asks.</summary>
+    /// <summary>Returns whether the entry would allow the command if the step listed the hosts that the command connects to.</summary>
     public static bool AllowsBesideHosts(PolicyData data, AllowEntry entry, PolicyQuestion question, FoundCommand command) =>
         (entry.Profiles.IsEmpty || entry.Profiles.Contains(question.Profile))
         && entry.Programs.Contains(command.Program)
@@ -36,14 +39,17 @@ internal static class RuleMatching
         && (entry.Targets.IsEmpty || (!question.Targets.IsEmpty && question.Targets.All(t => entry.Targets.Any(p => NameFits(p, t)))));
 
     /// <summary>
-    /// A kubeconfig can name a program to run. An entry that only allows reading admits an undeclared one only where another entry lets the
-    /// program do more than read, with any kubeconfig.
+    /// A kubeconfig can name a program to run. A read-only entry therefore accepts an undeclared kubeconfig only if another entry already
+    /// allows mutating use of the program with any kubeconfig.
     /// </summary>
     private static bool AdmitsKubeconfig(PolicyData data, PolicyQuestion question, FoundCommand command) =>
         !question.Credentials.HasUndeclaredKubeconfig(command.Program, command.Arguments)
         || data.Allow.Any(e => !e.Reads && e.Programs.Contains(command.Program) && (e.Profiles.IsEmpty || e.Profiles.Contains(question.Profile)));
 
-    /// <summary>A bare name is found by the worker's fixed path; a path must lie directly in a trusted folder.</summary>
+    /// <summary>
+    /// Returns whether a program path is trusted. A bare name is resolved through the worker's fixed <c>PATH</c>. Any other path must be
+    /// directly inside a trusted folder.
+    /// </summary>
     public static bool IsTrusted(PolicyData data, string path)
     {
         var slash = path.LastIndexOf('/');
@@ -58,7 +64,10 @@ internal static class RuleMatching
         return want.Length == have.Length && want.Zip(have).All(p => p.First == p.Second || (p.First == "*" && p.Second is not ("" or "." or "..")));
     }
 
-    /// <summary>A word that may become other words could be any argument: enough to ask for two approvals, not enough to deny.</summary>
+    /// <summary>
+    /// Returns whether a rule matches a command. A word that is subject to word splitting could be any argument, so it matches approval
+    /// rules but not deny rules.
+    /// </summary>
     private static bool Fits(CommandRule rule, FoundCommand command) =>
         (rule.Programs.IsEmpty || rule.Programs.Any(p => NameFits(p, command.Program)))
         && (rule.Accounts.IsEmpty || IsAs(rule.Accounts, command))
@@ -78,7 +87,10 @@ internal static class RuleMatching
         )
         && (rule.Sql.IsEmpty || rule.Sql.Any(command.Sql.Contains));
 
-    /// <summary>One letter fits inside a cluster (<c>-rf</c>); a long name fits every abbreviation that the program would take.</summary>
+    /// <summary>
+    /// Returns whether the command has one of the rule's options. A single letter also matches within a cluster such as <c>-rf</c>, and a
+    /// long option matches any abbreviation.
+    /// </summary>
     private static bool HasOption(CommandRule rule, FoundCommand command)
     {
         foreach (var word in command.Arguments)
@@ -107,7 +119,7 @@ internal static class RuleMatching
         return option.Length == 1 ? name.Contains(option[0], StringComparison.Ordinal) : name == option;
     }
 
-    /// <summary>Every service that is named is on the list, and at least one is.</summary>
+    /// <summary>Returns whether the command names at least one service and the entry allows all of them.</summary>
     private static bool OnlyServices(AllowEntry entry, FoundCommand command)
     {
         var named = command.Subcommand.Operands;
@@ -119,7 +131,7 @@ internal static class RuleMatching
     private static bool IsAs(ImmutableArray<string> accounts, FoundCommand command) =>
         command.As is { } account && accounts.Any(a => NameFits(a, account));
 
-    /// <summary>A name, or its beginning and a star.</summary>
+    /// <summary>Matches a name against an exact name or a prefix followed by <c>*</c>.</summary>
     public static bool NameFits(string pattern, string name) =>
         pattern.EndsWith('*') ? name.StartsWith(pattern.AsSpan(0, pattern.Length - 1), StringComparison.Ordinal) : name == pattern;
 }

@@ -6,8 +6,8 @@ namespace Cavra.Actors.Policy.Rules;
 internal static class StepAccounts
 {
     /// <summary>
-    /// Returns one copy of the step per account: its own <c>become</c>, its rollback's, and each account that sudo or doas names in its
-    /// command, rollback or preview.
+    /// Returns one copy of the step for each user that it can run as: its <c>become</c> user, its rollback's <c>become</c> user, and any
+    /// user that sudo or doas names in its command, rollback or preview.
     /// </summary>
     public static IEnumerable<PlannedStep> SplitByAccount(PlannedStep step, EnvironmentProfile profile)
     {

@@ -5,15 +5,15 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Policy.Rules;
 
 /// <summary>
-/// Finds commands that an allow-list entry with <c>reads: true</c> admits as they are written, but that are not proven to only read. They stay
-/// startable, and a person approves them. This belongs to the gate and not to the verdict, so that workers still accept stored plans.
+/// Finds commands that an allow list entry with <c>reads: true</c> accepts as written but that are not proven read-only. These commands can
+/// still run with manual approval. The check affects the gate rather than the verdict, so that workers still accept stored plans.
 /// </summary>
 internal static class UnprovenReads
 {
-    /// <summary>The rule of a gate that asks for this reason.</summary>
+    /// <summary>The rule ID of a gate that requires approval for an unproven read.</summary>
     public const string Rule = "gate.unproven-read";
 
-    /// <summary>Returns why a person must approve the step or its rollback, or null.</summary>
+    /// <summary>Returns the reason why the step or its rollback needs manual approval, or null if neither does.</summary>
     public static RuleHit? FindObstacle(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
         !EnvironmentProfiles.Of(profile).AllowListOnly ? null
         : FindReason(PolicyQuestion.Of(step, profile), data) is { } reason ? CreateHit($"Step {step.Number}", reason)
@@ -36,7 +36,7 @@ internal static class UnprovenReads
         var limited = reading.Where(c => IsLimitedToReads(c, question, data)).Select(c => c.Program).Distinct(StringComparer.Ordinal).ToList();
         if (limited.Count == 0)
             return null;
-        // The rest of the script may change things, as far as other entries allow that.
+        // Only these programs must be proven. The rest of the script may make changes that other entries allow.
         var proof = ReadOnlyProof.Check(question.Command, question.Credentials);
         return limited.Exists(program => proof.Programs.Count(p => p == program) < reading.Count(c => c.Program == program))
             ? proof.Obstacle ?? "it starts a program indirectly"

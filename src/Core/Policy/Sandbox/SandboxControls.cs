@@ -1,14 +1,14 @@
 namespace Cavra.Actors.Policy.Sandbox;
 
 /// <summary>
-/// The controls that a sandbox is made of, by the names of the preview (<c>controls</c>), of pre-flight checks (<c>sandbox.NAME</c>) and of refusals.
+/// The names of the sandbox controls, as used in previews (<c>controls</c>), pre-flight checks (<c>sandbox.NAME</c>) and refusals.
 /// </summary>
 public static class SandboxControls
 {
-    /// <summary>User, PID, IPC, UTS, mount, control-group and network namespaces of its own.</summary>
+    /// <summary>Separate user, PID, IPC, UTS, mount, cgroup and network namespaces.</summary>
     public const string Namespaces = "namespaces";
 
-    /// <summary>No process of a step has an id that is root's outside: a worker that runs as root starts its steps as another user.</summary>
+    /// <summary>No step process maps to root outside the sandbox. A worker that runs as root starts its steps as another user.</summary>
     public const string UidMapping = "uid_mapping";
 
     /// <summary>The system-call filter.</summary>
@@ -17,27 +17,30 @@ public static class SandboxControls
     /// <summary>Mandatory access control by the kernel (AppArmor).</summary>
     public const string Mac = "mac";
 
-    /// <summary>The host's system folders read-only, nothing else of the host there at all.</summary>
+    /// <summary>The machine's system directories are mounted read-only, and none of its other files are visible.</summary>
     public const string ReadOnlyRoot = "read_only_root";
 
-    /// <summary>/tmp, /var/tmp and /dev/shm in memory, bounded, gone with the step.</summary>
+    /// <summary><c>/tmp</c>, <c>/var/tmp</c> and <c>/dev/shm</c> are in memory, limited in size, and discarded when the step ends.</summary>
     public const string EphemeralFiles = "ephemeral_fs";
 
-    /// <summary>A network namespace with nothing in it; the step may list no targets.</summary>
+    /// <summary>The network namespace is empty, and the step may not list network destinations.</summary>
     public const string NoEgress = "no_egress";
 
-    /// <summary>A network namespace with nothing in it but the targets that the step lists, each host and port by itself.</summary>
+    /// <summary>The network namespace can reach only the host and port pairs that the step lists.</summary>
     public const string EgressByList = "egress_by_list";
 
-    /// <summary>No capability, no new privileges: setuid bits do nothing, and none can be made.</summary>
+    /// <summary>All capabilities are dropped and new privileges are disabled. Setuid bits have no effect and cannot be set.</summary>
     public const string NoCapabilities = "no_capabilities";
 
-    /// <summary>Per-process limits: descriptors, file size, processes, no core dumps.</summary>
+    /// <summary>Per-process limits on file descriptors, file size and process count. Core dumps are disabled.</summary>
     public const string Limits = "limits";
 
-    /// <summary>Processes, memory and processor time of the whole step held by control groups, which also kill it as a whole.</summary>
+    /// <summary>Cgroups limit the process count, memory and CPU time of the whole step, and kill all its processes together.</summary>
     public const string Cgroup = "cgroup";
 
-    /// <summary>Only PATH, HOME, LANG, TERM and what the step's credentials name; no descriptor of the worker.</summary>
+    /// <summary>
+    /// The environment contains only <c>PATH</c>, <c>HOME</c>, <c>LANG</c>, <c>TERM</c> and the step's credential variables. No file
+    /// descriptors are inherited from the worker.
+    /// </summary>
     public const string CleanEnvironment = "clean_environment";
 }

@@ -2,35 +2,33 @@ using System.Collections.Frozen;
 
 namespace Cavra.Actors.Policy.Sandbox;
 
-/// <summary>Which system calls a step may make.</summary>
+/// <summary>The type of filter that restricts a step's system calls.</summary>
 public enum SeccompKind
 {
-    /// <summary>All but those that are named.</summary>
+    /// <summary>Allows all system calls except the listed ones.</summary>
     DenyList,
 
-    /// <summary>Only those that are named.</summary>
+    /// <summary>Allows only the listed system calls.</summary>
     AllowList,
 }
 
-/// <summary>What one step's process tree may use at most.</summary>
-/// <param name="Processes">Processes and threads alive at once.</param>
-/// <param name="MemoryBytes">Memory of the tree, files in memory included.</param>
-/// <param name="CpuPercent">Processor time, in hundredths of one processor.</param>
-/// <param name="OpenFiles">Descriptors per process.</param>
-/// <param name="FileBytes">Largest file that it can write.</param>
-/// <param name="TemporaryBytes">Size of /tmp, and again of /dev/shm.</param>
+/// <summary>The resource limits for one step's process tree.</summary>
+/// <param name="Processes">The maximum number of concurrent processes and threads.</param>
+/// <param name="MemoryBytes">The maximum memory, including in-memory files.</param>
+/// <param name="CpuPercent">The maximum CPU usage, as a percentage of one processor.</param>
+/// <param name="OpenFiles">The maximum number of file descriptors per process.</param>
+/// <param name="FileBytes">The maximum size of a file that the step can write.</param>
+/// <param name="TemporaryBytes">The size of <c>/tmp</c> and, separately, of <c>/dev/shm</c>.</param>
 public sealed record SandboxLimits(int Processes, long MemoryBytes, int CpuPercent, int OpenFiles, long FileBytes, long TemporaryBytes);
 
 /// <summary>
-/// The sandbox of one environment profile as data: the preview, the worker and the documentation read this table. It is code and not configuration,
-/// so that nothing a tenant or an operator can change makes a profile weaker.
+/// Defines the sandbox of one environment profile. Previews, workers and the documentation all read these definitions. They are hard-coded
+/// so that no tenant or operator setting can weaken them.
 /// </summary>
-/// <param name="Name">Name of the profile.</param>
-/// <param name="Required">Controls without which nothing runs: the machine must have each.</param>
-/// <param name="Wanted">Controls used where the machine has them and reported where it has not.</param>
-/// <param name="Seccomp">Kind of its system-call filter.</param>
-/// <param name="Proven">Every control is probed inside a sandbox before a step runs, and the proof has an age limit.</param>
-/// <param name="Limits">Its limits.</param>
+/// <param name="Required">The controls that the machine must support for any step to run.</param>
+/// <param name="Wanted">The controls that are used if available and reported if not.</param>
+/// <param name="Seccomp">The type of system call filter.</param>
+/// <param name="Proven">Whether every control must have been probed recently, inside a sandbox, before a step runs.</param>
 public sealed record SandboxProfile(
     string Name, ImmutableArray<string> Required, ImmutableArray<string> Wanted, SeccompKind Seccomp, bool Proven, SandboxLimits Limits)
 {
@@ -79,15 +77,15 @@ public sealed record SandboxProfile(
         ),
     }.ToFrozenDictionary(profile => profile.Name, StringComparer.Ordinal);
 
-    /// <summary>The names, strictest first.</summary>
+    /// <summary>The profile names, strictest first.</summary>
     public static ImmutableArray<string> Names { get; } = ["prod-critical", "prod-standard", "staging-standard", "dev-flex"];
 
-    /// <summary>All controls, demanded ones first.</summary>
+    /// <summary>All controls, with the required ones first.</summary>
     public ImmutableArray<string> Controls => [.. Required, .. Wanted];
 
     /// <summary>Whether a step may list network targets.</summary>
     public bool AllowsNetwork => Required.Contains(SandboxControls.EgressByList);
 
-    /// <summary>The profile of that name, or null.</summary>
+    /// <summary>Returns the profile with this name, or null if there is none.</summary>
     public static SandboxProfile? Find(string name) => Rows.GetValueOrDefault(name);
 }

@@ -4,7 +4,9 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Policy.Trials;
 
-/// <summary>Which facts the requirements of policy data read: runs that agree in these, and in their plan, are judged alike.</summary>
+/// <summary>
+/// Builds cache keys from the facts that a policy's requirements read. Runs that share a plan and these facts get the same verdict.
+/// </summary>
 internal sealed class FactsRead
 {
     private readonly bool _any;
@@ -28,7 +30,7 @@ internal sealed class FactsRead
         ];
     }
 
-    /// <summary>The same for runs that are judged alike.</summary>
+    /// <summary>Returns a key that is equal for runs that must get the same verdict.</summary>
     public string KeyOf(PastRun run)
     {
         if (!_any) return run.PlanDigest;

@@ -6,17 +6,17 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Policy.Trials;
 
 /// <summary>
-/// Judges past runs by the policy data in force and by others, with today's code: a comparison with what was decided then would show every change
-/// of the code as an effect of the file.
+/// Compares how the active policy and a candidate policy would decide past runs. Both are evaluated with the current code, because
+/// comparing against the recorded decisions would attribute code changes to the policy file.
 /// </summary>
 public sealed class PolicyTrial(PolicyData inForce, PolicyData tried)
 {
     private const int MostExamples = 5;
 
-    // Each run has the budget of its own start. This bounds the trial as a whole.
+    // Each run gets its own evaluation budget. This limit bounds the whole trial.
     private const long MaxCost = 20 * EvaluationBudget.MaxCost;
 
-    // Of fewer runs a condition that always held says nothing.
+    // With fewer runs than this, a condition that is always or never true is not worth a warning.
     private const int FewestRuns = 10;
 
     private readonly TrialSide _before = new(inForce);
@@ -30,7 +30,7 @@ public sealed class PolicyTrial(PolicyData inForce, PolicyData tried)
     /// <summary>Whether the trial reached its cost limit and left out later runs.</summary>
     public bool IsTruncated { get; private set; }
 
-    /// <summary>Counts what would be different for a run.</summary>
+    /// <summary>Evaluates a past run under both policies and records any difference.</summary>
     public void Add(PastRun run, SessionPlan plan)
     {
         IsTruncated = _before.Cost + _after.Cost > MaxCost;
@@ -51,7 +51,7 @@ public sealed class PolicyTrial(PolicyData inForce, PolicyData tried)
             : after.People > before.People ? PolicyTrialEffect.MorePeople
             : after.People == 0 ? PolicyTrialEffect.Nobody
             : PolicyTrialEffect.FewerPeople;
-        // The rule that is there on one side alone; the deciding one where both have the same.
+        // Attribute the difference to a rule that only the stricter side matched, or else to its deciding rule.
         var (more, less) = after.People > before.People ? (after.Rules, before.Rules) : (before.Rules, after.Rules);
         var rule = more.Except(less, StringComparer.Ordinal).Concat(more).FirstOrDefault("");
         var key = (effect, after.People == TrialVerdict.Denied ? 0 : after.People, rule);
@@ -61,7 +61,6 @@ public sealed class PolicyTrial(PolicyData inForce, PolicyData tried)
         _changes[key] = (count + 1, examples);
     }
 
-    /// <summary>What came of it.</summary>
     public PolicyTrialReport Report(DateTimeOffset since, bool isComplete) => new()
     {
         Since = since,
@@ -82,7 +81,10 @@ public sealed class PolicyTrial(PolicyData inForce, PolicyData tried)
         ],
     };
 
-    /// <summary>Notes which requirements of the tried file a run met. Those that let reading alone are asked about changes only.</summary>
+    /// <summary>
+    /// Records which of the candidate policy's requirements applied to a run. Requirements that exempt read-only steps are measured against
+    /// mutating runs only.
+    /// </summary>
     private void Note(SessionPlan plan, TrialVerdict verdict)
     {
         if (tried.Requirements.IsEmpty)

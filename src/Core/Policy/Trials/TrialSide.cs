@@ -8,15 +8,15 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Policy.Trials;
 
 /// <summary>
-/// One policy file of a trial. It judges each plan once, and a plan's runs once for each set of facts that its requirements read: thousands of runs
-/// share both.
+/// Evaluates past runs under one of the two policies in a trial. Results are cached per plan and per combination of the facts that the
+/// requirements read, because thousands of runs can share both.
 /// </summary>
 internal sealed class TrialSide(PolicyData data)
 {
     private const int MostPlans = 10_000;
     private const int MostVerdicts = 100_000;
 
-    // Gates that are there whatever the rules say of a command.
+    // Gates that apply regardless of the policy's command rules.
     private static readonly string[] OwnGates = ["gate.critical", "gate.prod", "gate.high-blast", "gate.below-confidence"];
 
     private readonly FactsRead _read = new(data);
@@ -26,10 +26,10 @@ internal sealed class TrialSide(PolicyData data)
     /// <summary>The cost of all conditions evaluated so far.</summary>
     public long Cost { get; private set; }
 
-    /// <summary>Whether something of the plan is not proven to only read.</summary>
+    /// <summary>Returns whether any step in the plan is not proven read-only.</summary>
     public bool Changes(SessionPlan plan) => Of(plan).Changes;
 
-    /// <summary>What the run would meet; null when a requirement asks for what is not known of it.</summary>
+    /// <summary>Returns the verdict that the run would get, or null if a requirement reads a fact that was not recorded for the run.</summary>
     public TrialVerdict? Judge(PastRun run, SessionPlan plan)
     {
         var key = _read.KeyOf(run);
@@ -85,20 +85,20 @@ internal sealed class TrialSide(PolicyData data)
             plan.Steps.Any(s => IsJudged(s) && !reads[s.Number - 1]));
     }
 
-    /// <summary>Whether people are asked for another reason than a rule of the file.</summary>
+    /// <summary>Returns whether the step needs approval for a reason other than a rule in the policy file.</summary>
     private bool HasOwnGate(SessionPlan plan, PlannedStep step, bool reads) =>
         !(reads && data.ReadsUnasked(plan.EnvironmentProfile))
         && plan.Gates.Any(g => !g.Automatic && g.StepNumbers.Contains(step.Number)
             && (g.Rules.Any(r => OwnGates.Contains(r.Id)) || g.Rules.All(r => r.Id.StartsWith("gate.", StringComparison.Ordinal))));
 
-    /// <summary>What of a plan is the same for all of its runs, by step.</summary>
+    /// <summary>The per-step results that are the same for every run of a plan.</summary>
     private sealed record JudgedPlan(
         ImmutableArray<PolicyDecision> Commands, ImmutableArray<bool> Reads, ImmutableArray<bool> OwnGates, bool Changes);
 }
 
-/// <summary>What a run would meet: how many people, by the rules of the step that needs most, and the requirements that it met.</summary>
+/// <summary>The verdict that a run would get: the approver count and rules of its strictest step, and the requirements that applied.</summary>
 internal sealed record TrialVerdict(int People, ImmutableArray<string> Rules, ImmutableArray<string> Met)
 {
-    /// <summary>More people than there are.</summary>
+    /// <summary>The approver count that represents a denial.</summary>
     public const int Denied = int.MaxValue;
 }

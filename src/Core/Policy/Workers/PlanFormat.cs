@@ -8,26 +8,27 @@ using Cavra.Actors.Workers;
 namespace Cavra.Actors.Policy.Workers;
 
 /// <summary>
-/// Names how this build computes what a worker checks before it runs a step. Builds that compute it differently refuse each other's steps, so a
-/// worker says its format when it registers (<see cref="Label"/>) and gets no work from an orchestrator of another. The name is computed and not
-/// counted: nobody can forget to raise it.
+/// Identifies how this build computes the digests and tokens that a worker verifies before running a step. Builds with different formats
+/// reject each other's steps, so a worker reports its format at registration (<see cref="Label"/>) and gets no work from a server with
+/// another format. The identifier is a computed hash, so it never needs a manual version bump.
 /// </summary>
 public static class PlanFormat
 {
-    /// <summary>The label of a registration: every release takes labels.</summary>
+    /// <summary>The registration label that carries the format. A label is used because every release accepts labels.</summary>
     public const string Label = "plan_format";
 
-    // All releases that did not say their format called themselves so.
+    // The version reported by all releases that predate the format label.
     private const string UnnamedVersion = "0.1.0";
 
-    // The last of them computed this. They are known by their label for waiting sessions, which those before them lack.
+    // The format of the last releases without the format label. Unlike older releases, they send the label for waiting sessions.
     private const string Unnamed = "d1d40b0dcc6cc3ea";
 
-    /// <summary>This build's.</summary>
+    /// <summary>The plan format of this build.</summary>
     public static string Current { get; } = Compute();
 
     /// <summary>
-    /// Why a worker cannot run what this build plans; null when it can, or when it is no worker of this product and answers for itself.
+    /// Returns the reason why a worker cannot run this build's plans. Returns null if it can, or if it is a third-party worker, which is
+    /// responsible for its own compatibility.
     /// </summary>
     public static string? ProblemOf(AgentRegistration registration)
     {

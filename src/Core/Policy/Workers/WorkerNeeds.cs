@@ -5,10 +5,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Policy.Workers;
 
-/// <summary>What a worker must offer for a runbook, and how one comes to offer it.</summary>
+/// <summary>Determines the worker capabilities that a runbook requires and explains how to provide them.</summary>
 public static class WorkerNeeds
 {
-    /// <summary>Every capability that workers offer by themselves, in the order in which people ask for them.</summary>
+    /// <summary>The capabilities that workers advertise automatically, with the most commonly needed first.</summary>
     public static ImmutableArray<OwnCapability> OwnCapabilities { get; } =
     [
         .. StepConnectorTable.All.SelectMany(c => c.Offers).DistinctBy(c => c.Name),
@@ -20,11 +20,11 @@ public static class WorkerNeeds
         .. PlannedFields.Capabilities.Select(name => new OwnCapability(name)),
     ];
 
-    /// <summary>What brings a capability to a worker.</summary>
+    /// <summary>Returns instructions for adding a capability to a worker.</summary>
     public static string Advice(string capability) =>
         OwnCapabilities.FirstOrDefault(c => c.Name == capability)?.Advice ?? $"start a worker with --capabilities {capability}";
 
-    /// <summary>What the steps of a stored or unstored runbook need, and the runbook itself.</summary>
+    /// <summary>Returns the capabilities that a runbook and its steps require. The runbook does not have to be stored.</summary>
     public static ImmutableSortedSet<string> Of(Runbook runbook)
     {
         var needs = runbook.WorkerRequirements.Capabilities.ToImmutableSortedSet(StringComparer.Ordinal);
@@ -32,8 +32,11 @@ public static class WorkerNeeds
             StepConnectorTable.Find(s.Step.Connector)!.Capabilities(Outline(s.Step)).Concat(PlannedFields.Needs(s.Step))));
     }
 
-    /// <summary>Sentences on what no worker offers; none when one offers everything, or when there is no worker to judge by.</summary>
-    /// <param name="offers">The capabilities of each worker that may take the run.</param>
+    /// <summary>
+    /// Describes the required capabilities that no worker offers. Returns nothing if one worker offers all of them or if there are no
+    /// workers.
+    /// </summary>
+    /// <param name="offers">The capabilities of each eligible worker.</param>
     public static ImmutableArray<string> Lacking(IEnumerable<string> needs, IReadOnlyCollection<ImmutableArray<string>> offers)
     {
         var wanted = needs.ToList();
@@ -45,7 +48,7 @@ public static class WorkerNeeds
             : [$"No single worker offers all of {string.Join(", ", wanted)}."];
     }
 
-    /// <summary>As much of a step as a connector asks for here.</summary>
+    /// <summary>Creates a planned step with only the fields that a connector needs to determine capabilities.</summary>
     private static PlannedStep Outline(RunbookStep step) => new()
     {
         Number = 1,

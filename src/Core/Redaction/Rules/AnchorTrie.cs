@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Redaction.Rules;
 
-/// <summary>Builds the automaton of <see cref="RuleTable"/>.</summary>
+/// <summary>Builds the Aho-Corasick automaton that <see cref="RuleTable"/> uses to find rule anchors.</summary>
 internal sealed class AnchorTrie
 {
     private readonly List<SortedDictionary<byte, int>> _children = [[]];

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Redaction.Rules;
 
-/// <summary>What looks like a secret wherever it stands: keywords, shapes of well-known tokens, private keys.</summary>
+/// <summary>The built-in rules that detect secrets in any context: keywords, well-known token formats and private keys.</summary>
 internal static class BuiltInRules
 {
     internal const string PrivateKey = "private_key";
@@ -11,7 +11,8 @@ internal static class BuiltInRules
         "password|passwd|passphrase|passcode|secret|token|credential|credentials|apikey|api_key|api-key|access_key|access-key|accesskey|secret_key|secret-key"
         + "|secretkey|secret_key_base|private_key|private-key|privatekey|encryption_key|signing_key|master_key|account_key|accountkey|auth_key|authkey|session_key";
 
-    // What stands between a keyword and its value in JSON, YAML, environment lists, connection strings and escaped forms of them.
+    // Matches the separator between a keyword and its value in JSON, YAML, environment listings, connection strings and their escaped
+    // forms.
     private const string Assigned = @"\\{0,3}[""']{0,1}[ \t]{0,4}[:=][>=]{0,1}[ \t]{0,8}";
 
     // Options whose next argument is a password.
@@ -20,7 +21,7 @@ internal static class BuiltInRules
         + "|--db-password|--user-password|--registry-password|--master-user-password|--secret-string|--secret-key|--access-token|--auth-token|--account-key"
         + "|--sas-token|--oauth2-bearer|--proxy-pass|-storepass|-keypass|-srcstorepass|-deststorepass|-srckeypass|-destkeypass";
 
-    /// <summary>What they find may be a word of a message.</summary>
+    /// <summary>Patterns whose match may be an ordinary word in a message rather than a secret.</summary>
     private static readonly string[] Words =
     [
         $@"(?i)(?:{Keywords}){Assigned}([^\s""'&\\][^\s""'&]*)",
@@ -31,17 +32,17 @@ internal static class BuiltInRules
     [
         ("keyword", $@"(?i)(?:{Keywords}){Assigned}\\{{0,3}}""([^""\r\n]+)"),
         ("keyword", $@"(?i)(?:{Keywords}){Assigned}\\{{0,3}}'([^'\r\n]+)"),
-        // Upper case PWD is the working directory.
+        // Case-sensitive, because uppercase `PWD` is the working directory.
         ("keyword", $@"\b(?:pwd|Pwd){Assigned}[""']{{0,1}}([^\s""'&]+)"),
         ("keyword", @"(?i)(?:_pass|dbpass|userpass)[""']{0,1}[ \t]{0,4}[:=][ \t]{0,4}[""']{0,1}([^\s""'&]+)"),
-        // A number or a word without quotes there is the result of a test.
+        // Require a quoted value, because a number or bare word after `"pass":` is a test result.
         ("keyword", @"(?i)(?:""pass"":""|""pass"": "")([^""\r\n]+)"),
         ("keyword", @"(?i)(?:<password>|<passwd>|<secret>)([^<\r\n]+)"),
         ("keyword", @"(?:sshpass -p)[ ]{0,1}[""']{0,1}([^\s""']+)"),
         ("keyword", @"(?i)(?:password|identified by)[ \t]{1,8}'([^'\r\n]+)"),
         ("keyword", $@"(?i)(?:{Options})[""'],[ \t]{{0,8}}[""']([^\s""'-][^\s""']*)"),
         ("keyword", @"(?:MYSQL_PWD|REDISCLI_AUTH|SSHPASS)=[""']{0,1}([^\s""']+)"),
-        // A number there is the result of a test.
+        // Skip numbers, because a number after `pass=` is a test result.
         ("keyword", @"(?i)\b(?:pass=)[""']{0,1}([0-9]{0,64}[^\s""'&,;0-9][^\s""'&]*)"),
         ("keyword", @"(?i)(?:aws_secret_access_key|aws_session_token)[ \t]{1,4}([^\s""'=-][^\s""']*)"),
         ("argument", @"(?:-passin|-passout|-pass)[\s""',]{1,5}pass:([^\s""']+)"),
@@ -100,7 +101,7 @@ internal static class BuiltInRules
         return rules.ToImmutable();
     }
 
-    // As in the client-key-data of a kubeconfig.
+    // Returns the base64-encoded BEGIN lines of private keys, as found in a kubeconfig's `client-key-data`.
     private static IEnumerable<string> EncodedHeadings()
     {
         foreach (var kind in KeyKinds)

@@ -1,6 +1,5 @@
 namespace Cavra.Actors.Redaction.Rules;
 
-/// <summary>A set of bytes.</summary>
 internal sealed class ByteSet
 {
     private readonly bool[] _members = new bool[256];

@@ -16,7 +16,7 @@ internal static class CommandContext
     private static readonly HashSet<string> Searchers = Split("grep egrep fgrep zgrep zegrep xzgrep bzgrep pgrep rg ag journalctl find");
     private static readonly HashSet<string> Editors = Split("sed awk gawk mawk perl jq yq");
 
-    // These never start another program, so a program name among their arguments is a path, a unit or a user.
+    // These programs do not start other programs, so a program name in their arguments is really a path, a unit or a user.
     private static readonly HashSet<string> PlainPrograms = Split("find ls ps cp du df mkdir rmdir chown chmod tar rsync scp systemctl journalctl");
 
     private static readonly HashSet<string> Placeholders = Split("true false null none nil yes no on off public redacted hidden masked %s %s/");
@@ -26,7 +26,7 @@ internal static class CommandContext
     {
         "keyword" or "argument" or "authorization" or "cookie" or "url_password" or "pgpass" => IsHarmlessValue(text, match),
         "private_key" => WrittenSecret.IsHeadingAlone(text, match.Start),
-        // Names such as npm_config_loglevel only share a token's prefix.
+        // Names such as `npm_config_loglevel` merely share a prefix with a token.
         "api_token" => !RandomText.HasRun(Encoding.Latin1.GetBytes(text[match.Start..match.End]), MinTokenRun),
         _ => false,
     };
@@ -35,15 +35,15 @@ internal static class CommandContext
     {
         var value = StripLabel(text[match.Start..match.End], match.Rule);
         var before = text[Math.Max(0, match.Start - MaxLookBehind)..match.Start];
-        // $'...' quotes a literal.
+        // `$'...'` is a quoted literal, not a variable reference.
         if (value == "$" && text.AsSpan(match.End).StartsWith("'")) return false;
         if (IsReference(value) || IsPath(value) || IsPlaceholder(value) || IsEmptyValue(before, value)) return true;
         var key = before.TrimEnd(' ', '\t', '=', ':', '"', '\'');
         if (SecretNames.Any(name => key.EndsWith(name, StringComparison.OrdinalIgnoreCase))) return true;
-        // -v /etc/passwd:/etc/passwd:ro
+        // Ignore volume mounts such as `-v /etc/passwd:/etc/passwd:ro`.
         if (before.EndsWith(':') && before[(before.LastIndexOf(' ') + 1)..].StartsWith('/')) return true;
         var command = GetCurrentCommand(before);
-        // CONFIG GET requirepass masterauth
+        // Ignore Redis setting names, as in `CONFIG GET requirepass masterauth`.
         if (command.Contains("config get ", StringComparison.OrdinalIgnoreCase) && match.Rule == "keyword") return true;
         var words = command.Split([' ', '\t', '"', '\'', '|', '('], StringSplitOptions.RemoveEmptyEntries).Select(GetProgramName).ToArray();
         return (match.Rule == "argument" && IsUnrelatedOption(words, value)) || IsSearch(words, command, value);
@@ -60,7 +60,7 @@ internal static class CommandContext
     private static bool IsReference(string value) => value.TrimStart('\\') switch
     {
         ['$', '{' or '(' or '_', ..] or ['`', ..] or ['{', '{', ..] or ['<', '(', ..] => true,
-        // $1 is a parameter; $6$salt$hash is a password hash.
+        // `$1` is a positional parameter, but `$6$salt$hash` is a password hash.
         ['$', var first, .. var rest] => char.IsAsciiLetter(first) || !rest.Any(char.IsAsciiLetterOrDigit),
         _ => value.StartsWith("os.environ", StringComparison.Ordinal) || value.StartsWith("os.getenv", StringComparison.Ordinal),
     };
@@ -68,7 +68,7 @@ internal static class CommandContext
     private static bool IsPath(string value)
     {
         var path = value.StartsWith("file:", StringComparison.Ordinal) ? value["file:".Length..] : value.TrimStart('@');
-        // A base64 key can begin with a slash too.
+        // Check the first path segment, because a base64 key can also start with a slash.
         return path.TrimStart('.', '~') is ['/', .. var rest] && rest.Split('/')[0].All(c => char.IsAsciiLetterLower(c) || c is '.' or '_' or '-');
     }
 
@@ -78,7 +78,10 @@ internal static class CommandContext
         return !value.Any(char.IsLetterOrDigit) || Placeholders.Contains(word) || word is "0" or "1" || word.All(c => c is 'x' or 'X' or '*');
     }
 
-    /// <summary>The keyword has no value, and the rule took the next word: <c>grep password= FILE</c>, <c>grep 'password=' FILE</c>.</summary>
+    /// <summary>
+    /// Returns whether the keyword has no value and the rule matched the next word instead, as in <c>grep password= FILE</c> or
+    /// <c>grep 'password=' FILE</c>.
+    /// </summary>
     private static bool IsEmptyValue(string before, string value)
     {
         if (char.IsWhiteSpace(value[0])) return true;
@@ -92,7 +95,10 @@ internal static class CommandContext
 
     private static string GetProgramName(string word) => word[(word.LastIndexOf('/') + 1)..];
 
-    /// <summary><c>find /var/lib/mysql -print</c> and <c>ssh mysql -p2222</c> do not run mysql.</summary>
+    /// <summary>
+    /// Returns whether the matched option belongs to another program. For example, <c>find /var/lib/mysql -print</c> and
+    /// <c>ssh mysql -p2222</c> do not run mysql.
+    /// </summary>
     private static bool IsUnrelatedOption(string[] words, string value) => words switch
     {
         ["sudo", "-u", _, .. var rest] => IsUnrelatedOption(rest, value),
@@ -110,7 +116,7 @@ internal static class CommandContext
         if (PatternStarts.Any(start => value.StartsWith(start, StringComparison.Ordinal))) return true;
         var arguments = command.AsSpan(command.IndexOf(words[program], StringComparison.Ordinal));
         if (arguments.Count('"') % 2 == 0 && arguments.Count('\'') % 2 == 0 && char.IsWhiteSpace(command[^1])) return true;
-        // A plain word is a state (token=expired). In an editor it may be the new password.
+        // In a search, a plain word is a status such as `token=expired`. In an editor such as sed, it may be the new password.
         return Searchers.Contains(words[program]) && value.All(c => char.IsAsciiLetter(c) || c is ' ' or '_' or '|' or '=' or '.' or '*');
     }
 

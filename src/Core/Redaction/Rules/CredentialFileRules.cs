@@ -3,7 +3,10 @@ using System.Buffers.Text;
 
 namespace Cavra.Actors.Redaction.Rules;
 
-/// <summary>Passwords in the files and answers of Redis, PostgreSQL, netrc and Docker, and private keys that lack their BEGIN line.</summary>
+/// <summary>
+/// Redaction rules for passwords in Redis, PostgreSQL, netrc and Docker files and responses, and for private keys that lack their BEGIN
+/// line.
+/// </summary>
 internal static class CredentialFileRules
 {
     private const string Redis = "requirepass|masterauth|primaryauth";
@@ -14,7 +17,7 @@ internal static class CredentialFileRules
         SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-*/"u8);
     private static readonly SearchValues<byte> HexBytes = SearchValues.Create("0123456789abcdefABCDEF"u8);
 
-    // What follows "password" in messages and in PAM's configuration.
+    // Words that follow "password" in messages and in PAM configuration, and so are not secrets.
     private static readonly HashSet<string> MessageWords = new(
         ("authentication changed change checked expired expires expiry failed failure for from incorrect invalid is has must not "
             + "policy prompt required reset set updated was wrong mismatch accepted rejected and or to in of file include "
@@ -29,7 +32,7 @@ internal static class CredentialFileRules
         Keyword($@"(?i)(?:{Redis})[ \t]{{0,8}}[=:]{{0,1}}[ \t]{{0,8}}'([^'\r\n]+)") with { CheckValue = IsQuotedValue },
         Keyword($@"(?i)(?:{Redis})[ \t=:]{{1,8}}([^\s""']+)") with { MayBeMessage = true },
         Keyword(@"(?:sentinel auth-pass )[^\s]{1,128}[ \t]{1,8}[""']{0,1}([^\s""']+)"),
-        // CONFIG GET without a terminal, in the wire protocol, on a terminal, and as CSV, JSON or a RESP3 map.
+        // Match `CONFIG GET` output in its piped, wire protocol, terminal, and CSV, JSON or RESP3 map formats.
         Keyword($@"(?:{Redis})\r{{0,1}}\n([^\r\n]+)") with { CheckContext = IsAnswerLine },
         Keyword($@"(?:{Redis})\r\n\$[0-9]{{1,4}}\r\n([^\r\n]+)"),
         Keyword($@"(?:{Redis})""\r{{0,1}}\n[ ]{{0,8}}[0-9]{{1,4}}\) ""([^""\r\n][^\r\n]*)"),
@@ -40,7 +43,7 @@ internal static class CredentialFileRules
     [
         Keyword(@"\b(?:password)[ \t]{1,16}([^\s""]+)") with { CheckContext = FollowsNetrcEntry, CheckValue = (value, _) => !IsMessageWord(value) },
         Keyword(@"\b(?:password)[ \t]{1,16}""([^""\r\n]+)") with { CheckContext = FollowsNetrcEntry },
-        // The only line that `grep password ~/.netrc` prints.
+        // Match a password line without its netrc entry, as printed by `grep password ~/.netrc`.
         Keyword(@"(?:password)[ \t]{1,16}([^\s]+)") with
         {
             CheckContext = before => before[..^"password".Length].TrimEnd(" \t"u8) is [] or [.., (byte)'\n'],
@@ -48,7 +51,10 @@ internal static class CredentialFileRules
         },
     ];
 
-    /// <summary>HOST:PORT:DATABASE:USER:PASSWORD. The anchor is the port's last character, the colon and the database's first character.</summary>
+    /// <summary>
+    /// Creates the rule for <c>HOST:PORT:DATABASE:USER:PASSWORD</c> lines. The anchor is the port's last character, the colon and the
+    /// database name's first character.
+    /// </summary>
     private static RedactionRule PgpassRule() =>
         PatternReader.Read("pgpass", @"(?i)(?:any)[\w.-]{0,63}:[A-Za-z_*][\w.@-]{0,127}:([^\s:][^\r\n]*)") with
         {
@@ -61,7 +67,8 @@ internal static class CredentialFileRules
 
     private static IEnumerable<RedactionRule> KeyRules() =>
     [
-        // The first bytes of OpenSSH, SEC 1, PKCS #1 and PKCS #8 keys. Certificates and public keys begin differently.
+        // Match the base64-encoded leading bytes of OpenSSH, SEC 1, PKCS #1 and PKCS #8 private keys. Certificates and public keys start
+        // differently.
         Key($"(?:b3BlbnNzaC1rZXktdjE|MHcCAQEE|MHQCAQEE|MIGkAgEBBD|MIHcAgEBBE|MC4CAQAwBQYDK2V|MIGHAgEAMBMG|MIG2AgEAMBAG|MIHuAgEAMBAG){Base64Lines}"),
         Key($"(?:MII)[A-Za-z0-9+/]{{3}}IBAAK[BC]{Base64Lines}"),
         Key($"(?:MII)[A-Za-z0-9+/]{{3}}IBADANBgkq{Base64Lines}"),
@@ -78,14 +85,14 @@ internal static class CredentialFileRules
 
     private static RedactionRule Key(string pattern) => PatternReader.Read(BuiltInRules.PrivateKey, pattern);
 
-    /// <summary>Excludes the text after the closing quote of <c>"requirepass"</c>.</summary>
+    /// <summary>Returns whether the match is a quoted value rather than the text after the closing quote of <c>"requirepass"</c>.</summary>
     private static bool IsQuotedValue(ReadOnlySpan<byte> value, byte next) =>
         next is (byte)'"' or (byte)'\'' or 0 && value[0] != ' ' && value.ContainsAnyExcept(",: \\"u8);
 
     private static bool IsAnswerLine(ReadOnlySpan<byte> before)
     {
         var lineStart = before.LastIndexOf((byte)'\n') + 1;
-        // In the wire protocol, lines end in CR LF and the next line is a length.
+        // Skip the wire protocol, in which lines end in CRLF and the next line is a length rather than the password.
         return !before[lineStart..].ContainsAnyExceptInRange((byte)'a', (byte)'z')
             && before[..lineStart] is not [.., (byte)'$', _, _, (byte)'\r', (byte)'\n'];
     }
@@ -105,7 +112,7 @@ internal static class CredentialFileRules
         if (!keyword.SequenceEqual("login"u8) && !keyword.SequenceEqual("machine"u8) && !keyword.SequenceEqual("account"u8)) return false;
         if (rest.TrimEnd(" \t"u8) is [] or [.., (byte)'\n' or (byte)'"' or (byte)'\''] || TakeLastWord(ref rest).EndsWith("default"u8)) return true;
         var earlier = TakeLastWord(ref rest);
-        // An empty rest: the entry begins before the text that is still known.
+        // If no text remains, the entry may start before the retained context, so assume that it is a netrc entry.
         return earlier.EndsWith("machine"u8) || earlier.SequenceEqual("login"u8) || (rest.IsEmpty && before.Length == RedactionStream.Context);
     }
 
@@ -133,7 +140,7 @@ internal static class CredentialFileRules
         return port.Length is 4 or 5 && !isHexGroup && !host.EndsWith(".log"u8) && !char.IsAsciiLetterUpper((char)database);
     }
 
-    /// <summary>A line begins here, or follows the file name or line number that grep prints.</summary>
+    /// <summary>Returns whether the position is at the start of a line, or follows the file name or line number that grep prints.</summary>
     private static bool IsPgpassLineStart(ReadOnlySpan<byte> before)
     {
         var prefix = before[(before.LastIndexOfAny(Separators) + 1)..];
@@ -141,7 +148,7 @@ internal static class CredentialFileRules
             || (prefix.Length <= "999:".Length && prefix[^1] == ':' && !prefix[..^1].ContainsAnyExceptInRange((byte)'0', (byte)'9'));
     }
 
-    /// <summary>Whether the value is USER:PASSWORD in base64.</summary>
+    /// <summary>Returns whether the value is a base64-encoded <c>USER:PASSWORD</c> pair.</summary>
     private static bool IsEncodedLogin(ReadOnlySpan<byte> value, byte next)
     {
         Span<byte> decoded = stackalloc byte[RedactionRule.MaxCheckedValue];

@@ -1,12 +1,12 @@
 namespace Cavra.Actors.Redaction.Rules;
 
 /// <summary>
-/// What stands behind a keyword and its colon in a message: <c>token: expired</c>, <c>passwd: user 'x' does not exist</c>. Few words count, so that
-/// what may be a secret stays masked.
+/// Recognizes ordinary words that follow a keyword in a message, such as <c>token: expired</c> or <c>passwd: user 'x' does not exist</c>.
+/// The word lists are deliberately short so that possible secrets stay masked.
 /// </summary>
 internal static class MessageWords
 {
-    /// <summary>Longest of them, with a full stop.</summary>
+    /// <summary>The length of the longest listed word, including trailing punctuation.</summary>
     internal const int Longest = 16;
 
     private const int MostSpace = 8;
@@ -14,25 +14,26 @@ internal static class MessageWords
     private static readonly HashSet<string> Alone = Of(
         "incorrect invalid expired missing required unknown unchanged denied rejected revoked wrong empty null none nil undefined true false mismatch");
 
-    /// <summary>Only with more words behind them.</summary>
+    /// <summary>Words that indicate a message only when more words follow them.</summary>
     private static readonly HashSet<string> Begun = Of(
         "not no is are was has have must cannot can could should does did may will unable failed error permission unrecognized unexpected");
 
-    /// <summary>What the program says of itself.</summary>
+    /// <summary>Words that start the messages of the <c>passwd</c> program.</summary>
     private static readonly HashSet<string> OfPasswd = Of("user command line password all you authentication expiry unlocking");
 
-    /// <summary>Behind an option: <c>--token is required</c>.</summary>
+    /// <summary>Words that follow an option name in a message, as in <c>--token is required</c>.</summary>
     private static readonly HashSet<string> OfOption = Of("is are was has must cannot can requires needs expects not or and");
 
     private static readonly string[] Programs = ["ht", "ch", "g", "k", "smb", "vnc", "yp", "ldap", "mk", "/"];
 
-    /// <summary>Whether one of them may still come of a value that goes on.</summary>
+    /// <summary>Returns whether an incomplete value could still turn out to be a message word.</summary>
     internal static bool MayBecome(ReadOnlySpan<byte> before, ReadOnlySpan<byte> value) =>
         value.Length <= Longest && IsLetter(value[0]) && (IsLetter(value[^1]) || IsStop(value[^1])) && Place(before) != 0;
 
-    /// <param name="before">What stands before the value.</param>
-    /// <param name="value">The value, whole.</param>
-    /// <param name="next">What ended it.</param>
+    /// <summary>Returns whether a value is an ordinary word in a message rather than a secret.</summary>
+    /// <param name="before">The text before the value.</param>
+    /// <param name="value">The complete value.</param>
+    /// <param name="next">The byte that ended the value.</param>
     internal static bool Has(ReadOnlySpan<byte> before, ReadOnlySpan<byte> value, byte next)
     {
         var place = Place(before);
@@ -49,7 +50,9 @@ internal static class MessageWords
         return OfPasswd.Contains(word) || (word.All(char.IsLetter) && Programs.Any(p => IsWhole(prefix, p)));
     }
 
-    /// <summary>A colon or the end of an option, with space behind it; 0 for an assignment.</summary>
+    /// <summary>
+    /// Returns the colon or the last letter of an option name that precedes the whitespace before the value. Returns 0 for an assignment.
+    /// </summary>
     private static byte Place(ReadOnlySpan<byte> before)
     {
         var spaces = 0;

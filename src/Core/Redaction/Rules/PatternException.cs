@@ -1,4 +1,4 @@
 namespace Cavra.Actors.Redaction.Rules;
 
-/// <summary>A pattern cannot be used; the message says why.</summary>
+/// <summary>Thrown when a redaction pattern is invalid.</summary>
 internal sealed class PatternException(string message) : Exception(message);

@@ -1,12 +1,11 @@
 namespace Cavra.Actors.Redaction.Rules;
 
 /// <summary>
-/// Reads the pattern language: a small part of regular expressions whose matching needs neither backtracking nor memory of the text.
-/// <code>
-/// pattern  = [ "(?i)" ] [ "\b" ] start { part }      start = literal of 3 or more characters | "(?:" literal { "|" literal } ")"
-/// part     = ( char | "\" char | "\d" | "\w" | "\s" | "." | "[" ... "]" ) [ "?" | "*" | "+" | "{n}" | "{n,}" | "{n,m}" ]
-/// </code>
-/// One pair of plain parentheses marks what is masked; without it all is. Only the last part may be open-ended.
+/// Parses redaction patterns, a subset of regular expressions that can be matched without backtracking or buffering the text. A pattern is
+/// an optional <c>(?i)</c>, an optional <c>\b</c>, a start, and any number of parts. The start is a literal of three or more characters, or
+/// alternative literals in <c>(?:a|b)</c>. A part is a character, an escaped character, <c>\d</c>, <c>\w</c>, <c>\s</c>, <c>.</c> or
+/// <c>[...]</c>, optionally followed by <c>?</c>, <c>*</c>, <c>+</c>, <c>{n}</c>, <c>{n,}</c> or <c>{n,m}</c>. One pair of plain
+/// parentheses marks the text to mask; without it, the whole match is masked. Only the last part may be open-ended.
 /// </summary>
 internal sealed class PatternReader
 {
@@ -20,7 +19,8 @@ internal sealed class PatternReader
 
     private PatternReader(string pattern) => _pattern = pattern;
 
-    /// <exception cref="PatternException">It is not of this language.</exception>
+    /// <summary>Parses a pattern into a rule with the given ID.</summary>
+    /// <exception cref="PatternException">The pattern is invalid or uses unsupported syntax.</exception>
     internal static RedactionRule Read(string id, string pattern)
     {
         if (pattern.Length > MaxPattern)
@@ -102,7 +102,7 @@ internal sealed class PatternReader
         throw new PatternException("a group that starts with '(?:' is not closed");
     }
 
-    // A character with a quantifier belongs to the parts, not to the word.
+    // Parses the leading literal. It ends before the first character with a quantifier, which is parsed as a part instead.
     private string Literal()
     {
         var word = "";
@@ -233,7 +233,7 @@ internal sealed class PatternReader
         return new RulePart(set, min, max);
     }
 
-    // In the middle, + and * mean up to 255, so that a match is decided within a bounded distance.
+    // Except in the last part, `+` and `*` match at most 255 bytes, so that a match is decided within a bounded distance.
     private int Unbounded() => _at >= _pattern.Length || _pattern[_at..] == ")" ? RulePart.Open : UnboundedRun;
 
     private static ByteSet? Shorthand(char c) => c switch

@@ -1,14 +1,16 @@
 namespace Cavra.Actors.Redaction.Rules;
 
 /// <summary>
-/// Passwords as arguments of well-known programs. The same option means something harmless elsewhere (<c>tar -p</c>, <c>ssh -p 22</c>), so these
-/// rules hold only within a command that names such a program.
+/// Redaction rules for passwords passed as arguments to well-known programs. The same option is harmless elsewhere (<c>tar -p</c>,
+/// <c>ssh -p 22</c>), so each rule applies only within a command that names its program.
 /// </summary>
 internal static class ProgramRules
 {
     private const string Id = "argument";
 
-    /// <summary>Where the password begins in the argument: at once, or behind a name.</summary>
+    /// <summary>
+    /// The separators that precede the password within an argument. An empty separator means that the whole argument is the password.
+    /// </summary>
     private const string Password = "";
     private const string AfterColon = ":";
     private const string AfterPercent = "%";
@@ -28,7 +30,7 @@ internal static class ProgramRules
         ("secret", "--from-literal", AfterEquals),
     ];
 
-    // Their -p alone asks for the password, so the next argument is none.
+    // For these programs, a bare `-p` prompts for the password, so only a value attached to `-p` is a password.
     private const string Joining =
         "mysql|mysqldump|mysqladmin|mysqlcheck|mysqlimport|mysqlshow|mysqlslap|mysqlbinlog|mysqlpump|mysql_upgrade|mytop|xtrabackup|mariabackup"
         + "|mariadb|mariadb-dump|mariadb-admin|mariadb-check|mariadb-import|mariadb-show|mariadb-slap|mariadb-binlog|mariadb-backup|mariadb-upgrade"
@@ -36,7 +38,7 @@ internal static class ProgramRules
 
     private static readonly string[] WordEnds = [" ", "\"", "'", ",", "\n"];
 
-    // Between an option and its value in a shell's line, in a list of JSON or YAML, and in a YAML list with a line for each.
+    // The separators between an option and its value in a shell command, in an inline JSON or YAML list, and in a YAML block list.
     private const string Apart = @"[=]{0,1}[ \t,]{0,8}";
     private const string ApartQuoted = @"\\{0,3}[""']{0,1}[ \t,]{0,8}";
     private const string NextItem = @"[""']{0,1}[ \t]{0,4}\r{0,1}\n[ \t]{0,40}-[ \t]{1,4}";
@@ -53,7 +55,7 @@ internal static class ProgramRules
             foreach (var pattern in Patterns(options.Split('|'), begins)) yield return PatternReader.Read(Id, pattern) with { Within = group };
         }
 
-        // curl -sSu NAME:PASSWORD
+        // Also match `-u` at the end of an option cluster, as in `curl -sSu NAME:PASSWORD`.
         var curl = 1 << (1 + Array.FindIndex(Separate, s => s.Programs == "curl"));
         foreach (var value in Values(AfterColon))
             yield return PatternReader.Read(Id, $"(?: -s| -S| -k| -f| -v| -i| -L| -g| -n)[a-tv-zA-Z]{{0,8}}u{Apart}{value}") with { Within = curl };

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Redaction.Rules;
 
-/// <summary>Tells generated values from names, which have separators.</summary>
+/// <summary>Distinguishes generated values from human-readable names, which contain separators.</summary>
 internal static class RandomText
 {
     /// <summary>Whether the text has at least <paramref name="length"/> consecutive letters and digits.</summary>

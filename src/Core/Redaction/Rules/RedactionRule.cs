@@ -1,69 +1,74 @@
 namespace Cavra.Actors.Redaction.Rules;
 
 /// <summary>
-/// A run of bytes out of a set. Runs are possessive: each takes as much as it can and gives nothing back, so a pattern is tried in one pass.
+/// One part of a redaction pattern: a repeated byte class. Repetition is possessive (it never backtracks), so a pattern is matched in a
+/// single pass.
 /// </summary>
-/// <param name="Max"><see cref="Open"/> for a last part without limit.</param>
+/// <param name="Max">The maximum number of repetitions, or <see cref="Open"/> for an unbounded last part.</param>
 internal sealed record RulePart(ByteSet Bytes, int Min, int Max)
 {
     internal const int Open = int.MaxValue;
 }
 
-/// <summary>Checks the text that ends with a rule's anchor: at most <see cref="RedactionStream.Context"/> bytes.</summary>
+/// <summary>
+/// Decides whether a rule applies, given up to <see cref="RedactionStream.Context"/> bytes of text that end with the rule's anchor.
+/// </summary>
 internal delegate bool ContextCheck(ReadOnlySpan<byte> before);
 
-/// <summary>Checks a value once it has ended or has <see cref="RedactionRule.MaxCheckedValue"/> bytes.</summary>
-/// <param name="next">The byte that ended it; 0 if it continues.</param>
+/// <summary>
+/// Decides whether a matched value is a secret. Called when the value ends or reaches <see cref="RedactionRule.MaxCheckedValue"/> bytes.
+/// </summary>
+/// <param name="next">The byte that ended the value, or 0 if the value continues.</param>
 internal delegate bool ValueCheck(ReadOnlySpan<byte> value, byte next);
 
-/// <summary>One pattern: fixed words to look for, then parts.</summary>
+/// <summary>A parsed redaction pattern: literal anchors to search for, followed by a sequence of parts.</summary>
 internal sealed record RedactionRule
 {
     internal const int MaxCheckedValue = 128;
 
     internal required string Id { get; init; }
 
-    /// <summary>Words, one of which begins every match; lower case when case does not count.</summary>
+    /// <summary>The literals with which a match can start. They are lowercase if the rule ignores case.</summary>
     internal required ImmutableArray<byte[]> Anchors { get; init; }
 
     internal bool IgnoreCase { get; init; }
 
-    /// <summary>No letter, digit or underscore may stand before it.</summary>
+    /// <summary>Whether the anchor must not be preceded by a letter, digit or underscore.</summary>
     internal bool AtWordStart { get; init; }
 
     internal ImmutableArray<RulePart> Parts { get; init; } = [];
 
-    /// <summary>The part with which the secret begins; -1 when the anchor belongs to it.</summary>
+    /// <summary>The index of the first part to mask, or -1 if the anchor is masked too.</summary>
     internal int MaskFrom { get; init; } = -1;
 
-    /// <summary>The part before which the secret ends.</summary>
+    /// <summary>The index of the first part after the masked range.</summary>
     internal int MaskTo { get; init; }
 
-    /// <summary>A match counts only if it holds this.</summary>
+    /// <summary>Text that a match must contain, if any.</summary>
     internal byte[]? Holding { get; init; }
 
-    /// <summary>The match is the heading of a PEM block, which is masked up to its end.</summary>
+    /// <summary>Whether the match is the header of a PEM block, in which case the whole block is masked.</summary>
     internal bool IsBlock { get; init; }
 
-    /// <summary>Holds only within a command that names a program of these groups; 0 everywhere.</summary>
+    /// <summary>A bit mask of the program groups in whose commands the rule applies, or 0 if it applies everywhere.</summary>
     internal int Within { get; init; }
 
-    /// <summary>Finds no secret: its words name programs of this group.</summary>
+    /// <summary>If nonzero, the rule masks nothing and its anchors are the names of the programs in this group.</summary>
     internal int Names { get; init; }
 
-    /// <summary>What it finds may be a word of a message: <see cref="MessageWords"/>.</summary>
+    /// <summary>Whether the matched value may be an ordinary word in a message. See <see cref="MessageWords"/>.</summary>
     internal bool MayBeMessage { get; init; }
 
-    /// <summary>The rule applies only where this accepts the preceding text.</summary>
+    /// <summary>An optional check of the preceding text. The rule applies only if the check returns true.</summary>
     internal ContextCheck? CheckContext { get; init; }
 
-    /// <summary>A match counts only if this accepts its value.</summary>
+    /// <summary>An optional check of the matched value. The value is masked only if the check returns true.</summary>
     internal ValueCheck? CheckValue { get; init; }
 
-    /// <summary>The anchor is the END line of a private key: the base64 lines before it are masked.</summary>
+    /// <summary>Whether the anchor is the END line of a private key, in which case the base64 lines before it are masked.</summary>
     internal bool EndsKeyBody { get; init; }
 
-    /// <summary>Whether a match may end with this part: nothing after it is needed.</summary>
+    /// <summary>Returns whether a match can end in this part because all later parts are optional.</summary>
     internal bool MayEndIn(int part)
     {
         for (var i = part + 1; i < Parts.Length; i++)

@@ -1,4 +1,4 @@
 namespace Cavra.Actors.Redaction.Rules;
 
-/// <summary>The value that one rule would mask, in byte offsets.</summary>
+/// <summary>The byte range that one rule would mask.</summary>
 internal sealed record RuleMatch(string Rule, int Start, int End);

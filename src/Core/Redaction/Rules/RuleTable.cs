@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Redaction.Rules;
 
-/// <summary>All anchors of all rules as one automaton (Aho-Corasick, every transition in a table). Letters are read without their case.</summary>
+/// <summary>A case-insensitive Aho-Corasick automaton over the anchors of all rules, with every transition stored in a table.</summary>
 internal sealed class RuleTable
 {
     private readonly int[] _starts;
@@ -21,18 +21,21 @@ internal sealed class RuleTable
 
     internal ImmutableArray<RedactionRule> Rules { get; }
 
-    /// <summary>Column of each byte.</summary>
+    /// <summary>Maps each byte to its column in the transition table.</summary>
     internal byte[] Classes { get; }
 
     internal int Width { get; }
 
-    /// <summary>By row (state times width) and column: the next row; its complement where an anchor ends.</summary>
+    /// <summary>
+    /// The transition table, indexed by row (state times width) plus column. Each entry is the next row, or its bitwise complement if an
+    /// anchor ends there.
+    /// </summary>
     internal int[] Next { get; }
 
-    /// <summary>The rules whose anchor ends here, with the anchor's length; those that hold only for some programs last.</summary>
+    /// <summary>Returns the rules whose anchor ends in this state, with each anchor's length. Program-specific rules come last.</summary>
     internal ImmutableArray<(int Rule, int Length, int Within)> Begun(int row) => _begun[row / Width];
 
-    /// <summary>How many of the last bytes may be the beginning of an anchor that would be masked.</summary>
+    /// <summary>Returns how many trailing bytes could be the start of an anchor that would be masked.</summary>
     internal int Held(int row) => _held[row / Width];
 
     internal int States => _starts.Length;

@@ -1,14 +1,14 @@
 namespace Cavra.Actors.Redaction.Rules;
 
 /// <summary>
-/// Behind a keyword of a text that people wrote stands a name or a path as often as a secret: <c>password: cred-db</c>,
-/// <c>password=args.password</c>. These take the forms that hardly mean anything else.
+/// Stricter keyword rules for text that people write. In such text, a keyword is followed by a name or path as often as by a secret
+/// (<c>password: cred-db</c>, <c>password=args.password</c>), so these rules match only unambiguous forms.
 /// </summary>
 internal static class WrittenRules
 {
     private const string Value = @"[""']{0,1}([^\s""'&,;]+)";
 
-    // A digit tells a password from a variable of a program.
+    // Requiring a digit distinguishes a password from a variable name in code.
     private const string ValueWithDigit = @"[""']{0,1}([^\s""'&,;0-9()]{0,128}[0-9][^\s""'&,;()]*)";
 
     private static readonly string[] Patterns =
@@ -26,7 +26,7 @@ internal static class WrittenRules
     internal static IEnumerable<RedactionRule> All() =>
     [
         .. Patterns.Select(p => PatternReader.Read("written", p)),
-        // Of --secret the value is a name.
+        // Exclude `--secret`, whose value is the name of a secret.
         PatternReader.Read("written", $@"(?:{BuiltInRules.Options.Replace("--secret|", "", StringComparison.Ordinal)})[ \t]{{1,8}}[""']{{0,1}}([^\s""'-][^\s""']*)")
             with { MayBeMessage = true },
     ];

@@ -9,7 +9,7 @@ namespace Cavra.Actors.Redaction.Secrets;
 /// </summary>
 internal sealed class CredentialFields : IDisposable
 {
-    /// <summary>Bounds the automaton: each part is registered in every form.</summary>
+    /// <summary>Limits the size of the automaton, because each part is registered in every encoded form.</summary>
     private const int MaxParts = 256;
 
     private const int MinRandomRun = 20;
@@ -22,7 +22,7 @@ internal sealed class CredentialFields : IDisposable
     private readonly List<Range> _parts = [];
     private bool _hasSecretField;
 
-    /// <summary>Passes the secret fields of a credential to the sink; all of it if the format is unknown.</summary>
+    /// <summary>Passes the secret fields of a credential to the sink, or the whole credential if its format is unknown.</summary>
     internal static void SelectSecrets(ReadOnlySpan<byte> credential, SecretForms.Sink sink)
     {
         using var fields = new CredentialFields();
@@ -36,26 +36,26 @@ internal sealed class CredentialFields : IDisposable
         foreach (var part in fields._parts) sink(fields._bytes.Span[part]);
     }
 
-    /// <summary>Returns a field's name as text; null if it may itself be a secret.</summary>
+    /// <summary>Decodes a field's name. Returns null if the name may itself be a secret.</summary>
     internal static string? ReadName(ReadOnlySpan<byte> name) =>
         name.Length > MaxNameLength || IsRandom(name) ? null : Encoding.UTF8.GetString(name);
 
-    /// <summary>Adds a field.</summary>
-    /// <param name="value">Its value, without quotes.</param>
-    /// <param name="source">Its name and value as the credential has them.</param>
+    /// <summary>Adds a field to mask unless it is public.</summary>
+    /// <param name="value">The field's value, without quotes.</param>
+    /// <param name="source">The field's name and value as they appear in the credential.</param>
     internal void AddField(FieldKind kind, ReadOnlySpan<byte> value, ReadOnlySpan<byte> source)
     {
         if (value.IsEmpty || (kind == FieldKind.Public && IsPublicValue(value))) return;
         _hasSecretField |= kind == FieldKind.Secret;
         var isKeyword = Ascii.EqualsIgnoreCase(value, "true"u8) || Ascii.EqualsIgnoreCase(value, "false"u8) || value.SequenceEqual("null"u8);
         if (isKeyword && kind != FieldKind.Secret) return;
-        // A plain word under an unknown name (AWS_PROFILE: prod) is masked only beside that name.
+        // A plain word under an unknown name (`AWS_PROFILE: prod`) is masked only together with that name.
         var isWord = value.Length < MinPassword && !value.ContainsAnyExceptInRange((byte)'a', (byte)'z');
         Add(value.Length < SecretForms.Shortest || isKeyword || (isWord && kind != FieldKind.Secret) ? source : value);
         AddUrlPassword(value);
     }
 
-    /// <summary>Adds text that is masked as it is.</summary>
+    /// <summary>Adds text to be masked verbatim.</summary>
     internal void Add(ReadOnlySpan<byte> text)
     {
         if (text.Length < SecretForms.Shortest) return;
@@ -72,7 +72,7 @@ internal sealed class CredentialFields : IDisposable
         if (value.ContainsAny(NonNameBytes)) return false;
         var at = value.IndexOf((byte)'@');
         if (at >= 0 && value[..at].Contains((byte)':')) return false;
-        // A host name can be random (EKS); a random path is a token.
+        // Check only the path: host names can be random (as in EKS), but a random path is a token.
         var scheme = value.IndexOf("://"u8);
         var path = scheme < 0 ? value : value[(scheme + "://".Length)..];
         if (scheme >= 0) path = path.IndexOf((byte)'/') is var slash and >= 0 ? path[slash..] : [];

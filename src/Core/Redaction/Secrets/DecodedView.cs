@@ -3,15 +3,16 @@ using System.Runtime.InteropServices;
 namespace Cavra.Actors.Redaction.Secrets;
 
 /// <summary>
-/// Follows the registered values through percent-encoding. Libraries do not agree about the bytes that they encode, so each may stand as itself or as
-/// <c>%XX</c>, and the whole may be encoded once more. Opened by a percent sign, closed as soon as it sees no more than the plain text shows.
+/// Matches registered secrets in percent-encoded text. Libraries differ in which bytes they encode, so each byte may appear literally or as
+/// <c>%XX</c>, and the text may be encoded twice. The matcher activates at a percent sign and deactivates once it adds nothing to
+/// plain-text matching.
 /// </summary>
 internal sealed class DecodedView
 {
-    /// <summary>How often a text may be encoded.</summary>
+    /// <summary>The maximum number of nested percent-encodings.</summary>
     internal const int Levels = 2;
 
-    /// <summary>Places of the last bytes, a power of two above the longest form.</summary>
+    /// <summary>The size of the ring buffer of byte positions. It is a power of two larger than the longest search pattern.</summary>
     private const int Kept = 128;
 
     private readonly long[] _starts = Pinned.Make<long>(Kept);
@@ -20,20 +21,22 @@ internal sealed class DecodedView
     private int _node;
     private long _count;
 
-    // Bytes up to the last that was encoded.
+    // The number of decoded bytes up to and including the last one that was percent-encoded.
     private long _encoded;
 
-    /// <summary>Takes where a value was found: its state, its first byte, and the place behind its last.</summary>
+    /// <summary>Receives a match: the automaton node, the position of its first byte, and the position after its last byte.</summary>
     internal delegate void Sink(int found, long start, long end);
 
     internal bool IsOpen => _secrets is not null;
 
-    /// <summary>How many bytes of a form were seen.</summary>
+    /// <summary>The number of bytes of a secret matched so far.</summary>
     internal int Depth => _secrets?.Depth(_node) ?? 0;
 
-    /// <summary>Where that form begins, or an escape that has not ended; the end of the text when there is neither.</summary>
+    /// <summary>
+    /// Returns the position at which the partial match or an incomplete escape starts, or <paramref name="end"/> if there is neither.
+    /// </summary>
     /// <param name="end">The end of the text.</param>
-    /// <param name="isPatient">Whether a percent sign alone counts, which tells nothing of a value.</param>
+    /// <param name="isPatient">Whether to include a lone percent sign, which reveals nothing about a secret.</param>
     internal long Start(long end, bool isPatient)
     {
         if (_secrets is null)
@@ -45,24 +48,21 @@ internal sealed class DecodedView
         return start;
     }
 
-    /// <summary>Goes on from a state that the plain text has reached.</summary>
-    /// <param name="secrets">The registered values.</param>
-    /// <param name="node">Their state.</param>
-    /// <param name="text">The text that led to it.</param>
-    /// <param name="end">Its end there.</param>
-    /// <param name="origin">Where the text begins in the stream.</param>
+    /// <summary>Starts matching from the state that the plain-text automaton has reached.</summary>
+    /// <param name="node">The plain-text automaton's current state.</param>
+    /// <param name="text">The text that led to that state.</param>
+    /// <param name="end">The end index in that text.</param>
+    /// <param name="origin">The position of the text in the stream.</param>
     internal void Open(SecretAutomaton secrets, int node, ReadOnlySpan<byte> text, int end, long origin)
     {
         (_secrets, _node, _count, _encoded) = (secrets, node, secrets.Depth(node), 0);
         secrets.Places(node, text, end, origin, _starts);
     }
 
-    /// <summary>Takes the next byte of the text.</summary>
-    /// <param name="b">The byte.</param>
-    /// <param name="at">Its place.</param>
-    /// <param name="isWrapped">Whether a line break may have been put into a value here.</param>
-    /// <param name="plain">The state of the plain text behind it.</param>
-    /// <param name="found">Takes what is found.</param>
+    /// <summary>Processes the next byte of the text.</summary>
+    /// <param name="at">The byte's position in the stream.</param>
+    /// <param name="isWrapped">Whether the byte may be a line break that wrapping inserted into a secret.</param>
+    /// <param name="plain">The plain-text automaton's state after this byte.</param>
     internal void Follow(byte b, long at, bool isWrapped, int plain, Sink found)
     {
         Read(0, b, at, at + 1, isWrapped, found);
@@ -71,7 +71,7 @@ internal sealed class DecodedView
             Close();
     }
 
-    /// <summary>The byte that two hex digits stand for.</summary>
+    /// <summary>Returns the byte that two hex digits encode.</summary>
     internal static byte Byte(byte high, byte low) => (byte)((Digit(high) << 4) | Digit(low));
 
     internal void Close()
@@ -100,7 +100,7 @@ internal sealed class DecodedView
         }
         else if (!char.IsAsciiHexDigit((char)b))
         {
-            // None after all: its characters stand for themselves, and this one may begin another.
+            // This is not an escape after all. Pass its characters through literally and reprocess this byte, which may start a new escape.
             _escapes[level] = default;
             Read(level + 1, (byte)'%', escape.Start, escape.Second, isWrapped, found);
             if (escape.Length == 2)
@@ -133,15 +133,15 @@ internal sealed class DecodedView
 
     private static int Digit(byte b) => b <= '9' ? b - '0' : (b | 0x20) - 'a' + 10;
 
-    /// <summary>An escape that has begun.</summary>
+    /// <summary>A partially read <c>%XX</c> escape.</summary>
     [StructLayout(LayoutKind.Auto)]
     private record struct Escape
     {
-        /// <summary>Characters seen: the percent sign, and one digit.</summary>
+        /// <summary>The number of characters read: 1 after the percent sign and 2 after the first digit.</summary>
         internal int Length;
         internal long Start;
 
-        /// <summary>Where the digit begins.</summary>
+        /// <summary>The position of the first hex digit.</summary>
         internal long Second;
         internal byte High;
     }

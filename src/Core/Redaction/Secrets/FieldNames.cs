@@ -2,20 +2,20 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Redaction.Secrets;
 
-/// <summary>What the name of a field in a credential says about its value.</summary>
+/// <summary>Classifies a credential field's value based on the field's name.</summary>
 internal enum FieldKind
 {
-    /// <summary>The name says nothing, so the value may be a secret.</summary>
+    /// <summary>The name is not recognized, so the value may be a secret.</summary>
     Unknown,
 
-    /// <summary>Describes where and for whom the credential is, such as <c>namespace</c>.</summary>
+    /// <summary>A field that describes where or for whom the credential applies, such as <c>namespace</c>.</summary>
     Public,
 
-    /// <summary>Such as <c>token</c> or <c>client-key-data</c>.</summary>
+    /// <summary>A secret field, such as <c>token</c> or <c>client-key-data</c>.</summary>
     Secret,
 }
 
-/// <summary>Classifies field names. Only an allow-list of names is public.</summary>
+/// <summary>Classifies credential fields by name. Only names on an allow list are considered public.</summary>
 internal static partial class FieldNames
 {
     private static readonly string[] SecretParts =
@@ -28,10 +28,10 @@ internal static partial class FieldNames
         + "username email database db dbname schema bucket project profile environment env command provider mode sslmode protocol output format "
         + "level timeout arn");
 
-    // An id can be a secret: Vault's secret_id and role_id.
+    // Only these IDs are public. Others can be secrets, such as Vault's `secret_id` and `role_id`.
     private static readonly HashSet<string> PublicIds = Split("project client tenant subscription account");
 
-    // In a service account file these are the same addresses for everybody.
+    // In a service account file, these fields have the same values for everyone.
     private static readonly HashSet<string> PublicNames = Split("auth_uri token_uri auth_provider_x509_cert_url token_type");
 
     internal static FieldKind Classify(string name)
@@ -42,13 +42,13 @@ internal static partial class FieldNames
         return words switch
         {
             [.., var owner, "id"] when PublicIds.Contains(owner) => FieldKind.Public,
-            // libpq's variables have no separator: PGHOST.
+            // libpq variable names have no separator, as in `PGHOST`.
             [.., var last] when PublicEndings.Contains(last) || (last is ['p', 'g', .. var rest] && PublicEndings.Contains(rest)) => FieldKind.Public,
             _ => FieldKind.Unknown,
         };
     }
 
-    /// <summary>Whether everything in a map or section of this name is secret, such as <c>passwords</c>.</summary>
+    /// <summary>Returns whether everything in a map or section with this name, such as <c>passwords</c>, is secret.</summary>
     internal static bool IsSecretGroup(string name) => SecretParts.Any(part => name.Contains(part, StringComparison.OrdinalIgnoreCase));
 
     private static HashSet<string> Split(string words) => new(words.Split(' '), StringComparer.OrdinalIgnoreCase);

@@ -3,8 +3,8 @@ using System.Buffers;
 namespace Cavra.Actors.Redaction.Secrets;
 
 /// <summary>
-/// Reads the fields of a YAML, INI or .env credential line by line. A full parser would copy secrets into strings, which cannot be zeroed. One line
-/// outside this subset makes the whole format unknown.
+/// Reads the fields of a YAML, INI or .env credential line by line. A full parser would copy secrets into strings, which cannot be zeroed.
+/// If any line is outside the supported subset, the format is treated as unknown.
 /// </summary>
 internal sealed class LineFieldReader(CredentialFields fields)
 {
@@ -13,17 +13,17 @@ internal sealed class LineFieldReader(CredentialFields fields)
     private static readonly SearchValues<byte> NameBytes =
         SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-/"u8);
 
-    /// <summary>Lines that are indented further continue the previous value.</summary>
+    /// <summary>Lines that are indented deeper than this continue the previous value.</summary>
     private int _valueIndent = None;
 
-    /// <summary>Fields that are indented further are in a map of secrets.</summary>
+    /// <summary>Fields that are indented deeper than this belong to a map of secrets.</summary>
     private int _secretIndent = None;
 
     private bool _isSecretSection;
     private bool _isInArguments;
     private bool _isSecretArgument;
 
-    /// <summary>Returns false if a line is not understood.</summary>
+    /// <summary>Reads all fields. Returns false if any line has an unsupported format.</summary>
     internal bool TryRead(ReadOnlySpan<byte> text)
     {
         foreach (var range in text.Split((byte)'\n'))
@@ -40,7 +40,7 @@ internal sealed class LineFieldReader(CredentialFields fields)
     {
         if (indent > _valueIndent || line[0] is (byte)'#' or (byte)';')
         {
-            // A comment can hold an earlier password.
+            // Mask continuation lines and comments verbatim. A comment can contain an old password.
             fields.Add(line);
             return true;
         }
@@ -68,7 +68,7 @@ internal sealed class LineFieldReader(CredentialFields fields)
         if (nameLength <= 0 || CredentialFields.ReadName(field[..nameLength]) is not { } name) return false;
         var rest = field[nameLength..].TrimStart(" \t"u8);
         var isYaml = rest is [(byte)':'] or [(byte)':', (byte)' ' or (byte)'\t', ..];
-        // Two equals signs are the padding of base64.
+        // Two equals signs are base64 padding rather than an assignment.
         if (!isYaml && (rest[0] != '=' || rest is [_, (byte)'='])) return false;
         var value = rest[1..].TrimStart(" \t"u8);
         if (isYaml && value.IsEmpty)
@@ -80,7 +80,7 @@ internal sealed class LineFieldReader(CredentialFields fields)
 
         var kind = _isSecretSection || indent > _secretIndent ? FieldKind.Secret : FieldNames.Classify(name);
         if (isYaml) _valueIndent = indent;
-        // An empty variable, or a line of base64 that ends in one equals sign.
+        // This is either an empty variable or a base64 line that ends in one equals sign, so mask it whole.
         if (value.IsEmpty && kind == FieldKind.Unknown) fields.Add(field);
         return (isYaml && value is [(byte)'{', (byte)'}'] or [(byte)'[', (byte)']']) || TryReadValue(kind, value, field);
     }
@@ -108,7 +108,7 @@ internal sealed class LineFieldReader(CredentialFields fields)
         }
 
         fields.AddField(kind, value, source);
-        // Formats disagree on whether this begins a comment, so both readings are masked.
+        // Formats disagree on whether ` #` starts a comment, so mask the value both with and without it.
         if (value.IndexOf(" #"u8) is var comment and > 0) fields.AddField(kind, value[..comment].TrimEnd((byte)' '), source);
         return true;
     }

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Cavra.Actors.Redaction.Secrets;
 
-/// <summary>The trie of all forms. Node 0 is its root.</summary>
+/// <summary>A trie of all encoded forms of the registered secrets, stored in pinned memory. Node 0 is the root.</summary>
 internal sealed class NodeList : IDisposable
 {
     private TrieNode[] _nodes = Pinned.Make<TrieNode>(1024);
@@ -20,7 +20,7 @@ internal sealed class NodeList : IDisposable
         _nodes[node].Owner = owner;
     }
 
-    /// <summary>0 when there is none.</summary>
+    /// <summary>Returns the child of a node for the given byte, or 0 if there is none.</summary>
     internal int Child(int node, byte b)
     {
         var child = _nodes[node].First;
@@ -51,7 +51,7 @@ internal sealed class NodeList : IDisposable
     }
 }
 
-/// <summary>A prefix of a form.</summary>
+/// <summary>A trie node, which represents a prefix of an encoded form of a secret.</summary>
 [StructLayout(LayoutKind.Auto)]
 internal struct TrieNode
 {

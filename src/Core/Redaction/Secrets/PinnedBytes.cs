@@ -3,7 +3,8 @@ using System.Security.Cryptography;
 namespace Cavra.Actors.Redaction.Secrets;
 
 /// <summary>
-/// Bytes that the garbage collector never moves (and so never copies) and that are zeroed when they are outgrown, cleared or disposed.
+/// A growable byte buffer for secrets. It is pinned so that the garbage collector never copies it, and it is zeroed when it is resized,
+/// cleared or disposed.
 /// </summary>
 internal sealed class PinnedBytes(int capacity = 256) : IDisposable
 {
@@ -27,7 +28,7 @@ internal sealed class PinnedBytes(int capacity = 256) : IDisposable
         return this;
     }
 
-    /// <summary>Takes away from the front.</summary>
+    /// <summary>Removes bytes from the start of the buffer and zeroes the freed space.</summary>
     internal void Drop(int count)
     {
         Span[count..].CopyTo(_bytes);
@@ -52,7 +53,7 @@ internal sealed class PinnedBytes(int capacity = 256) : IDisposable
     }
 }
 
-/// <summary>Arrays that are not moved and are zeroed when they are outgrown.</summary>
+/// <summary>Allocates pinned arrays and zeroes the old array when one is resized.</summary>
 internal static class Pinned
 {
     internal static T[] Make<T>(int length)

@@ -1,12 +1,15 @@
 namespace Cavra.Actors.Redaction.Secrets;
 
 /// <summary>
-/// Finds every form of every registered value in one pass (Aho-Corasick). Shallow states have their transitions in a table, the deep ones of
-/// long values are linked lists with failure links: time stays linear, memory in proportion to the values. Its arrays hold the values and are zeroed.
+/// An Aho-Corasick automaton that finds every encoded form of every registered secret in one pass. Shallow states use a transition table
+/// and deep states use linked lists with failure links, so time stays linear and memory is proportional to the secrets. The arrays contain
+/// secret data and are zeroed on disposal.
 /// </summary>
 internal sealed class SecretAutomaton : IDisposable
 {
-    /// <summary>Longer forms are looked for in pieces of this length, which bounds what is held back and masks also what was cut.</summary>
+    /// <summary>
+    /// Long patterns are split into fragments of this length. This limits how much output is held back and also masks truncated secrets.
+    /// </summary>
     internal const int Piece = 48;
 
     private const int TableCells = 1 << 19;
@@ -40,16 +43,16 @@ internal sealed class SecretAutomaton : IDisposable
 
     internal byte[] Classes => _classes;
 
-    /// <summary>Whether no value is registered.</summary>
+    /// <summary>Whether no secret is registered.</summary>
     internal bool IsEmpty => _nodes.Count == 1;
 
     /// <summary>
-    /// By row and column: the next row; negative when that state is not plain (it is a match, or has no row, or a line break or a percent sign needs
-    /// thought).
+    /// The transition table, indexed by row plus column. Each entry is the next row, or negative if the slow path is needed: for a match, a
+    /// state without a row, a line break or a percent sign.
     /// </summary>
     internal int[] Table => _table;
 
-    /// <summary>The automaton of registered values, by index of their owner.</summary>
+    /// <summary>Builds the automaton for the registered secrets. Matches identify a secret by its index in the list.</summary>
     internal static SecretAutomaton Of(IReadOnlyList<PinnedBytes> values)
     {
         var nodes = new NodeList();
@@ -60,19 +63,21 @@ internal sealed class SecretAutomaton : IDisposable
         return new SecretAutomaton(nodes);
     }
 
-    /// <summary>The state's row in the table; -1 when it has none.</summary>
+    /// <summary>Returns the state's row in the transition table, or -1 if it has none.</summary>
     internal int Row(int node) => _row[node];
 
     internal int Node(int row) => _nodeOf[row / _width];
 
     internal int Depth(int node) => _nodes[node].Depth;
 
-    /// <summary>The longest form that ends in this state; 0 when none does.</summary>
+    /// <summary>Returns the node of the longest pattern that ends in this state, or 0 if none does.</summary>
     internal int Output(int node) => _output[node];
 
     internal int Owner(int node) => _nodes[node].Owner;
 
-    /// <summary>The next state. A line break that the form itself does not have is passed over when <paramref name="isWrapped"/> says so.</summary>
+    /// <summary>
+    /// Returns the next state. If <paramref name="isWrapped"/> is true, a line break that is not part of the pattern is skipped.
+    /// </summary>
     internal int Step(int node, byte b, bool isWrapped)
     {
         if (b is (byte)'\n' or (byte)'\r')
@@ -88,8 +93,8 @@ internal sealed class SecretAutomaton : IDisposable
         return entry >= 0 ? Node(entry) : ~entry;
     }
 
-    /// <summary>Where the text that led to a state begins.</summary>
-    /// <param name="end">Just behind its last byte.</param>
+    /// <summary>Returns the index at which the text that led to a state starts.</summary>
+    /// <param name="end">The index just after the last matched byte.</param>
     internal int Start(int node, ReadOnlySpan<byte> text, int end)
     {
         var at = end;
@@ -103,9 +108,9 @@ internal sealed class SecretAutomaton : IDisposable
         return at;
     }
 
-    /// <summary>Where each byte of the text that led to a state stands in the stream.</summary>
-    /// <param name="origin">Where the text begins there.</param>
-    /// <param name="places">Takes them, from the first on.</param>
+    /// <summary>Computes the stream position of each byte of the text that led to a state.</summary>
+    /// <param name="origin">The position of the text in the stream.</param>
+    /// <param name="places">Receives the positions, in order.</param>
     internal void Places(int node, ReadOnlySpan<byte> text, int end, long origin, Span<long> places)
     {
         for (var at = end; node != 0;)
@@ -145,12 +150,12 @@ internal sealed class SecretAutomaton : IDisposable
         var isUsed = new bool[256];
         for (var i = 1; i < _nodes.Count; i++)
             isUsed[_nodes[i].Byte] = true;
-        // What needs thought has a column of its own, used or not.
+        // Line breaks and the percent sign take the slow path, so they always get dedicated columns.
         (_classes['\n'], _classes['\r'], _classes['%']) = (1, 2, 3);
         var width = 4;
         for (var b = 0; b < 256; b++)
             if (isUsed[b] && b is not ('\n' or '\r' or '%'))
-                // Column 0 is for bytes of no form. With all 256 in use there are none, and it is the last one's.
+                // Column 0 is for bytes that occur in no pattern. If all 256 byte values occur, the last one takes column 0.
                 _classes[b] = width == 256 ? (byte)0 : (byte)width++;
         return width;
     }
@@ -167,7 +172,7 @@ internal sealed class SecretAutomaton : IDisposable
     private void FillRow(int node)
     {
         var row = _table.AsSpan(_row[node], _width);
-        // The failure state is shallower: it has a row, and it is filled.
+        // The failure state is shallower, so its row exists and is already filled.
         if (node != 0)
             _table.AsSpan(_row[_fail[node]], _width).CopyTo(row);
         for (var child = _nodes[node].First; child != 0; child = _nodes[child].Next)

@@ -1,11 +1,12 @@
 namespace Cavra.Actors.Redaction.Secrets;
 
-/// <summary>The forms in which a value is looked for: as it is, and as programs print it.</summary>
+/// <summary>Generates the forms in which a secret is searched for: the literal value and the encodings in which programs print it.</summary>
 internal sealed class SecretForms(SecretForms.Sink sink) : IDisposable
 {
     internal const int Shortest = 4;
 
-    // Forms of several characters per byte are for values that people and programs quote; long ones are found by the plainer forms.
+    // Encodings that use several characters per byte are generated only for short secrets, which people and programs tend to quote. Long
+    // secrets are found by their simpler forms.
     private const int LongestSpelledOut = 512;
     private const string Hex = "0123456789abcdef";
     private const string Base64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
@@ -15,7 +16,7 @@ internal sealed class SecretForms(SecretForms.Sink sink) : IDisposable
 
     public void Dispose() => _form.Dispose();
 
-    /// <summary>Hands every form of a value to the sink; some come twice.</summary>
+    /// <summary>Passes every form of a secret to the sink. Some forms may be passed more than once.</summary>
     internal void Each(ReadOnlySpan<byte> value)
     {
         value = value.Trim("\r\n"u8);
@@ -77,7 +78,8 @@ internal sealed class SecretForms(SecretForms.Sink sink) : IDisposable
     {
         foreach (var isUrl in (ReadOnlySpan<bool>)[false, true])
         {
-            // Within something longer: the characters that are the same whatever stands before and after.
+            // For a secret inside longer encoded data, emit the characters that do not depend on the surrounding bytes, at each of the
+            // three alignments.
             for (var offset = 0; offset < 3; offset++)
             {
                 var first = ((offset * 8) + 5) / 6;
@@ -87,7 +89,7 @@ internal sealed class SecretForms(SecretForms.Sink sink) : IDisposable
                 Emit();
             }
 
-            // By itself, and as `echo value | base64`.
+            // Encode the secret alone, and with the trailing newline that `echo value | base64` adds.
             foreach (var tail in new[] { "", "\n" })
             {
                 var bytes = value.Length + tail.Length;
@@ -149,8 +151,8 @@ internal sealed class SecretForms(SecretForms.Sink sink) : IDisposable
     private static byte Digit(int nibble, bool isUpper) => (byte)(isUpper ? char.ToUpperInvariant(Hex[nibble]) : Hex[nibble]);
 
     /// <summary>
-    /// Percent-encoding is taken off while values are looked for (<see cref="DecodedView"/>). Here is what that does not see: blanks as plus signs,
-    /// and values with an escape of their own, which is taken off too.
+    /// Emits the URL-encoded forms that <see cref="DecodedView"/> cannot find by decoding the output: spaces encoded as plus signs, and
+    /// secrets that contain a percent escape, which gets decoded too.
     /// </summary>
     private void Percent(ReadOnlySpan<byte> value)
     {
@@ -191,7 +193,7 @@ internal sealed class SecretForms(SecretForms.Sink sink) : IDisposable
         foreach (var style in (ReadOnlySpan<JsonStyle>)[JsonStyle.Minimal, JsonStyle.Relaxed])
         {
             JsonText(value, style);
-            // JSON within JSON.
+            // Also emit the double-escaped form, for JSON nested in a JSON string.
             using var once = new PinnedBytes();
             JsonInto(once, value, style);
             JsonText(once.Span, style);
@@ -214,10 +216,10 @@ internal sealed class SecretForms(SecretForms.Sink sink) : IDisposable
         AsciiLower,
         AsciiUpper,
 
-        /// <summary>System.Text.Json's default.</summary>
+        /// <summary>The default encoder of System.Text.Json.</summary>
         Html,
 
-        /// <summary>Go's default.</summary>
+        /// <summary>The default JSON encoder of Go.</summary>
         HtmlLower,
     }
 
@@ -288,7 +290,7 @@ internal sealed class SecretForms(SecretForms.Sink sink) : IDisposable
             form.Add(Digit((unit >> shift) & 15, isUpper));
     }
 
-    /// <summary>Markup, shell words, SQL texts.</summary>
+    /// <summary>Emits the secret as it is escaped in HTML, XML, shell words and SQL strings.</summary>
     private void Quoted(ReadOnlySpan<byte> value)
     {
         foreach (var apostrophe in new[] { "'", "&#39;", "&apos;", "&#x27;" })
@@ -331,7 +333,7 @@ internal sealed class SecretForms(SecretForms.Sink sink) : IDisposable
         Emit();
     }
 
-    /// <summary>UTF-16, both ways round.</summary>
+    /// <summary>Emits the secret as little-endian and big-endian UTF-16.</summary>
     private void Wide(ReadOnlySpan<byte> value)
     {
         if (value.Length > LongestSpelledOut)

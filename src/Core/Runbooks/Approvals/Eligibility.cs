@@ -5,10 +5,13 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Approvals;
 
-/// <summary>Who may decide an approval. The task judges votes by these rules, and the inbox says by them whose vote would count.</summary>
+/// <summary>
+/// Determines who can vote on an approval. The approval task validates votes with these rules, and the inbox uses them to show whose vote
+/// would count.
+/// </summary>
 public static class Eligibility
 {
-    /// <summary>Why a vote of the actor in favour would be refused, as the error's code; null when it would count.</summary>
+    /// <summary>Returns the error that would reject the actor's vote to approve, or null if the vote would count.</summary>
     public static ApiError? Obstacle(IApproval approval, Actor actor)
     {
         if (approval.State is ApprovalState.Approved or ApprovalState.Rejected) return ApiError.AlreadyDecided;
@@ -20,21 +23,24 @@ public static class Eligibility
         return Counts(approval, actor, isInFavour: true) ? null : ApiError.NotEligible;
     }
 
-    /// <summary>Whether the person behind the actor started the session.</summary>
+    /// <summary>Returns whether the actor, or the person who owns the actor account, started the session.</summary>
     public static bool IsRequester(IApproval approval, Actor actor) =>
         actor.Person == Requester(approval) || actor.Person == approval.RequestedBy || actor.Subject == approval.RequestedBy;
 
-    /// <summary>Whether a covered step depends on the person's answer. The session refuses that person's approval, even under break-glass.</summary>
+    /// <summary>
+    /// Returns whether a step that the approval covers depends on the person's answer. The session rejects that person's approval, even
+    /// under break-glass.
+    /// </summary>
     public static bool HasSuppliedValue(IApproval approval, string person) =>
         !approval.ValuesSuppliedBy.IsDefault && approval.ValuesSuppliedBy.Contains(person);
 
-    /// <summary>Whether the person behind the actor has voted, through whatever account.</summary>
+    /// <summary>Returns whether this person has already voted through any of their accounts.</summary>
     public static bool HasVoted(IApproval approval, Actor actor) =>
         approval.Votes.Any(v => (v.Owner ?? v.By) == actor.Person || v.By == actor.Subject);
 
     /// <summary>
-    /// Whether the quorum counts a vote. A vote against ends the approval, so it need not bring the quorum nearer; both need a role that the quorum
-    /// names.
+    /// Returns whether the actor's vote would count. The voter must have a role that the quorum names. A vote to approve must also advance
+    /// the quorum. A vote to reject need not, because it ends the approval.
     /// </summary>
     public static bool Counts(IApproval approval, Actor actor, bool isInFavour)
     {
@@ -43,15 +49,14 @@ public static class Eligibility
             && (isInFavour ? QuorumJudge.Advances(quorum, InFavour(approval), voter, Requester(approval)) : QuorumJudge.Counts(quorum, voter));
     }
 
-    /// <summary>Whether the votes in favour are enough.</summary>
     public static bool IsMet(IApproval approval) =>
         QuorumJudge.IsMet(QuorumExpression.Parse(approval.Quorum), InFavour(approval), Requester(approval));
 
-    /// <summary>How far the quorum is, in plain words.</summary>
+    /// <summary>Describes the progress toward the quorum in human-readable text.</summary>
     public static string Progress(IApproval approval) =>
         QuorumJudge.Progress(QuorumExpression.Parse(approval.Quorum), InFavour(approval), Requester(approval));
 
-    /// <summary>Whose vote could still bring the quorum nearer.</summary>
+    /// <summary>Returns the people whose vote could still advance the quorum.</summary>
     public static ImmutableArray<string> MayDecide(IApproval approval, ImmutableArray<Subject> people) =>
         QuorumExpression.TryParse(approval.Quorum, out var quorum, out _)
             ? [.. QuorumJudge.Eligible(quorum, people, Requester(approval))

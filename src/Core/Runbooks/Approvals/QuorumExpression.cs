@@ -3,26 +3,26 @@ using System.Diagnostics.CodeAnalysis;
 namespace Cavra.Actors.Runbooks.Approvals;
 
 /// <summary>
-/// Who must agree, for example <c>2 of approver</c>, <c>1 of sre and 1 of dba</c>, <c>2 of approver or (1 of sre and 1 of dba)</c>. <c>and</c> binds
-/// tighter than
-/// <c>or</c>. Kept as alternatives, each a list of clauses that must all be filled by different people. Bounds: 500 characters, 20 people in a
-/// clause, 32 alternatives, 16 clauses in each.
+/// Specifies who must approve, for example <c>2 of approver</c>, <c>1 of sre and 1 of dba</c> or
+/// <c>2 of approver or (1 of sre and 1 of dba)</c>. <c>and</c> binds tighter than <c>or</c>. The expression is stored as alternatives, each
+/// a list of clauses that different people must satisfy. The limits are 500 characters, 20 people per clause, 32 alternatives and 16
+/// clauses per alternative.
 /// </summary>
 public sealed class QuorumExpression : IEquatable<QuorumExpression>
 {
-    /// <summary>Longest expression, characters.</summary>
+    /// <summary>The maximum length of an expression, in characters.</summary>
     public const int MaxLength = 500;
 
-    /// <summary>Most people that one clause may ask for.</summary>
+    /// <summary>The maximum number of people that one clause can require.</summary>
     public const int MaxCount = 20;
 
     internal const int MaxAlternatives = 32;
     internal const int MaxClauses = 16;
 
-    /// <summary>One approver: the default of a gate.</summary>
+    /// <summary>The default quorum of a gate: one approver.</summary>
     public static readonly QuorumExpression OneApprover = Parse("1 of approver");
 
-    /// <summary>The two-key rule's default.</summary>
+    /// <summary>The default quorum under the two-key rule: two approvers.</summary>
     public static readonly QuorumExpression TwoKeys = Parse("2 of approver");
 
     internal QuorumExpression(string text, ImmutableArray<ImmutableArray<QuorumClause>> alternatives)
@@ -31,32 +31,33 @@ public sealed class QuorumExpression : IEquatable<QuorumExpression>
         Alternatives = alternatives;
     }
 
-    /// <summary>The expression, blanks made regular.</summary>
+    /// <summary>The expression text with normalized whitespace.</summary>
     public string Text { get; }
 
-    /// <summary>The ways to meet it.</summary>
+    /// <summary>The alternative ways to meet the quorum. Any one of them is sufficient.</summary>
     public ImmutableArray<ImmutableArray<QuorumClause>> Alternatives { get; }
 
-    /// <summary>The fewest different people that can meet it.</summary>
+    /// <summary>The minimum number of different people who can meet the quorum.</summary>
     public int FewestPeople => Alternatives.Min(a => a.Sum(c => c.Count));
 
-    /// <summary>Reads an expression; throws on a malformed one, which only configuration may rely on.</summary>
+    /// <summary>Parses an expression and throws if it is malformed. Use this method only for configuration and other trusted text.</summary>
     public static QuorumExpression Parse(string text) =>
         TryParse(text, out var expression, out var problem) ? expression : throw new FormatException(problem);
 
-    /// <summary>Reads an expression; <paramref name="problem"/> says in plain words what is wrong with it.</summary>
+    /// <summary>Parses an expression. On failure, <paramref name="problem"/> contains a human-readable error message.</summary>
     public static bool TryParse(string? text, [NotNullWhen(true)] out QuorumExpression? expression, [NotNullWhen(false)] out string? problem) =>
         QuorumParser.TryParse(text, out expression, out problem);
 
     /// <summary>
-    /// The same expression, made to need two different people where it does not already: one more approver beside whoever it names.
+    /// Returns an expression that requires at least two different people. If one person could meet this expression, one more approver is
+    /// added.
     /// </summary>
     public QuorumExpression WithTwoKeys() =>
         FewestPeople >= 2 ? this : Parse(Alternatives.Length > 1 ? $"({Text}) and 1 of approver" : $"{Text} and 1 of approver");
 
     /// <summary>
-    /// One expression that meets all of them, less those that another one implies: <c>2 of sre</c> has whom <c>1 of sre</c> wants. Null when there
-    /// are none, or too many to be one expression.
+    /// Combines quorums into one expression that requires all of them. A quorum that another implies is dropped: for example,
+    /// <c>2 of sre</c> implies <c>1 of sre</c>. Returns null if there are no quorums or the result exceeds the limits.
     /// </summary>
     internal static QuorumExpression? Together(IEnumerable<QuorumExpression> quorums, out bool isTooLarge)
     {
@@ -69,7 +70,9 @@ public sealed class QuorumExpression : IEquatable<QuorumExpression>
         return together;
     }
 
-    /// <summary>Whether whoever meets this one meets the other too. All who decide are approvers.</summary>
+    /// <summary>
+    /// Returns whether any group that meets this quorum also meets <paramref name="other"/>. Every voter has the approver role.
+    /// </summary>
     private bool Implies(QuorumExpression other) => Alternatives.All(mine => other.Alternatives.Any(theirs =>
     {
         var named = theirs.Where(c => c.Role != QuorumJudge.ApproverRole).ToList();
@@ -90,5 +93,5 @@ public sealed class QuorumExpression : IEquatable<QuorumExpression>
     public override string ToString() => Text;
 }
 
-/// <summary><paramref name="Count"/> different people who hold <paramref name="Role"/> (a role or a group).</summary>
+/// <summary>Requires <paramref name="Count"/> different people who have <paramref name="Role"/>, which is a role or a group.</summary>
 public readonly record struct QuorumClause(int Count, string Role);

@@ -3,24 +3,29 @@ using Cavra.Actors.Subjects;
 namespace Cavra.Actors.Runbooks.Approvals;
 
 /// <summary>
-/// Judges quorums: against votes, and against the directory before anyone has voted. One person fills one place, whatever roles they hold and through
-/// whatever service account they act; the requester fills none; who decides must hold the role <c>approver</c> besides the groups that the quorum
-/// names. Requesters are named by their person: the owner, when a service account asked.
+/// Evaluates approval quorums against votes, or against the user directory before anyone has voted. Each person fills at most one slot,
+/// regardless of their roles or service accounts, and the requester fills none. A voter needs the <c>approver</c> role in addition to a
+/// group that the quorum names. If a service account made the request, its owner counts as the requester.
 /// </summary>
 public static class QuorumJudge
 {
-    /// <summary>The role without which nobody decides.</summary>
+    /// <summary>The role that a user needs to approve or reject a request.</summary>
     public const string ApproverRole = "approver";
 
-    /// <summary>Whether different people among <paramref name="people"/> can fill every place of some alternative.</summary>
+    /// <summary>
+    /// Returns whether distinct members of <paramref name="people"/> can fill every slot of at least one alternative of the quorum.
+    /// </summary>
     public static bool IsMet(QuorumExpression quorum, IReadOnlyCollection<Subject> people, string requester) =>
         quorum.Alternatives.Any(alternative => Missing(alternative, Voters(people, requester)) == 0);
 
-    /// <summary>Whether the directory less the requester can meet it (<c>quorum_unsatisfiable</c> when not).</summary>
+    /// <summary>
+    /// Returns whether the users in the directory, excluding the requester, can meet the quorum. If they cannot, the error code is
+    /// <c>quorum_unsatisfiable</c>.
+    /// </summary>
     public static bool IsSatisfiable(QuorumExpression quorum, IReadOnlyCollection<Subject> directory, string requester) =>
         IsMet(quorum, directory, requester);
 
-    /// <summary>Everyone in the directory whose vote could count, by name.</summary>
+    /// <summary>Returns the sorted names of all users in the directory whose vote could count toward the quorum.</summary>
     public static ImmutableArray<string> Eligible(QuorumExpression quorum, IReadOnlyCollection<Subject> directory, string requester) =>
         [
             .. directory
@@ -30,18 +35,19 @@ public static class QuorumJudge
                 .Order(StringComparer.Ordinal),
         ];
 
-    /// <summary>Whether a person holds a role that the quorum names (and is an approver).</summary>
+    /// <summary>Returns whether the person is an approver and holds a role that the quorum names.</summary>
     public static bool Counts(QuorumExpression quorum, Subject person) =>
         person.Roles.Contains(ApproverRole) && quorum.Alternatives.Any(a => a.Any(c => person.Roles.Contains(c.Role)));
 
     /// <summary>
-    /// Whether one more vote by the person would bring some alternative nearer: a vote that cannot count is refused as <c>not_eligible</c>.
+    /// Returns whether this person's vote would fill another slot in at least one alternative of the quorum. Other votes are rejected with
+    /// <c>not_eligible</c>.
     /// </summary>
     public static bool Advances(QuorumExpression quorum, IReadOnlyCollection<Subject> voted, Subject person, string requester) =>
         Counts(quorum, person) && !IsRequester(person, requester) && voted.All(v => v.Person != person.Person)
         && quorum.Alternatives.Any(a => Missing(a, Voters([.. voted, person], requester)) < Missing(a, Voters(voted, requester)));
 
-    /// <summary>How far it is, in plain words: <c>1 of 2: one more of approver</c>.</summary>
+    /// <summary>Formats the progress toward a quorum, for example <c>1 of 2: 1 more needed for 2 of approver</c>.</summary>
     public static string Progress(QuorumExpression quorum, IReadOnlyCollection<Subject> voted, string requester)
     {
         var voters = Voters(voted, requester);
@@ -54,7 +60,7 @@ public static class QuorumJudge
 
     private static bool IsRequester(Subject subject, string requester) => subject.Name == requester || subject.Person == requester;
 
-    /// <summary>The people who may vote, each with what their identities with the role approver hold together.</summary>
+    /// <summary>Returns one subject per person who may vote, with the combined roles of all of that person's approver identities.</summary>
     private static List<Subject> Voters(IReadOnlyCollection<Subject> people, string requester) =>
         [
             .. people
@@ -66,7 +72,10 @@ public static class QuorumJudge
                 ),
         ];
 
-    /// <summary>Places of the alternative that stay empty under the best assignment: a maximum matching by augmenting paths.</summary>
+    /// <summary>
+    /// Counts the slots of the alternative that remain unfilled under the best assignment of people. Computes a maximum bipartite matching
+    /// with augmenting paths.
+    /// </summary>
     private static int Missing(ImmutableArray<QuorumClause> alternative, List<Subject> people)
     {
         List<string> places = [.. alternative.SelectMany(c => Enumerable.Repeat(c.Role, c.Count))];

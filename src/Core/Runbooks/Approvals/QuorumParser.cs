@@ -3,7 +3,7 @@ using Cavra.Actors.OnCall;
 
 namespace Cavra.Actors.Runbooks.Approvals;
 
-/// <summary>Reads quorum expressions into alternatives of clauses.</summary>
+/// <summary>Parses a quorum expression into a list of alternatives, each of which is a list of clauses.</summary>
 internal sealed class QuorumParser
 {
     private readonly List<string> _tokens;
@@ -60,7 +60,10 @@ internal sealed class QuorumParser
         return alternatives;
     }
 
-    /// <summary>Both sides together. Clauses of one role add up: different people must fill them.</summary>
+    /// <summary>
+    /// Combines the clauses on both sides of an <c>and</c>. Counts for the same role are added, because different people must fill each
+    /// slot.
+    /// </summary>
     private static ImmutableArray<QuorumClause> Merge(ImmutableArray<QuorumClause> a, ImmutableArray<QuorumClause> b) =>
         [.. a.Concat(b).GroupBy(c => c.Role, StringComparer.Ordinal).Select(g => new QuorumClause(g.Sum(c => c.Count), g.Key))];
 

@@ -4,7 +4,8 @@ using System.Security.Cryptography;
 namespace Cavra.Actors.Runbooks.Digests;
 
 /// <summary>
-/// Feeds values into SHA-256 so that no two different sequences give the same bytes: each value has a kind and, where it varies, a length in front.
+/// Writes values to a SHA-256 hash with an unambiguous encoding. Each value is prefixed with a type tag and, if its size varies, its
+/// length, so different sequences never produce the same bytes.
 /// </summary>
 internal sealed class DigestWriter : IDisposable
 {
@@ -44,7 +45,7 @@ internal sealed class DigestWriter : IDisposable
         return this;
     }
 
-    /// <summary>The digest, lower-case hex.</summary>
+    /// <summary>Returns the digest as lowercase hex and resets the hash.</summary>
     public string Finish() => Convert.ToHexStringLower(_hash.GetHashAndReset());
 
     public void Dispose() => _hash.Dispose();

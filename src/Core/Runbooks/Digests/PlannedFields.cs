@@ -6,22 +6,25 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Digests;
 
-/// <summary>What the table of a step's fields (<c>StepFields</c>) says of plans.</summary>
+/// <summary>Applies the field definitions in <see cref="StepFields"/> to planned steps: copying, validation, display and hashing.</summary>
 public static class PlannedFields
 {
     private static readonly ImmutableArray<StepField> OfPeople = [.. StepFields.All.Where(f => f.Shown is not null)];
     private static readonly ImmutableArray<StepField> OfWorkers = [.. StepFields.All.Where(f => f.Capability is not null)];
     private static readonly ImmutableArray<StepField> Taken = [.. StepFields.All.Where(f => f.Plan is not null)];
 
-    /// <summary>Capabilities that every worker of this release has.</summary>
+    /// <summary>The field capabilities that every worker of this release supports.</summary>
     public static ImmutableArray<string> Capabilities { get; } = [.. OfWorkers.Select(f => f.Capability!), KeptFile.PatternCapability];
 
-    /// <summary>Capabilities that the fields of a step ask for.</summary>
+    /// <summary>Returns the worker capabilities that the step's fields require.</summary>
     public static IEnumerable<string> Needs(RunbookStep step) => OfWorkers.Where(f => !f.Get(step).IsEmpty).Select(f => f.Capability!)
-        // A name with an input counts as extended: its value is not known here.
+        // An artifact name that contains an input counts as an extended pattern, because the input's value is not known yet.
         .Concat(step.Keep.Any(KeptFile.IsExtended) ? [KeptFile.PatternCapability] : []);
 
-    /// <summary>What people see of a step beside its command and what it reaches, by the name of the field. Default: nothing.</summary>
+    /// <summary>
+    /// Returns the fields to display for a step in addition to its command and the resources that it accesses. Returns a default array if
+    /// there are none.
+    /// </summary>
     public static ImmutableArray<NamedValue> Shown(PlannedStep step)
     {
         ImmutableArray<NamedValue>.Builder? shown = null;
@@ -36,7 +39,7 @@ public static class PlannedFields
         return shown?.ToImmutable() ?? default;
     }
 
-    /// <summary>The planned step with the fields that it takes as they are, inputs in place.</summary>
+    /// <summary>Copies fields from the runbook step to the planned step and substitutes input values in them.</summary>
     internal static PlannedStep Plan(PlannedStep planned, RunbookStep step, IReadOnlyDictionary<string, string> inputs)
     {
         foreach (var field in Taken)
@@ -48,7 +51,7 @@ public static class PlannedFields
         return planned;
     }
 
-    /// <summary>What is wrong with fields of a planned step, now that inputs are in place.</summary>
+    /// <summary>Validates the fields of a planned step after input substitution and returns the error messages.</summary>
     internal static IEnumerable<string> Problems(PlannedStep step) =>
         from field in Taken
         let shape = field.Shape as TextShape ?? (field.Shape as ListShape)?.Item as TextShape
@@ -58,7 +61,9 @@ public static class PlannedFields
         where problem is not null
         select $"{field.Name}: {problem}";
 
-    /// <summary>Nothing for a step without such fields: its digest is the one that earlier releases gave it.</summary>
+    /// <summary>
+    /// Adds the worker fields to the digest. Writes nothing for a step that has none, so its digest matches the one from earlier releases.
+    /// </summary>
     internal static void Write(DigestWriter digest, PlannedStep step)
     {
         foreach (var field in OfWorkers)

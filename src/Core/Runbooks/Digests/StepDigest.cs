@@ -3,20 +3,15 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Digests;
 
-/// <summary>Where a step comes from; part of its digest.</summary>
-/// <param name="RunbookId">The runbook.</param>
-/// <param name="RunbookVersion">Its version.</param>
-/// <param name="RunbookDigest">Digest of that version.</param>
-/// <param name="Profile">The environment profile.</param>
+/// <summary>The runbook version and environment profile that a step belongs to. Included in the step's digest.</summary>
 public sealed record StepOrigin(string RunbookId, int RunbookVersion, string RunbookDigest, EnvironmentProfile Profile)
 {
-    /// <summary>The origin of a plan's steps.</summary>
     public static StepOrigin Of(SessionPlan plan) => new(plan.RunbookId, plan.RunbookVersion, plan.RunbookDigest, plan.EnvironmentProfile);
 }
 
 /// <summary>
-/// SHA-256 over exactly what a step will run and under which rules. Compiler, session and worker compute it from
-/// the same fields; any change of one of them gives another digest. Session and attempt are bound in by <c>ApprovalBinding</c>.
+/// Computes a SHA-256 digest of exactly what a step will run and the rules that apply to it. The compiler, the session and the worker hash
+/// the same fields, and changing any field changes the digest. <see cref="ApprovalBinding"/> adds the session and the attempt.
 /// </summary>
 public static class StepDigest
 {
@@ -24,7 +19,7 @@ public static class StepDigest
     private const string RollbackVersion = "cavra.rollback.v1";
     private const string GateVersion = "cavra.gate.v1";
 
-    /// <summary>The digest of a step. Its own <c>Digest</c> fields, retries and gates are not part of it.</summary>
+    /// <summary>Computes the digest of a step. The step's own digest fields, its retries and its gates are excluded.</summary>
     public static string Of(PlannedStep step, StepOrigin origin)
     {
         using var digest = new DigestWriter(StepVersion);
@@ -44,7 +39,7 @@ public static class StepDigest
         return digest.Finish();
     }
 
-    /// <summary>The digest of what its rollback runs, or null without one.</summary>
+    /// <summary>Computes the digest of the step's rollback, or returns null if the step has no rollback.</summary>
     public static string? OfRollback(PlannedStep step, StepOrigin origin)
     {
         if (step.Rollback is not { } rollback)
@@ -55,14 +50,16 @@ public static class StepDigest
         return digest.Finish();
     }
 
-    /// <summary>The digest of a gate: its steps with their digests, in order.</summary>
+    /// <summary>Computes the digest of an approval gate from the numbers and digests of the steps that it covers, in order.</summary>
     public static string OfGate(IReadOnlyCollection<PlannedStep> covered)
     {
         using var digest = new DigestWriter(GateVersion);
         return digest.List(covered, s => digest.Number(s.Number).Text(s.Digest)).Finish();
     }
 
-    /// <summary>What step and rollback share: origin, sandbox and everything that they may touch.</summary>
+    /// <summary>
+    /// Writes the fields that a step and its rollback share: the origin, the sandbox and every resource that they may access.
+    /// </summary>
     private static void WriteFrame(DigestWriter digest, PlannedStep step, StepOrigin origin)
     {
         digest.Text(origin.RunbookId).Number(origin.RunbookVersion).Text(origin.RunbookDigest).Number((int)origin.Profile);
@@ -73,7 +70,7 @@ public static class StepDigest
         digest.Texts(step.Writable).Texts(step.Network).Texts(step.Targets);
         digest.Number(step.ActionBudget?.PerSeconds).Number(step.ActionBudget?.Max);
         WriteConnector(digest, step);
-        // Nothing without files, as above.
+        // Write nothing for a step without files, so its digest matches the one from earlier releases.
         if (!step.Files.IsDefaultOrEmpty)
             digest.Text("files").List(step.Files, file => digest.Text(file.Input).Text(file.Name).Number(file.Size).Text(file.Sha256));
         if (step.Preview is not null && !step.Values.IsDefaultOrEmpty)
@@ -83,7 +80,10 @@ public static class StepDigest
         PlannedFields.Write(digest, step);
     }
 
-    /// <summary>Nothing for a step without a connector of its own: its digest is the one that releases before connectors gave it.</summary>
+    /// <summary>
+    /// Writes the connector, rollout and hosts. Writes nothing for a step without a connector, so its digest matches the one from releases
+    /// that predate connectors.
+    /// </summary>
     private static void WriteConnector(DigestWriter digest, PlannedStep step)
     {
         if (step.Connector is null)
@@ -91,7 +91,7 @@ public static class StepDigest
         digest.Text(step.Connector).Texts(step.Services.IsDefault ? [] : step.Services);
         digest.Number(step.Rollout?.AtOnce).Number(step.Rollout?.StopAfter).Number(step.Rollout?.Canary);
         digest.List(step.Hosts.IsDefault ? [] : step.Hosts, host => WriteHost(digest, host));
-        // Nothing for a step that stays who it is: its digest is the one of earlier releases.
+        // Write nothing for a step that does not switch user, so its digest matches the one from earlier releases.
         if (StepConnectorTable.Of(step).AccountOf(step.Become ?? step.Rollback?.Become) is not null)
             digest.Text("become").Text(step.Become).Text(step.Rollback?.Become)
                 .List(step.Hosts.IsDefault ? [] : step.Hosts, host => digest.Number((int)host.BecomeMethod).Text(host.BecomeCredential));
@@ -103,7 +103,7 @@ public static class StepDigest
         if (host is null)
             return;
         digest.Text(host.Name).Text(host.Address).Number(host.Port).Text(host.User).Text(host.KeyCredential).Texts(host.HostKeys);
-        // Nothing for a host with a stored key, as above.
+        // Write nothing for a host that uses a stored key, so the digest matches the one from earlier releases.
         if (host.Certificate)
             digest.Text("certificate").Text(host.LoginFrom);
         if (host.Labels is not null)

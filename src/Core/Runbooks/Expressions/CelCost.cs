@@ -4,21 +4,26 @@ using static Cel.Internal.CelParser;
 
 namespace Cavra.Actors.Runbooks.Expressions;
 
-/// <summary>The cost of evaluating one part of an expression once: its tokens, and the sizes of the values that it reads.</summary>
+/// <summary>
+/// Estimates the cost of evaluating part of a CEL expression once, from its token count and the sizes of the values that it reads.
+/// </summary>
 internal sealed class CelCost
 {
     private const int ItemsPerOperation = 16;
     private const int CharactersPerOperation = 64;
 
-    // A pattern that is not a literal may have to be compiled on every call.
+    // A regex pattern that is not a literal may have to be compiled on every call.
     private const int ComputedPatternCost = 1000;
 
     private readonly int _fixedCost;
     private readonly ImmutableArray<string[]> _paths;
 
-    /// <summary>Analyzes a part of an expression.</summary>
-    /// <param name="part">The part that is evaluated.</param>
-    /// <param name="whole">The expression around it. A loop variable can hold any value that this reads, and each <c>+</c> may copy it.</param>
+    /// <summary>Analyzes part of an expression.</summary>
+    /// <param name="part">The subexpression to estimate.</param>
+    /// <param name="whole">
+    /// The enclosing expression. A loop variable can hold any value that the enclosing expression reads, and each <c>+</c> may copy that
+    /// value.
+    /// </param>
     public CelCost(IParseTree part, IParseTree whole)
     {
         var tokens = CelSyntax.ListTokens(part).ToList();
@@ -27,7 +32,6 @@ internal sealed class CelCost
         _paths = [.. CelSyntax.ListPaths(part), .. tokens.Where(t => t.Text == "+").SelectMany(_ => CelSyntax.ListPaths(whole))];
     }
 
-    /// <summary>Calculates the cost for the given variables.</summary>
     public long Calculate(Dictionary<string, object?> variables) => _fixedCost + _paths.Sum(path => Resolve(variables, path) switch
     {
         string text => (long)text.Length / CharactersPerOperation,
@@ -35,7 +39,9 @@ internal sealed class CelCost
         _ => 0,
     });
 
-    /// <summary>Returns the value at a path, or the last value on the way to it. Null when the variable does not exist.</summary>
+    /// <summary>
+    /// Returns the value at a path, or the value at its longest existing prefix. Returns null if the root variable does not exist.
+    /// </summary>
     public static object? Resolve(Dictionary<string, object?> variables, string[] path)
     {
         var value = variables.GetValueOrDefault(path[0]);

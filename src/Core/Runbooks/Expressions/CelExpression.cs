@@ -5,13 +5,15 @@ using Cel;
 
 namespace Cavra.Actors.Runbooks.Expressions;
 
-/// <summary>A condition in the Common Expression Language: total, without side effects, and without a clock of its own.</summary>
+/// <summary>
+/// A parsed condition in the Common Expression Language (CEL). Evaluation always terminates, has no side effects and cannot read the clock.
+/// </summary>
 internal sealed partial class CelExpression
 {
-    /// <summary>Longest text.</summary>
+    /// <summary>The maximum length of a condition, in characters.</summary>
     public const int MaxLength = 1000;
 
-    // Each macro goes through a list, and inside another one through it as often as that is long.
+    // Each macro iterates over a list, so nested macros multiply the cost.
     private const int MostMacros = 2;
     private const int DeepestNesting = 20;
     private readonly IParseTree _tree;
@@ -19,10 +21,9 @@ internal sealed partial class CelExpression
 
     private CelExpression(IParseTree tree, CelProgram program, ImmutableArray<IToken> tokens) => (_tree, _program, Tokens) = (tree, program, tokens);
 
-    /// <summary>Its words and signs.</summary>
     public ImmutableArray<IToken> Tokens { get; }
 
-    /// <summary>Reads an expression; null with what is wrong and the column where.</summary>
+    /// <summary>Parses an expression. If the text is invalid, returns null and sets the error message and its column.</summary>
     public static CelExpression? Parse(string text, out string problem, out int column)
     {
         (problem, column) = ("", 1);
@@ -66,13 +67,15 @@ internal sealed partial class CelExpression
         }
     }
 
-    /// <summary>The words and signs of an expression that can be read.</summary>
+    /// <summary>Returns the tokens of an expression that is known to be valid.</summary>
     public static ImmutableArray<IToken> Read(string text) => [.. CelSyntax.ListTokens(CelSyntax.Language.Parse(text))];
 
-    /// <summary>Whether it holds; null with the reason when that cannot be said.</summary>
-    /// <param name="known">Values by name: whole numbers as <c>long</c>, lists as arrays, the rest as text, <c>bool</c> or such a table again.</param>
-    /// <param name="budget">The cost that is left for the request.</param>
-    /// <param name="problem">Why it cannot be said.</param>
+    /// <summary>Evaluates the condition. Returns null if it cannot be evaluated to true or false.</summary>
+    /// <param name="known">
+    /// The variables by name. Integers are <c>long</c> and lists are arrays. Other values are strings, Booleans or nested dictionaries.
+    /// </param>
+    /// <param name="budget">The remaining cost budget of the request.</param>
+    /// <param name="problem">The reason that evaluation failed, or null.</param>
     public bool? Holds(Dictionary<string, object?> known, EvaluationBudget budget, out string? problem)
     {
         object? result = null;
@@ -91,11 +94,14 @@ internal sealed partial class CelExpression
         return problem is null ? (bool?)result : null;
     }
 
-    /// <summary>Describes a part that can never be true; null when there is none.</summary>
-    /// <param name="findDomain">Returns the values of a dotted path, or null when they are not known.</param>
+    /// <summary>Returns an error message for a subexpression that can never be true, or null if there is none.</summary>
+    /// <param name="findDomain">Returns the possible values of a dotted path, or null if they are unknown.</param>
     public string? FindImpossiblePart(Func<string, ValueDomain?> findDomain) => ImpossibleConditions.FindProblem(_tree, findDomain);
 
-    /// <summary>The first character outside quotes that the language does not have; its lexer would silently pass over it.</summary>
+    /// <summary>
+    /// Returns the index of the first unquoted character that is not valid in CEL, or null. The CEL lexer would silently skip such a
+    /// character.
+    /// </summary>
     private static int? Strange(string text)
     {
         var quote = '\0';
@@ -136,7 +142,10 @@ internal sealed partial class CelExpression
         return deepest;
     }
 
-    /// <summary>A character that the grammar silently passed over: <c>a = b</c> must not be read as <c>a b</c>.</summary>
+    /// <summary>
+    /// Returns the index of the first character that the lexer silently skipped, or null. This prevents <c>a = b</c> from being parsed as
+    /// <c>a b</c>.
+    /// </summary>
     private static int? Skipped(string text, ImmutableArray<IToken> tokens)
     {
         var at = 0;

@@ -6,15 +6,15 @@ using static Cel.Internal.CelParser;
 
 namespace Cavra.Actors.Runbooks.Expressions;
 
-/// <summary>A compiled expression that charges an <see cref="EvaluationBudget"/> and reuses results within it.</summary>
+/// <summary>A compiled CEL expression that charges its cost to an <see cref="EvaluationBudget"/> and caches results in that budget.</summary>
 /// <remarks>
-/// The CEL library has no cost limit, and its only hook is the lookup of a variable. Loops are therefore rewritten to use generated variables:
-/// a loop body becomes <c>meter ? (body) : false</c>, and each outermost loop becomes a program of its own. That way
+/// The CEL library has no cost limit, and its only extension point is variable lookup. Loops are therefore rewritten to use generated
+/// variables: a loop body becomes <c>meter ? (body) : false</c>, and each outermost loop becomes a separate program. As a result,
 /// <c>run.hosts.exists(...)</c> runs once per request, even when the rest of the condition differs for each step.
 /// </remarks>
 internal sealed class CelProgram
 {
-    /// <summary>The value of a variable or dotted path that makes any expression that reads it undecidable.</summary>
+    /// <summary>A sentinel value for a variable or dotted path. An expression that reads this value cannot be evaluated.</summary>
     public static readonly object Unavailable = new();
 
     private readonly Dictionary<string, CelProgram> _loops = new(StringComparer.Ordinal);
@@ -32,17 +32,20 @@ internal sealed class CelProgram
         _program = CelSyntax.Language.Compile(tree);
     }
 
-    /// <summary>Compiles a parsed expression.</summary>
     public static CelProgram Compile(StartContext tree)
     {
-        // A loop variable with a generated name would hide the meter.
+        // Choose a prefix that does not occur in the expression. Otherwise a user's loop variable could shadow the generated variable that
+        // meters cost.
         var (text, prefix) = (tree.GetText(), "loop_");
         while (text.Contains(prefix, StringComparison.Ordinal))
             prefix += "_";
         return new(tree, prefix);
     }
 
-    /// <summary>Evaluates the expression. Throws a <see cref="CelException"/> when it cannot be evaluated or the budget is exceeded.</summary>
+    /// <summary>
+    /// Evaluates the expression, using the cached result if there is one. Throws a <see cref="CelException"/> if evaluation fails or the
+    /// budget is exceeded.
+    /// </summary>
     public object? Evaluate(Dictionary<string, object?> variables, EvaluationBudget budget)
     {
         Charge(budget, 1);
@@ -66,7 +69,7 @@ internal sealed class CelProgram
         }
     }
 
-    // Loops and logical operators swallow every other type of exception and carry on.
+    // Abort with this exception type because CEL loops and logical operators swallow every other type and continue.
     private static CelNoSuchFieldException CreateAbort(string message) => new(message);
 
     private static void Charge(EvaluationBudget budget, long cost)
@@ -93,7 +96,10 @@ internal sealed class CelProgram
         return $"{Rewrite(loop.member(), root, prefix)}.{loop.id.Text}({variable}, {name} ? ({Rewrite(body, root, prefix)}) : false)";
     }
 
-    /// <summary>A program with the values that it reads. Lists and maps are compared by reference, so callers must not modify them.</summary>
+    /// <summary>
+    /// A cache key made of a program and the values that it reads. Lists and maps are compared by reference, so callers must not modify
+    /// them.
+    /// </summary>
     internal sealed record Call(CelProgram Program, object?[] Values)
     {
         public bool Equals(Call? other) => other is not null && Program == other.Program && Values.SequenceEqual(other.Values);
@@ -101,10 +107,10 @@ internal sealed class CelProgram
         public override int GetHashCode() => Values.Aggregate(Program.GetHashCode(), HashCode.Combine);
     }
 
-    /// <summary>The value of a call, or why it has none.</summary>
+    /// <summary>The cached outcome of an evaluation: a value or an exception.</summary>
     internal readonly record struct Result(object? Value, ExceptionDispatchInfo? Error);
 
-    /// <summary>Resolves variables for the library, which calls only <c>TryGetValue</c>.</summary>
+    /// <summary>Resolves variables for the CEL library and charges the cost of loops. The library calls only <c>TryGetValue</c>.</summary>
     private sealed class Scope(CelProgram program, Dictionary<string, object?> variables, EvaluationBudget budget)
         : Dictionary<string, object?>, IDictionary<string, object?>
     {

@@ -6,16 +6,16 @@ using static Cel.Internal.CelParser;
 
 namespace Cavra.Actors.Runbooks.Expressions;
 
-/// <summary>The CEL environment, and queries over its parse trees.</summary>
+/// <summary>Provides the shared CEL environment and helper methods for CEL parse trees.</summary>
 internal static class CelSyntax
 {
-    /// <summary>The macros that loop over a list.</summary>
+    /// <summary>The names of the CEL macros that iterate over a list.</summary>
     public static readonly ImmutableArray<string> Macros = ["all", "exists", "exists_one", "filter", "map"];
 
-    /// <summary>Parses and compiles expressions.</summary>
+    /// <summary>The CEL environment that parses and compiles expressions.</summary>
     public static CelEnvironment Language { get; } = CreateLanguage();
 
-    /// <summary>Lists a node and everything below it, in source order.</summary>
+    /// <summary>Enumerates a node and all of its descendants in source order.</summary>
     public static IEnumerable<IParseTree> ListNodes(IParseTree root)
     {
         var pending = new Stack<IParseTree>([root]);
@@ -27,11 +27,10 @@ internal static class CelSyntax
         }
     }
 
-    /// <summary>Lists the tokens of a node.</summary>
     public static IEnumerable<IToken> ListTokens(IParseTree root) =>
         ListNodes(root).OfType<ITerminalNode>().Select(leaf => leaf.Symbol).Where(token => token.Type != TokenConstants.EOF);
 
-    /// <summary>Returns the variable and the body of a call such as <c>hosts.exists(h, ...)</c>; null for any other node.</summary>
+    /// <summary>Returns the loop variable and body of a macro call such as <c>hosts.exists(h, ...)</c>, or null for any other node.</summary>
     public static (string Variable, ExprContext Body)? GetLoop(IParseTree node) =>
         node is MemberCallContext { args._e: [var variable, var body] } call && Macros.Contains(call.id.Text) ? (variable.GetText(), body) : null;
 
@@ -44,7 +43,7 @@ internal static class CelSyntax
         _ => node,
     };
 
-    /// <summary>Returns the names of a path such as <c>now.hour</c> or <c>now['hour']</c>; null for any other node.</summary>
+    /// <summary>Returns the segments of a path such as <c>now.hour</c> or <c>now['hour']</c>, or null for any other node.</summary>
     public static string[]? GetPath(IParseTree node) => Unwrap(node) switch
     {
         IdentOrGlobalCallContext { op: null } name => [name.id.Text],
@@ -53,7 +52,7 @@ internal static class CelSyntax
         _ => null,
     };
 
-    /// <summary>Lists the longest paths below a node, once for each time they occur.</summary>
+    /// <summary>Enumerates every occurrence of a complete variable path under a node. Prefixes of a longer path are not included.</summary>
     public static IEnumerable<string[]> ListPaths(IParseTree node)
     {
         var inner = Unwrap(node);
@@ -77,11 +76,13 @@ internal static class CelSyntax
         }
     }
 
-    /// <summary>Whether an exception means that an expression cannot be evaluated with the given values.</summary>
+    /// <summary>Returns whether the exception indicates that an expression cannot be evaluated with the given values.</summary>
     public static bool IsEvaluationError(Exception error) => error is CelException or RegexMatchTimeoutException or ArgumentException
         or NotSupportedException or FormatException or InvalidCastException or OverflowException;
 
-    /// <summary>Implements <c>matches</c> in linear time, so that step output cannot keep an expression busy.</summary>
+    /// <summary>
+    /// Implements the CEL <c>matches</c> function with a linear-time regex, so that step output cannot cause catastrophic backtracking.
+    /// </summary>
     public static bool MatchPattern(string text, string pattern) =>
         Regex.IsMatch(text, pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, TimeSpan.FromSeconds(1));
 

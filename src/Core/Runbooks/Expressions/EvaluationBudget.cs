@@ -1,15 +1,15 @@
 namespace Cavra.Actors.Runbooks.Expressions;
 
 /// <summary>
-/// The cost that the conditions of one request may use together. Cost is counted in operations, not time, so a request has the same outcome on every
-/// machine. Not thread-safe.
+/// Limits the total cost of evaluating the conditions of one request. Cost is counted in operations rather than time, so a request has the
+/// same outcome on every machine. Not thread-safe.
 /// </summary>
 public sealed class EvaluationBudget
 {
-    /// <summary>The most operations per request. One operation is about one token of a condition, evaluated once.</summary>
+    /// <summary>The maximum number of operations per request. One operation is roughly one token of a condition, evaluated once.</summary>
     public const long MaxCost = 5_000_000;
 
-    /// <summary>Why a condition was not evaluated, and the fix.</summary>
+    /// <summary>The error message for a condition that exceeds the cost limit.</summary>
     internal static readonly string Problem = string.Create(
         CultureInfo.InvariantCulture,
         $"it exceeds the cost limit of {MaxCost:N0} operations per request; avoid nested loops, or select fewer hosts or values");
@@ -17,13 +17,13 @@ public sealed class EvaluationBudget
     /// <summary>The operations used so far.</summary>
     public long Spent { get; private set; }
 
-    /// <summary>Whether the limit was exceeded. No condition can be decided after that.</summary>
+    /// <summary>Whether the cost limit was exceeded. Once it is, no further condition can be evaluated.</summary>
     public bool IsExceeded => Spent > MaxCost;
 
-    /// <summary>Results of this request. The steps of a plan mostly give a condition the same values.</summary>
+    /// <summary>Caches evaluation results for this request, because most steps of a plan evaluate a condition with the same values.</summary>
     internal Dictionary<CelProgram.Call, CelProgram.Result> Results { get; } = [];
 
-    /// <summary>Adds a cost; false when the limit is exceeded.</summary>
+    /// <summary>Adds the cost to the total. Returns false if the limit is exceeded.</summary>
     internal bool TryCharge(long cost)
     {
         Spent += cost;

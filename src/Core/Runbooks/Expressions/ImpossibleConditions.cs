@@ -5,8 +5,8 @@ using static Cel.Internal.CelParser;
 namespace Cavra.Actors.Runbooks.Expressions;
 
 /// <summary>
-/// Finds the parts of a condition that can never be true: a comparison with a value that the name cannot have, and comparisons of one name that
-/// exclude each other. It reports only what is certain.
+/// Finds subexpressions that can never be true: a comparison with a value that the variable cannot have, or mutually exclusive comparisons
+/// of one variable. Reports no false positives.
 /// </summary>
 internal sealed class ImpossibleConditions
 {
@@ -24,21 +24,23 @@ internal sealed class ImpossibleConditions
         {
             if (ValueComparison.Read(node) is not { } comparison || variables.Contains(comparison.Name.Split('.')[0]))
                 continue;
-            // Text functions can be decided only over a complete list of values.
+            // String functions such as `startsWith` can be checked only if all possible values are known.
             if (findDomain(comparison.Name) is { } domain && (comparison.IsEquality || comparison.IsOrdering || !domain.Values.IsDefault))
                 _comparisons[node] = (comparison, domain);
         }
     }
 
-    /// <summary>Describes the first such part, with its position; null when there is none.</summary>
-    /// <param name="tree">The parsed condition.</param>
-    /// <param name="findDomain">Returns the values of a dotted path, or null when they are not known.</param>
+    /// <summary>
+    /// Returns an error message, with a position, for the first subexpression that can never be true. Returns null if there is none.
+    /// </summary>
+    /// <param name="findDomain">Returns the possible values of a dotted path, or null if they are unknown.</param>
     public static string? FindProblem(IParseTree tree, Func<string, ValueDomain?> findDomain)
     {
         var search = new ImpossibleConditions(tree, findDomain);
         if (search._comparisons.Count == 0)
             return null;
-        // Innermost parts first. A negation counts only as the whole condition: `!(now.hour < 24)` is never true, but `a || !(...)` can be.
+        // Check the innermost parts first. Check a negation only if it is the whole condition: `!(now.hour < 24)` is never true, but `a ||
+        // !(...)` can be.
         var parts = search._nodes.Where(node => search._comparisons.ContainsKey(node) || node is ConditionalAndContext { ChildCount: > 1 }).Reverse();
         return search._nodes.Select(search.FindInvalidLiteral).Concat(parts.Append(CelSyntax.Unwrap(tree)).Select(search.FindContradiction))
             .FirstOrDefault(problem => problem is not null);
@@ -78,7 +80,7 @@ internal sealed class ImpossibleConditions
         return null;
     }
 
-    /// <summary>Evaluates a part when only one name is known; null when that does not decide it.</summary>
+    /// <summary>Evaluates a subexpression given the value of only one variable. Returns null if the result depends on anything else.</summary>
     private bool? Evaluate(IParseTree part, string name, object value) => CelSyntax.Unwrap(part) switch
     {
         var node when _comparisons.TryGetValue(node, out var found) => found.Comparison.Name == name ? found.Comparison.Evaluate(value) : null,

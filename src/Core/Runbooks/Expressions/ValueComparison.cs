@@ -3,20 +3,21 @@ using static Cel.Internal.CelParser;
 
 namespace Cavra.Actors.Runbooks.Expressions;
 
-/// <summary>A part of a condition that compares one name with literals, such as <c>now.hour >= 15</c>. The name is always on the left.</summary>
-/// <param name="Name">The dotted path.</param>
-/// <param name="Operator">A relational operator, <c>in</c>, or the name of a text function such as <c>startsWith</c>.</param>
-/// <param name="Literals">The literals with their columns. Numbers are <c>double</c>.</param>
-/// <param name="IsComplete">False for a list that also has computed items.</param>
+/// <summary>
+/// A subexpression that compares one variable with literals, such as <c>now.hour &gt;= 15</c>. Normalized so that the variable is on the
+/// left.
+/// </summary>
+/// <param name="Name">The dotted path of the variable.</param>
+/// <param name="Operator">A relational operator, <c>in</c>, or the name of a string function such as <c>startsWith</c>.</param>
+/// <param name="Literals">The literals and their columns. Numbers are stored as <c>double</c>.</param>
+/// <param name="IsComplete">False if the list also contains items that are not literals.</param>
 internal sealed record ValueComparison(string Name, string Operator, ImmutableArray<(object Value, int Column)> Literals, bool IsComplete = true)
 {
-    /// <summary>Whether it tests for equality rather than order or a pattern.</summary>
     public bool IsEquality => Operator is "==" or "!=" or "in";
 
-    /// <summary>Whether it orders the name against a bound.</summary>
     public bool IsOrdering => Operator is "<" or "<=" or ">" or ">=";
 
-    /// <summary>Reads a comparison; null for any other node.</summary>
+    /// <summary>Converts a parse tree node to a comparison, or returns null if the node is not a comparison with literals.</summary>
     public static ValueComparison? Read(IParseTree node) => node switch
     {
         RelationContext { op.Text: "in" } relation => CelSyntax.Unwrap(relation.relation(1)) is CreateListContext { elems._elems: { } items }
@@ -29,7 +30,7 @@ internal sealed record ValueComparison(string Name, string Operator, ImmutableAr
         _ => null,
     };
 
-    /// <summary>Evaluates it for one value of the name; null when that does not decide it.</summary>
+    /// <summary>Evaluates the comparison for one value of the variable. Returns null if the result cannot be determined.</summary>
     public bool? Evaluate(object value)
     {
         if (IsEquality)

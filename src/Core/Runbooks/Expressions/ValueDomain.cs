@@ -3,52 +3,54 @@ using Cavra.Actors.Runbooks.Schema;
 
 namespace Cavra.Actors.Runbooks.Expressions;
 
-/// <summary>The values that a name in a condition can have.</summary>
+/// <summary>The set of values that a variable in a condition can have.</summary>
 internal sealed partial class ValueDomain
 {
     private ValueDomain(string description, Func<object, bool> contains) => (Description, Contains) = (description, contains);
 
-    /// <summary>True or false.</summary>
     public static ValueDomain Boolean { get; } = new("true or false, without quotes", value => value is bool) { Values = [true, false] };
 
-    /// <summary>Any text. Ordering it against a number is reported when the condition is evaluated.</summary>
+    /// <summary>
+    /// Any string. An ordering comparison with a number is not rejected here; it is reported when the condition is evaluated.
+    /// </summary>
     public static ValueDomain Text { get; } = new("text; quote the value, or convert the field with int()", value => value is string)
     {
         IsValidBound = _ => true,
     };
 
-    /// <summary>Any number.</summary>
     public static ValueDomain Number { get; } = new("a number, without quotes", value => value is double);
 
-    /// <summary>A time of day such as 09:00. Times are compared as text, so every part needs two digits.</summary>
+    /// <summary>A time of day such as <c>09:00</c>. Times are compared as strings, so each component must have two digits.</summary>
     public static ValueDomain Time { get; } = new("a time from '00:00' to '23:59', with two digits for the hour", v => IsFormatted(v, "HH:mm"))
     {
         Values = [.. Enumerable.Range(0, 24 * 60).Select(m => string.Create(CultureInfo.InvariantCulture, $"{m / 60:00}:{m % 60:00}"))],
         IsValidBound = value => value is string text && TimeBound().IsMatch(text),
     };
 
-    /// <summary>A date such as 2026-12-24, compared as text.</summary>
+    /// <summary>A date such as <c>2026-12-24</c>, compared as a string.</summary>
     public static ValueDomain Date { get; } = new("a date such as '2026-12-24'", value => IsFormatted(value, "yyyy-MM-dd"))
     {
         IsValidBound = value => value is string text && DateBound().IsMatch(text),
     };
 
-    /// <summary>The valid values, as an error message names them.</summary>
+    /// <summary>A description of the valid values, for use in error messages.</summary>
     public string Description { get; }
 
-    /// <summary>Whether the name can have a value. Numbers are given as <c>double</c>.</summary>
+    /// <summary>Tests whether a value belongs to the domain. Numbers are passed as <c>double</c>.</summary>
     public Func<object, bool> Contains { get; }
 
-    /// <summary>Whether it makes sense to order the name against a value; null when only its own values do.</summary>
+    /// <summary>
+    /// Tests whether a value is a valid bound in an ordering comparison. If null, only values in the domain are valid bounds.
+    /// </summary>
     public Func<object, bool>? IsValidBound { get; private init; }
 
-    /// <summary>All values; default when there are too many to list.</summary>
+    /// <summary>All values in the domain, or a default array if there are too many to list.</summary>
     public ImmutableArray<object> Values { get; private init; }
 
-    /// <summary>Creates a domain of the listed texts.</summary>
+    /// <summary>Creates a domain that contains only the given strings.</summary>
     public static ValueDomain CreateChoice(IEnumerable<string> choices) => CreateChoice([.. choices.Cast<object>()]);
 
-    /// <summary>Creates a domain of the listed texts, numbers or Booleans.</summary>
+    /// <summary>Creates a domain that contains only the given strings, numbers or Booleans.</summary>
     public static ValueDomain CreateChoice(ImmutableArray<object> choices) =>
         new("one of " + string.Join(", ", choices.Select(FormatValue)), choices.Contains)
         {
@@ -56,7 +58,7 @@ internal sealed partial class ValueDomain
             IsValidBound = value => value is double ? choices.Any(choice => choice is double) : choices.Contains(value),
         };
 
-    /// <summary>Creates a domain of the whole numbers in a small range.</summary>
+    /// <summary>Creates a domain of the integers in an inclusive range. Every value is stored, so keep the range small.</summary>
     public static ValueDomain CreateRange(int min, int max) =>
         new($"a whole number from {min} to {max}", value => value is double number && double.IsInteger(number) && number >= min && number <= max)
         {
@@ -64,14 +66,14 @@ internal sealed partial class ValueDomain
             IsValidBound = value => value is double,
         };
 
-    /// <summary>Creates a domain of the whole numbers from a minimum on.</summary>
+    /// <summary>Creates a domain of the integers greater than or equal to a minimum.</summary>
     public static ValueDomain CreateMinimum(int min) =>
         new($"a whole number of at least {min}", value => value is double number && double.IsInteger(number) && number >= min)
         {
             IsValidBound = value => value is double,
         };
 
-    /// <summary>Formats a value as a condition writes it.</summary>
+    /// <summary>Formats a value as a CEL literal.</summary>
     public static string FormatValue(object value) => value switch
     {
         string text => $"'{text}'",
@@ -79,14 +81,14 @@ internal sealed partial class ValueDomain
         _ => Convert.ToString(value, CultureInfo.InvariantCulture)!,
     };
 
-    /// <summary>Adds the empty text, which is the value of an optional input that was not given.</summary>
+    /// <summary>Returns a copy of the domain that also contains the empty string, which is the value of an omitted optional input.</summary>
     public ValueDomain AllowEmpty() => new(Description + ", or '' when it is not set", value => value is "" || Contains(value))
     {
         Values = Values.IsDefault ? default : Values.Add(""),
         IsValidBound = IsValidBound,
     };
 
-    /// <summary>Lists enough values to reach every outcome of comparisons with the given literals.</summary>
+    /// <summary>Returns enough sample values to produce every possible outcome of comparisons with the given literals.</summary>
     public IEnumerable<object> ListSamples(IReadOnlyCollection<object> literals)
     {
         if (!Values.IsDefault)
@@ -98,7 +100,7 @@ internal sealed partial class ValueDomain
             .Cast<object>().Where(Contains).Concat(texts);
     }
 
-    /// <summary>Finds the choice that a misspelled value most likely means.</summary>
+    /// <summary>Returns the valid choice closest to a misspelled value, or null if none is close.</summary>
     public string? SuggestChoice(object value)
     {
         if (value is not string { Length: > 0 } text || Values.IsDefault || this == Time)

@@ -2,10 +2,13 @@ using Cavra.Actors.Hosts;
 
 namespace Cavra.Actors.Runbooks.Hosts;
 
-/// <summary>Compares two versions of a host by what people set; records alone compare their collections by reference.</summary>
+/// <summary>
+/// Compares the configurable fields of two versions of a host. Record equality is not sufficient, because it compares collections by
+/// reference.
+/// </summary>
 public static class HostDifference
 {
-    /// <summary>The names of the fields that differ, as the API spells them.</summary>
+    /// <summary>Returns the API names of the fields that differ.</summary>
     public static ImmutableArray<string> Of(InventoryHost before, InventoryHost after) =>
     [
         .. new (string Field, bool Differs)[]

@@ -6,36 +6,34 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Hosts;
 
-/// <summary>What a host's fields may hold. Address and user reach the command line of <c>ssh</c>, so neither can begin with a dash.</summary>
+/// <summary>
+/// Validates the fields of an inventory host. The address and user are passed on the <c>ssh</c> command line, so neither may start with a
+/// dash.
+/// </summary>
 public static class HostRules
 {
-    /// <summary>Most characters of an address: a full domain name.</summary>
+    /// <summary>The maximum length of a fully qualified domain name.</summary>
     public const int MaxAddress = 253;
 
-    /// <summary>Most characters of an account's name.</summary>
     public const int MaxUser = AccountName.MaxLength;
 
-    /// <summary>Most labels of a host.</summary>
     public const int MaxLabels = 64;
 
-    /// <summary>Most characters of a label's key.</summary>
     public const int MaxLabelKey = 64;
 
-    /// <summary>Most characters of a label's value.</summary>
     public const int MaxLabelValue = 256;
 
-    /// <summary>Most characters of a label that holds many words: the groups and the other names of a host.</summary>
+    /// <summary>The maximum length of the labels that hold a space-separated list: a host's groups and its aliases.</summary>
     public const int MaxLabelWords = 4096;
 
-    /// <summary>Most host keys of a host.</summary>
     public const int MaxHostKeys = 10;
 
-    /// <summary>Most characters of the addresses from which logins come.</summary>
+    /// <summary>The maximum length of <c>login_from</c>, the list of allowed source addresses.</summary>
     public const int MaxLoginFrom = 1024;
 
     private const string DomainAccount = "CORP\\ann";
 
-    /// <summary>What is wrong with a host, by field; none when it may be stored.</summary>
+    /// <summary>Returns the validation errors of a host by field, or an empty sequence if the host is valid.</summary>
     public static IEnumerable<(string Field, string Message)> Problems(InventoryHost host)
     {
         if (!InventoryHost.IsName(host.Name))
@@ -65,7 +63,7 @@ public static class HostRules
         }
     }
 
-    /// <summary>Brings host keys into their stored form; the messages say which are none.</summary>
+    /// <summary>Normalizes SSH host keys to their stored form and returns an error message for each invalid key.</summary>
     public static (ImmutableArray<string> Keys, ImmutableArray<string> Problems) Keys(IReadOnlyCollection<string> texts)
     {
         if (texts.Count > MaxHostKeys) return ([], [$"must have at most {MaxHostKeys} entries"]);
@@ -75,7 +73,7 @@ public static class HostRules
             [.. read.Where(r => r.Problem is not null).Select(r => $"'{HostSelector.Shown(r.Text)}' {r.Problem}")]);
     }
 
-    /// <summary>What is wrong with a label, or null.</summary>
+    /// <summary>Returns an error message if the label is invalid, or null.</summary>
     public static string? LabelProblem(string key, string value)
     {
         var isKey = key.Length is > 0 and <= MaxLabelKey && char.IsAsciiLetterOrDigit(key[0])
@@ -86,11 +84,12 @@ public static class HostRules
         if (key == LabelTerm.NameKey) return "'name' is reserved for the host name in selectors; use a different key";
         var most = key is LabelTerm.GroupKey or LabelTerm.AliasKey ? MaxLabelWords : MaxLabelValue;
         if (value.Length == 0 || value.Length > most) return $"a value must have 1 to {most} characters";
-        // What has a meaning in selectors could not be selected.
+        // A value that contains selector syntax characters could never be selected.
         return value.Any(c => char.IsControl(c) || c is ',' or '|' or '*') ? "a value must not contain control characters, ',', '|' or '*'" : null;
     }
 
-    // sshd refuses a certificate whose networks have bits behind their prefix; the parser would drop them.
+    // Reject networks that have bits set after the prefix. sshd rejects a certificate that contains one, but the .NET parser would silently
+    // clear those bits.
     private static bool IsNetwork(string text) =>
         text.All(c => char.IsAsciiHexDigit(c) || c is '.' or ':' or '/')
         && (text.Contains(':', StringComparison.Ordinal) || text.Count(c => c == '.') == 3)
@@ -107,8 +106,8 @@ public static class HostRules
     }
 
     /// <summary>
-    /// A domain stands before a backslash, or behind @. The OpenSSH client reads its configuration as these characters stand: a backslash means
-    /// itself before a letter or digit.
+    /// Validates a user name, which may include a domain as <c>DOMAIN\user</c> or <c>user@domain</c>. These forms need no escaping in the
+    /// OpenSSH client configuration, where a backslash before a letter or digit is literal.
     /// </summary>
     private static bool IsUser(string text)
     {

@@ -3,27 +3,27 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Hosts;
 
-/// <summary>The hosts that a selector names, ordered by name; or why there are none.</summary>
-/// <param name="Hosts">The hosts; empty with a problem.</param>
-/// <param name="Problem">A sentence for the person who wrote the selector, or null.</param>
+/// <summary>The hosts that a selector matches, or the reason that selection failed.</summary>
+/// <param name="Hosts">The matching hosts, ordered by name. Empty if selection failed.</param>
+/// <param name="Problem">A user-facing error message, or null on success.</param>
 public sealed record HostSelection(ImmutableArray<InventoryHost> Hosts, string? Problem);
 
 /// <summary>
-/// Finds the hosts that a runbook or an input names: by name (<c>web-1, web-2</c>, <c>web-*</c>, <c>all</c>), or by labels that must all fit
-/// (<c>role=web, site=fra|ams</c>). Labels also narrow <c>all</c> and patterns.
+/// Resolves a host selector from a runbook or an input. A selector lists names (<c>web-1, web-2</c>, <c>web-*</c>, <c>all</c>) or labels
+/// that must all match (<c>role=web, site=fra|ams</c>). Labels can also narrow <c>all</c> and name patterns.
 /// </summary>
 public static class HostSelector
 {
-    /// <summary>Most hosts that one step may act on.</summary>
+    /// <summary>The maximum number of hosts that one step can run on.</summary>
     public const int MaxHosts = 1000;
 
-    /// <summary>The word for every host of the environment; no host has this name.</summary>
+    /// <summary>The selector keyword that matches every host in the environment. It is not allowed as a host name.</summary>
     public const string All = "all";
 
-    /// <summary>Most characters of a selector: so many names of full length.</summary>
+    /// <summary>The maximum length of a selector: enough to list <see cref="MaxHosts"/> names of maximum length.</summary>
     public const int MaxLength = MaxHosts * (InventoryHost.MaxName + 2);
 
-    /// <summary>Selects among the hosts of one environment.</summary>
+    /// <summary>Returns the hosts in the given environment that match the selector.</summary>
     public static HostSelection Select(string selector, IReadOnlyDictionary<string, InventoryHost> inventory, TargetEnvironment environment)
     {
         if (selector.Length > MaxLength) return None($"The selector has more than {MaxLength} characters; select by label instead.");
@@ -55,7 +55,7 @@ public static class HostSelector
         return hosts.Count == 0 ? None(scope.NoLabel(labels)) : Check(hosts, inventory);
     }
 
-    /// <summary>A user's text as messages may quote it.</summary>
+    /// <summary>Truncates user input and replaces its control characters so that it can be quoted in an error message.</summary>
     internal static string Shown(string text) =>
         new([.. (text.Length <= 80 ? text : text[..77] + "...").Select(c => char.IsControl(c) ? ' ' : c)]);
 

@@ -3,13 +3,12 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Hosts;
 
-/// <summary>Checks the way to a host through its jump hosts.</summary>
+/// <summary>Validates the chain of jump hosts that leads to a host.</summary>
 public static class JumpHosts
 {
-    /// <summary>Most jump hosts on the way to a host.</summary>
     public const int Most = 8;
 
-    /// <summary>A sentence that says why a host cannot be reached through its jump hosts, or null.</summary>
+    /// <summary>Returns an error message if the host cannot be reached through its jump hosts, or null.</summary>
     public static string? Problem(InventoryHost host, IReadOnlyDictionary<string, InventoryHost> inventory)
     {
         var way = new List<string> { host.Name };
@@ -20,7 +19,7 @@ public static class JumpHosts
             if (way.Count > Most) return $"Host {host.Name} is behind more than {Most} jump hosts.";
             if (!inventory.TryGetValue(name, out var next)) return $"The jump host {name} of {at.Name} is not in the inventory.";
             if (next.MissingSince is not null) return $"The jump host {name} of {at.Name} is no longer listed by its inventory source {next.Source}.";
-            // Logging in at a host is an action on it.
+            // Logging in to a jump host counts as an action on that host, so it must be in the same environment as the target.
             if (next.Environment != host.Environment)
             {
                 var (theirs, ours) = (next.Environment.WireName(), host.Environment.WireName());

@@ -2,22 +2,24 @@ using Cavra.Actors.Hosts;
 
 namespace Cavra.Actors.Runbooks.Hosts;
 
-/// <summary>One condition on a label: <c>role=web</c>, <c>site=fra|ams</c>, <c>role!=db</c>. The key <c>name</c> means the host's name.</summary>
-/// <param name="Key">The label's key.</param>
-/// <param name="IsNegated">Whether none of the values may be there; a host without the label fits then.</param>
-/// <param name="Values">One of them must be there; a trailing star stands for any ending.</param>
+/// <summary>
+/// One label condition in a host selector, such as <c>role=web</c>, <c>site=fra|ams</c> or <c>role!=db</c>. The key <c>name</c> refers to
+/// the host name.
+/// </summary>
+/// <param name="IsNegated">Whether the host must have none of the values. A host without the label matches a negated term.</param>
+/// <param name="Values">The alternatives to match. A trailing <c>*</c> matches any suffix.</param>
 public sealed record LabelTerm(string Key, bool IsNegated, ImmutableArray<string> Values)
 {
-    /// <summary>The key that means a host's name.</summary>
+    /// <summary>The reserved key that refers to the host name.</summary>
     public const string NameKey = "name";
 
-    /// <summary>The label with the groups that a host is in.</summary>
+    /// <summary>The key of the label that lists a host's groups.</summary>
     public const string GroupKey = "group";
 
-    /// <summary>The label with the other names of a host; selectors take them like its name.</summary>
+    /// <summary>The key of the label that lists a host's aliases. Selectors match an alias the same way as the host name.</summary>
     public const string AliasKey = "alias";
 
-    /// <summary>Reads a condition; null when the text is none.</summary>
+    /// <summary>Parses one label condition, or returns null if the text is invalid.</summary>
     public static LabelTerm? Parse(string text)
     {
         var sign = text.IndexOf('=', StringComparison.Ordinal);
@@ -28,27 +30,26 @@ public sealed record LabelTerm(string Key, bool IsNegated, ImmutableArray<string
         return key.Length > 0 && values.All(v => v.Length > 0) ? new LabelTerm(key, isNegated, [.. values]) : null;
     }
 
-    /// <summary>Reads conditions separated by commas; null when one of them is none.</summary>
+    /// <summary>Parses comma-separated label conditions, or returns null if any of them is invalid.</summary>
     public static ImmutableArray<LabelTerm>? ParseAll(string text)
     {
         var terms = text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(Parse).ToImmutableArray();
         return terms.Length > 0 && terms.All(t => t is not null) ? [.. terms.OfType<LabelTerm>()] : null;
     }
 
-    /// <summary>Whether a host meets the condition.</summary>
     public bool Fits(InventoryHost host)
     {
         var text = TextOf(host);
         return (text is not null && Values.Any(v => Has(text, v))) != IsNegated;
     }
 
-    /// <summary>The values that a host has under the key.</summary>
+    /// <summary>Returns the host's values for this term's label key.</summary>
     public IEnumerable<string> ValuesOf(InventoryHost host) => TextOf(host)?.Split(' ', StringSplitOptions.RemoveEmptyEntries) ?? [];
 
     /// <inheritdoc/>
     public override string ToString() => $"{Key}{(IsNegated ? "!=" : "=")}{string.Join('|', Values)}";
 
-    // A label may hold several values with spaces between them, as a host is in several groups.
+    // A label can hold several space-separated values, for example when a host is in several groups.
     private static bool Has(string text, string value)
     {
         var isPrefix = value.EndsWith('*');

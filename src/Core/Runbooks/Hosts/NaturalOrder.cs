@@ -1,9 +1,8 @@
 namespace Cavra.Actors.Runbooks.Hosts;
 
-/// <summary>Orders names as people do: <c>web-2</c> before <c>web-10</c>. No two different names are equal.</summary>
+/// <summary>Compares names in natural order, so that <c>web-2</c> sorts before <c>web-10</c>. Different names never compare as equal.</summary>
 public sealed class NaturalOrder : IComparer<string>
 {
-    /// <summary>The one comparer.</summary>
     public static NaturalOrder Instance { get; } = new();
 
     private NaturalOrder()
@@ -36,7 +35,7 @@ public sealed class NaturalOrder : IComparer<string>
         return rest != 0 ? rest : string.CompareOrdinal(x, y);
     }
 
-    // Numbers of any length: without leading zeros the longer one is the larger one.
+    // Compare lengths first so that numbers of any size work: without leading zeros, the longer number is larger.
     private static int CompareNumbers(ReadOnlySpan<char> a, ReadOnlySpan<char> b) =>
         a.Length != b.Length ? a.Length.CompareTo(b.Length) : a.SequenceCompareTo(b);
 

@@ -5,7 +5,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Hosts;
 
-/// <summary>The hosts that a run of one environment may select, and what to say when a selector fits none of them.</summary>
+/// <summary>Holds the selectable hosts of one environment and builds the error messages for selectors that match none of them.</summary>
 internal sealed class SelectorScope(IReadOnlyDictionary<string, InventoryHost> inventory, TargetEnvironment environment)
 {
     private const int MostNamed = 5;
@@ -13,22 +13,22 @@ internal sealed class SelectorScope(IReadOnlyDictionary<string, InventoryHost> i
     private ILookup<string, InventoryHost>? _aliases;
     private ImmutableArray<InventoryHost> _hosts;
 
-    /// <summary>The hosts of the environment that their sources still list.</summary>
+    /// <summary>The hosts in the environment, excluding those that their inventory source no longer lists.</summary>
     public ImmutableArray<InventoryHost> Hosts => !_hosts.IsDefault ? _hosts
         : _hosts = [.. inventory.Values.Where(h => h.Environment == environment && h.MissingSince is null)];
 
-    /// <summary>The host that can be selected by a name, which may be one of its other names; or null.</summary>
+    /// <summary>Returns the selectable host with this name or alias, or null.</summary>
     public InventoryHost? Named(string name)
     {
         if (inventory.TryGetValue(name, out var host) && host.Environment == environment && host.MissingSince is null) return host;
-        // An environment has thousands of hosts, and hardly any selector needs this.
+        // Build the alias lookup lazily: an environment can have thousands of hosts, and few selectors use aliases.
         _aliases ??= Hosts.Where(h => h.Labels.ContainsKey(LabelTerm.AliasKey))
             .SelectMany(h => h.Labels[LabelTerm.AliasKey].Split(' ').Select(a => (Alias: a, Host: h)))
             .ToLookup(a => a.Alias, a => a.Host, StringComparer.Ordinal);
         return _aliases[name].Take(2).ToList() is [var only] ? only : null;
     }
 
-    /// <summary>Why hosts cannot be selected by these names, or null.</summary>
+    /// <summary>Returns an error message for the first name that is duplicated or cannot be selected, or null.</summary>
     public string? NamesProblem(IReadOnlyList<string> names)
     {
         var seen = new HashSet<string>(StringComparer.Ordinal);
@@ -41,12 +41,15 @@ internal sealed class SelectorScope(IReadOnlyDictionary<string, InventoryHost> i
         return null;
     }
 
-    /// <summary>Why no name begins so.</summary>
+    /// <summary>Builds the error message for a prefix that matches no host name.</summary>
     public string NoPrefix(string prefix) => Hosts.IsEmpty
         ? Empty
         : $"No {_environment} host has a name that starts with '{HostSelector.Shown(prefix)}'.{DidYouMean(prefix, Hosts.Select(h => h.Name))}";
 
-    /// <summary>Why no host fits the conditions: the first one that fits no host at all, or their combination.</summary>
+    /// <summary>
+    /// Builds the error message for label conditions that match no host. It names the first condition that matches nothing by itself, or
+    /// else the whole combination.
+    /// </summary>
     public string NoLabel(IReadOnlyList<LabelTerm> terms)
     {
         if (Hosts.IsEmpty) return Empty;
@@ -86,7 +89,8 @@ internal sealed class SelectorScope(IReadOnlyDictionary<string, InventoryHost> i
         return host.MissingSince is null ? null : $"Host {name} is no longer listed by its inventory source {host.Source}.";
     }
 
-    // NearMiss compares with words as the schema spells them, in lower case with underscores, and takes the first of several that are equally near.
+    // Normalize and sort the candidates, because NearMiss expects lowercase words with underscores and returns the first of several
+    // equally close matches.
     private static string DidYouMean(string word, IEnumerable<string> candidates, string before = "")
     {
         var start = word[..Math.Min(1, word.Length)];

@@ -2,20 +2,22 @@ using System.Buffers.Binary;
 
 namespace Cavra.Actors.Runbooks.Hosts;
 
-/// <summary>A host's public key, taken apart (RFC 4253, section 6.6; RFC 5656; RFC 8709).</summary>
+/// <summary>Parses and validates SSH public host keys (RFC 4253 section 6.6, RFC 5656, RFC 8709).</summary>
 public static class SshPublicKey
 {
-    /// <summary>Known types, for messages.</summary>
+    /// <summary>The supported key types, formatted for error messages.</summary>
     public const string Types = "ssh-ed25519, ecdsa-sha2-nistp256, ecdsa-sha2-nistp384, ecdsa-sha2-nistp521, ssh-rsa";
 
-    // OpenSSH refuses smaller ones, and no server uses larger ones.
+    // OpenSSH rejects smaller RSA keys, and no server uses larger ones.
     private const int MinRsaBits = 1024, MaxRsaBits = 16384;
     private const int MaxLength = 4096;
 
-    /// <summary>Reads <c>TYPE BASE64 [comment]</c>, also behind a host name as in <c>known_hosts</c> and in what <c>ssh-keyscan</c> prints.</summary>
-    /// <param name="text">One line.</param>
-    /// <param name="key">The key as <c>TYPE BASE64</c>, without anything else.</param>
-    /// <returns>What is wrong, or null.</returns>
+    /// <summary>
+    /// Parses a line of the form <c>TYPE BASE64 [comment]</c>. A leading host name is allowed, as in <c>known_hosts</c> and
+    /// <c>ssh-keyscan</c> output.
+    /// </summary>
+    /// <param name="key">The normalized key, as <c>TYPE BASE64</c>.</param>
+    /// <returns>An error message, or null if the key is valid.</returns>
     public static string? Parse(string text, out string key)
     {
         key = "";
@@ -50,12 +52,12 @@ public static class SshPublicKey
                 var coordinate = curve switch { "nistp256" => 32, "nistp384" => 48, _ => 66 };
                 if (!blob.Next().SequenceEqual(Encoding.ASCII.GetBytes(curve))) return false;
                 var point = blob.Next();
-                // 4: an uncompressed point, the only form that SSH uses.
+                // A leading byte of 4 marks an uncompressed point, the only form that SSH uses.
                 return point.Length == 1 + (2 * coordinate) && point[0] == 4 && blob.IsAtEnd;
         }
     }
 
-    /// <summary>Fields with their length before them; an empty one when the rest is too short.</summary>
+    /// <summary>Reads length-prefixed fields from an SSH key blob. Returns an empty field if the data is truncated.</summary>
     private ref struct Blob(ReadOnlySpan<byte> rest)
     {
         private ReadOnlySpan<byte> _rest = rest;

@@ -1,23 +1,26 @@
 namespace Cavra.Actors.Runbooks.Inputs;
 
 /// <summary>
-/// Works out the arguments of a runbook, which are what it gives to the inputs of runbooks that it uses. They are values like any other: checked
-/// against their declaration, and data in every command.
+/// Resolves the arguments that a runbook passes to the inputs of the runbooks that it uses. Like any input value, an argument is validated
+/// against its declaration and treated as data in commands.
 /// </summary>
-/// <param name="values">The values of everything declared before; each argument is added to them.</param>
-/// <param name="problems">Takes what is wrong, by the name of the operator's input that leads to it.</param>
+/// <param name="values">The values of all earlier declarations. Each resolved argument is added to this dictionary.</param>
+/// <param name="problems">Collects errors, keyed by the name of the operator-supplied input that caused them.</param>
 internal sealed class ArgumentValues(Dictionary<string, string> values, IDictionary<string, ImmutableArray<string>> problems)
 {
-    /// <summary>The operator's input from which an argument has its value.</summary>
+    /// <summary>Maps each argument name to the operator-supplied input that its value comes from.</summary>
     private readonly Dictionary<string, string> _origins = new(StringComparer.Ordinal);
 
-    /// <summary>The texts of an argument's value, templates in place; none when its default holds.</summary>
+    /// <summary>
+    /// Returns the strings of an argument's value with templates unexpanded, or an empty array if the argument uses its default.
+    /// </summary>
     public static ImmutableArray<string> Written(InputDeclaration argument) =>
         argument.Value is not { } value ? [] : argument.Type == InputType.List ? [.. ListInputs.Read(value)!] : [value];
 
-    /// <summary>Adds an argument to the values.</summary>
-    /// <param name="argument">The argument.</param>
-    /// <param name="isChecked">Whether its value is one; false when names stand in place of what is not known yet.</param>
+    /// <summary>Resolves an argument and adds it to the input values.</summary>
+    /// <param name="isChecked">
+    /// Whether to validate the value. Pass false when the value contains placeholders for step outputs that are not known yet.
+    /// </param>
     public void Add(InputDeclaration argument, bool isChecked = true)
     {
         var given = Given(argument) ?? argument.Default;
@@ -29,7 +32,9 @@ internal sealed class ArgumentValues(Dictionary<string, string> values, IDiction
         values.TryAdd(argument.Name, problem is null ? given ?? "" : "");
     }
 
-    /// <summary>The value with templates filled in; null when none is given, also by an optional input that nobody gave.</summary>
+    /// <summary>
+    /// Returns the argument's value with templates expanded. Returns null if it has no value or expands only to omitted optional inputs.
+    /// </summary>
     private string? Given(InputDeclaration argument)
     {
         if (argument.Value is not { } value)

@@ -2,13 +2,15 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Inputs;
 
-/// <summary>Inputs of type <c>file</c>. Their value names a stored file: <c>{"name": "nginx.conf", "sha256": "..."}</c>.</summary>
+/// <summary>
+/// Resolves inputs of type <c>file</c>, whose value refers to an uploaded file: <c>{"name": "nginx.conf", "sha256": "..."}</c>.
+/// </summary>
 public static class FileInputs
 {
-    /// <summary>Most of them in one runbook.</summary>
+    /// <summary>The maximum number of file inputs in one runbook.</summary>
     public const int Most = 8;
 
-    /// <summary>Digests of the files that the values name.</summary>
+    /// <summary>Returns the distinct SHA-256 digests of the files that the input values refer to.</summary>
     public static ImmutableArray<string> Digests(ImmutableArray<InputDeclaration> declared, IReadOnlyDictionary<string, string> json) =>
         [
             .. declared
@@ -18,7 +20,9 @@ public static class FileInputs
                 .Distinct(StringComparer.Ordinal),
         ];
 
-    /// <summary>The file that a value names; null with the reason when there is none.</summary>
+    /// <summary>
+    /// Returns the uploaded file that an input value refers to. If there is no such file, returns null and sets the error message.
+    /// </summary>
     internal static InputFile? Find(string input, string json, IReadOnlyDictionary<string, long> sizes, out string? problem)
     {
         problem = null;

@@ -3,12 +3,12 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.Inputs;
 
 /// <summary>
-/// Inputs whose declaration allows no value that could become code anywhere: numbers, choices and patterns of letters, digits and a few signs. They
-/// may stand where any other input is refused.
+/// Identifies inputs whose declaration rules out code injection: numbers, and enums or patterns limited to letters, digits and a few
+/// punctuation characters. These inputs are allowed in positions where other inputs are rejected.
 /// </summary>
 internal static class HarmlessInputs
 {
-    /// <summary>What every refusal of a template in code adds.</summary>
+    /// <summary>The hint appended to every error about an input template used as code.</summary>
     public const string Advice = "You can use an input here if it is restricted by a type, an enum or a pattern such as ^[A-Za-z0-9_.-]+$";
 
     private const string Signs = "_@%+:,./-";
@@ -18,7 +18,10 @@ internal static class HarmlessInputs
         || (!input.Enum.IsEmpty && input.Enum.All(v => v.All(IsHarmless)))
         || (input.Pattern is { } pattern && AllowsOnlyHarmless(pattern));
 
-    /// <summary>The same for what a step finds: only what fits the pattern's first group, or all of it, is handed on.</summary>
+    /// <summary>
+    /// Returns whether a step output is safe to use in code. Only text that matches the pattern's first group, or the whole pattern if it
+    /// has no group, is passed to later steps.
+    /// </summary>
     public static bool Contains(StepOutputRule output) => output.Pattern is { } pattern && AllowsOnlyHarmless(FirstGroup(pattern));
 
     private static string FirstGroup(string pattern)
@@ -55,7 +58,7 @@ internal static class HarmlessInputs
 
     private static bool IsHarmless(char c) => char.IsAsciiLetterOrDigit(c) || Signs.Contains(c, StringComparison.Ordinal);
 
-    /// <summary>Looks at every character that the expression can match; what it does not know counts as any character.</summary>
+    /// <summary>Returns whether the regex can match only safe characters. Unrecognized syntax is assumed to match any character.</summary>
     private static bool AllowsOnlyHarmless(string pattern)
     {
         for (var i = 0; i < pattern.Length; i++)
@@ -95,7 +98,10 @@ internal static class HarmlessInputs
         return true;
     }
 
-    /// <summary>A class such as <c>[A-Za-z0-9_.-]</c>; every range must lie within letters or digits.</summary>
+    /// <summary>
+    /// Returns whether a character class such as <c>[A-Za-z0-9_.-]</c> matches only safe characters. Each range must contain only letters
+    /// or only digits.
+    /// </summary>
     private static bool IsHarmlessClass(string pattern, ref int index)
     {
         for (index++; index < pattern.Length && pattern[index] != ']'; index++)
@@ -126,7 +132,10 @@ internal static class HarmlessInputs
         (char.IsAsciiDigit(from) && char.IsAsciiDigit(to)) || (char.IsAsciiLetterLower(from) && char.IsAsciiLetterLower(to))
         || (char.IsAsciiLetterUpper(from) && char.IsAsciiLetterUpper(to));
 
-    /// <summary>A number as its declaration takes it: without blanks around it, which would make words or lines of their own.</summary>
+    /// <summary>
+    /// Returns whether the value is a finite number. Surrounding whitespace is rejected because it could split a command into extra words
+    /// or lines.
+    /// </summary>
     public static bool IsNumber(string value) =>
         double.TryParse(value, NumberStyles.Float & ~NumberStyles.AllowLeadingWhite & ~NumberStyles.AllowTrailingWhite, CultureInfo.InvariantCulture,
             out var number)

@@ -4,17 +4,19 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.Inputs;
 
 /// <summary>
-/// Puts input values in place of templates. Each value is one argument, and a list as many as it has items; a script keeps its text (see
-/// <c>ShellInputs</c>).
+/// Replaces templates with input values. A value stays one argument, and a list expands to one argument per item. Shell scripts receive
+/// values through variables instead (see <see cref="ShellInputs"/>).
 /// </summary>
 public static class InputSubstitution
 {
-    /// <summary>The command with values in place.</summary>
+    /// <summary>Returns the command with its templates replaced by input values.</summary>
     public static StepCommand Fill(StepCommand command, IReadOnlyDictionary<string, string> values) => command.Shell
         ? command with { Argv = [ShellInputs.Fill(command.Argv[0], values)] }
         : command with { Argv = FillArguments(command.Argv, values) };
 
-    /// <summary>The arguments of a program; where one holds code, values are quoted for whatever reads it.</summary>
+    /// <summary>
+    /// Substitutes values into a program's arguments. If an argument contains code, values are quoted for the interpreter of that code.
+    /// </summary>
     private static ImmutableArray<string> FillArguments(ImmutableArray<string> argv, IReadOnlyDictionary<string, string> values)
     {
         if (!argv.Any(InputTemplate.HasTemplate))
@@ -25,7 +27,7 @@ public static class InputSubstitution
         return [.. texts.Select(text => Fill(text, _ => places[next].Write(given[next++])))];
     }
 
-    /// <summary>Every text with values in place; as many as before, but for lists, whose items have a place each.</summary>
+    /// <summary>Substitutes input values into each string. A list input expands to one string per item.</summary>
     public static ImmutableArray<string> Fill(ImmutableArray<string> texts, IReadOnlyDictionary<string, string> values)
     {
         if (!texts.Any(InputTemplate.HasTemplate))
@@ -35,7 +37,7 @@ public static class InputSubstitution
         return [.. expanded.Select(text => Fill(text, _ => given[next++]))];
     }
 
-    /// <summary>One text with values in place. Values are not looked at again: a value that holds a template stays as it is.</summary>
+    /// <summary>Substitutes input values into a string. Substitution is not recursive: a template inside a value is left unchanged.</summary>
     public static string Fill(string text, IReadOnlyDictionary<string, string> values) => Fill(text, name => values[name]);
 
     private static string Fill(string text, Func<string, string> value)

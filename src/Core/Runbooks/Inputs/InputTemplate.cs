@@ -2,22 +2,24 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Runbooks.Inputs;
 
-/// <summary>A piece of a text that may hold <c>{{inputs.name}}</c>, <c>{{values.name}}</c> or <c>{{steps.id.name}}</c>.</summary>
+/// <summary>
+/// A segment of a string that may contain <c>{{inputs.name}}</c>, <c>{{values.name}}</c> or <c>{{steps.id.name}}</c> templates.
+/// </summary>
 internal abstract record TemplatePart(int Index)
 {
-    /// <summary>Text that stays as it is.</summary>
+    /// <summary>Literal text that is copied unchanged.</summary>
     internal sealed record Literal(int Index, string Text) : TemplatePart(Index);
 
-    /// <summary>The value of an input goes here, or of an earlier step's output: then the name is <c>steps.id.name</c>.</summary>
+    /// <summary>A reference to an input, or to an earlier step's output. For an output, the name has the form <c>steps.id.name</c>.</summary>
     internal sealed record Input(int Index, string Name, int Length) : TemplatePart(Index);
 
-    /// <summary>Looks like a template but is none that we know.</summary>
+    /// <summary>Text that has template syntax but is not a recognized template.</summary>
     internal sealed record Unknown(int Index, string Text) : TemplatePart(Index);
 }
 
 /// <summary>
-/// Finds templates. Braces that open with anything but a letter (<c>{{.Names}}</c> of other tools) are literal; a word that is
-/// neither <c>inputs.name</c> nor <c>steps.id.name</c> is an error, because a misspelt template must not reach a machine as text.
+/// Parses <c>{{...}}</c> templates. Braces followed by anything other than a letter, such as <c>{{.Names}}</c> for other tools, are literal
+/// text. An unrecognized name is an error, because a misspelled template must not be sent to a host as text.
 /// </summary>
 internal static class InputTemplate
 {
@@ -27,15 +29,14 @@ internal static class InputTemplate
     public static bool HasTemplate(string text) =>
         text.Contains(Open, StringComparison.Ordinal) && Parse(text).Any(p => p is not TemplatePart.Literal);
 
-    /// <summary>A template as its author writes it, by the name of its value.</summary>
+    /// <summary>Returns the template syntax for a value name, for example <c>{{inputs.name}}</c>.</summary>
     public static string Written(string name) => name.Contains('.', StringComparison.Ordinal) ? $"{{{{{name}}}}}" : $"{{{{inputs.{name}}}}}";
 
-    /// <summary>The text with each template written in the same way, without blanks.</summary>
+    /// <summary>Rewrites each template in the text to its canonical form, without spaces.</summary>
     public static string Normal(string text) => Rewrite(text, Written);
 
-    /// <summary>The text with something else in the place of each template.</summary>
-    /// <param name="text">The text.</param>
-    /// <param name="template">What is written for the value of this name.</param>
+    /// <summary>Replaces each recognized template in the text.</summary>
+    /// <param name="template">Returns the replacement for a value name.</param>
     public static string Rewrite(string text, Func<string, string> template) => !HasTemplate(text) ? text
         : string.Concat(Parse(text).Select(p => p switch
         {
@@ -45,7 +46,7 @@ internal static class InputTemplate
             _ => "",
         }));
 
-    /// <summary>Names of the values that texts need, each once.</summary>
+    /// <summary>Returns the distinct value names that the templates in these strings refer to.</summary>
     public static IEnumerable<string> Names(IEnumerable<string> texts) =>
         texts.SelectMany(Parse).OfType<TemplatePart.Input>().Select(i => i.Name).Distinct(StringComparer.Ordinal);
 

@@ -6,26 +6,25 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Inputs;
 
-/// <summary>The checked inputs of a session: every declared input with its text, or every problem found.</summary>
-/// <param name="Values">Text per declared input; an optional one without value is empty text.</param>
-/// <param name="Problems">Messages per input name, for <c>inputs_invalid</c>.</param>
+/// <summary>The result of validating a session's inputs.</summary>
+/// <param name="Values">The value of each declared input. An omitted optional input is an empty string.</param>
+/// <param name="Problems">The error messages by input name, reported as <c>inputs_invalid</c>.</param>
 public sealed record CheckedInputs(IReadOnlyDictionary<string, string> Values, ImmutableSortedDictionary<string, ImmutableArray<string>> Problems)
 {
-    /// <summary>Files among them, whose text is their path in a step.</summary>
+    /// <summary>The file inputs. The string value of each one is the path at which a step can read the file.</summary>
     public ImmutableArray<InputFile> Files { get; init; } = [];
 
-    /// <summary>True when nothing is wrong.</summary>
     public bool Valid => Problems.IsEmpty;
 }
 
-/// <summary>Checks what an operator gave against what a runbook declares.</summary>
+/// <summary>Validates the input values that an operator supplied against the runbook's declarations.</summary>
 public static class InputValues
 {
     private static readonly TimeSpan NoLimit = Regex.InfiniteMatchTimeout;
 
-    /// <summary>Checks values given as JSON texts (<c>PlanRequest.InputsJson</c>).</summary>
-    /// <param name="stored">Sizes of stored files, by digest.</param>
-    /// <param name="arguments">What the runbook gives to the runbooks that it uses; nobody else can.</param>
+    /// <summary>Validates JSON-encoded input values and applies defaults.</summary>
+    /// <param name="stored">The sizes of uploaded files, by digest.</param>
+    /// <param name="arguments">The arguments that the runbook passes to the runbooks that it uses. Callers cannot set them.</param>
     public static CheckedInputs Check(
         ImmutableArray<InputDeclaration> declared,
         IReadOnlyDictionary<string, string> json,
@@ -73,7 +72,7 @@ public static class InputValues
         {
             var used = new ArgumentValues(values, problems);
             var found = FoundArguments.Needs(arguments);
-            // What steps will find is known by its name until then.
+            // Step outputs are not known yet, so use each output's name as a placeholder value.
             foreach (var name in found.SelectMany(f => f.Value))
                 values.TryAdd(name, name);
             foreach (var argument in arguments)
@@ -85,11 +84,11 @@ public static class InputValues
         return new CheckedInputs(values.ToFrozenDictionary(StringComparer.Ordinal), problems.ToImmutable()) { Files = files.ToImmutable() };
     }
 
-    /// <summary>What is wrong with one value, or null.</summary>
+    /// <summary>Returns an error message if the value is invalid for the input, or null.</summary>
     internal static string? Problem(InputDeclaration input, string value) =>
         input.Type == InputType.List ? ListProblem(input, value) : ItemProblem(input, value);
 
-    /// <summary>What is wrong with one value, or with one item of a list.</summary>
+    /// <summary>Returns an error message if a single value or list item is invalid, or null.</summary>
     internal static string? ItemProblem(InputDeclaration input, string value)
     {
         if (value.Length > input.MaxLength)
@@ -105,7 +104,9 @@ public static class InputValues
         return null;
     }
 
-    /// <summary>The pattern over the whole value: <c>$</c> before a trailing newline is not enough.</summary>
+    /// <summary>
+    /// Creates a regex that must match the entire value. Anchors with <c>\z</c>, because <c>$</c> also matches before a trailing newline.
+    /// </summary>
     internal static Regex Whole(string pattern) =>
         new(@"\A(?:" + pattern + @")\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, NoLimit);
 
@@ -145,7 +146,7 @@ public static class InputValues
             switch (element.ValueKind)
             {
                 case not JsonValueKind.Null when isList:
-                    // Half a surrogate pair is only noticed when its text is read.
+                    // Read the items now, because an unpaired surrogate throws only when its string is read.
                     _ = ListInputs.Read(json);
                     text = json;
                     return true;

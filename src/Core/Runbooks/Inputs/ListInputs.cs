@@ -1,21 +1,20 @@
 namespace Cavra.Actors.Runbooks.Inputs;
 
 /// <summary>
-/// Inputs of type <c>list</c>. Where one stands alone, each of its items is an argument of its own. Among a session's values the list has its JSON
-/// text under its name, and its items under names that no other input can have.
+/// Stores and expands inputs of type <c>list</c>. A list template that is a whole argument expands to one argument per item. In a session's
+/// values, the list's JSON is stored under its name, and its items under reserved keys such as <c>name[0]</c>.
 /// </summary>
 internal static class ListInputs
 {
-    /// <summary>Most items.</summary>
     public const int MostItems = 1000;
 
-    /// <summary>Most characters of all items: what a program is started with has a limit.</summary>
+    /// <summary>The maximum combined length of all items. The operating system limits the size of a command line.</summary>
     public const int MostCharacters = 128 * 1024;
 
-    /// <summary>Numbers of items with which a command is checked: none, one, and more, where later words change places.</summary>
+    /// <summary>The list sizes used to validate a command. The number of items shifts the positions of later arguments.</summary>
     private static readonly int[] Sizes = [1, 0, 2, 3];
 
-    /// <summary>Puts a list among the values of a session.</summary>
+    /// <summary>Adds a list's JSON, item count and items to a session's values.</summary>
     public static void Add(IDictionary<string, string> values, string name, string json)
     {
         var items = Read(json)!;
@@ -25,7 +24,7 @@ internal static class ListInputs
             values[ItemOf(name, i)] = items[i];
     }
 
-    /// <summary>The names under which the values hold an input: one, or those of a list.</summary>
+    /// <summary>Returns the keys under which an input is stored: its name and, for a list, the keys of its count and items.</summary>
     public static IEnumerable<string> NamesOf(string name, IReadOnlyDictionary<string, string> values)
     {
         if (!values.ContainsKey(name))
@@ -33,10 +32,12 @@ internal static class ListInputs
         return Count(name, values) is { } count ? [name, CountOf(name), .. Enumerable.Range(0, count).Select(i => ItemOf(name, i))] : [name];
     }
 
-    /// <summary>Whether the values hold a list under this name.</summary>
     public static bool IsList(string name, IReadOnlyDictionary<string, string> values) => values.ContainsKey(CountOf(name));
 
-    /// <summary>The items of a JSON array of texts, numbers and booleans; one such value counts as a list of one. Null when it is neither.</summary>
+    /// <summary>
+    /// Parses a JSON array of strings, numbers and Booleans. A single such value is treated as a one-item list. Returns null for any other
+    /// JSON.
+    /// </summary>
     public static IReadOnlyList<string>? Read(string json)
     {
         using var document = JsonDocument.Parse(json);
@@ -47,10 +48,11 @@ internal static class ListInputs
         return items.Contains(null) ? null : [.. items.OfType<string>()];
     }
 
-    /// <summary>Items as the JSON text of a list.</summary>
     public static string Write(IEnumerable<string> items) => JsonSerializer.Serialize(items);
 
-    /// <summary>Texts in which each list that stands alone is repeated for its items, and the value of every template in order.</summary>
+    /// <summary>
+    /// Repeats each argument that consists only of a list template, once per item. Also returns the value for every template, in order.
+    /// </summary>
     public static (ImmutableArray<string> Texts, List<string> Values) Expand(ImmutableArray<string> texts, IReadOnlyDictionary<string, string> values)
     {
         var expanded = ImmutableArray.CreateBuilder<string>(texts.Length);
@@ -72,7 +74,9 @@ internal static class ListInputs
         return (expanded.DrainToImmutable(), given);
     }
 
-    /// <summary>The same for a script, where the items stand behind each other as words.</summary>
+    /// <summary>
+    /// Repeats each list template in a script once per item, separated by spaces. Also returns the value for every template, in order.
+    /// </summary>
     public static (string Script, List<(string Value, bool IsItem)> Values) Expand(string script, IReadOnlyDictionary<string, string> values)
     {
         var expanded = new StringBuilder();
@@ -95,7 +99,7 @@ internal static class ListInputs
         return (expanded.ToString(), given);
     }
 
-    /// <summary>Why a list cannot stand where a command has it; null when it can.</summary>
+    /// <summary>Returns an error message if a list template is not a whole argument or shell word, or null.</summary>
     public static string? PlaceProblem(ImmutableArray<string> texts, bool isScript, Func<string, bool> isList)
     {
         foreach (var text in texts.Where(InputTemplate.HasTemplate))
@@ -113,8 +117,8 @@ internal static class ListInputs
     }
 
     /// <summary>
-    /// The values with which a command must be checked, because the number of items decides which place the words behind them have. Each list has
-    /// every size while the others have one item, and all have the same.
+    /// Generates sample values for validating a command, because a list's size determines the positions of later arguments. Tries each size
+    /// with all lists at once, and with each list separately while the other lists have one item.
     /// </summary>
     public static IEnumerable<IReadOnlyDictionary<string, string>> Shapes(ImmutableArray<string> texts, Func<string, bool> isList)
     {

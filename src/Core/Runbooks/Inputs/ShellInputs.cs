@@ -5,16 +5,19 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Runbooks.Inputs;
 
 /// <summary>
-/// How inputs reach a script of a <c>shell: true</c> step. Values are never spliced into the text: a prologue in front of the script sets one
-/// variable per input to a single-quoted constant, and each template becomes a quoted reference to it. A wrong guess about quoting can so give wrong
-/// words, never a command. Templates are refused where a reference would not stay one word of data: single quotes, comments, here-documents,
-/// backquotes. In a text that the script hands to another interpreter the value is quoted for that one, or refused (<see
-/// cref="CodeWalk"/>). The shell computes only with inputs that no value can make code of.
+/// Passes inputs to the script of a <c>shell: true</c> step without splicing values into the script text. A prologue assigns each value to
+/// a variable as a single-quoted constant, and each template becomes a quoted reference to that variable. A quoting mistake can therefore
+/// produce wrong arguments but never run a command.
 /// </summary>
+/// <remarks>
+/// Templates are rejected where a reference would not remain one word of data: in single quotes, comments, here-documents and backquotes.
+/// In code that the script passes to another interpreter, the value is quoted for that interpreter or rejected (see
+/// <see cref="CodeWalk"/>). Shell arithmetic is allowed only on injection-safe inputs.
+/// </remarks>
 internal static class ShellInputs
 {
-    /// <summary>Why the script's templates cannot be filled safely, or null.</summary>
-    /// <param name="isHarmless">Inputs that no value can make code of (<see cref="HarmlessInputs"/>).</param>
+    /// <summary>Returns an error message if the script's templates cannot be substituted safely, or null.</summary>
+    /// <param name="isHarmless">Returns whether an input is injection-safe (see <see cref="HarmlessInputs"/>).</param>
     public static string? Problem(string script, Func<string, bool>? isHarmless = null)
     {
         if (script.Contains(ShellScript.ReservedPrefix, StringComparison.Ordinal))
@@ -41,7 +44,10 @@ internal static class ShellInputs
             : null;
     }
 
-    /// <summary>The script with its prologue and references. <paramref name="values"/> holds every declared input.</summary>
+    /// <summary>
+    /// Returns the script with a prologue of variable assignments and with each template replaced by a variable reference.
+    /// <paramref name="values"/> must contain every declared input.
+    /// </summary>
     public static string Fill(string script, IReadOnlyDictionary<string, string> values)
     {
         if (!InputTemplate.HasTemplate(script))
@@ -57,9 +63,10 @@ internal static class ShellInputs
         var set = new HashSet<string>(StringComparer.Ordinal);
         for (var i = 0; i < inputs.Count; i++)
         {
-            // Where another program reads the value as part of its code, a variable of its own holds it quoted. No input's name starts with a digit.
+            // A value that is quoted for another interpreter gets its own numbered variable. The names cannot collide, because input names
+            // never start with a digit.
             var (value, isItem) = given[i];
-            // The shell reads a number that begins with 0 as an octal one.
+            // Strip leading zeros in arithmetic, because the shell would parse the number as octal.
             var written =
                 contexts[inputs[i].Index] == ScriptContext.Arithmetic
                 && long.TryParse(value, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
@@ -71,7 +78,7 @@ internal static class ShellInputs
                 prologue.Append(variables[i]).Append('=').Append(ShellQuoting.QuoteAlways(written)).Append('\n');
         }
 
-        // The first line stays the first, because it names the interpreter.
+        // Insert the prologue after the shebang, which must remain the first line.
         var text = Reference(script, variables, contexts);
         var start = text.StartsWith("#!", StringComparison.Ordinal) ? text.IndexOf('\n', StringComparison.Ordinal) + 1 : 0;
         return text.Insert(start, prologue.ToString());

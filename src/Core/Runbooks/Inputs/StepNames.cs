@@ -4,20 +4,19 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.Inputs;
 
 /// <summary>
-/// Puts inputs in place in the names of steps, for people: the plan has the names that lists, approvals and events show. What earlier steps find is
-/// not known yet, and its template stays as it is written.
+/// Substitutes inputs into the step names shown in lists, approvals and events. Templates that refer to outputs of earlier steps are left
+/// unchanged until those outputs are known.
 /// </summary>
 internal static class StepNames
 {
     private const int MaxName = 200;
 
-    /// <summary>The name as it is shown, in one line; the written one when nothing is left of it.</summary>
+    /// <summary>Returns the step name on one line, with inputs substituted. Returns the original name if the result is empty.</summary>
     public static string Fill(string written, CheckedInputs given) => Fill(written, name => Shown(name, given));
 
-    /// <summary>Whether a filled name still waits for what earlier steps find.</summary>
     public static bool NeedsFound(string name) => InputTemplate.Names([name]).Any(StepTemplates.IsOfStep);
 
-    /// <summary>The name with what earlier steps found.</summary>
+    /// <summary>Substitutes the outputs of earlier steps into the step name.</summary>
     public static string WithFound(string name, ImmutableArray<NamedValue> values) =>
         Fill(name, need => values.IsDefault ? null : values.FirstOrDefault(v => v.Name == need)?.Value);
 

@@ -9,18 +9,19 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.Inputs;
 
 /// <summary>
-/// Finds values that make a command do something else than it does with plain names: an option in place of a name, a file to write in place of one to
-/// read, a path out of the folder that the author wrote. A program that neither reads only nor changes files by its operands may be given options.
+/// Detects input values that change what a command does, compared with a plain name: an option instead of an operand, a file that is
+/// written instead of read, or a path that escapes the author's directory. Options are allowed for programs that are neither read-only nor
+/// known to modify the files in their operands.
 /// </summary>
 internal static partial class ValueEffects
 {
     private const int MostShown = 40;
     private static readonly TimeSpan MatchLimit = TimeSpan.FromSeconds(2);
 
-    // Names as people give them; where a program takes other words, one of these.
+    // Baseline values to compare against: a typical name, and `+1` for programs that do not accept a name in that position.
     private static readonly string[] PlainNames = ["x", "+1"];
 
-    // Programs that change what their operands name, with the letters whose value is a word of its own.
+    // Programs that modify their operands, each with the option letters that take a separate value argument.
     private static readonly FrozenDictionary<string, string> Changing = new (string Names, string Letters)[]
     {
         ("rm rmdir unlink chmod chown chgrp tee", ""),
@@ -33,7 +34,7 @@ internal static partial class ValueEffects
         ("kill", "sn"),
     }.SelectMany(row => row.Names.Split(' ').Select(name => KeyValuePair.Create(name, row.Letters))).ToFrozenDictionary(StringComparer.Ordinal);
 
-    /// <summary>What is wrong with the values of a command's templates; null when nothing is.</summary>
+    /// <summary>Returns an error message if an input value changes the command's behavior, or null.</summary>
     public static string? Problem(StepCommand written, IReadOnlyDictionary<string, string> values)
     {
         var names = InputTemplate.Names(written.Argv).Where(values.ContainsKey).ToList();
@@ -51,8 +52,8 @@ internal static partial class ValueEffects
     }
 
     /// <summary>
-    /// The script with a template in place of each variable that is set once, and to just that template: <c>f={{inputs.file}}; sort "$f"</c>. It is
-    /// read, never run.
+    /// Replaces references to a variable with its template if the variable is assigned once, to exactly that template:
+    /// <c>f={{inputs.file}}; sort "$f"</c>. The result is only analyzed, never run.
     /// </summary>
     private static string WithoutAliases(string script)
     {
@@ -70,7 +71,10 @@ internal static partial class ValueEffects
         RegexOptions.ExplicitCapture, 2_000)]
     private static partial Regex Alias();
 
-    /// <summary>What some values do while the others are plain names.</summary>
+    /// <summary>
+    /// Describes how the named values change the command while all other inputs have baseline values. Returns null if there is no harmful
+    /// change.
+    /// </summary>
     private static string? Effect(StepCommand written, IReadOnlyDictionary<string, string> values, List<string> names)
     {
         var real = Commands(written, Values(values, names, PlainNames[0], isOneItem: false));
@@ -120,7 +124,7 @@ internal static partial class ValueEffects
     private static bool HasNewOption(FoundCommand now, FoundCommand then) =>
         now.Arguments.Any(a => a.Text.StartsWith('-') && !then.Arguments.Any(t => t.Text == a.Text));
 
-    /// <summary>Whether a path ends above, or passes through, the folder in which a plain name would stand.</summary>
+    /// <summary>Returns whether a path ends above, or passes outside, the directory that a plain name would resolve to.</summary>
     private static bool Leaves(string text, string plain)
     {
         var same = 0;
@@ -154,7 +158,9 @@ internal static partial class ValueEffects
     private static IReadOnlyList<FoundCommand> Commands(StepCommand written, IReadOnlyDictionary<string, string> values) =>
         CommandAnalyzer.Analyze(InputSubstitution.Fill(written, values)).Commands;
 
-    /// <summary>The values with a plain name for all but some; what is empty stays so.</summary>
+    /// <summary>
+    /// Returns a copy of the values in which all but the given inputs are replaced with a baseline value. Empty values stay empty.
+    /// </summary>
     private static Dictionary<string, string> Values(IReadOnlyDictionary<string, string> values, List<string> real, string name, bool isOneItem)
     {
         var all = new Dictionary<string, string>(StringComparer.Ordinal);

@@ -6,20 +6,20 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>The runbook that commands by hand are, a step for each. It is read by the rules for all runbooks.</summary>
+/// <summary>Builds a runbook from ad hoc commands, with one step per command. The result is validated like any other runbook.</summary>
 public static class AdHocRunbook
 {
     private const int MaxName = 200;
 
-    // The field of a request for each field of the step.
+    // Maps each step field to the request field that its errors are reported under.
     private static readonly (string Step, string Request)[] Fields =
         [("rollback", "rollback"), ("hosts", "hosts"), ("become", "become"), ("timeout", "timeout"), ("description", "no_rollback")];
 
-    /// <summary>Reads it; null with the reason when it is no good command.</summary>
+    /// <summary>Builds a runbook from an ad hoc command. If the command is invalid, returns null and sets the refusal.</summary>
     public static Runbook? Read(AdHocCommand command, out Refusal? refusal)
     {
         refusal = null;
-        // A shell would read <pod> as two redirections.
+        // Reject angle-bracket placeholders, which a shell would parse as two redirections.
         if (PageValues.Gaps(string.Join('\n', command.All().Select(c => c.Text))) is [var gap, ..])
             return Refuse("command",
                 $"{gap} is a placeholder. Replace it with a value. If you meant a redirection, add a space after the operator.", out refusal);
@@ -37,8 +37,8 @@ public static class AdHocRunbook
     }
 
     /// <summary>
-    /// A typed command has no inputs, so templates of other tools, such as Docker's <c>{{json .Config}}</c>, are text. A dot after their braces hides
-    /// them from the runbook rules, which would take them for misspelled inputs.
+    /// Escapes other tools' templates, such as Docker's <c>{{json .Config}}</c>, by adding a dot after the braces. An ad hoc command has no
+    /// inputs, but runbook validation would report these templates as misspelled inputs.
     /// </summary>
     private static string HideForeignTemplates(string text)
     {
@@ -64,7 +64,9 @@ public static class AdHocRunbook
             : step;
     }
 
-    /// <summary>The request's field for a place of the runbook: <c>steps[2].rollback</c> is <c>then[1].rollback</c>.</summary>
+    /// <summary>
+    /// Maps a path in the generated runbook to the request field, for example <c>steps[2].rollback</c> to <c>then[1].rollback</c>.
+    /// </summary>
     private static string FieldOf(string path)
     {
         var field = Fields.FirstOrDefault(f => path.Contains($"].{f.Step}", StringComparison.Ordinal)).Request ?? "command";
@@ -84,21 +86,20 @@ public static class AdHocRunbook
     }
 
     /// <summary>
-    /// A command as runbooks write it. Plain words are a list, which every profile takes; the rest is a script that stops at the first failure and at
-    /// a variable that nobody set.
+    /// Converts command text to its runbook form. Plain words become an argument list, which every profile allows. Anything else becomes a
+    /// script that stops at the first failure or unset variable.
     /// </summary>
     public static (IReadOnlyList<string>? Words, string Script) Typed(string text) => PlainCommand.Of(text) is { } words
         ? (words, "")
         : (null, (text.StartsWith("#!", StringComparison.Ordinal) ? "" : "set -eu\n") + text.Trim());
 
-    /// <summary>The same as a step has it.</summary>
     internal static StepCommand CommandOf(string text)
     {
         var (words, script) = Typed(text);
         return words is null ? new() { Argv = [script], Shell = true } : new() { Argv = [.. words] };
     }
 
-    /// <summary>The command in a line, for people.</summary>
+    /// <summary>Formats the command as a single-line display name, truncated if necessary.</summary>
     public static string NameOf(string text)
     {
         var line = string.Join("; ", text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))

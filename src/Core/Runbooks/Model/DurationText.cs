@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>Durations as people write them: <c>90s</c>, <c>10m</c>, <c>1h30m</c>, <c>250ms</c> or <c>00:10:00</c>.</summary>
+/// <summary>Parses and formats durations such as <c>90s</c>, <c>10m</c>, <c>1h30m</c>, <c>250ms</c> or <c>00:10:00</c>.</summary>
 public static class DurationText
 {
     private static readonly (string Unit, TimeSpan Length)[] Units =
@@ -12,7 +12,7 @@ public static class DurationText
         ("s", TimeSpan.FromSeconds(1)),
     ];
 
-    /// <summary>Reads a duration; negative, empty, repeated or disordered units and anything above 366 days are refused.</summary>
+    /// <summary>Parses a duration. Rejects empty text, negative values, repeated or out-of-order units, and values above 366 days.</summary>
     public static bool TryParse(string? text, out TimeSpan value)
     {
         value = default;
@@ -21,7 +21,9 @@ public static class DurationText
         return text.Contains(':', StringComparison.Ordinal) ? TryParseClock(text, out value) : TryParseUnits(text, out value);
     }
 
-    /// <summary>The shortest text that <see cref="TryParse"/> reads back as the same value, in whole milliseconds.</summary>
+    /// <summary>
+    /// Formats a duration, to whole milliseconds, as the shortest text that <see cref="TryParse"/> parses back to the same value.
+    /// </summary>
     public static string Format(TimeSpan value)
     {
         if (value == TimeSpan.Zero)

@@ -7,24 +7,26 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
-/// A value that a runbook has for each environment, such as an address. Authors write <c>{{values.api}}</c>; from then on it is an input
-/// <c>values_api</c> that nobody can give, and a plan has the text of its environment.
+/// A runbook value that differs per environment, such as a URL. Authors write <c>{{values.api}}</c>, which becomes the internal input
+/// <c>values_api</c>. Callers cannot set that input; a plan uses the value for its environment.
 /// </summary>
-/// <param name="Name">Its name as an input.</param>
-/// <param name="Type">What all of its texts are.</param>
-/// <param name="Texts">The text in each environment; of a list, its items as a JSON array.</param>
+/// <param name="Name">The name of the internal input.</param>
+/// <param name="Type">The type of the value in all environments.</param>
+/// <param name="Texts">The value in each environment. A list is stored as a JSON array.</param>
 public sealed record EnvironmentValue(string Name, InputType Type, ImmutableSortedDictionary<TargetEnvironment, string> Texts)
 {
-    /// <summary>What the names of such inputs begin with.</summary>
+    /// <summary>The name prefix of the inputs generated for environment values.</summary>
     internal const string Prefix = "values_";
 
-    /// <summary>The field of a runbook.</summary>
+    /// <summary>The runbook field in which authors declare environment values.</summary>
     internal const string Field = "values";
 
-    /// <summary>The field of the normal form.</summary>
+    /// <summary>The field that holds environment values in a runbook's normalized JSON.</summary>
     internal const string StoredField = "environment_values";
 
-    /// <summary>The input with the text of one environment; without one where the runbook may not run.</summary>
+    /// <summary>
+    /// Creates the input declaration for one environment. The input has no value in an environment where the runbook is not allowed to run.
+    /// </summary>
     internal InputDeclaration In(TargetEnvironment environment)
     {
         var text = Texts.GetValueOrDefault(environment);
@@ -32,7 +34,7 @@ public sealed record EnvironmentValue(string Name, InputType Type, ImmutableSort
         {
             Name = Name,
             Type = Type,
-            // Its only value, so that one which cannot be code may stand in code.
+            // Declare the value as the only allowed choice, so that an injection-safe value can be used in code.
             Enum = text is null ? [] : Type == InputType.List ? [.. ListInputs.Read(text)!.Distinct(StringComparer.Ordinal)] : [text],
             MaxLength = 32 * 1024,
             Description = $"the value {Name[(Name.LastIndexOf(Prefix, StringComparison.Ordinal) + Prefix.Length)..]}",
@@ -40,7 +42,10 @@ public sealed record EnvironmentValue(string Name, InputType Type, ImmutableSort
         };
     }
 
-    /// <summary>The text of one environment where it may stand in the author's own texts; null when braces could make a template there.</summary>
+    /// <summary>
+    /// Returns the environment's value if it can be inlined into the runbook text. Returns null for a list, or for a value with braces that
+    /// could form a template.
+    /// </summary>
     internal string? Constant(TargetEnvironment environment) =>
         Type != InputType.List && Texts.GetValueOrDefault(environment) is { } text && text.AsSpan().IndexOfAny('{', '}') < 0 ? text : null;
 
@@ -63,7 +68,9 @@ public sealed record EnvironmentValue(string Name, InputType Type, ImmutableSort
         }
     }
 
-    /// <summary>What an author may say wrongly of it, or null.</summary>
+    /// <summary>
+    /// Returns an error message if the value is invalid, or missing for one of the given environments. Otherwise returns null.
+    /// </summary>
     internal string? Problem(ImmutableArray<TargetEnvironment> environments)
     {
         var missing = environments.Where(e => !Texts.ContainsKey(e)).Select(e => e.WireName()).ToList();
@@ -75,8 +82,8 @@ public sealed record EnvironmentValue(string Name, InputType Type, ImmutableSort
     }
 
     /// <summary>
-    /// The step with the author's texts of one environment in their places, as if they had been written there. In scripts they stay values, so that a
-    /// blank makes no second word.
+    /// Returns the step with one environment's values inlined, as if the author had written them there. In scripts they remain templates,
+    /// so that a space does not split a value into two words.
     /// </summary>
     internal static RunbookStep Fill(RunbookStep step, IReadOnlyDictionary<string, string> texts)
     {
@@ -85,7 +92,7 @@ public sealed record EnvironmentValue(string Name, InputType Type, ImmutableSort
         return filled;
     }
 
-    /// <summary>Makes values in the texts of a step inputs.</summary>
+    /// <summary>Rewrites the step's <c>values.*</c> references as references to the generated inputs.</summary>
     internal static void UseInputs(RunbookStep step)
     {
         StepTexts.Rewrite(step, InputTemplate.Written, isOfScripts: true);

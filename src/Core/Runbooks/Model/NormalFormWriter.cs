@@ -2,14 +2,14 @@ using System.Text.Encodings.Web;
 
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>Writes JSON without blanks. Texts that are null and lists without entries are left out.</summary>
+/// <summary>Writes a runbook's normalized form as compact JSON. Null strings and empty lists are omitted.</summary>
 internal sealed class NormalFormWriter
 {
     private readonly Utf8JsonWriter _json;
 
     private NormalFormWriter(Utf8JsonWriter json) => _json = json;
 
-    /// <summary>A document.</summary>
+    /// <summary>Serializes a value as a JSON object and returns the JSON text.</summary>
     public static string Write<T>(T of, Action<NormalFormWriter, T> fields)
     {
         using var stream = new MemoryStream();
@@ -51,10 +51,8 @@ internal sealed class NormalFormWriter
         _json.WriteEndArray();
     }
 
-    /// <summary>Fields of their own.</summary>
-    /// <param name="name">The field that has them.</param>
-    /// <param name="of">What they are taken from.</param>
-    /// <param name="fields">Writes them. Static, so that nothing is allocated for it.</param>
+    /// <summary>Writes a nested JSON object.</summary>
+    /// <param name="fields">Writes the object's properties. Pass a static delegate to avoid an allocation.</param>
     public void Object<T>(string name, T of, Action<NormalFormWriter, T> fields)
     {
         _json.WriteStartObject(name);

@@ -3,27 +3,28 @@ using Cavra.Actors.Runbooks.Reading;
 namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
-/// A point that an import left to a person because it decides what runs: the order, the hosts, a condition, a missing command. It stands in the
-/// runbook as a text of <see cref="Field"/>, at the top or at its step, and the runbook is refused until somebody has settled and deleted it.
+/// Finds open points: decisions that an import left to the author because they affect what runs, such as step order, hosts, a condition or
+/// a missing command. They are listed under <see cref="Field"/> on the runbook or on a step. The runbook is rejected until the author
+/// resolves and deletes them.
 /// </summary>
 public static class OpenPoint
 {
-    /// <summary>The field that holds them.</summary>
+    /// <summary>The runbook or step field that lists open points.</summary>
     public const string Field = "open_points";
 
-    /// <summary>The code of the problem that each of them is.</summary>
+    /// <summary>The validation error code reported for each open point.</summary>
     public const string Code = "open_point";
 
-    /// <summary>Most characters of a point.</summary>
+    /// <summary>The maximum length of one open point, in characters.</summary>
     public const int MaxLength = 1000;
 
-    /// <summary>Most points at one place.</summary>
+    /// <summary>The maximum number of open points in one list.</summary>
     public const int Most = 500;
 
-    // The steps of a step are those of a group.
+    // The top-level step lists. A nested step list belongs to a step group.
     private static readonly string[] Phases = ["prechecks", StepWave.Field, "postchecks"];
 
-    /// <summary>The open points of a document, each with the path at which it stands.</summary>
+    /// <summary>Returns every open point in a runbook document, with its path.</summary>
     internal static IEnumerable<(string Path, string Text)> Of(RawMap runbook) => At(runbook, "", Phases);
 
     private static IEnumerable<(string Path, string Text)> At(RawMap map, string path, params string[] lists)

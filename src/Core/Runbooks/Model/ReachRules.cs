@@ -2,12 +2,15 @@ using Cavra.Actors.Runbooks.Schema;
 
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>What a step may be given of the host. Checked when a runbook is stored and again once inputs are in place.</summary>
+/// <summary>
+/// Validates the writable paths and network destinations that a step requests. Runs when a runbook is saved and again after input
+/// substitution.
+/// </summary>
 internal static class ReachRules
 {
     private static readonly string[] NeverWritable = ["/proc", "/sys", "/dev", "/run/cavra", "/boot", "/usr", "/bin", "/sbin", "/lib", "/lib64"];
 
-    // Parts of them may be; the worker looks closer.
+    // These directories cannot be writable as a whole, but their subdirectories can. The worker applies further checks.
     private static readonly string[] NotWhole = ["", "/etc", "/home", "/root", "/run", "/tmp", "/var", "/var/lib", "/var/tmp"];
 
     public static string? WritableProblem(string path)

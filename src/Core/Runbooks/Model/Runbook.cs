@@ -3,61 +3,58 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>A runbook as its author wrote it, checked, with every default filled in.</summary>
+/// <summary>A validated runbook with all defaults applied.</summary>
 public sealed record Runbook
 {
-    /// <summary>Stable id, <c>rb-...</c>.</summary>
+    /// <summary>The stable ID, in the form <c>rb-...</c>.</summary>
     public required string RunbookId { get; init; }
 
-    /// <summary>One line for people.</summary>
     public required string Title { get; init; }
 
-    /// <summary>Longer text for people, or null.</summary>
     public string? Description { get; init; }
 
-    /// <summary>The group that answers for it, or null.</summary>
+    /// <summary>The group that is responsible for the runbook, or null.</summary>
     public string? Owner { get; init; }
 
-    /// <summary>Which tickets it is derived from, or null when it must be named.</summary>
+    /// <summary>The rule that selects this runbook automatically for a ticket, or null if the runbook must be named explicitly.</summary>
     public RunbookMatch? Match { get; init; }
 
-    /// <summary>Where it may run. Absent means everywhere.</summary>
+    /// <summary>The environments in which the runbook may run. Defaults to all environments.</summary>
     public required ImmutableArray<TargetEnvironment> Environments { get; init; }
 
-    /// <summary>What the operator may or must give at the start.</summary>
+    /// <summary>The inputs that an operator supplies when starting a session.</summary>
     public ImmutableArray<InputDeclaration> Inputs { get; init; } = [];
 
     /// <summary>
-    /// Inputs of the runbooks that this one uses, with the values that it gives them. Nobody else can. A value may name inputs, and arguments before
-    /// it.
+    /// The inputs of the runbooks that this runbook uses, with the values that it passes to them. Operators cannot set them. A value can
+    /// refer to inputs and to earlier arguments.
     /// </summary>
     public ImmutableArray<InputDeclaration> Arguments { get; init; } = [];
 
     /// <summary>Values that differ between environments.</summary>
     public ImmutableArray<EnvironmentValue> Values { get; init; } = [];
 
-    /// <summary>The runbooks whose steps it holds.</summary>
+    /// <summary>The other runbooks whose steps this runbook includes.</summary>
     public ImmutableArray<RunbookUse> Uses { get; init; } = [];
 
-    /// <summary>What it gives back to a runbook that uses it.</summary>
+    /// <summary>The outputs returned to a runbook that uses this runbook.</summary>
     public ImmutableArray<RunbookOutput> Outputs { get; init; } = [];
 
-    /// <summary>What a worker must offer.</summary>
     public WorkerRequirements WorkerRequirements { get; init; } = new();
 
-    /// <summary>Checks before; numbered first.</summary>
+    /// <summary>The checks that run before the main steps. They are numbered first.</summary>
     public ImmutableArray<RunbookStep> Prechecks { get; init; } = [];
 
-    /// <summary>The work; at least one.</summary>
+    /// <summary>The main steps. There is always at least one.</summary>
     public required ImmutableArray<RunbookStep> Steps { get; init; }
 
-    /// <summary>Checks after; numbered last.</summary>
+    /// <summary>The checks that run after the main steps. They are numbered last.</summary>
     public ImmutableArray<RunbookStep> Postchecks { get; init; } = [];
 
-    /// <summary>Everything that a template may name as <c>{{inputs.name}}</c>.</summary>
+    /// <summary>Returns the inputs and arguments, which a template can refer to as <c>{{inputs.name}}</c>.</summary>
     public ImmutableArray<InputDeclaration> Declared() => Inputs.AddRange(Arguments);
 
-    /// <summary>The runbook for one environment, with the texts of its values.</summary>
+    /// <summary>Returns a copy of the runbook with its environment values resolved for one environment.</summary>
     internal Runbook In(TargetEnvironment environment)
     {
         if (Values.IsEmpty)
@@ -74,7 +71,7 @@ public sealed record Runbook
         };
     }
 
-    /// <summary>Every step with its phase, in the order in which they are numbered.</summary>
+    /// <summary>Enumerates all steps with their phases, in step number order.</summary>
     public IEnumerable<(StepPhase Phase, RunbookStep Step)> Numbered() =>
         Prechecks
             .Select(s => (StepPhase.Precheck, s))
@@ -82,5 +79,7 @@ public sealed record Runbook
             .Concat(Postchecks.Select(s => (StepPhase.Postcheck, s)));
 }
 
-/// <summary>Derivation rule: a ticket whose id starts with the prefix, for the service, when given.</summary>
+/// <summary>
+/// The rule that selects a runbook for a ticket, by ticket ID prefix and by service. Each criterion applies only if it is set.
+/// </summary>
 public sealed record RunbookMatch(string? TicketPrefix, string? Service);

@@ -5,7 +5,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>Makes the runbook from raw nodes and fills in the defaults. Tolerant: what is malformed has been reported already.</summary>
+/// <summary>
+/// Binds a parsed document to a <see cref="Runbook"/> and applies defaults. Malformed values are ignored, because schema validation has
+/// already reported them.
+/// </summary>
 internal static class RunbookBinder
 {
     private static readonly ImmutableArray<TargetEnvironment> Everywhere = [TargetEnvironment.Dev, TargetEnvironment.Staging, TargetEnvironment.Prod];
@@ -76,7 +79,7 @@ internal static class RunbookBinder
         };
     }
 
-    /// <summary>The text of a value; of a list, its items as a JSON array.</summary>
+    /// <summary>Reads an input value as a string. A list is returned as a JSON array.</summary>
     private static string? Value(RawReader read, string name, InputType type) =>
         type != InputType.List || !read.Has(name) ? read.Text(name) : ListInputs.Write(read.Values(name));
 

@@ -6,15 +6,14 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
-/// A runbook in one normal form: JSON with fixed field order, fields at their default left out. Formatting, comments, key order and spelt-out
-/// defaults do not change it, and it loads back as the same runbook.
+/// Serializes a runbook to its canonical form: JSON with a fixed field order and default values omitted. Formatting, comments, key order
+/// and explicit defaults in the source do not affect it, and it loads back as the same runbook.
 /// </summary>
 public static class RunbookCanonical
 {
-    /// <summary>The normal form.</summary>
     public static string ToJson(Runbook runbook) => NormalFormWriter.Write(runbook, Write);
 
-    /// <summary>The runbooks whose steps a normal form holds.</summary>
+    /// <summary>Returns the other runbooks whose steps are included in this canonical JSON.</summary>
     public static ImmutableArray<RunbookUse> Uses(string canonicalJson)
     {
         using var document = JsonDocument.Parse(canonicalJson);
@@ -27,14 +26,13 @@ public static class RunbookCanonical
         ];
     }
 
-    /// <summary>Digests of the folders that go with the steps of a normal form.</summary>
+    /// <summary>Returns the digests of the folder archives that the steps in this canonical JSON refer to.</summary>
     public static ImmutableArray<string> Folders(string canonicalJson) => !canonicalJson.Contains($"\"{StepFolder.Field}\":", StringComparison.Ordinal) ? []
         : RunbookLoader.LoadStored(canonicalJson).Runbook is { } runbook ? StepFolder.Digests(runbook) : [];
 
-    /// <summary>SHA-256 over the normal form, lower-case hex: the runbook's digest.</summary>
+    /// <summary>Computes the runbook's digest: the SHA-256 hash of its canonical JSON, as lowercase hex.</summary>
     public static string Digest(Runbook runbook) => DigestOf(ToJson(runbook));
 
-    /// <summary>The digest of the runbook that has this normal form.</summary>
     public static string DigestOf(string canonicalJson) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes("cavra.runbook.v1\n" + canonicalJson)));
 

@@ -8,59 +8,60 @@ using Cavra.Actors.Runbooks.Uses;
 
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>How a runbook's text is written.</summary>
+/// <summary>The source format of a runbook.</summary>
 public enum RunbookFormat
 {
-    /// <summary>YAML 1.2 core schema, one document, no tags.</summary>
+    /// <summary>YAML 1.2 with the core schema. Only one document is allowed, without tags.</summary>
     Yaml,
 
     /// <summary>Strict JSON.</summary>
     Json,
 
-    /// <summary>A page of Markdown with <c>runbook:</c> in its front matter.</summary>
+    /// <summary>Markdown with <c>runbook:</c> in its front matter.</summary>
     Markdown,
 }
 
-/// <summary>A field of a stored runbook that older hosts cannot read.</summary>
-/// <param name="Level">The format level (<see cref="FormatLevel"/>) that all hosts must know; 0 when every release reads the whole runbook.</param>
-/// <param name="Path">Its place.</param>
+/// <summary>The field of a stored runbook that requires the highest format level. Older servers cannot read it.</summary>
+/// <param name="Level">The <see cref="FormatLevel"/> that all servers must support, or 0 if every release can read the runbook.</param>
+/// <param name="Path">The path of the field in the document.</param>
 public readonly record struct NewestField(int Level, string Path);
 
-/// <summary>A read document: the runbook when there is no problem, else every problem found, in document order (at most 50 and a count).</summary>
-/// <param name="Runbook">The runbook, or null when there are problems.</param>
-/// <param name="Problems">What is wrong.</param>
+/// <summary>The result of loading a runbook document.</summary>
+/// <param name="Runbook">The runbook, or null if the document has errors.</param>
+/// <param name="Problems">The errors in document order. At most 50 are listed, followed by a count of the rest.</param>
 public sealed record LoadedRunbook(Runbook? Runbook, IReadOnlyList<RunbookProblem> Problems)
 {
-    /// <summary>Its field that the fewest releases know.</summary>
+    /// <summary>The field that requires the highest format level.</summary>
     public NewestField Newest { get; init; }
 
-    /// <summary>The line at which each step was written, in the order of their numbers; those of a used runbook stand where it is used.</summary>
+    /// <summary>
+    /// The source line of each step, in step number order. A step from a used runbook has the line of the <c>use</c> step that includes it.
+    /// </summary>
     public ImmutableArray<int> Lines { get; init; } = [];
 
-    /// <summary>True when there is a runbook.</summary>
     public bool Valid => Runbook is not null;
 }
 
 /// <summary>
-/// Reads runbooks. Bounds: 256 KiB, 20 levels, 20,000 values with aliases counted as copies, 200 steps.
-/// Never throws for bad input.
+/// Parses and validates runbooks. A document is limited to 256 KiB, 20 nesting levels, 200 steps and 20,000 values, with each alias counted
+/// as a copy. Invalid input is reported in the result and never throws.
 /// </summary>
 public static partial class RunbookLoader
 {
-    /// <summary>Largest document, bytes of UTF-8.</summary>
+    /// <summary>The maximum document size, in UTF-8 bytes.</summary>
     public const int MaxBytes = TreeLimits.Bytes;
 
-    /// <summary>The format a content type means: JSON for <c>application/json</c> and <c>+json</c>, else YAML.</summary>
+    /// <summary>
+    /// Maps a content type to a runbook format. A type that names JSON or Markdown selects that format, and anything else is YAML.
+    /// </summary>
     public static RunbookFormat FormatOf(string? contentType) =>
         contentType is null ? RunbookFormat.Yaml
         : contentType.Contains("json", StringComparison.OrdinalIgnoreCase) ? RunbookFormat.Json
         : contentType.Contains("markdown", StringComparison.OrdinalIgnoreCase) ? RunbookFormat.Markdown
         : RunbookFormat.Yaml;
 
-    /// <summary>Reads a document.</summary>
-    /// <param name="text">The document.</param>
-    /// <param name="format">How it is written.</param>
-    /// <param name="usable">Where the runbooks are found that it uses; without, one that uses any is refused.</param>
+    /// <summary>Parses and validates a runbook document.</summary>
+    /// <param name="usable">Resolves the runbooks that the document uses. If null, a document that uses another runbook is rejected.</param>
     public static LoadedRunbook Load(string text, RunbookFormat format = RunbookFormat.Yaml, IUsableRunbooks? usable = null)
     {
         var problems = new ProblemList();
@@ -81,7 +82,10 @@ public static partial class RunbookLoader
         let place = $"{phase.Item1}[{at}]"
         select (place, phase.Item2[at].Path ?? place);
 
-    /// <summary>Reads the normal form of a stored runbook (<see cref="RunbookCanonical"/>). It has the steps of the runbooks that it uses.</summary>
+    /// <summary>
+    /// Loads a stored runbook from its canonical JSON (see <see cref="RunbookCanonical"/>), which already includes the steps of the
+    /// runbooks that it uses.
+    /// </summary>
     public static LoadedRunbook LoadStored(string canonicalJson)
     {
         var problems = new ProblemList();
@@ -89,7 +93,7 @@ public static partial class RunbookLoader
         return problems.Any ? new LoadedRunbook(null, problems.ToList()) : new LoadedRunbook(read!.Value.Runbook, []) { Newest = read.Value.Newest };
     }
 
-    /// <summary>What is wrong with a document by itself. The runbooks that it uses are not looked at.</summary>
+    /// <summary>Validates a document without resolving the runbooks that it uses.</summary>
     public static IReadOnlyList<RunbookProblem> OwnProblems(string text, RunbookFormat format = RunbookFormat.Yaml)
     {
         var problems = new ProblemList();
@@ -98,11 +102,13 @@ public static partial class RunbookLoader
         return problems.ToList();
     }
 
-    /// <summary>The id that a document gives itself, also when it is not a good runbook; null when none can be read.</summary>
+    /// <summary>
+    /// Returns the <c>runbook_id</c> of a document, even if the document is otherwise invalid. Returns null if the ID cannot be read.
+    /// </summary>
     public static string? IdOf(string text, RunbookFormat format = RunbookFormat.Yaml) =>
         ReadTree(text, format, new ProblemList()) is RawMap map ? new RawReader(map).Text("runbook_id") : null;
 
-    /// <summary>Whether a file of a folder says that it is a runbook, good or not: others lie beside them.</summary>
+    /// <summary>Returns whether a file declares itself to be a runbook, valid or not. Used to skip the other files in a folder.</summary>
     public static bool IsRunbook(string text, RunbookFormat format) => format switch
     {
         RunbookFormat.Json => text.Contains("\"runbook_id\"", StringComparison.Ordinal),
@@ -110,17 +116,20 @@ public static partial class RunbookLoader
         _ => PageTree.IsOne(text.TrimStart('\uFEFF')) && PageMark().IsMatch(text),
     };
 
-    /// <summary>The runbooks that a document uses directly, as far as it can be read.</summary>
+    /// <summary>Returns the IDs of the runbooks that a document uses directly. Best effort if the document is invalid.</summary>
     public static IReadOnlyList<string> UsesOf(string text, RunbookFormat format = RunbookFormat.Yaml) =>
         ReadTree(text, format, new ProblemList()) is RawMap map
             ? [.. RunbookBinder.Bind(map).Numbered().Select(s => s.Step.Use?.RunbookId).OfType<string>().Distinct(StringComparer.Ordinal)]
             : [];
 
-    /// <summary>The folders that go with a document's steps, as it names them, as far as it can be read.</summary>
+    /// <summary>Returns the folder paths that a document's steps refer to, as written. Best effort if the document is invalid.</summary>
     public static IReadOnlyList<string> FoldersOf(string text, RunbookFormat format = RunbookFormat.Yaml) =>
         ReadTree(text, format, new ProblemList()) is RawMap map ? StepFolder.Open(RunbookBinder.Bind(map)) : [];
 
-    /// <summary>The inputs of a document whose names are those of secrets, as far as it can be read: an input is no place for one.</summary>
+    /// <summary>
+    /// Returns a warning for each input whose name suggests a secret, because inputs must not contain secrets. Best effort if the document
+    /// is invalid.
+    /// </summary>
     public static IReadOnlyList<RunbookProblem> SecretInputsOf(string text, RunbookFormat format = RunbookFormat.Yaml)
     {
         if (ReadTree(text, format, new ProblemList()) is not RawMap map) return [];
@@ -134,7 +143,7 @@ public static partial class RunbookLoader
         ];
     }
 
-    /// <summary>Reads a document of bytes; anything but UTF-8 is a problem, not an exception.</summary>
+    /// <summary>Loads a runbook from UTF-8 bytes. Invalid UTF-8 is reported in the result instead of throwing.</summary>
     public static LoadedRunbook Load(ReadOnlySpan<byte> utf8, RunbookFormat format = RunbookFormat.Yaml)
     {
         if (utf8.Length > MaxBytes)
@@ -150,7 +159,10 @@ public static partial class RunbookLoader
         }
     }
 
-    /// <summary>The runbook as far as it can be read, with the rules that know its places; null when it is no mapping.</summary>
+    /// <summary>
+    /// Parses and validates a document. Returns the runbook, which may be incomplete, and the validator that maps paths to source
+    /// positions. Returns null if the root is not a mapping.
+    /// </summary>
     private static (Runbook Runbook, RunbookRules Rules, NewestField Newest)? Read(
         string text, RunbookFormat format, MapShape shape, ProblemList problems)
     {
@@ -163,25 +175,30 @@ public static partial class RunbookLoader
         var runbook = RunbookBinder.Bind(map);
         var rules = new RunbookRules(problems, root, isStored: shape == StoredShapes.Runbook);
         rules.CheckValues(runbook);
-        // What is good in one environment need not be in another.
+        // Validate once per environment, because a runbook that is valid with one environment's values may be invalid with another's.
         foreach (var environment in runbook.Environments.Take(runbook.Values.IsEmpty ? 1 : runbook.Environments.Length))
             new RunbookRules(problems, root, rules.IsStored).Check(StepWave.ForSomeHost(runbook.In(environment)));
-        // Earlier releases accepted conditions that can never be true, and the runbooks that they stored must keep loading.
+        // Skip this check for stored runbooks. Earlier releases accepted conditions that can never be true, and those runbooks must still
+        // load.
         if (!rules.IsStored)
             rules.CheckImpossibleConditions(runbook);
         return (runbook, rules, NamesOnCall(runbook) is { } step && shapes.Newest.Level < FormatLevel.Fourth
             ? new(FormatLevel.Fourth, step.Path + ".approval.quorum") : shapes.Newest);
     }
 
-    /// <summary>A step that those who are on call decide; hosts of earlier releases cannot read its quorum.</summary>
+    /// <summary>
+    /// Returns the first step whose quorum refers to an on-call schedule, or null. Servers from earlier releases cannot parse such a
+    /// quorum.
+    /// </summary>
     private static RunbookStep? NamesOnCall(Runbook runbook) =>
         runbook.Numbered().Select(s => s.Step).FirstOrDefault(s => s.Quorum?.Contains(OnCallRole.Word + "(", StringComparison.Ordinal) == true);
 
     private static bool HasUses(Runbook runbook) => runbook.Numbered().Any(s => s.Step.Use is not null);
 
     /// <summary>
-    /// The runbook as every host reads it from its normal form, so that it means the same before and after a restart. With the steps of used runbooks
-    /// it has to be good by the same rules; a problem in them is the use's, where its author can do something about it.
+    /// Round-trips the runbook through its canonical JSON, so that it behaves the same before and after a server restart. This also
+    /// validates the steps included from other runbooks. Errors in those steps are reported on the <c>use</c> step, where the author can
+    /// fix them.
     /// </summary>
     private static LoadedRunbook AsStored(Runbook runbook, RunbookComposer? composer, RunbookRules rules, ProblemList problems)
     {
@@ -211,7 +228,7 @@ public static partial class RunbookLoader
         {
             RunbookFormat.Json => RunbookDialect.ReadJson(start, problems),
             RunbookFormat.Markdown => PageTree.Read(start, problems),
-            // Editors send all that they have as YAML.
+            // Editors send every document as YAML, so detect Markdown from the content.
             _ when PageTree.IsOne(start) => PageTree.Read(start, problems),
             _ => RunbookDialect.ReadYaml(start, problems),
         };
@@ -220,7 +237,7 @@ public static partial class RunbookLoader
     [GeneratedRegex("""^\uFEFF?["']?runbook_id["']?[ \t]*:""", RegexOptions.Multiline, matchTimeoutMilliseconds: 1000)]
     private static partial Regex OwnId();
 
-    // In the front matter, which begins the page.
+    // Matches a `runbook:` key in the front matter at the start of a Markdown document.
     [GeneratedRegex("""\A\uFEFF?---\r?\n(?:(?!---).*\n)*?runbook[ \t]*:""", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
     private static partial Regex PageMark();
 

@@ -1,11 +1,14 @@
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>Derives a runbook from a ticket by the <c>match</c> rules (none or several are <c>runbook_not_derivable</c>).</summary>
+/// <summary>
+/// Selects a runbook for a ticket using the runbooks' <c>match</c> rules. Anything other than exactly one match is reported as
+/// <c>runbook_not_derivable</c>.
+/// </summary>
 public static class RunbookMatching
 {
     /// <summary>
-    /// The runbooks whose rule fits. Exactly one is the derivation; none or several is a refusal, because guessing which one was meant is not safe.
-    /// The service is compared only when the ticket's is known.
+    /// Returns the runbooks whose rule matches the ticket. Callers must require exactly one result, because guessing between runbooks is
+    /// unsafe. The service is compared only if the ticket's service is known.
     /// </summary>
     public static IReadOnlyList<T> Candidates<T>(IEnumerable<T> runbooks, Func<T, RunbookMatch?> match, string ticketId, string? service = null) =>
         [.. runbooks.Where(r => match(r) is { } rule && Fits(rule, ticketId, service))];

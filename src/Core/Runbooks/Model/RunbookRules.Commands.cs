@@ -7,7 +7,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>Commands: how they are written, and that an input in them stays data.</summary>
+/// <summary>Validates command syntax and ensures that input values in commands cannot run as code.</summary>
 internal sealed partial class RunbookRules
 {
     private ImmutableHashSet<string> _harmless = [];
@@ -47,7 +47,7 @@ internal sealed partial class RunbookRules
             Add($"{path}[{place.Element}]", Advised(place.Problem!));
         if (refused.Count > 0)
             return;
-        // However many items a list has, what stands behind it must not become something else.
+        // Try several list sizes, because a list's length must not shift later arguments into an unsafe position.
         var shapes = ListInputs
             .Shapes([.. argv], _lists.Contains)
             .SelectMany(s => InputPlaces.OfArguments(ListInputs.Expand([.. argv], s).Texts, IsHarmless));

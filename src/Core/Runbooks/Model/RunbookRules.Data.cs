@@ -8,19 +8,19 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>What steps hand to later ones, and conditions.</summary>
+/// <summary>Validates step conditions and the outputs that steps pass to later steps.</summary>
 internal sealed partial class RunbookRules
 {
-    /// <summary>Names of the outputs of the steps before, by step.</summary>
+    /// <summary>The output names of the steps validated so far, by step ID.</summary>
     private readonly Dictionary<string, HashSet<string>> _found = new(StringComparer.Ordinal);
 
-    /// <summary>Steps on hosts of the inventory: what they find differs from host to host.</summary>
+    /// <summary>The IDs of the steps that run on inventory hosts. Their outputs have a separate value for each host.</summary>
     private readonly HashSet<string> _onHosts = new(StringComparer.Ordinal);
 
-    /// <summary>Ids of the steps of the group that is being read.</summary>
+    /// <summary>The IDs of the steps in the rolling update that is being validated.</summary>
     private readonly List<string> _ofGroup = [];
 
-    /// <summary>Reports conditions that can never be true. It needs the runbook as written, before host values are filled in.</summary>
+    /// <summary>Reports conditions that can never be true. Pass the runbook as written, before host values are substituted.</summary>
     public void CheckImpossibleConditions(Runbook runbook)
     {
         foreach (var (path, problem) in StepValueDomains.ListImpossibleConditions(runbook))
@@ -63,7 +63,10 @@ internal sealed partial class RunbookRules
             Add(path + ".rollback.command", $"{own} has a separate value for each host, so the step's own rollback cannot use it.");
     }
 
-    /// <summary>What steps of a group find belongs to their hosts: no step outside can ask for it.</summary>
+    /// <summary>
+    /// Validates a step in a rolling update and hides the update's outputs once it ends. Those outputs are per host, so steps outside the
+    /// update cannot refer to them.
+    /// </summary>
     private void CheckGroup(string path, RunbookStep step, RunbookStep? before)
     {
         if (before?.Wave is { } last && last.Key != step.Wave?.Key)
@@ -84,7 +87,7 @@ internal sealed partial class RunbookRules
     private static string Group(string path) =>
         path.LastIndexOf("." + StepWave.Field + "[", StringComparison.Ordinal) is var end and > 0 ? path[..end] : path;
 
-    /// <summary>Only a command leaves files: on the worker, or on a host.</summary>
+    /// <summary>Validates <c>keep</c>. Only a step that runs a command, on the worker or on a host, can produce artifacts.</summary>
     private void CheckKeep(string path, RunbookStep step)
     {
         var kind = step.Ask is not null ? "that uses ask"
@@ -94,10 +97,13 @@ internal sealed partial class RunbookRules
             Add(path + ".keep", $"A step {kind} does not produce artifacts. Use 'keep' on a step that runs a command.");
     }
 
-    /// <summary>What its connector says of a step's command holds for the others too: an input in the text of SQL would be SQL there too.</summary>
+    /// <summary>
+    /// Applies the connector's command rules to a rollback or preview command. For example, an input in SQL text is as dangerous there as
+    /// in the main command.
+    /// </summary>
     private void CheckOther(string path, RunbookStep step, StepCommand command)
     {
-        // A released runbook stays readable.
+        // Skip stored runbooks so that they continue to load.
         if (isStored || step.Ask is not null || StepConnectorTable.Find(step.Connector) is not { } connector)
             return;
         foreach (var (field, message) in connector.Problems(step with { Command = command }))
@@ -107,7 +113,7 @@ internal sealed partial class RunbookRules
         }
     }
 
-    /// <summary>It runs before the step, once, and again right before it.</summary>
+    /// <summary>Validates a step's preview. A preview runs once in advance, and again immediately before the step.</summary>
     private void CheckPreview(string path, RunbookStep step)
     {
         if (step.Preview is not { } preview)
@@ -124,7 +130,7 @@ internal sealed partial class RunbookRules
             Add(path + ".preview", $"{late} is an output of an earlier step. A preview can use only inputs and values.");
     }
 
-    /// <summary>Checks what the step hands on, and makes it known to the steps after it.</summary>
+    /// <summary>Validates a step's outputs and registers them so that later steps can refer to them.</summary>
     private void CheckOutputs(string path, RunbookStep step)
     {
         var others = step.Ask is null ? StepParts.OfAnswers : StepParts.OfCommands;
@@ -171,7 +177,9 @@ internal sealed partial class RunbookRules
         }
     }
 
-    /// <summary>What a step finds on hosts only a later step on these hosts can use, each host its own value.</summary>
+    /// <summary>
+    /// Validates references to per-host outputs. Only a later step on the same hosts can use them, and each host receives its own value.
+    /// </summary>
     private void CheckHostData(string path, RunbookStep step)
     {
         var commands = new[] { step.Command, step.Rollback?.Command }.OfType<StepCommand>();
@@ -184,7 +192,10 @@ internal sealed partial class RunbookRules
                     + $"{name.Split('.')[2]}={{{{{name}}}}}.");
     }
 
-    /// <summary>Why a name such as <c>steps.find.pid</c> or <c>inputs.mode</c> means nothing here, or null.</summary>
+    /// <summary>
+    /// Returns an error message if a reference such as <c>steps.find.pid</c> or <c>inputs.mode</c> cannot be resolved at this point, or
+    /// null.
+    /// </summary>
     private string? NameProblem(string name, bool areFactsKnown)
     {
         if (name.Split('.') is ["inputs", var input])

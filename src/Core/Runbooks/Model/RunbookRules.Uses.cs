@@ -5,13 +5,13 @@ using Cavra.Actors.Runbooks.Uses;
 
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>Uses of other runbooks as their author writes them, and in the normal form the arguments that came of them.</summary>
+/// <summary>Validates <c>use</c> steps in source documents, and the arguments generated from them in canonical JSON.</summary>
 internal sealed partial class RunbookRules
 {
-    /// <summary>Ids of steps that use another runbook. What these give back is known when the runbooks are put together.</summary>
+    /// <summary>The IDs of the steps that use another runbook. Their outputs are not known until the runbooks are composed.</summary>
     private readonly HashSet<string> _uses = new(StringComparer.Ordinal);
 
-    /// <summary>Arguments that steps decide on, with what these must find.</summary>
+    /// <summary>Maps each argument that depends on step outputs to the outputs that it needs.</summary>
     private IReadOnlyDictionary<string, ImmutableArray<string>> _decided = ImmutableDictionary<string, ImmutableArray<string>>.Empty;
 
     private void CheckUse(string path, RunbookStep step, StepUse use)
@@ -37,8 +37,8 @@ internal sealed partial class RunbookRules
     }
 
     /// <summary>
-    /// A value for an input of a used runbook may name inputs of this one, and what steps before it find. Of an argument in the normal form the
-    /// steps are looked at where it is read.
+    /// Validates a value passed to a used runbook. It may refer to this runbook's inputs and to outputs of earlier steps. In canonical
+    /// JSON, output references are validated at the step that reads the argument instead.
     /// </summary>
     private void CheckGiven(string path, ImmutableArray<string> texts)
     {
@@ -59,7 +59,7 @@ internal sealed partial class RunbookRules
             Add(path, char.ToUpperInvariant(place[0]) + place[1..] + ".");
     }
 
-    /// <summary>What the runbook gives back to one that uses it.</summary>
+    /// <summary>Validates the outputs that the runbook returns to a runbook that uses it.</summary>
     private void CheckOutputs(Runbook runbook)
     {
         foreach (var output in runbook.Outputs)
@@ -72,9 +72,12 @@ internal sealed partial class RunbookRules
         }
     }
 
-    /// <summary>What a name stands for: itself, or what steps must find for an argument.</summary>
+    /// <summary>Returns the step outputs that an argument depends on, or the name itself if it has no such dependencies.</summary>
     private IEnumerable<string> Decided(string name) => _decided.GetValueOrDefault(name, [name]);
 
-    /// <summary>Whether no value can become code. Of what a use gives back that is seen when the runbooks are put together.</summary>
+    /// <summary>
+    /// Returns whether the named value can never run as code. Outputs of a used runbook pass here and are checked when the runbooks are
+    /// composed.
+    /// </summary>
     private bool IsHarmless(string name) => _harmless.Contains(name) || (name.Split('.') is ["steps", var id, _] && _uses.Contains(id));
 }

@@ -9,13 +9,13 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>What shapes cannot say: rules between fields.</summary>
-/// <param name="problems">Takes what is wrong.</param>
-/// <param name="root">The document.</param>
-/// <param name="isStored">Whether it is the normal form, which was checked as its author wrote it.</param>
+/// <summary>Validates the cross-field rules of a runbook that the schema cannot express.</summary>
+/// <param name="problems">Collects the validation errors.</param>
+/// <param name="root">The root node of the document.</param>
+/// <param name="isStored">Whether the document is stored canonical JSON, whose source was already validated.</param>
 internal sealed partial class RunbookRules(ProblemList problems, RawNode root, bool isStored)
 {
-    /// <summary>Whether it is the normal form.</summary>
+    /// <summary>Whether the document is stored canonical JSON rather than an author's source.</summary>
     public bool IsStored => isStored;
 
     private HashSet<string> _inputs = [];
@@ -82,7 +82,7 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
                 continue;
             }
 
-            // People read its output as what they approve.
+            // Reserve the preview name prefix, because approvers trust a preview's output as a description of what they are approving.
             if (!isStored && step.Name.StartsWith(PlannedPreview.StepName, StringComparison.Ordinal))
                 Add(path + ".name", $"Step names that start with '{PlannedPreview.StepName.TrimEnd()}' are reserved for previews.");
 
@@ -100,7 +100,7 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
             CheckHostData(path, step);
             CheckCondition(path, step);
             CheckOutputs(path, step);
-            // Behind the outputs: it may use what its own step found.
+            // Validate the rollback after the outputs, because a rollback may use its own step's outputs.
             CheckRollback(path, step);
             CheckKeep(path, step);
             CheckPreview(path, step);
@@ -123,7 +123,8 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
                 .Any(s => s.Step is { Rollback: not null } or { Use: not null })
         )
             Add(path + ".on_failure", "on_failure: rollback requires a rollback on this step or an earlier one.");
-        // A runbook that names no environments is not written for prod; there the profile overrules it (FailureRules). The normal form names all.
+        // Reject this only if the author listed prod explicitly. Otherwise the prod profile overrides the setting (see FailureRules).
+        // Canonical JSON always lists the environments, so skip it.
         if (!isStored && step.OnFailure == OnFailure.Fail && Find("environments") is not null && runbook.Environments.Contains(TargetEnvironment.Prod))
             Add(
                 path + ".on_failure",
@@ -204,7 +205,7 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
             Add(at, problem);
     }
 
-    /// <summary>Checks what differs between environments. The rest is checked for each of them.</summary>
+    /// <summary>Validates the runbook's per-environment values. All other rules are checked separately for each environment.</summary>
     public void CheckValues(Runbook runbook)
     {
         foreach (var value in runbook.Values)
@@ -242,17 +243,19 @@ internal sealed partial class RunbookRules(ProblemList problems, RawNode root, b
         }
     }
 
-    /// <summary>Reports a problem at the deepest part of its path that is written in the document; the first one of each path.</summary>
+    /// <summary>
+    /// Reports an error at the deepest node of the path that exists in the document. Only the first error for each path is kept.
+    /// </summary>
     public void Add(string path, string message, string? code = null)
     {
         if (!problems.Has(path))
             problems.Add(Locate(path), path, message, code);
     }
 
-    /// <summary>The line of a place of the document, from 1.</summary>
+    /// <summary>Returns the 1-based source line for a document path.</summary>
     public int LineOf(string path) => Locate(path).Line;
 
-    /// <summary>The place of the deepest part of the path that is written in the document.</summary>
+    /// <summary>Returns the source position of the deepest node of the path that exists in the document.</summary>
     private Mark Locate(string path)
     {
         for (var rest = path; rest.Length > 0; rest = rest[..Math.Max(0, rest.LastIndexOfAny(['.', '[']))])

@@ -5,11 +5,11 @@ namespace Cavra.Actors.Runbooks.Model;
 /// <summary>The JSON schema of a runbook, served at <c>/schemas/runbook.schema.json</c>.</summary>
 public static class RunbookSchema
 {
-    /// <summary>Where it is served.</summary>
+    /// <summary>The URL path at which the schema is served.</summary>
     public const string Path = "/schemas/runbook.schema.json";
 
     private static readonly Lazy<byte[]> Bytes = new(() => JsonSchemaWriter.Write(RunbookShapes.Runbook, Path));
 
-    /// <summary>The document, UTF-8.</summary>
+    /// <summary>The schema as UTF-8 JSON.</summary>
     public static ReadOnlyMemory<byte> Document => Bytes.Value;
 }

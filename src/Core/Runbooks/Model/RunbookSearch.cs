@@ -5,23 +5,22 @@ using Cavra.Actors.Runbooks.Inputs;
 namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
-/// A search for runbooks by the words that people type, such as those of an alert. Each word stands in the title, id or owner, or is the beginning of
-/// the name of a host on which a step may act.
+/// Searches runbooks by free text, such as the text of an alert. Each word must appear in the title, ID or owner, or be a prefix of the
+/// name of a host that a step may run on.
 /// </summary>
 public sealed class RunbookSearch
 {
-    // So many hosts that begin with a word are enough to find their runbooks; the whole name always finds its own.
+    // Limits how many hosts a name prefix expands to. An exact host name is always found.
     private const int MostHosts = 50;
     private const string HostTarget = "host:";
 
-    // They join the words of an alert and say nothing of a runbook.
+    // Common words in alert text that do not help to identify a runbook.
     private static readonly ImmutableHashSet<string> Ignored =
         ImmutableHashSet.Create(StringComparer.OrdinalIgnoreCase, "a", "an", "at", "for", "in", "of", "on", "the");
 
     private readonly ImmutableArray<(string Text, Lazy<ImmutableArray<InventoryHost>> Hosts)> _words;
 
-    /// <summary>Prepares the search of a text; without a word in it every runbook fits.</summary>
-    /// <param name="text">What was typed, or null.</param>
+    /// <summary>Creates a query from search text. Text that is null or has no words matches every runbook.</summary>
     /// <param name="inventory">The tenant's hosts by name.</param>
     public RunbookSearch(string? text, IReadOnlyDictionary<string, InventoryHost> inventory)
     {
@@ -29,12 +28,12 @@ public sealed class RunbookSearch
         _words = [.. words.Where(w => !Ignored.Contains(w)).Select(w => (w, new Lazy<ImmutableArray<InventoryHost>>(() => Named(w, inventory))))];
     }
 
-    /// <summary>Whether a runbook has all the words.</summary>
+    /// <summary>Returns whether the runbook matches every search word.</summary>
     public bool Fits(Runbook runbook) => Distance(runbook) is not null;
 
     /// <summary>
-    /// How far a runbook is from the words: 0 when it has them all, more where it acts on other hosts beside the one that was meant; null when it
-    /// does not fit.
+    /// Ranks a runbook against the search words, where lower is better. Returns 0 for a direct match, a higher number if the runbook also
+    /// targets hosts other than the one searched for, or null if it does not match.
     /// </summary>
     public int? Distance(Runbook runbook)
     {
@@ -65,7 +64,10 @@ public sealed class RunbookSearch
             ? runbook.Numbered().Where(s => MaySelect(s.Step.Hosts, host)).Select(s => (int?)DistanceTo(runbook, s.Step.Hosts, host)).Min()
             : null;
 
-    /// <summary>0 for a step that names the host, then one for its group, for every host, and for whatever the person who starts it says.</summary>
+    /// <summary>
+    /// Ranks how specifically the selectors target a host: 0 by name, 1 by group, 2 for all hosts, and 3 if the operator chooses the hosts
+    /// through an input.
+    /// </summary>
     private static int DistanceTo(Runbook runbook, ImmutableArray<string> selectors, InventoryHost host)
     {
         if (selectors.Contains(host.Name)) return 0;
@@ -75,7 +77,10 @@ public sealed class RunbookSearch
         return defaults.Exists(i => i.Default == host.Name) ? 0 : defaults.Exists(i => MaySelect([i.Default!], host)) ? 1 : 3;
     }
 
-    /// <summary>As <see cref="HostSelector"/> selects; what an input says may be any host.</summary>
+    /// <summary>
+    /// Returns whether the selectors could match the host, following the rules of <see cref="HostSelector"/>. A template is assumed to
+    /// match any host.
+    /// </summary>
     private static bool MaySelect(ImmutableArray<string> selectors, InventoryHost host)
     {
         if (selectors.IsEmpty) return false;

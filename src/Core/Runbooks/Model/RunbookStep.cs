@@ -6,15 +6,13 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
-/// One step of a runbook. Templates are still in place; see <c>InputSubstitution</c>. <see cref="StepFields"/> reads and writes its fields; nobody
-/// else sets them.
+/// One step of a runbook, with its templates not yet substituted (see <see cref="InputSubstitution"/>). Only <see cref="StepFields"/>
+/// should set its fields.
 /// </summary>
 public sealed record RunbookStep
 {
-    /// <summary>Default time limit.</summary>
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(5);
 
-#pragma warning disable CS1591 // StepFields says what each field means.
     public string Name { get; internal set; } = "";
     public string? Description { get; internal set; }
     public StepCommand Command { get; internal set; } = new() { Argv = [""] };
@@ -53,43 +51,49 @@ public sealed record RunbookStep
     public ImmutableArray<string> Keep { get; internal set; } = [];
     public string? When { get; internal set; }
 
-    /// <summary>What people do or decide in place of a command; null for a step that runs. Its text, templates in place, is in the command.</summary>
+    /// <summary>
+    /// The question or instructions of a manual step, or null if the step runs a command. The text, with templates unexpanded, is stored in
+    /// the command.
+    /// </summary>
     public StepQuestion? Ask { get; internal set; }
     public bool IsCheck { get; internal set; }
-#pragma warning restore CS1591
 
-    /// <summary>The steps with which it is done for some hosts, then for the next ones; null when it stands by itself.</summary>
+    /// <summary>
+    /// The rolling update that the step belongs to, or null for a standalone step. A rolling update runs all of its steps on some hosts
+    /// before it moves to the next hosts.
+    /// </summary>
     public StepWave? Wave { get; internal set; }
 
-    /// <summary>Where its author wrote it, when that is not its place in the list of steps.</summary>
+    /// <summary>The step's path in the source document, or null if the path matches its position in the step list.</summary>
     internal string? Path { get; set; }
 
-    /// <summary>In a plan: whether it shows what the step behind it would do.</summary>
+    /// <summary>Whether this is a preview step, added during planning to show what the next step would do.</summary>
     internal bool IsPreview { get; init; }
 
-    /// <summary>The runbook whose steps belong in its place; null in every loaded runbook, which has them.</summary>
+    /// <summary>The runbook whose steps replace this step. Always null after loading, when those steps have been included.</summary>
     internal StepUse? Use { get; set; }
 }
 
-/// <summary>Undoes a step.</summary>
-/// <param name="Command">What runs, templates in place.</param>
-/// <param name="Timeout">Time limit.</param>
-/// <param name="Conditions"><c>failure</c> (automatic) and <c>manual</c>.</param>
+/// <summary>The command that rolls back a step.</summary>
+/// <param name="Command">The command to run, with templates unexpanded.</param>
+/// <param name="Conditions">When the rollback may run: <c>failure</c> (automatically) and <c>manual</c>.</param>
 public sealed record RollbackCommand(StepCommand Command, TimeSpan Timeout, ImmutableArray<string> Conditions)
 {
-    /// <summary>The account that it becomes on its hosts: that of the step where it names none.</summary>
+    /// <summary>The user that the rollback runs as on its hosts. Defaults to the step's user.</summary>
     public string? Become { get; init; }
 
-    /// <summary>What a person does to undo what a person did; null for a command. Its text, templates in place, is in the command.</summary>
+    /// <summary>
+    /// The instructions for rolling back a manual step, or null if the rollback is a command. The text, with templates unexpanded, is
+    /// stored in the command.
+    /// </summary>
     public StepQuestion? Ask { get; init; }
 }
 
-/// <summary>A credential a step asks for.</summary>
-/// <param name="Id">Id; the secret itself never stands in a runbook.</param>
-/// <param name="Env">Variable that holds it, or null for the file only.</param>
-/// <param name="Ttl">Lease length, at most five minutes.</param>
+/// <summary>A credential that a step requests.</summary>
+/// <param name="Id">The credential ID. A runbook never contains the secret itself.</param>
+/// <param name="Env">The environment variable that receives the secret, or null to provide it only as a file.</param>
+/// <param name="Ttl">The lease duration, at most five minutes.</param>
 public sealed record StepCredential(string Id, string? Env, TimeSpan Ttl)
 {
-    /// <summary>Longest lease.</summary>
     public static readonly TimeSpan MaxTtl = TimeSpan.FromMinutes(5);
 }

@@ -3,14 +3,13 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
-/// A runbook that does everything but its work: the same workers, sandboxes, folders and network, but each step starts <c>/bin/true</c>. It gets no
-/// credentials, takes no locks and needs no way back.
+/// Builds a no-op copy of a runbook that uses the same workers, sandboxes, directories and network, but runs <c>/bin/true</c> for every
+/// step. The copy receives no credentials, takes no locks and needs no rollback.
 /// </summary>
 public static class ShadowRunbook
 {
     private static readonly StepCommand Nothing = new() { Argv = ["/bin/true"] };
 
-    /// <summary>The shadow of a runbook.</summary>
     public static Runbook Of(Runbook runbook) => runbook with
     {
         Title = "Shadow of " + runbook.Title,

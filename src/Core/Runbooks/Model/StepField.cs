@@ -5,62 +5,68 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>One field of a step: what may be written, how it is read, and how the normal form has it.</summary>
-/// <param name="Name">Its name in a runbook.</param>
-/// <param name="Shape">What it may hold.</param>
-/// <param name="Read">Takes it from a document. Absent, the step keeps its default, or what the runbook says for all steps.</param>
-/// <param name="Write">Puts it into the normal form; a new one not at its default, so that runbooks without it keep their digest.</param>
+/// <summary>Defines one field of a runbook step: its schema, how it is read, and how it is written to canonical JSON.</summary>
+/// <param name="Name">The field name in a runbook.</param>
+/// <param name="Shape">The schema of the allowed values.</param>
+/// <param name="Read">Reads the field from a document. If it is absent, the step keeps its default or the runbook-level value.</param>
+/// <param name="Write">
+/// Writes the field to canonical JSON. A new field must be omitted at its default value, so that existing runbooks keep their digests.
+/// </param>
 internal sealed record StepField(string Name, Shape Shape, Action<RunbookStep, RawReader> Read, Action<NormalFormWriter, RunbookStep> Write)
 {
     private static readonly RunbookStep Default = new();
 
-    /// <summary>Whether every step needs it.</summary>
     public bool IsRequired { get; init; }
 
-    /// <summary>Whether a runbook may have it too, for all of its steps.</summary>
+    /// <summary>Whether the field can also be set at the runbook level, as a default for all steps.</summary>
     public bool IsShared { get; init; }
 
-    /// <summary>Whether only the normal form has it: no author writes it.</summary>
+    /// <summary>Whether the field appears only in canonical JSON and cannot be set by authors.</summary>
     public bool IsStoredOnly { get; init; }
 
-    /// <summary>The format level that a host must know to read it in a stored runbook (<see cref="FormatLevel"/>).</summary>
+    /// <summary>The <see cref="FormatLevel"/> that a server must support to read this field in a stored runbook.</summary>
     public int Since { get; init; }
 
-    /// <summary>What a value in it decides, in words for people; null when it can hold no input.</summary>
+    /// <summary>A user-facing description of what the field controls, such as "the hosts". Null if the field cannot contain inputs.</summary>
     public string? Decides { get; init; }
 
-    /// <summary>Its texts in a step.</summary>
+    /// <summary>Gets the field's string values from a step.</summary>
     public Func<RunbookStep, ImmutableArray<string>> Get { get; init; } = static _ => [];
 
-    /// <summary>Changes its texts, as many as there are.</summary>
+    /// <summary>Replaces the field's string values. The number of values stays the same.</summary>
     public Action<RunbookStep, ImmutableArray<string>> Set { get; init; } = static (_, _) => { };
 
-    /// <summary>Takes its texts, inputs in place, into the plan. Null: <c>StepPlanner</c> has a rule of its own, or does not need it.</summary>
+    /// <summary>
+    /// Copies the field's values, after input substitution, to the planned step. Null if <see cref="StepPlanner"/> handles the field
+    /// separately or does not need it.
+    /// </summary>
     public Func<PlannedStep, ImmutableArray<string>, PlannedStep>? Plan { get; private init; }
 
     /// <summary>
-    /// What people see of it in preview, approval, run and evidence; nothing at its default. Null: it has a place of its own there, or is not shown.
+    /// Gets the values shown in previews, approvals, runs and evidence, which are empty at the field's default. Null if the field is
+    /// displayed separately or not at all.
     /// </summary>
     public Func<PlannedStep, ImmutableArray<string>>? Shown { get; init; }
 
-    /// <summary>What of it is in the digest, where people see less; null when they see all.</summary>
+    /// <summary>
+    /// Gets the values to include in the step digest if they are more detailed than the displayed values. Null to use the displayed values.
+    /// </summary>
     public Func<PlannedStep, ImmutableArray<string>>? Bound { get; init; }
 
     /// <summary>
-    /// Capability of a worker that carries it out: others never get such a step, and it is in the step's digest. Null: a worker need not know it.
+    /// The worker capability that this field requires. Workers without it never receive a step that sets the field, and the field is
+    /// included in the step digest. Null if workers can ignore the field.
     /// </summary>
     public string? Capability { get; init; }
 
-    /// <summary>The field in plans, as it is written and with inputs in place.</summary>
-    /// <param name="plan">Gives it to a planned step.</param>
-    /// <param name="shown">Its texts there, as people see them.</param>
+    /// <summary>Returns a copy of this definition whose values are copied to planned steps after input substitution.</summary>
+    /// <param name="plan">Applies the values to a planned step.</param>
+    /// <param name="shown">Gets the values to display from a planned step.</param>
     public StepField Planned(Func<PlannedStep, ImmutableArray<string>, PlannedStep> plan, Func<PlannedStep, ImmutableArray<string>> shown) =>
         this with { Plan = plan, Shown = shown };
 
-    /// <summary>The field in the schema.</summary>
     public FieldShape Schema => new(Name, Shape, IsRequired) { Since = Since };
 
-    /// <summary>A text.</summary>
     public static StepField Text(string name, TextShape shape, Func<RunbookStep, string?> get, Action<RunbookStep, string> set) => new(
         name,
         shape,
@@ -75,7 +81,6 @@ internal sealed record StepField(string Name, Shape Shape, Action<RunbookStep, R
         Set = (step, texts) => set(step, texts[0]),
     };
 
-    /// <summary>A list of texts.</summary>
     public static StepField Texts(
         string name,
         ListShape shape,
@@ -95,7 +100,6 @@ internal sealed record StepField(string Name, Shape Shape, Action<RunbookStep, R
         Set = set,
     };
 
-    /// <summary>Yes or no.</summary>
     public static StepField Flag(string name, string description, Func<RunbookStep, bool> get, Action<RunbookStep, bool> set) => new(
         name,
         new BooleanShape(description),
@@ -110,7 +114,7 @@ internal sealed record StepField(string Name, Shape Shape, Action<RunbookStep, R
                 json.Flag(name, value);
         });
 
-    /// <summary>A number from 0 to 1.</summary>
+    /// <summary>Creates a field that holds a number from 0 to 1.</summary>
     public static StepField Fraction(string name, string description, Func<RunbookStep, double> get, Action<RunbookStep, double> set) => new(
         name,
         new NumberShape(description, 0, 1),

@@ -9,7 +9,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
-/// Every field of a step, in the order of the schema and of the normal form. Each is a row here and a property of <see cref="RunbookStep"/>.
+/// Defines every field of a step, in the order used by the schema and by canonical JSON. Each entry corresponds to a property of
+/// <see cref="RunbookStep"/>.
 /// </summary>
 internal static class StepFields
 {
@@ -79,7 +80,7 @@ internal static class StepFields
             IsShared = true,
             Decides = "the locked targets",
         },
-        // The runbook's budget is for steps with targets only, which have been read by now.
+        // The runbook-level action budget applies only to steps with targets, so this field must be read after `targets`.
         new("action_budget", StepParts.Budget,
             (s, read) => s.ActionBudget = StepParts.ReadBudget(read) ?? (s.Targets.IsEmpty ? null : s.ActionBudget), StepParts.WriteBudget)
         {
@@ -183,10 +184,10 @@ internal static class StepFields
         },
     ];
 
-    /// <summary>Those in which inputs may stand.</summary>
+    /// <summary>The fields that can contain input templates.</summary>
     public static readonly StepField[] WithInputs = [.. All.Where(f => f.Decides is not null)];
 
-    /// <summary>What a runbook says once for all of its steps.</summary>
+    /// <summary>Reads the runbook-level values that serve as defaults for all steps.</summary>
     public static RunbookStep ReadShared(RawReader runbook)
     {
         var step = new RunbookStep();
@@ -199,7 +200,7 @@ internal static class StepFields
         return step;
     }
 
-    /// <summary>A step as written, with what its runbook says for all.</summary>
+    /// <summary>Reads a step, starting from the runbook-level defaults.</summary>
     public static RunbookStep Read(RawReader read, RunbookStep shared)
     {
         var step = shared with { };
@@ -208,7 +209,7 @@ internal static class StepFields
         return step;
     }
 
-    /// <summary>The step in the normal form.</summary>
+    /// <summary>Writes the step's fields to canonical JSON.</summary>
     public static void Write(NormalFormWriter json, RunbookStep step)
     {
         foreach (var field in All)

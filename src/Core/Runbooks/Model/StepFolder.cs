@@ -4,13 +4,13 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>A folder that lies beside a runbook and goes with a step, as one archive.</summary>
-/// <param name="Path">Where its author has it, seen from the runbook.</param>
-/// <param name="Size">Bytes of the archive.</param>
-/// <param name="Sha256">Digest of the archive; null until it was stored with the runbook.</param>
+/// <summary>A folder next to a runbook that is sent with a step as a single archive.</summary>
+/// <param name="Path">The folder's path, relative to the runbook.</param>
+/// <param name="Size">The archive size in bytes.</param>
+/// <param name="Sha256">The archive's digest, or null until the folder is stored with the runbook.</param>
 public sealed record StepFolder(string Path, long Size = 0, string? Sha256 = null)
 {
-    /// <summary>The field of a step.</summary>
+    /// <summary>The name of the step field that specifies the folder.</summary>
     public const string Field = "folder";
 
     private static readonly Shape Text = new TextShape("A folder path relative to the runbook.", 180, "^[^/~]",
@@ -43,21 +43,23 @@ public sealed record StepFolder(string Path, long Size = 0, string? Sha256 = nul
             });
     }
 
-    /// <summary>The file that a planned step has.</summary>
+    /// <summary>Returns the archive as the input file that a planned step receives.</summary>
     internal InputFile AsFile() => new(InputFile.OfStep, $"{System.IO.Path.GetFileName(Path.TrimEnd('/'))}.tar", Size, Sha256!);
 
-    /// <summary>The folders that a runbook's steps name and that are not stored with it yet, each once.</summary>
+    /// <summary>Returns the distinct folder paths that the runbook's steps refer to and that are not stored yet.</summary>
     public static IReadOnlyList<string> Open(Runbook runbook) =>
     [
         .. runbook.Numbered().Select(s => s.Step.Folder).OfType<StepFolder>()
             .Where(f => f.Sha256 is null).Select(f => f.Path).Distinct(StringComparer.Ordinal),
     ];
 
-    /// <summary>Digests of the folders that are stored with a runbook.</summary>
+    /// <summary>Returns the distinct digests of the folders stored with a runbook.</summary>
     public static ImmutableArray<string> Digests(Runbook runbook) =>
         [.. runbook.Numbered().Select(s => s.Step.Folder?.Sha256).OfType<string>().Distinct(StringComparer.Ordinal)];
 
-    /// <summary>The runbook with stored folders in the place of paths, as far as they are known.</summary>
+    /// <summary>
+    /// Returns the runbook with folder paths replaced by the matching stored folders. Paths without a match are left unchanged.
+    /// </summary>
     /// <param name="stored">The stored folders, by path.</param>
     public static Runbook Settle(Runbook runbook, IReadOnlyDictionary<string, StepFolder> stored)
     {
@@ -72,7 +74,6 @@ public sealed record StepFolder(string Path, long Size = 0, string? Sha256 = nul
             step.Folder is { Sha256: null, Path: var path } && stored.GetValueOrDefault(path) is { } folder ? step with { Folder = folder } : step;
     }
 
-    /// <summary>The stored folders of a runbook, by path.</summary>
     public static IReadOnlyDictionary<string, StepFolder> Of(Runbook runbook) => runbook.Numbered().Select(s => s.Step.Folder).OfType<StepFolder>()
         .Where(f => f.Sha256 is not null).DistinctBy(f => f.Path).ToDictionary(f => f.Path, StringComparer.Ordinal);
 }

@@ -9,10 +9,13 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>Fields of a step that have fields of their own: what these may hold, how they are read, and the normal form.</summary>
+/// <summary>
+/// Defines the schemas, readers and canonical JSON writers for the structured fields of a step, such as <c>rollback</c>, <c>retry</c> and
+/// <c>outputs</c>.
+/// </summary>
 internal static class StepParts
 {
-    /// <summary>A text as a list of those that are there.</summary>
+    /// <summary>Returns a one-element array, or an empty array if the string is null.</summary>
     public static ImmutableArray<string> One(string? text) => text is null ? [] : [text];
 
     public static readonly Shape Timeout = new DurationShape(
@@ -40,7 +43,7 @@ internal static class StepParts
         Unique: true
     );
 
-    /// <summary>A name that templates use.</summary>
+    /// <summary>Creates the schema for an identifier that templates can refer to.</summary>
     public static TextShape Name(string description) => new(description, 64, "^[A-Za-z_][A-Za-z0-9_]*$", "letters, digits and underscores");
 
     public static readonly Shape Command = new EitherShape("The command must be a list of arguments, or a script with shell: true.",
@@ -133,7 +136,7 @@ internal static class StepParts
             });
     }
 
-    /// <summary>Whether the step has a rollback that a failure begins.</summary>
+    /// <summary>Returns whether the step has a rollback that runs automatically on failure.</summary>
     public static bool IsUndoneAfterFailure(RawReader step) => ReadRollback(step)?.Conditions.Contains("failure") ?? false;
 
     public static readonly Shape Retry = new MapShape("Retries.",
@@ -241,13 +244,14 @@ internal static class StepParts
         new ListShape("Names.", HostSelector, 1, 1000, Unique: true), HostSelector);
 
     /// <summary>
-    /// The selectors of a step. One that says where it acts and names no hosts is not for the runbook's hosts, unless its connector needs some.
+    /// Reads a step's host selectors. A step that sets a connector but no hosts inherits the runbook's hosts only if that connector
+    /// requires hosts.
     /// </summary>
     public static ImmutableArray<string> ReadHosts(RawReader read, RunbookStep step) =>
         read.Has("hosts") ? read.Values("hosts")
         : read.Text("connector") is not { } connector || StepConnectorTable.Find(connector) is { NeedsHosts: true } ? step.Hosts : [];
 
-    /// <summary>The connector of a step that names none.</summary>
+    /// <summary>Returns the connector for a step that does not specify one.</summary>
     public static string ConnectorFor(ImmutableArray<string> hosts) =>
         hosts.IsEmpty ? StepConnectorTable.Default : StepConnectorTable.DefaultWithHosts;
 
@@ -275,7 +279,7 @@ internal static class StepParts
             });
     }
 
-    /// <summary>Fields of an output that a person gives, and no command has.</summary>
+    /// <summary>The output fields that are allowed only in manual steps.</summary>
     public static readonly FieldShape[] OfAnswers =
     [
         new("type", new ChoiceShape("Manual steps only. The value type. Default: string.", "string", "integer", "number", "boolean")),
@@ -286,7 +290,7 @@ internal static class StepParts
         new("description", new TextShape("Manual steps only. A description shown to the person who answers.", 2000, Multiline: true)),
     ];
 
-    /// <summary>Fields of an output that a command has, and no answer.</summary>
+    /// <summary>The output fields that are allowed only in command steps.</summary>
     public static readonly FieldShape[] OfCommands =
     [
         new("file", new TextShape("A file in the step's working directory to read instead of standard output.", 128,
@@ -317,23 +321,25 @@ internal static class StepParts
         json.Text("pattern", output.Pattern);
     }
 
-    /// <summary>The field of the normal form for a question's <c>timeout</c>.</summary>
+    /// <summary>The canonical JSON field that stores a manual step's <c>timeout</c>.</summary>
     public const string AnswerWithin = "answer_within";
 
     public static void ReadAsk(RunbookStep step, RawReader read)
     {
         if (read.Text("ask") is not { } text)
             return;
-        // The normal form always has a timeout, and a command in every step.
+        // In canonical JSON every step has `command` and `timeout`, so the answer timeout is stored in a separate field.
         var wait = read.Has("command") ? read.Duration(AnswerWithin) : read.Duration("timeout");
         step.Ask = new StepQuestion { Text = text, TimeoutSeconds = Seconds(wait) };
-        // In the place of a command, values of earlier steps get into the text.
+        // Store the text as the step's command so that outputs of earlier steps are substituted into it.
         step.Command = StepQuestion.Held(text);
-        // What the runbook says for all steps is for commands.
+        // Runbook-level defaults apply only to command steps.
         (step.Hosts, step.Connector, step.Targets, step.ActionBudget) = ([], StepConnectorTable.Default, [], null);
     }
 
-    /// <summary>Of a command by rules, of a person by questions, which are like inputs.</summary>
+    /// <summary>
+    /// Reads a step's outputs. Command steps declare extraction rules. Manual steps declare values to enter, in the same form as inputs.
+    /// </summary>
     public static void ReadOutputs(RunbookStep step, RawReader read)
     {
         var outputs = read.List("outputs").OfType<RawMap>().ToList();

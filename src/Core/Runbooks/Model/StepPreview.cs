@@ -8,18 +8,18 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>What shows beforehand what a step would do, as its author wrote it: a dry run, a comparison.</summary>
-/// <param name="Command">What runs, templates in place.</param>
-/// <param name="Ignore">Expressions for lines of its result that do not count.</param>
+/// <summary>A command that shows what a step would change before the step runs, such as a dry run or a diff.</summary>
+/// <param name="Command">The command to run, with templates unexpanded.</param>
+/// <param name="Ignore">Regular expressions for output lines to ignore when results are compared.</param>
 public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ignore)
 {
-    /// <summary>The field of a step.</summary>
+    /// <summary>The name of the step field that defines the preview.</summary>
     public const string Field = "preview";
 
-    /// <summary>What the step before finds: the digest of its result.</summary>
+    /// <summary>The name of the preview step's output, which holds the digest of the preview result.</summary>
     internal const string Effect = "effect";
 
-    /// <summary>Capability of a worker that compares it again.</summary>
+    /// <summary>The worker capability that is required to rerun a preview and compare its result.</summary>
     public const string Capability = "previews";
 
     internal static readonly Shape Shape = new MapShape(
@@ -30,7 +30,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
         new FieldShape("ignore", new ListShape("Regular expressions for lines to ignore when comparing results, such as lines with timestamps.",
             new TextShape("A regular expression.", 1024), 1, 16)));
 
-    /// <summary>In a plan: the output of the step that ran it first.</summary>
+    /// <summary>A reference to the output of the preview step that first ran this preview. Set during planning.</summary>
     internal string? Found { get; init; }
 
     internal static StepPreview? Read(RawReader step) =>
@@ -48,7 +48,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             });
     }
 
-    /// <summary>Lists the preview command of a planned step and its ignore patterns.</summary>
+    /// <summary>Returns the formatted preview command of a planned step, followed by its ignore patterns.</summary>
     internal static ImmutableArray<string> Describe(PlannedStep step, Func<StepCommand, string> format) =>
         step.Preview is { } preview ? [format(preview.Command), .. preview.Ignore.Select(i => "ignoring lines that match " + i)] : [];
 
@@ -57,7 +57,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
         ? command.Argv[0]
         : string.Join(' ', command.Argv.Select(a => a.Length > 0 && !a.AsSpan().ContainsAny(" \t\n'\"") ? a : ShellQuoting.QuoteAlways(a)));
 
-    /// <summary>The runbook with a step of its own for each preview, before the step that it is for.</summary>
+    /// <summary>Returns the runbook with a separate preview step inserted before each step that has a preview.</summary>
     internal static Runbook Expand(Runbook runbook)
     {
         if (!runbook.Numbered().Any(s => s.Step.Preview is not null))
@@ -67,8 +67,8 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
 
         ImmutableArray<RunbookStep> All(ImmutableArray<RunbookStep> steps) => [.. StepWave.Together(steps).SelectMany(With)];
 
-        // In a group people decide once, before its first host: no server waits outside its balancer for them. So all previews come first, each for
-        // all hosts on which the same command runs under the same condition.
+        // A rolling update is approved once, before its first host, so that no host waits for approval while it is out of the load
+        // balancer. All of its previews therefore run first, each covering the hosts that share a command and a condition.
         IEnumerable<RunbookStep> With(ImmutableArray<RunbookStep> steps)
         {
             var shown = steps.Where(s => s.Preview is not null).GroupBy(Same)
@@ -82,12 +82,16 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
         static (int? Place, string? When, StepCommand Command) Same(RunbookStep step) => (step.Wave?.Place, WhenOf(step), step.Preview!.Command);
     }
 
-    /// <summary>The condition of its preview. What other steps of a group find is not there yet.</summary>
+    /// <summary>
+    /// Returns the condition for a step's preview. In a rolling update, a condition that depends on step outputs is dropped, because those
+    /// outputs do not exist yet.
+    /// </summary>
     private static string? WhenOf(RunbookStep step) =>
         step is { Wave: not null, When: { } when } && StepCondition.Parse(when, out _, out _) is { NeedsSteps: true } ? null : step.When;
 
     /// <summary>
-    /// All hosts at once, unless one process acts on several: what it does on a host may depend on how many others it has, so it gets the step's own.
+    /// Returns the rollout for a preview, which normally runs on all hosts in parallel. If one process handles several hosts, the step's
+    /// own rollout is used, because the result for a host may depend on the batch size.
     /// </summary>
     private static RolloutRule Waves(RunbookStep step)
     {
@@ -96,7 +100,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
         return isTogether ? (step.Wave?.Rollout ?? step.Rollout) with { StopAfter = first } : new RolloutRule(all, first, 0);
     }
 
-    /// <summary>The step that shows what these would do, which differ in their hosts alone.</summary>
+    /// <summary>Creates one preview step for a set of steps that differ only in their hosts.</summary>
     internal static RunbookStep Before(ImmutableArray<RunbookStep> steps, string id)
     {
         var (step, preview) = (steps[0], steps[0].Preview!);
@@ -108,7 +112,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             IsPreview = true,
             StepId = id,
             Outputs = [new StepOutputRule(Effect, null, null, null) { Ignore = preview.Ignore }],
-            // It changes nothing, as its author says; what it is else, policy sees in its command.
+            // The author declares that a preview changes nothing. Policy still evaluates the command itself.
             IsCheck = true,
             Rollout = Waves(step),
             Hosts = [.. steps.SelectMany(s => s.Hosts)],

@@ -3,18 +3,17 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>The texts of a step in which templates may stand.</summary>
+/// <summary>Enumerates and rewrites the strings of a step that can contain templates.</summary>
 internal static class StepTexts
 {
-    /// <summary>All of them but the condition.</summary>
+    /// <summary>Returns every string of the step that can contain templates, except its condition.</summary>
     public static IEnumerable<string> Of(RunbookStep step) =>
         [step.Name, .. step.Command.Argv, .. step.Rollback?.Command.Argv ?? [], .. step.Preview?.Command.Argv ?? [],
             .. StepFields.WithInputs.SelectMany(f => f.Get(step))];
 
-    /// <summary>Writes something else in the place of each template.</summary>
-    /// <param name="step">The step, which is changed.</param>
-    /// <param name="template">What is written for the value of this name.</param>
-    /// <param name="isOfScripts">Whether scripts are written anew too.</param>
+    /// <summary>Replaces each template in the step. Modifies the step in place.</summary>
+    /// <param name="template">Returns the replacement for a value name.</param>
+    /// <param name="isOfScripts">Whether to also rewrite shell scripts.</param>
     public static void Rewrite(RunbookStep step, Func<string, string> template, bool isOfScripts)
     {
         step.Name = InputTemplate.Rewrite(step.Name, template);

@@ -7,39 +7,39 @@ using Cavra.Actors.Runbooks.StepData;
 namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
-/// What steps have in common that are done for some hosts, then for the next ones. Authors write them as the <c>steps</c> of one step; the normal
-/// form has them in the list of all steps, each with this.
+/// The shared settings of a rolling update: a group of steps that runs on some hosts before it moves to the next hosts. Authors nest the
+/// steps under <c>steps</c>. Canonical JSON flattens them and attaches these settings to each one.
 /// </summary>
-/// <param name="Key">The same for all of them, and for no others.</param>
-/// <param name="Name">What the author calls them.</param>
-/// <param name="Hosts">Selectors of the hosts.</param>
-/// <param name="Rollout">How many hosts at once, and how many first.</param>
+/// <param name="Key">Uniquely identifies the group.</param>
+/// <param name="Name">The name that the author gave the group.</param>
+/// <param name="Hosts">The host selectors.</param>
+/// <param name="Rollout">How many hosts run in parallel, and how many run first as canaries.</param>
 public sealed record StepWave(string Key, string Name, ImmutableArray<string> Hosts, RolloutRule Rollout)
 {
-    /// <summary>In a plan: the hosts that the step is done for.</summary>
+    /// <summary>The hosts that this copy of the step runs for. Set during planning.</summary>
     internal ImmutableArray<string> For { get; init; } = [];
 
-    /// <summary>In a plan: which step of the group it is, from 0.</summary>
+    /// <summary>The step's zero-based index within the group. Set during planning.</summary>
     internal int Place { get; init; }
 
-    /// <summary>In a plan: the same for all steps that are done before the next hosts have their turn.</summary>
+    /// <summary>Identifies the batch of hosts. All steps of a batch finish before the next batch starts. Set during planning.</summary>
     internal int Round { get; init; }
 
-    /// <summary>In a plan: how many hosts the group is done for in all.</summary>
+    /// <summary>The total number of hosts in the rolling update. Set during planning.</summary>
     internal int Total { get; init; }
 
-    /// <summary>In a plan: failed hosts after which nothing of the group begins any more.</summary>
+    /// <summary>The number of failed hosts after which no more steps of the group start. Set during planning.</summary>
     internal int StopAfter { get; init; } = 1;
 
     /// <summary>The field that holds the steps of a group.</summary>
     internal const string Field = "steps";
 
-    /// <summary>What the names of a host's values begin with.</summary>
+    /// <summary>The prefix of template names that refer to the current host, such as <c>host.address</c>.</summary>
     internal const string HostPrefix = "host.";
 
     private static readonly Shape Text = new TextShape("A setting of the rolling update that this step belongs to.", StoredShapes.MaxName);
 
-    /// <summary>It in the normal form.</summary>
+    /// <summary>The schema of the <c>wave</c> field in canonical JSON.</summary>
     internal static readonly Shape Stored = new MapShape("The rolling update that the step belongs to.",
         new FieldShape("key", Text, true), new FieldShape("name", Text, true), new FieldShape("hosts", StepParts.Hosts, true),
         new FieldShape("rollout", StepParts.Rollout));
@@ -59,16 +59,15 @@ public sealed record StepWave(string Key, string Name, ImmutableArray<string> Ho
             });
     }
 
-    /// <summary>The steps of a group as the author wrote it.</summary>
-    /// <param name="group">The step that has them.</param>
-    /// <param name="path">Its place.</param>
-    /// <param name="shared">What the runbook says for all steps.</param>
-    /// <param name="read">Reads one step.</param>
+    /// <summary>Reads the nested steps of a rolling update from a source document.</summary>
+    /// <param name="group">The parent step that contains the nested steps.</param>
+    /// <param name="path">The parent step's path in the document.</param>
+    /// <param name="shared">The runbook-level step defaults.</param>
     internal static IEnumerable<RunbookStep> Read(RawReader group, string path, RunbookStep shared, Func<RawReader, RunbookStep, RunbookStep> read)
     {
         var rollout = StepParts.ReadRollout(group) ?? shared.Rollout;
         var wave = new StepWave(path, group.Text("name") ?? "", StepParts.ReadHosts(group, shared), rollout);
-        // Within a wave its hosts go together.
+        // All hosts within one wave run in parallel.
         var common = shared with
         {
             Hosts = wave.Hosts,
@@ -88,7 +87,7 @@ public sealed record StepWave(string Key, string Name, ImmutableArray<string> Ho
         }
     }
 
-    /// <summary>The steps of each group together, every other one alone.</summary>
+    /// <summary>Groups consecutive steps that belong to the same rolling update. Every other step forms its own group.</summary>
     internal static IEnumerable<ImmutableArray<RunbookStep>> Together(ImmutableArray<RunbookStep> steps)
     {
         for (var i = 0; i < steps.Length;)
@@ -101,13 +100,15 @@ public sealed record StepWave(string Key, string Name, ImmutableArray<string> Ho
         }
     }
 
-    /// <summary>Names of the values that a step needs of its host, such as <c>host.address</c>.</summary>
+    /// <summary>Returns the host values that a step refers to, such as <c>host.address</c>.</summary>
     internal static IEnumerable<string> NeedsOfHost(RunbookStep step) =>
         InputTemplate.Names(StepTexts.Of(step)).Where(n => n.StartsWith(HostPrefix, StringComparison.Ordinal))
             .Concat(step.When is { } when ? StepCondition.HostNames(when) : [])
             .Distinct(StringComparer.Ordinal);
 
-    /// <summary>The step for one host. Its values are plain words, so that they can stand in every text.</summary>
+    /// <summary>
+    /// Returns a copy of the step with one host's values substituted. Host values are plain words, so they are safe to inline in any field.
+    /// </summary>
     internal static RunbookStep ForHost(RunbookStep step, Func<string, string> value)
     {
         var filled = step with { };
@@ -119,7 +120,10 @@ public sealed record StepWave(string Key, string Name, ImmutableArray<string> Ho
         return filled;
     }
 
-    /// <summary>The runbook as it is for a host that nobody knows yet: whatever a host is called, the rules are the same.</summary>
+    /// <summary>
+    /// Returns the runbook with placeholder host values, so that it can be validated before its hosts are known. The validation rules do
+    /// not depend on the actual values.
+    /// </summary>
     internal static Runbook ForSomeHost(Runbook runbook)
     {
         return runbook with { Prechecks = All(runbook.Prechecks), Steps = All(runbook.Steps), Postchecks = All(runbook.Postchecks) };

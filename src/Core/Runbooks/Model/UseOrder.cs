@@ -1,11 +1,14 @@
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>Runbooks, each behind those that it uses: storing one takes their newest versions.</summary>
+/// <summary>
+/// Sorts runbooks so that each one follows the runbooks that it uses. The order matters because saving a runbook includes the latest
+/// versions of those runbooks.
+/// </summary>
 public static class UseOrder
 {
-    /// <summary>The same items in that order, else in the given one.</summary>
-    /// <param name="id">The id of a runbook; null or empty when it has none.</param>
-    /// <param name="uses">The ids of those that it uses directly.</param>
+    /// <summary>Sorts the items so that dependencies come first, and otherwise preserves their order.</summary>
+    /// <param name="id">Returns an item's runbook ID, or null or empty if it has none.</param>
+    /// <param name="uses">Returns the IDs of the runbooks that an item uses directly.</param>
     public static IReadOnlyList<T> Of<T>(IReadOnlyList<T> items, Func<T, string?> id, Func<T, IReadOnlyList<string>> uses)
         where T : class
     {

@@ -2,12 +2,14 @@ using Cavra.Actors.Runbooks.Schema;
 
 namespace Cavra.Actors.Runbooks.Model;
 
-/// <summary>Time zones by their IANA names, and what their clocks show.</summary>
+/// <summary>Looks up IANA time zones and converts between instants and local times.</summary>
 public static class ZoneTime
 {
     private const int MaxName = 64;
 
-    /// <summary>The zone; null, with the name that was probably meant, when there is none.</summary>
+    /// <summary>
+    /// Returns the time zone with this IANA name. If there is none, returns null and sets an error message that suggests the closest name.
+    /// </summary>
     public static TimeZoneInfo? Find(string name, out string problem)
     {
         problem = "must be an IANA time zone such as Europe/Berlin or UTC";
@@ -21,11 +23,14 @@ public static class ZoneTime
         return null;
     }
 
-    /// <summary>What a zone's clocks show at an instant, with their offset.</summary>
+    /// <summary>Formats an instant as local time in the zone, with its UTC offset.</summary>
     public static string Show(DateTimeOffset at, TimeZoneInfo zone) =>
         TimeZoneInfo.ConvertTime(at, zone).ToString("ddd yyyy-MM-dd HH:mm:ss zzz", CultureInfo.InvariantCulture);
 
-    /// <summary>The first instant after another at which a zone's clocks show a time or, where they leap over it, a later one.</summary>
+    /// <summary>
+    /// Converts a local time to the first matching instant after <paramref name="after"/>. A time that is skipped by a daylight saving
+    /// change moves forward to the next valid minute.
+    /// </summary>
     internal static DateTimeOffset InstantOf(DateTime local, TimeZoneInfo zone, DateTimeOffset after)
     {
         while (zone.IsInvalidTime(local)) local = local.AddMinutes(1);
@@ -34,14 +39,14 @@ public static class ZoneTime
         return both.FirstOrDefault(at => at > after, both[^1]);
     }
 
-    // The name becomes a path of the system's time zone files, and some of those are none that people mean.
+    // Restrict the name format: the name is used as a path under the system's time zone directory, and some files there are not real zones.
     private static bool IsForm(string name) =>
         name == "UTC" || (name.Contains('/', StringComparison.Ordinal) && char.IsAsciiLetterUpper(name[0])
             && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '/' or '_' or '-' or '+'));
 
     private static string? Misspelt(string word, List<string> known)
     {
-        // Without capitals, or a name in small letters would be far from every zone.
+        // Compare in lowercase. Otherwise a lowercase name would not be a close match for any zone.
         var byForm = known.DistinctBy(Form).ToDictionary(Form);
         return NearMiss.Find(word, byForm.Keys) is { } near ? byForm[near] : null;
     }

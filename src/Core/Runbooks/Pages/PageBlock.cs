@@ -5,11 +5,9 @@ using Markdig.Syntax;
 
 namespace Cavra.Actors.Runbooks.Pages;
 
-/// <summary>A block of commands: what runs, and the fields of its step that stand in comments at its top.</summary>
-/// <param name="Mark">Where its text begins.</param>
-/// <param name="Script">What runs, as it is written.</param>
-/// <param name="Fields">Fields of its step.</param>
-/// <param name="IsRollback">Whether it undoes the block before it.</param>
+/// <summary>A shell code block in a Markdown runbook: its script, and the step fields set in comments at the top of the block.</summary>
+/// <param name="Mark">The source position at which the script starts.</param>
+/// <param name="IsRollback">Whether the block is the rollback of the previous block.</param>
 internal sealed partial record PageBlock(Mark Mark, string Script, IReadOnlyList<RawField> Fields, bool IsRollback)
 {
     private const string Prompt = "$ ";
@@ -17,23 +15,22 @@ internal sealed partial record PageBlock(Mark Mark, string Script, IReadOnlyList
 
     private static readonly string[] Shells = ["sh", "bash", "shell", "zsh", "console"];
 
-    // What the page itself says in another way.
+    // Step fields that cannot be set in a comment, because Markdown runbooks express them in another way.
     private static readonly string[] NotHere = ["command", "shell", "ask", "answers", "by", "id", "outputs", "use", "with", "steps", "open_points"];
 
     private static readonly string[] Names = [.. RunbookShapes.Step.Fields.Select(f => f.Name).Except(NotHere)];
 
-    /// <summary>Where it says that it runs; empty when it does not.</summary>
+    /// <summary>The host selectors from the block's <c># hosts:</c> comment, or empty if there is none.</summary>
     public IReadOnlyList<string> Hosts =>
     [
         .. Fields.Where(f => f.Name == "hosts")
             .SelectMany(f => f.Value is RawList list ? list.Items.OfType<RawScalar>().Select(s => s.Text) : [(f.Value as RawScalar)?.Text ?? ""]),
     ];
 
-    /// <summary>The block's lines.</summary>
     public static List<string> Lines(FencedCodeBlock block) => [.. block.Lines.Lines.Take(block.Lines.Count).Select(l => l.Slice.ToString())];
 
-    /// <summary>The block as commands; null when it is text.</summary>
-    /// <param name="takesUnmarked">Whether a block without a mark is one when it has prompts.</param>
+    /// <summary>Parses a fenced code block as commands. Returns null if the block is only text.</summary>
+    /// <param name="takesUnmarked">Whether to accept a block that has no language tag but contains <c>$</c> prompts.</param>
     public static PageBlock? Of(FencedCodeBlock block, ProblemList problems, bool takesUnmarked = false)
     {
         var lines = Lines(block);
@@ -41,7 +38,7 @@ internal sealed partial record PageBlock(Mark Mark, string Script, IReadOnlyList
         if (!Shells.Contains(block.Info) && !(takesUnmarked && hasPrompts && block.Info is null or ""))
             return null;
         var mark = new Mark(block.Line + 2, 1);
-        // With prompts, only what stands behind them was typed.
+        // If the block has prompts, only the text after a prompt is a command. The other lines are sample output.
         if (hasPrompts)
             lines = [.. Typed(lines)];
         else if (block.Info == "console")
@@ -65,14 +62,16 @@ internal sealed partial record PageBlock(Mark Mark, string Script, IReadOnlyList
         return script.Trim().Length == 0 && !isRollback ? null : new PageBlock(mark with { Line = mark.Line + at }, script, fields, isRollback);
     }
 
-    /// <summary>What a person does to undo what a person did: a block of text with the same comment at its top. Null for others.</summary>
+    /// <summary>
+    /// Returns the manual rollback instructions from a plain text block that starts with <c># rollback</c>, or null for any other block.
+    /// </summary>
     public static string? WayBackByHand(FencedCodeBlock block) =>
         block.Info is null or "" or "text" && Lines(block) is [var first, .. var rest] && Option().Match(first) is { Success: true } option
         && option.Groups["name"].Value == Rollback && !option.Groups["value"].Success && string.Join('\n', rest).Trim() is { Length: > 0 } words
             ? words
             : null;
 
-    /// <summary>What was typed at prompts, with the lines that a backslash continues.</summary>
+    /// <summary>Returns the commands that follow <c>$</c> prompts, including comments and lines continued with a backslash.</summary>
     private static IEnumerable<string> Typed(List<string> lines)
     {
         var goesOn = false;

@@ -3,19 +3,20 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.Runbooks.Pages;
 
 /// <summary>
-/// What makes it doubtful that a block of a page is to run, there and in any case. A runbook with such a block cannot be stored: its author says
-/// what is meant.
+/// Detects code blocks in a Markdown runbook that may not be meant to run unconditionally, or whose target is unclear. The runbook cannot
+/// be saved until the author resolves each ambiguity.
 /// </summary>
 internal sealed partial class PageDoubts
 {
     private readonly List<(int Level, string Name)> _headings = [];
     private readonly HashSet<string> _alternatives = new(StringComparer.Ordinal);
 
-    // The command that entered another machine, account or container: nobody can tell where those behind it belong.
+    // The last command that opened a shell on another host, as another user or in a container. The target of later commands is then
+    // unknown.
     private string? _entered;
 
-    /// <summary>Reads the page's headings, of which neighbours may be alternatives.</summary>
-    /// <param name="headings">Levels and names, in the order of the page.</param>
+    /// <summary>Scans the document's headings for sibling sections that are alternatives to each other.</summary>
+    /// <param name="headings">The level and text of each heading, in document order.</param>
     public PageDoubts(IReadOnlyList<(int Level, string Name)> headings)
     {
         for (var i = 0; i < headings.Count; i++)
@@ -31,17 +32,16 @@ internal sealed partial class PageDoubts
         }
     }
 
-    /// <summary>A heading begins.</summary>
     public void Begin(int level, string name)
     {
         _headings.RemoveAll(h => h.Level >= level);
         _headings.Add((level, name));
     }
 
-    /// <summary>Why it is doubtful that a block runs; null when it is not.</summary>
-    /// <param name="before">The text right before it.</param>
-    /// <param name="hasPlace">Whether the block names its hosts.</param>
-    /// <param name="hasAccount">Whether the block names the account that it becomes.</param>
+    /// <summary>Returns the reason that it is unclear whether or where a block should run, or null.</summary>
+    /// <param name="before">The text immediately before the block.</param>
+    /// <param name="hasPlace">Whether the block specifies its hosts.</param>
+    /// <param name="hasAccount">Whether the block specifies a user with <c>become</c>.</param>
     public string? Of(string before, bool hasPlace, bool hasAccount)
     {
         var words = before.Replace("*", "", StringComparison.Ordinal).Replace("_", "", StringComparison.Ordinal);
@@ -58,7 +58,7 @@ internal sealed partial class PageDoubts
         return null;
     }
 
-    /// <summary>Notes where a script leaves its reader.</summary>
+    /// <summary>Records whether the script opens or exits a shell on another host, as another user or in a container.</summary>
     public void Follow(string script)
     {
         if (script.Split('\n').Any(l => l.Trim() is "exit" or "logout")) _entered = null;

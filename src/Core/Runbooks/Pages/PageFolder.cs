@@ -3,20 +3,21 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.Runbooks.Pages;
 
 /// <summary>
-/// The folder in which the reader of a page stands. A terminal keeps it from one block to the next; steps begin anew, so each is given the way there.
+/// Tracks the working directory across the code blocks of a Markdown runbook. A terminal keeps its directory between commands but each step
+/// starts fresh, so earlier <c>cd</c> commands are prepended to each step.
 /// </summary>
 internal sealed partial class PageFolder
 {
-    /// <summary>By hosts: the condition under which the reader went there, and the way.</summary>
+    /// <summary>For each set of hosts, the <c>cd</c> commands so far and the condition under which they ran.</summary>
     private readonly Dictionary<string, (string When, ImmutableArray<string> Way)> _at = new(StringComparer.Ordinal);
 
-    // Each block repeats it.
+    // Limits the total length of the `cd` commands, because every later block repeats them.
     private const int LongestWay = 4096;
 
-    /// <summary>Whether the way to the folder on these hosts is longer than a path may be.</summary>
+    /// <summary>Returns whether the accumulated <c>cd</c> commands for these hosts exceed the maximum path length.</summary>
     public bool IsTooFar(string hosts) => _at.TryGetValue(hosts, out var known) && known.Way.Sum(w => w.Length) > LongestWay;
 
-    /// <summary>A script that begins where the page has led its reader.</summary>
+    /// <summary>Prepends the earlier <c>cd</c> commands to the script, unless it starts by changing to an absolute path.</summary>
     public string From(string script, string hosts, string when)
     {
         if (IsTooFar(hosts) || !_at.TryGetValue(hosts, out var known) || !when.StartsWith(known.When, StringComparison.Ordinal)) return script;
@@ -24,7 +25,7 @@ internal sealed partial class PageFolder
         return Change().Match(first) is { Success: true } change && IsWhole(change) ? script : string.Join('\n', known.Way.Append(script));
     }
 
-    /// <summary>Notes where a script leaves its reader.</summary>
+    /// <summary>Records the <c>cd</c> commands in a script for use by later blocks.</summary>
     public void Follow(string script, string hosts, string when)
     {
         foreach (Match change in Change().Matches(script))
@@ -34,7 +35,7 @@ internal sealed partial class PageFolder
         }
     }
 
-    /// <summary>It leads to the same folder from everywhere.</summary>
+    /// <summary>Returns whether the <c>cd</c> command's target is independent of the current directory.</summary>
     private static bool IsWhole(Match change) => change.Groups["to"].Value.TrimStart('"', '\'') is "" or ['/' or '~', ..];
 
     [GeneratedRegex("""^(?<way>cd([ \t]+(?<to>"[^"\n]*"|'[^'\n]*'|[^\s;&|]+))?)[ \t]*(&&|;|#|$)""", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]

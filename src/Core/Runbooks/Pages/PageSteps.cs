@@ -5,45 +5,44 @@ using Markdig.Syntax;
 
 namespace Cavra.Actors.Runbooks.Pages;
 
-/// <summary>The steps of a page, in its order.</summary>
-/// <param name="text">The page, of which prose is cut out as it is.</param>
-/// <param name="runbook">Its own fields.</param>
-/// <param name="problems">Takes what is wrong.</param>
+/// <summary>Converts the body of a Markdown runbook to steps, in document order.</summary>
+/// <param name="text">The Markdown source, from which prose is copied verbatim.</param>
+/// <param name="runbook">The runbook fields from the front matter.</param>
+/// <param name="problems">Collects errors.</param>
 internal sealed partial class PageSteps(string text, RawMap runbook, ProblemList problems)
 {
     private const int MaxName = 200;
     private const string NoWayBack =
         "add the rollback command for the previous block, or delete this block and add # irreversible: true at the top of the previous block";
 
-    /// <summary>Headings that are open: their level, and the answer under which everything below stands.</summary>
+    /// <summary>The enclosing headings, each with its level and the condition that applies to the steps under it.</summary>
     private readonly Stack<(int Level, string? When)> _open = new();
     private readonly PageValues _values = new(runbook);
     private readonly PageFolder _folder = new();
 
-    /// <summary>Where the last command runs, and so what undoes it.</summary>
+    /// <summary>The hosts of the most recent command, which its rollback also runs on.</summary>
     private string _hosts = "";
     private PageDoubts _doubts = new([]);
 
-    /// <summary>The text right before the next command, and the question that it became.</summary>
+    /// <summary>The paragraph before the next command, and the condition generated from that paragraph, if any.</summary>
     private (string Text, string? Holds) _before = ("", null);
     private readonly List<string> _prose = [];
 
-    /// <summary>Numbered items that a person does, since the last command.</summary>
+    /// <summary>The manual items of a numbered list that were collected since the last command.</summary>
     private readonly List<(Mark Mark, string Text)> _manual = [];
     private (string Name, Mark Mark) _heading = ("Step", Mark.Start);
     private (int Level, string Id, Mark Mark, string Name, string[] Answers)? _question;
     private int _number;
 
-    /// <summary>The first heading.</summary>
+    /// <summary>The text of the first heading.</summary>
     public RawScalar? Title { get; private set; }
 
-    /// <summary>What stands between the first heading and the next one.</summary>
+    /// <summary>The prose between the first and second headings.</summary>
     public RawScalar? Introduction { get; private set; }
 
-    /// <summary>The steps so far.</summary>
     public List<RawMap> Steps { get; } = [];
 
-    /// <summary>The runbook's inputs.</summary>
+    /// <summary>Returns the runbook's inputs, both declared and inferred from placeholders.</summary>
     public RawList? Inputs(Mark mark) => _values.Inputs(mark);
 
     private string When => string.Join(" && ", _open.Reverse().Select(o => o.When).OfType<string>());
@@ -97,7 +96,7 @@ internal sealed partial class PageSteps(string text, RawMap runbook, ProblemList
             _question = (heading.Level, string.Create(CultureInfo.InvariantCulture, $"question{++_number}"), mark, name, answers);
     }
 
-    /// <summary>The headings right below a question are its answers.</summary>
+    /// <summary>Returns the answers to a question heading, which are the names of its direct subheadings.</summary>
     private string[] Answers(HeadingBlock question, List<HeadingBlock> all)
     {
         var below = all.Skip(all.IndexOf(question) + 1).TakeWhile(h => h.Level > question.Level).ToList();
@@ -113,7 +112,7 @@ internal sealed partial class PageSteps(string text, RawMap runbook, ProblemList
             {
                 if (item.OfType<FencedCodeBlock>().FirstOrDefault(b => PageBlock.WayBackByHand(b) is not null) is { } undo)
                 {
-                    // It undoes its own item alone.
+                    // A manual rollback applies only to its own list item, so make that item a separate step.
                     EndManual();
                     var (before, behind) = (text[item.Span.Start..undo.Span.Start], text[(undo.Span.End + 1)..(item.Span.End + 1)]);
                     _manual.Add((new Mark(item.Line + 1, 1), (before.Trim() + "\n\n" + behind.Trim()).Trim()));
@@ -134,7 +133,7 @@ internal sealed partial class PageSteps(string text, RawMap runbook, ProblemList
             _before = ("", null);
         }
 
-        // A command behind the list is another step than its last item.
+        // Flush now, so that a command after the list is a separate step from the list's last item.
         EndManual();
     }
 
@@ -158,7 +157,10 @@ internal sealed partial class PageSteps(string text, RawMap runbook, ProblemList
             _prose.Add(Cut(block));
     }
 
-    /// <summary>Behind what a person does, and only there, a block of text may say how a person undoes it.</summary>
+    /// <summary>
+    /// Attaches a <c># rollback</c> text block as the rollback of the previous step. Returns false unless the block directly follows a
+    /// simple manual step.
+    /// </summary>
     private bool UndoByHand(FencedCodeBlock block)
     {
         if (PageBlock.WayBackByHand(block) is not { } words || _prose.Count > 0 || _manual.Count > 0
@@ -170,11 +172,10 @@ internal sealed partial class PageSteps(string text, RawMap runbook, ProblemList
         return true;
     }
 
-    /// <summary>One more field of the last step.</summary>
     private void Add(RawMap step, string name, RawNode value) =>
         Steps[^1] = step with { Fields = [.. step.Fields, new RawField(value.Mark, name, value)] };
 
-    /// <summary>No step can run it, so a person does.</summary>
+    /// <summary>Adds a manual step for a code block that cannot run unattended.</summary>
     private void ByHand(PageBlock block, string name, string why)
     {
         _prose.Add($"By hand, because {why}:\n\n```sh\n{block.Script}\n```");
@@ -184,7 +185,10 @@ internal sealed partial class PageSteps(string text, RawMap runbook, ProblemList
         _prose.Clear();
     }
 
-    /// <summary>What the page does only under a condition, people decide when it is its turn.</summary>
+    /// <summary>
+    /// If the preceding text states a condition, adds a yes/no question for the operator and returns a <c>when</c> expression for its
+    /// answer. Otherwise returns null.
+    /// </summary>
     private string? Holds(PageBlock block)
     {
         if (_before.Holds is null && PageWords.Condition(_before.Text) is { } condition)
@@ -201,7 +205,7 @@ internal sealed partial class PageSteps(string text, RawMap runbook, ProblemList
     private void Run(PageBlock block, string name)
     {
         Check(block);
-        // Below every heading: it ends with the block.
+        // Use a level deeper than any heading, so that the condition applies only to this block.
         _open.Push((int.MaxValue, Holds(block)));
         Add(block, name);
         _open.Pop();
@@ -221,7 +225,7 @@ internal sealed partial class PageSteps(string text, RawMap runbook, ProblemList
         var id = string.Create(CultureInfo.InvariantCulture, $"block{++_number}");
         var set = PageValues.SetBy(block.Script);
         var script = _values.WithVariables(_values.Fill(typed));
-        // What it keeps for later blocks stands in its output, so that people see it too.
+        // Print the variables that the block sets. Later blocks read them from the step's output, where people can also see them.
         if (set.Count > 0)
             script += "\n" + string.Join('\n', set.Select(v => $"printf '{v}=%s\\n' \"${v}\""));
         var when = When;
@@ -255,7 +259,8 @@ internal sealed partial class PageSteps(string text, RawMap runbook, ProblemList
         var undone = Steps[^1];
         if (block.Script.Trim().Length == 0)
         {
-            // Where a way back is mandatory its place is kept open; elsewhere the step has none.
+            // An empty rollback block becomes an open point if the runbook can run in prod, where a rollback is mandatory. Otherwise the
+            // step has no rollback.
             if (!runbook.Fields.Any(f => f.Name == "environments") || new RawReader(runbook).Values("environments").Contains("prod"))
                 Add(undone, "open_points", Raw.List(block.Mark, [Raw.Text(block.Mark, NoWayBack)]));
             return;
@@ -283,7 +288,7 @@ internal sealed partial class PageSteps(string text, RawMap runbook, ProblemList
             : [("command", Raw.Text(mark, text)), ("shell", Raw.Yes(mark))];
     }
 
-    /// <summary>Neighbouring items that a person does are one list to go through.</summary>
+    /// <summary>Combines the pending consecutive manual list items into one manual step.</summary>
     private void EndManual()
     {
         if (_manual.Count == 0)
@@ -322,7 +327,7 @@ internal sealed partial class PageSteps(string text, RawMap runbook, ProblemList
 
     private static string Short(string name) => Cut(name, MaxName);
 
-    /// <summary>A heading or sentence without Markdown's marks; braces would be a template there.</summary>
+    /// <summary>Removes Markdown formatting from a heading or sentence, and splits <c>{{</c> so that it is not parsed as a template.</summary>
     private static string Plain(string markdown) =>
         Marks().Replace(markdown, m => m.Groups["link"].Success ? m.Groups["link"].Value : "").Replace("{{", "{ {", StringComparison.Ordinal).Replace('\n', ' ').Trim();
 

@@ -5,21 +5,23 @@ using Markdig.Syntax;
 namespace Cavra.Actors.Runbooks.Pages;
 
 /// <summary>
-/// Reads a page of Markdown as the runbook that its author could have written: commands and questions in the order of the page. Everything behind it
-/// (rules, normal form, plan, policy) knows nothing of pages. What is not recognised as a command stays text.
+/// Converts a Markdown runbook to the same node tree as a YAML runbook, with commands and questions in document order. Later stages
+/// (validation, canonical JSON, planning and policy) are independent of Markdown. Anything that is not recognized as a command remains
+/// text.
 /// </summary>
 internal static class PageTree
 {
     private const string Fence = "---";
 
-    // Steps are compared with each other. A runbook has 200 of them at most.
+    // Limits the work, which is quadratic because steps are compared with each other. A runbook has at most 200 steps anyway.
     private const int MostParts = 1000;
 
-    // Precise places, and nothing beside CommonMark: what GitHub shows is what counts.
+    // Track precise source positions and enable no extensions to CommonMark, so that parsing matches what GitHub displays.
     private static readonly MarkdownPipeline Pipeline = new MarkdownPipelineBuilder().UsePreciseSourceLocation().Build();
 
     /// <summary>
-    /// Whether a text is a page and no YAML: it goes on behind its front matter. A YAML file of two documents is none that a runbook may have.
+    /// Returns whether the text is Markdown rather than YAML, meaning that content follows its front matter. This is unambiguous because a
+    /// YAML runbook cannot contain two documents.
     /// </summary>
     public static bool IsOne(string text)
     {
@@ -28,7 +30,7 @@ internal static class PageTree
         return end >= 0 && !string.IsNullOrWhiteSpace(text[(end + Fence.Length + 2)..]);
     }
 
-    /// <summary>Whether the front matter of a page says that it is a runbook, good or not.</summary>
+    /// <summary>Returns whether the front matter has a <c>runbook</c> key. The runbook does not have to be valid.</summary>
     public static bool IsRunbook(string text)
     {
         text = text.TrimStart('\uFEFF').ReplaceLineEndings("\n");
@@ -38,12 +40,15 @@ internal static class PageTree
         return RunbookDialect.ReadYaml(frontMatter, new ProblemList()) is RawMap site && site["runbook"] is not null;
     }
 
-    /// <summary>The parts of a page, whatever its front matter says, with the text that they are cut from; null when they are too many.</summary>
+    /// <summary>
+    /// Parses the Markdown body, ignoring the front matter, and returns it with its source text. Returns null if the document has too many
+    /// blocks or is nested too deeply.
+    /// </summary>
     public static (string Body, MarkdownDocument Page)? Parse(string text)
     {
         text = text.TrimStart('\uFEFF').ReplaceLineEndings("\n");
         var end = text.StartsWith(Fence + "\n", StringComparison.Ordinal) ? text.IndexOf("\n" + Fence + "\n", StringComparison.Ordinal) : -1;
-        // Both parts keep their lines.
+        // Replace the front matter with blank lines to preserve line numbers.
         var front = end < 0 ? "" : text[..(end + Fence.Length + 2)];
         var body = new string('\n', front.Count(c => c == '\n')) + text[front.Length..];
         try
@@ -60,14 +65,14 @@ internal static class PageTree
     private static bool HasTooManyParts(MarkdownDocument page) =>
         page.Descendants().Count(b => b is HeadingBlock or FencedCodeBlock or ListBlock { IsOrdered: true }) > MostParts;
 
-    /// <summary>The runbook, or null with at least one problem recorded.</summary>
+    /// <summary>Parses a Markdown runbook. On failure, records at least one problem and returns null.</summary>
     public static RawNode? Read(string text, ProblemList problems)
     {
         text = text.ReplaceLineEndings("\n");
         var end = text.StartsWith(Fence + "\n", StringComparison.Ordinal) ? text.IndexOf("\n" + Fence + "\n", StringComparison.Ordinal) : -1;
         if (end < 0)
             return NoRunbook(problems);
-        // Both parts keep their lines.
+        // Pad the front matter and the body with blank lines to preserve line numbers.
         var front = "\n" + text[(Fence.Length + 1)..(end + 1)];
         if (RunbookDialect.ReadYaml(front, problems) is not RawMap site)
             return problems.Any ? null : NoRunbook(problems);
@@ -114,7 +119,7 @@ internal static class PageTree
                 fields.Add(new RawField(value.Mark, name, value));
         }
 
-        // A skill of an AI agent has its name and description there.
+        // AI agent skill files put `name` and `description` at the top level of the front matter.
         if (own["id"] is null && site["name"] is RawScalar name)
             fields.Add(new RawField(name.Mark, "runbook_id", Raw.Text(name.Mark, "rb-" + name.Text)));
         Add("title", page.Title);

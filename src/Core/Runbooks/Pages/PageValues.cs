@@ -4,27 +4,30 @@ using Cavra.Actors.Runbooks.Reading;
 namespace Cavra.Actors.Runbooks.Pages;
 
 /// <summary>
-/// Where the values of commands come from: <c>&lt;name&gt;</c> from an input, or a question that is put before the first step that needs it;
-/// <c>$NAME</c> from an earlier block.
+/// Resolves the values in a Markdown runbook's commands. A placeholder in angle brackets comes from an input, or from a question asked
+/// before the first step that needs it. A <c>$NAME</c> variable comes from an earlier block.
 /// </summary>
-/// <param name="runbook">The page's own fields.</param>
+/// <param name="runbook">The runbook fields from the front matter.</param>
 internal sealed partial class PageValues(RawMap runbook)
 {
-    // Every shell has them.
+    // Variables that every shell provides.
     private static readonly HashSet<string> OfTheShell =
         new(StringComparer.Ordinal) { "HOME", "PATH", "PWD", "OLDPWD", "USER", "LOGNAME", "LANG", "TERM", "SHELL", "IFS", "PS1", "PPID", "RANDOM", "HOSTNAME", "UID" };
 
     private readonly HashSet<string> _inputs =
         [.. ((runbook["inputs"] as RawList)?.Items ?? []).OfType<RawMap>().Select(i => new RawReader(i).Text("name")).OfType<string>()];
 
-    /// <summary>Inputs that the page needs and does not declare.</summary>
+    /// <summary>Inputs that the runbook needs but does not declare.</summary>
     private readonly List<RawNode> _declared = [];
 
-    /// <summary>The runbook's inputs: those of the page, and values that must be known before the start.</summary>
+    /// <summary>Returns the declared inputs, plus those inferred for values that must be known before the run starts.</summary>
     public RawList? Inputs(Mark mark) =>
         _declared.Count == 0 ? runbook["inputs"] as RawList : Raw.List(mark, [.. (runbook["inputs"] as RawList)?.Items ?? [], .. _declared]);
 
-    /// <summary>What decides where a step acts is locked and approved before the run starts, so it is an input.</summary>
+    /// <summary>
+    /// Declares an input for each placeholder in a step field. These fields determine a step's targets, which are locked and approved
+    /// before the run starts.
+    /// </summary>
     public void Declare(RawField field)
     {
         var texts = field.Value is RawList list ? list.Items.OfType<RawScalar>().Select(i => i.Text) : [(field.Value as RawScalar)?.Text ?? ""];
@@ -39,21 +42,21 @@ internal sealed partial class PageValues(RawMap runbook)
         }
     }
 
-    /// <summary>By name: the step that asks for it, and the condition under which it did.</summary>
+    /// <summary>For each placeholder name, the step that prompts for it and the condition under which that step runs.</summary>
     private readonly Dictionary<string, (string Step, string When)> _asked = new(StringComparer.Ordinal);
 
-    /// <summary>By name: the block that sets it.</summary>
+    /// <summary>For each variable name, the ID of the step that sets it.</summary>
     private readonly Dictionary<string, string> _set = new(StringComparer.Ordinal);
     private int _questions;
 
-    /// <summary>Names in the blocks' texts that no input has and that were not asked for yet, under this condition.</summary>
+    /// <summary>Returns the placeholder names that are not inputs and have not yet been prompted for under this condition.</summary>
     public IReadOnlyList<string> Missing(IEnumerable<string> texts, string when) =>
     [
         .. texts.SelectMany(t => Gap().Matches(t)).Select(m => NameOf(m)).Distinct(StringComparer.Ordinal)
             .Where(n => !_inputs.Contains(n) && !(_asked.TryGetValue(n, out var known) && when.StartsWith(known.When, StringComparison.Ordinal))),
     ];
 
-    /// <summary>The question for some values.</summary>
+    /// <summary>Creates a manual step that prompts for the given values.</summary>
     public RawMap Ask(Mark mark, IReadOnlyList<string> names, string when)
     {
         var id = string.Create(CultureInfo.InvariantCulture, $"values{++_questions}");
@@ -69,31 +72,31 @@ internal sealed partial class PageValues(RawMap runbook)
             ("when", when.Length == 0 ? null : Raw.Text(mark, when)));
     }
 
-    /// <summary>A text with its values as templates.</summary>
+    /// <summary>Replaces each placeholder with a template for an input or a prompted value.</summary>
     public string Fill(string text) => Gap().Replace(text, gap =>
         NameOf(gap) is var name && _asked.TryGetValue(name, out var known) && !_inputs.Contains(name)
         ? $"{{{{steps.{known.Step}.{name}}}}}"
         : $"{{{{inputs.{name}}}}}");
 
-    /// <summary>Variables that a block sets itself.</summary>
+    /// <summary>Returns the names of the variables that a script assigns.</summary>
     public static IReadOnlyList<string> SetBy(string script) =>
         [.. Assignment().Matches(script).Select(m => m.Groups["name"].Value).Distinct(StringComparer.Ordinal)];
 
-    /// <summary>The variable that a script uses although neither it nor an earlier block sets it; null when there is none.</summary>
+    /// <summary>Returns the first variable that the script reads but that neither it nor an earlier block sets, or null.</summary>
     public string? Unset(string script) => UnsetIn(script, _set.Keys);
 
-    /// <summary>The same for a page of which only the variables are known that earlier blocks set.</summary>
+    /// <summary>Returns the first variable that the script reads but does not set and that is not in <paramref name="set"/>, or null.</summary>
     public static string? UnsetIn(string script, IReadOnlyCollection<string> set) =>
         Variables(script).FirstOrDefault(v => !set.Contains(v) && !OfTheShell.Contains(v) && !SetInside(script, v));
 
-    /// <summary>Notes what a step hands on.</summary>
+    /// <summary>Records the variables that a step passes to later steps.</summary>
     public void Keep(string step, IEnumerable<string> names)
     {
         foreach (var name in names)
             _set[name] = step;
     }
 
-    /// <summary>A script with the variables of earlier blocks that it uses.</summary>
+    /// <summary>Prepends assignments for the variables that the script reads from earlier blocks.</summary>
     public string WithVariables(string script)
     {
         var head = new StringBuilder();
@@ -102,14 +105,14 @@ internal sealed partial class PageValues(RawMap runbook)
         return head + script;
     }
 
-    /// <summary>The values that a text leaves open.</summary>
+    /// <summary>Returns the distinct angle-bracket placeholders in the text, including their brackets.</summary>
     public static IReadOnlyList<string> Gaps(string text) => [.. Gap().Matches(text).Select(m => m.Value).Distinct(StringComparer.Ordinal)];
 
-    /// <summary>The same with their places; a name has no dashes there.</summary>
+    /// <summary>Returns the position and name of each placeholder. Dashes in names are replaced with underscores.</summary>
     public static IReadOnlyList<(int Index, int Length, string Name)> GapsIn(string text) =>
         [.. Gap().Matches(text).Select(m => (m.Index, m.Length, NameOf(m)))];
 
-    /// <summary>A text with a word in place of each value, so that a shell would read it.</summary>
+    /// <summary>Replaces each placeholder with its bare name, so that the text can be parsed as shell code.</summary>
     public static string WithoutGaps(string text) => Gap().Replace(text, NameOf);
 
     private static IEnumerable<string> Variables(string script) =>
@@ -120,14 +123,17 @@ internal sealed partial class PageValues(RawMap runbook)
 
     private static string NameOf(Match gap) => gap.Groups["name"].Value.Replace('-', '_');
 
-    /// <summary>Not a redirection, which has a blank or another sign behind it, nor a here-document.</summary>
+    /// <summary>
+    /// Matches a placeholder in angle brackets. Does not match a here-document, or a redirection, whose operator is followed by a space or
+    /// another symbol.
+    /// </summary>
     [GeneratedRegex(@"(?<!<)<(?<name>[A-Za-z][A-Za-z0-9_-]{0,63})>", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Gap();
 
     [GeneratedRegex("^(export )?(?<name>[A-Z][A-Z0-9_]*)=", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
     private static partial Regex Assignment();
 
-    // Texts in single quotes are passed over.
+    // The first alternative skips single-quoted text, where the shell does not expand variables.
     [GeneratedRegex(@"'[^']*'|(?<!\\)\$\{?(?<name>[A-Z][A-Z0-9_]*)", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Variable();
 }

@@ -2,14 +2,16 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Runbooks.Pages;
 
-/// <summary>What the words of pages mean, as runbooks of many teams use them.</summary>
+/// <summary>Heuristics that recognize common wording and commands in Markdown runbooks.</summary>
 internal static partial class PageWords
 {
-    /// <summary>The command that enters another machine, account or container, where the reader goes on typing; null for none.</summary>
+    /// <summary>
+    /// Returns the first command that opens an interactive shell on another host, as another user or in a container, or null.
+    /// </summary>
     public static string? Enters(string script) =>
         Lines(script).FirstOrDefault(l => EntersElsewhere().IsMatch(l) || (Ssh().Match(l) is { Success: true } ssh && !ssh.Groups["command"].Success));
 
-    /// <summary>Why no step can run it; null when one can.</summary>
+    /// <summary>Returns the reason that a script cannot run as an automated step, or null if it can.</summary>
     public static string? NoStep(string script)
     {
         foreach (var line in Lines(script))
@@ -25,20 +27,20 @@ internal static partial class PageWords
         return null;
     }
 
-    /// <summary>The condition that stands before a command; null for none.</summary>
+    /// <summary>Returns the text before a command, on one line, if it states a condition. Otherwise returns null.</summary>
     public static string? Condition(string before) => Conditional().IsMatch(before) ? before.ReplaceLineEndings(" ").TrimEnd(':') : null;
 
-    /// <summary>Whether the text before a command says that it takes something back.</summary>
+    /// <summary>Returns whether the text before a command describes a rollback.</summary>
     public static bool GoesBack(string before) => Back().IsMatch(before);
 
-    /// <summary>What looks like a value that the reader has to write; null for nothing.</summary>
+    /// <summary>Returns the first word that looks like a placeholder for the reader to replace, such as <c>YOUR_HOST</c>, or null.</summary>
     public static string? Placeholder(string script)
     {
         var ends = HereDocument().Matches(script).Select(m => m.Groups["end"].Value).ToHashSet(StringComparer.Ordinal);
         return PlaceholderWord().Matches(script).Select(m => m.Value.Trim('[', ']')).FirstOrDefault(word => !ends.Contains(word));
     }
 
-    /// <summary>The name of a value that stands for an example.</summary>
+    /// <summary>Suggests an input name to replace an example value.</summary>
     public static string NameFor(string example)
     {
         var name = NoLetters().Replace(example.ToLowerInvariant(), "_").Trim('_');
@@ -47,7 +49,7 @@ internal static partial class PageWords
             : example.Any(char.IsAsciiDigit) || name.Length == 0 ? "name" : name;
     }
 
-    // Nobody types longer ones, and the time that an expression takes grows faster than the line.
+    // Truncate lines before matching, because regex time grows faster than line length. Typed commands are shorter than this.
     private const int MostTyped = 500;
 
     private static IEnumerable<string> Lines(string script) =>
@@ -92,7 +94,7 @@ internal static partial class PageWords
     [GeneratedRegex(@"\b(roll(ing)? ?back|undo|revert|restore the|take .* back)\b", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Back();
 
-    // Not $NAME, not NAME=, and no method of HTTP or word of SQL.
+    // Matches placeholder-like words, excluding `$NAME`, `NAME=`, HTTP methods and SQL keywords.
     [GeneratedRegex(
         @"(?<![\w$<{./%-])(?!(GET|POST|PUT|PATCH|HEAD|DELETE|SELECT|FROM|WHERE|UPDATE|INSERT|INTO|VALUES|ORDER|GROUP|LIMIT|COUNT|FLUSHALL|INFO|PING|HUP|TERM|KILL|INT|USR1|NULL|TRUE|FALSE|JSON|HTTP|HTTPS|AND|NOT)\b)"
             + @"([A-Z][A-Z0-9]{2,}([_-][A-Z0-9]+)*|[Xx]{3,}|your[-_][\w-]+|my[-_][\w-]+|\[[a-z][a-z _-]+\])(?![\w=:.])",

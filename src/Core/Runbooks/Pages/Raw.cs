@@ -2,7 +2,7 @@ using Cavra.Actors.Runbooks.Reading;
 
 namespace Cavra.Actors.Runbooks.Pages;
 
-/// <summary>Makes raw nodes of what a page says, at the place where it says it.</summary>
+/// <summary>Creates document nodes for Markdown content, each tagged with its source position.</summary>
 internal static class Raw
 {
     public static RawScalar Text(Mark mark, string text) => new(mark, ScalarKind.Text, text);
@@ -17,7 +17,7 @@ internal static class Raw
         return new RawMap(mark, all);
     }
 
-    /// <summary>A node of a text of its own, at its place in the page.</summary>
+    /// <summary>Shifts the positions of a node that was parsed from a fragment so that they refer to the full document.</summary>
     public static RawNode Moved(RawNode node, Mark by)
     {
         var mark = new Mark(node.Mark.Line + by.Line - 1, node.Mark.Column + by.Column - 1);

@@ -6,10 +6,10 @@ internal sealed record JsonTreeOptions(JsonReaderOptions Syntax)
 {
     public int MaxNodes { get; init; } = int.MaxValue;
 
-    /// <summary>Whether nodes have line 0 instead of their position.</summary>
+    /// <summary>Whether nodes report line 0 instead of their actual position.</summary>
     public bool OmitPositions { get; init; }
 
-    /// <summary>Receives each field that repeats a key, and the reader drops that field. If null, the reader keeps all fields.</summary>
+    /// <summary>A callback for each field with a duplicate key. The reader drops those fields. If null, the reader keeps all fields.</summary>
     public Action<RawField>? OnDuplicateKey { get; init; }
 }
 

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Runbooks.Reading;
 
-/// <summary>Turns byte offsets into lines and columns (columns in bytes, which is characters for ASCII).</summary>
+/// <summary>Maps byte offsets to lines and columns. Columns are counted in bytes, which equal characters only for ASCII.</summary>
 internal sealed class LineIndex
 {
     private readonly List<int> _starts = [0];

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Cavra.Actors.Runbooks.Reading;
 
-/// <summary>A place in the source text, both counted from 1.</summary>
+/// <summary>A 1-based line and column in the source text.</summary>
 [StructLayout(LayoutKind.Auto)]
 internal readonly record struct Mark(int Line, int Column)
 {

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Runbooks.Reading;
 
-/// <summary>Collects problems up to a bound and answers them in document order.</summary>
+/// <summary>Collects validation problems, up to a limit, and returns them in document order.</summary>
 internal sealed class ProblemList
 {
     private readonly List<RunbookProblem> _problems = [];
@@ -8,7 +8,9 @@ internal sealed class ProblemList
 
     public bool Any => _problems.Count > 0;
 
-    /// <summary>Whether the field has a problem already; a second one from a finer rule would say the same again.</summary>
+    /// <summary>
+    /// Returns whether the field already has a problem. Used to avoid reporting the same mistake again from a more specific rule.
+    /// </summary>
     public bool Has(string path) => _problems.Exists(p => p.Path == path);
 
     public void Add(Mark mark, string path, string message, string? code = null)

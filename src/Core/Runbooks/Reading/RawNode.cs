@@ -1,16 +1,16 @@
 namespace Cavra.Actors.Runbooks.Reading;
 
-/// <summary>A parsed document before anything is known about its meaning; the same shape for YAML and JSON.</summary>
-/// <param name="Mark">Where the node starts.</param>
+/// <summary>A node of a parsed YAML or JSON document, before any schema is applied.</summary>
+/// <param name="Mark">The position where the node starts.</param>
 internal abstract record RawNode(Mark Mark)
 {
     public int Line => Mark.Line;
 
-    /// <summary>A word for messages.</summary>
+    /// <summary>A description of the node's type, for error messages.</summary>
     public abstract string Kind { get; }
 }
 
-/// <summary>What a scalar is before conversion.</summary>
+/// <summary>The type of a scalar as parsed, before conversion.</summary>
 internal enum ScalarKind
 {
     Null,
@@ -20,7 +20,7 @@ internal enum ScalarKind
     Text,
 }
 
-/// <summary>A single value. <see cref="Text"/> is the text as written (unescaped), whatever its kind.</summary>
+/// <summary>A scalar node. <see cref="Text"/> holds the unescaped source text for every kind of scalar.</summary>
 internal sealed record RawScalar(Mark Mark, ScalarKind Scalar, string Text) : RawNode(Mark)
 {
     public RawScalar(int line, string text) : this(new Mark(line, 1), ScalarKind.Text, text)
@@ -52,7 +52,6 @@ internal sealed record RawScalar(Mark Mark, ScalarKind Scalar, string Text) : Ra
     };
 }
 
-/// <summary>A list.</summary>
 internal sealed record RawList(Mark Mark, IReadOnlyList<RawNode> Items) : RawNode(Mark)
 {
     public RawList(int line, IReadOnlyList<RawNode> items) : this(new Mark(line, 1), items)
@@ -62,7 +61,7 @@ internal sealed record RawList(Mark Mark, IReadOnlyList<RawNode> Items) : RawNod
     public override string Kind => "a list";
 }
 
-/// <summary>One field of a mapping with the place of its key.</summary>
+/// <summary>One field of a mapping, with the source position of its key.</summary>
 internal sealed record RawField(Mark Mark, string Name, RawNode Value)
 {
     public RawField(int line, string name, RawNode value) : this(new Mark(line, 1), name, value)
@@ -79,13 +78,13 @@ internal sealed record RawMap(Mark Mark, IReadOnlyList<RawField> Fields) : RawNo
     {
     }
 
-    /// <summary>It is one <c>name: value</c> inside a list, often a text that lacks its quotes.</summary>
+    /// <summary>Whether this is a single <c>name: value</c> pair inside a list, which is often a string with missing quotes.</summary>
     public bool IsPair { get; init; }
 
     public override string Kind => IsPair && Fields is [{ Value: RawScalar value } only]
         ? $"a mapping; to keep the colon in the text, write \"{only.Name}: {value.Text}\" in quotes" : "a mapping";
 
-    /// <summary>The value of a field or null.</summary>
+    /// <summary>Gets the value of the named field, or null if there is no such field.</summary>
     public RawNode? this[string name]
     {
         get

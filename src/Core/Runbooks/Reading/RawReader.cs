@@ -2,7 +2,10 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Runbooks.Reading;
 
-/// <summary>Takes values out of a mapping; whatever does not fit reads as absent, because the shape check has reported it.</summary>
+/// <summary>
+/// Reads typed values from a mapping node. A value of the wrong type is treated as absent, because schema validation has already reported
+/// it.
+/// </summary>
 internal readonly struct RawReader(RawMap map)
 {
     public IReadOnlyList<RawField> Fields => map.Fields;
@@ -32,7 +35,7 @@ internal readonly struct RawReader(RawMap map)
 
     public IReadOnlyList<RawNode> List(string name) => map[name] is RawList list ? list.Items : [];
 
-    /// <summary>The texts of a list, or the one text that stands in its place.</summary>
+    /// <summary>Returns the strings of a list field. A single string is treated as a one-item list.</summary>
     public ImmutableArray<string> Values(string name) => Text(name) is { } one ? [one] : Texts(name);
 
     public ImmutableArray<string> Texts(string name) =>

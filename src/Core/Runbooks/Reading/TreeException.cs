@@ -3,7 +3,7 @@ namespace Cavra.Actors.Runbooks.Reading;
 /// <summary>The reason why a YAML or JSON document cannot be read.</summary>
 internal enum TreeError
 {
-    /// <summary>The parser failed. The detail explains why.</summary>
+    /// <summary>The parser failed. <see cref="TreeException.Detail"/> contains the parser's message.</summary>
     Syntax,
     UnexpectedContent,
     UnpairedSurrogate,
@@ -12,13 +12,13 @@ internal enum TreeError
     TooManyNodes,
     NonScalarKey,
 
-    /// <summary>The detail is the key.</summary>
+    /// <summary>A mapping has a duplicate key. <see cref="TreeException.Detail"/> contains the key.</summary>
     DuplicateKey,
 
-    /// <summary>The detail is the name of the alias.</summary>
+    /// <summary>An alias refers to an undefined anchor. <see cref="TreeException.Detail"/> contains the alias name.</summary>
     UndefinedAlias,
 
-    /// <summary>The detail is the tag.</summary>
+    /// <summary>The dialect does not allow YAML tags. <see cref="TreeException.Detail"/> contains the tag.</summary>
     TagNotAllowed,
 }
 

@@ -1,17 +1,16 @@
 namespace Cavra.Actors.Runbooks.Reading;
 
-/// <summary>Bounds on what is read at all, before any meaning.</summary>
+/// <summary>Size limits that are enforced while a document is parsed, before validation.</summary>
 internal static class TreeLimits
 {
-    /// <summary>Largest document, bytes of UTF-8.</summary>
+    /// <summary>The maximum document size, in UTF-8 bytes.</summary>
     public const int Bytes = 256 * 1024;
 
-    /// <summary>Deepest nesting.</summary>
     public const int Depth = 20;
 
-    /// <summary>Most nodes, aliases expanded.</summary>
+    /// <summary>The maximum number of nodes after aliases are expanded.</summary>
     public const int Nodes = 20_000;
 
-    /// <summary>Most problems reported for one document; one more line then says that there are others.</summary>
+    /// <summary>The maximum number of problems reported for one document. A final entry states how many more were omitted.</summary>
     public const int Problems = 50;
 }

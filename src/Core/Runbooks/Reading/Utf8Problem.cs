@@ -2,10 +2,10 @@ using System.Buffers;
 
 namespace Cavra.Actors.Runbooks.Reading;
 
-/// <summary>Finds the first byte of a file that is not UTF-8.</summary>
+/// <summary>Locates the first byte of a file that is not valid UTF-8.</summary>
 internal static class Utf8Problem
 {
-    /// <summary>The problem with its place, or null when all of it is UTF-8.</summary>
+    /// <summary>Returns a problem with the position of the first invalid byte, or null if the content is valid UTF-8.</summary>
     public static RunbookProblem? Find(ReadOnlySpan<byte> bytes)
     {
         for (var at = 0; at < bytes.Length;)

@@ -3,7 +3,10 @@ using YamlDotNet.Core;
 
 namespace Cavra.Actors.Runbooks.Reading;
 
-/// <summary>Says where a document is broken and what to write instead; the scanner's own words assume that one knows YAML's grammar.</summary>
+/// <summary>
+/// Translates YAML scanner errors into messages that say where the error is and how to fix it. The scanner's own messages assume knowledge
+/// of the YAML grammar.
+/// </summary>
 internal static class YamlProblem
 {
     public const string NonBreakingSpace =
@@ -11,10 +14,8 @@ internal static class YamlProblem
 
     private static readonly SearchValues<char> Typographic = SearchValues.Create("\u2018\u2019\u201A\u201C\u201D\u201E\u00AB\u00BB");
 
-    /// <summary>Place and sentence for an exception of the scanner.</summary>
-    /// <param name="text">The document.</param>
-    /// <param name="error">What the scanner threw.</param>
-    /// <param name="reached">How far it had read, for exceptions without a place.</param>
+    /// <summary>Returns the source position and a user-facing message for a scanner exception.</summary>
+    /// <param name="reached">The scanner's current position, used if the exception has no position.</param>
     public static (Mark Mark, string Message) Of(string text, Exception error, Mark reached)
     {
         var mark = error is YamlException { Start.Index: > 0 } placed ? At(placed.Start) : reached;
@@ -26,7 +27,8 @@ internal static class YamlProblem
                 return (new Mark(i, tab + 1), "The line is indented with a tab, which YAML does not allow. Use two spaces for each level.");
         }
 
-        // A colon with such a space behind it starts no field, so the error shows only lines later.
+        // Also search the preceding lines: a colon followed by a non-breaking space does not start a field, so the scanner fails several
+        // lines later.
         for (var i = Math.Min(mark.Line, lines.Length); i > Math.Max(0, mark.Line - 4); i--)
         {
             if (lines[i - 1].IndexOf('\u00A0', StringComparison.Ordinal) is var space and >= 0)
@@ -38,7 +40,10 @@ internal static class YamlProblem
         return (mark, Advice(error, next, line));
     }
 
-    /// <summary>What is wrong with an unquoted word of a list, or null: quotes of a text processor are letters to YAML.</summary>
+    /// <summary>
+    /// Returns an error message if an unquoted list item is enclosed in typographic quotes, which YAML treats as ordinary characters.
+    /// Otherwise returns null.
+    /// </summary>
     public static string? OfWord(string word) =>
         word.Length > 1 && Typographic.Contains(word[0]) && Typographic.Contains(word[^1])
             ? $"{word[0]} and {word[^1]} are typographic quotes and would become part of the value. Use \"{word[1..^1]}\"." : null;
@@ -63,7 +68,7 @@ internal static class YamlProblem
         return $"Not valid YAML: {FirstLine(message)}";
     }
 
-    /// <summary>The line's value in double quotes, as it should be written.</summary>
+    /// <summary>Returns the line's value in double quotes, as a suggested fix.</summary>
     private static string Quoted(string line)
     {
         var colon = line.IndexOf(": ", StringComparison.Ordinal);

@@ -11,8 +11,8 @@ internal sealed record YamlTreeOptions(int MaxDepth, int MaxNodes, Func<RawScala
     public bool AllowTags { get; init; }
 
     /// <summary>
-    /// If set, the reader also looks for common authoring mistakes. It adds them and any duplicate keys to this list, and continues.
-    /// Otherwise, a duplicate key is an error.
+    /// If set, the reader adds duplicate keys and common authoring mistakes to this list and continues. If null, a duplicate key throws an
+    /// exception.
     /// </summary>
     public ProblemList? Problems { get; init; }
 }
@@ -45,7 +45,7 @@ internal sealed class YamlTree
         catch (Exception error)
             when (error is YamlException or ArgumentException or InvalidOperationException or OverflowException or FormatException)
         {
-            // The YAML scanner lets a few malformed escapes and open brackets out as plain exceptions.
+            // The YAML scanner throws general exception types for some malformed escapes and unclosed brackets.
             var (mark, message) = YamlProblem.Of(text, error, At(tree._scanner.CurrentPosition));
             throw new TreeException(TreeError.Syntax, mark, message, error);
         }
@@ -121,7 +121,7 @@ internal sealed class YamlTree
 
     private RawMap ReadMap(Mark mark, int depth)
     {
-        // A pair inside a list, [a: b], has no place of its own; its key has.
+        // An implicit pair inside a list, such as `[a: b]`, has no position, so use the position of its key.
         var isPair = _parser.Consume<MappingStart>() is { Start.Index: 0 } && _nodes > 1 && _options.Problems is not null;
         mark = isPair ? At(_parser.Current!.Start) : mark;
         var fields = new List<RawField>();

@@ -8,16 +8,18 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Rollouts;
 
-/// <summary>Finds the hosts of a step and freezes them: from here on the plan, its approvals and their digests name every host.</summary>
+/// <summary>
+/// Resolves the hosts of each step and pins them in the plan, so that the plan, its approvals and their digests name every host explicitly.
+/// </summary>
 internal sealed class HostPlanner(IReadOnlyDictionary<string, InventoryHost> inventory, TargetEnvironment environment)
 {
     private const int MostKnown = 10_000;
     private int _known;
 
-    /// <summary>Why hosts of a step cannot be had, by its number.</summary>
+    /// <summary>The host resolution errors, by step number.</summary>
     public SortedDictionary<int, string> Problems { get; } = [];
 
-    /// <summary>The hosts of a step, each once; default when it names none or they cannot be had.</summary>
+    /// <summary>Returns the distinct hosts of a step. Returns a default array if the step has no hosts or they cannot be resolved.</summary>
     public ImmutableArray<PlannedHost> Find(int step, RunbookStep written, IReadOnlyDictionary<string, string> inputs)
     {
         if (written.Hosts.IsEmpty)
@@ -45,22 +47,26 @@ internal sealed class HostPlanner(IReadOnlyDictionary<string, InventoryHost> inv
         return default;
     }
 
-    /// <summary>Hosts that a step knows of beside its own; default when it names none or they cannot be had.</summary>
+    /// <summary>
+    /// Returns the additional inventory hosts that a step can see but does not run on. Returns a default array if there are none or they
+    /// cannot be resolved.
+    /// </summary>
     public ImmutableArray<KnownHost> FindKnown(
         int step, RunbookStep written, IReadOnlyDictionary<string, string> inputs, ImmutableArray<PlannedHost> own)
     {
-        // In a group a playbook runs for some hosts, and its preview for all: what a template says of the others must be the same.
+        // Include all hosts of a rolling update. A playbook runs on one wave but its preview runs on all hosts, and templates must see the
+        // same inventory in both.
         var group = written.Wave is { } wave && StepConnectorTable.Find(written.Connector)!.TakesAllHosts ? wave.Hosts : [];
         if (own.IsDefault || (written.Inventory.IsEmpty && group.IsEmpty))
             return default;
         var selection = HostSelector.Select(string.Join(", ", InputSubstitution.Fill([.. written.Inventory, .. group], inputs)), inventory, environment);
         var names = own.Select(h => h.Name).ToHashSet(StringComparer.Ordinal);
         var known = selection.Hosts.Where(h => !names.Contains(h.Name)).Select(h => new KnownHost(h.Name, h.Address, h.Labels)).ToImmutableArray();
-        // Nobody asked for those of the group, so they are no reason to refuse it.
+        // The rolling update's hosts were added implicitly, so omit them rather than fail when they exceed the limit.
         if (written.Inventory.IsEmpty && _known + known.Length > MostKnown)
             return default;
         _known += known.Length;
-        // Steps of a group stand in the plan once for each of its rounds.
+        // The total can grow quickly, because the steps of a rolling update appear in the plan once per wave.
         var problem = selection.Problem
             ?? (_known > MostKnown ? $"the steps in this run would refer to more than {MostKnown} hosts. Select fewer hosts, or increase at_once."
                 : null);
@@ -69,13 +75,16 @@ internal sealed class HostPlanner(IReadOnlyDictionary<string, InventoryHost> inv
         return known.IsEmpty ? default : known;
     }
 
-    /// <summary>What a step does with its hosts; null without any.</summary>
+    /// <summary>Converts a rollout rule to absolute host counts. Returns null if there are no hosts.</summary>
     public static Rollout? Plan(RolloutRule rule, ImmutableArray<PlannedHost> hosts) =>
         hosts.IsDefaultOrEmpty
             ? null
             : new Rollout(rule.AtOnce.Of(hosts.Length), rule.StopAfter.Of(hosts.Length), Math.Min(rule.Canary, hosts.Length));
 
-    /// <summary>The selector has looked at the way to each host: every jump host is there, and none leads back.</summary>
+    /// <summary>
+    /// Converts an inventory host and its jump hosts to a planned host. Host selection has already verified that every jump host exists and
+    /// that there are no cycles.
+    /// </summary>
     private PlannedHost? Freeze(InventoryHost host, ref string? problem)
     {
         var jump = host.JumpHost is { } name ? Freeze(inventory[name], ref problem) : null;

@@ -3,38 +3,35 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.Rollouts;
 
 /// <summary>
-/// Says which host comes next: never one twice, never more at once than the rollout allows, none after the failures that stop it, and none beyond the
-/// canary hosts before all of these have succeeded. Immutable; results may come in any order.
+/// Decides which host starts next in a rollout. Each host starts at most once, within the concurrency limit. No host starts after the
+/// failure limit is reached, and the canary hosts must all succeed before any other starts. Immutable; results may arrive in any order.
 /// </summary>
 public sealed record RolloutSchedule
 {
     private RolloutSchedule(ImmutableArray<string> hosts, Rollout rollout) => (Hosts, Rollout) = (hosts, rollout);
 
-    /// <summary>All hosts, in the order in which they are begun.</summary>
+    /// <summary>All hosts, in start order.</summary>
     public ImmutableArray<string> Hosts { get; }
 
-    /// <summary>The limits.</summary>
     public Rollout Rollout { get; }
 
-    /// <summary>How many have begun: the first of <see cref="Hosts"/>.</summary>
+    /// <summary>The number of hosts that have started. They are the first entries of <see cref="Hosts"/>.</summary>
     public int Begun { get; private init; }
 
-    /// <summary>How many have ended.</summary>
     public int Ended { get; private init; }
 
-    /// <summary>How many of these have failed.</summary>
     public int Failed { get; private init; }
 
-    /// <summary>Nothing further begins.</summary>
+    /// <summary>Whether the rollout was stopped, so that no more hosts start.</summary>
     public bool IsStopped { get; private init; }
 
-    /// <summary>Whether all is over: nothing runs and nothing further begins.</summary>
+    /// <summary>Whether no host is running and no more hosts will start.</summary>
     public bool IsOver => Begun == Ended && (IsStopped || Begun == Hosts.Length);
 
-    /// <summary>The schedule before its first host.</summary>
+    /// <summary>Creates a schedule in which no host has started.</summary>
     public static RolloutSchedule Of(ImmutableArray<string> hosts, Rollout rollout) => new(hosts, rollout);
 
-    /// <summary>Begins the next host, if one may begin now.</summary>
+    /// <summary>Returns the updated schedule and the next host to start. The host is null if none can start now.</summary>
     public (RolloutSchedule After, string? Host) Next()
     {
         var isHeldByCanary = Begun >= Rollout.Canary && Ended < Math.Min(Rollout.Canary, Hosts.Length);
@@ -43,9 +40,8 @@ public sealed record RolloutSchedule
             : (this with { Begun = Begun + 1 }, Hosts[Begun]);
     }
 
-    /// <summary>A host that had begun has ended.</summary>
-    /// <param name="succeeded">Whether it did its work.</param>
-    /// <param name="stops">Whether nothing further may begin, whatever the limits say.</param>
+    /// <summary>Returns the schedule after a started host finishes.</summary>
+    /// <param name="stops">Whether to stop the rollout regardless of the failure limit.</param>
     public RolloutSchedule End(bool succeeded, bool stops = false)
     {
         if (Ended == Begun)
@@ -55,6 +51,6 @@ public sealed record RolloutSchedule
         return this with { Ended = Ended + 1, Failed = failed, IsStopped = IsStopped || stops || isCanary || failed >= Rollout.StopAfter };
     }
 
-    /// <summary>Nothing further begins, because the step was stopped.</summary>
+    /// <summary>Returns a schedule that starts no more hosts. Used when the step is stopped.</summary>
     public RolloutSchedule Stop() => this with { IsStopped = true };
 }

@@ -1,11 +1,9 @@
 namespace Cavra.Actors.Runbooks.Rollouts;
 
-/// <summary>A number of hosts, or a percentage of them.</summary>
-/// <param name="Value">The number, or the percentage.</param>
-/// <param name="IsPercent">Which of the two.</param>
+/// <summary>A number of hosts, either absolute or as a percentage of the total.</summary>
 public readonly record struct Share(int Value, bool IsPercent)
 {
-    /// <summary>Reads <c>2</c> or <c>10%</c>.</summary>
+    /// <summary>Parses a count such as <c>2</c> or a percentage such as <c>10%</c>.</summary>
     public static bool TryParse(string text, out Share share)
     {
         var isPercent = text.EndsWith('%');
@@ -16,19 +14,19 @@ public readonly record struct Share(int Value, bool IsPercent)
         return isGood;
     }
 
-    /// <summary>The number for so many hosts: rounded down, at least one, at most all.</summary>
+    /// <summary>Returns the absolute count for a total number of hosts, rounded down and clamped between one and the total.</summary>
     public int Of(int hosts) => Math.Clamp(IsPercent ? hosts * Value / 100 : Value, 1, Math.Max(1, hosts));
 
     /// <inheritdoc/>
     public override string ToString() => Value.ToString(CultureInfo.InvariantCulture) + (IsPercent ? "%" : "");
 }
 
-/// <summary>How a runbook goes from host to host, as its author wrote it.</summary>
-/// <param name="AtOnce">Most hosts at the same time; one when absent.</param>
-/// <param name="StopAfter">Failed hosts after which no further one is begun; one when absent.</param>
-/// <param name="Canary">Hosts that go first and must succeed; none when absent.</param>
+/// <summary>The rollout settings of a step, as written in the runbook.</summary>
+/// <param name="AtOnce">The maximum number of hosts that run in parallel. Defaults to one.</param>
+/// <param name="StopAfter">The number of failed hosts after which no more hosts start. Defaults to one.</param>
+/// <param name="Canary">The number of hosts that run first and must succeed. Defaults to none.</param>
 public sealed record RolloutRule(Share AtOnce, Share StopAfter, int Canary)
 {
-    /// <summary>One host at a time, and none after the first that fails.</summary>
+    /// <summary>The default rollout: one host at a time, stopping at the first failure.</summary>
     public static RolloutRule Careful { get; } = new(new Share(1, false), new Share(1, false), 0);
 }

@@ -8,8 +8,8 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.Rollouts;
 
 /// <summary>
-/// Writes out the steps that are done for some hosts, then for the next ones. Each is an ordinary step of the plan from then on: it has its own
-/// digest, lock, outcome and way back, and the steps are undone in reverse (ADR 27).
+/// Expands each rolling update into ordinary plan steps, one set per wave of hosts. Each expanded step has its own digest, lock, outcome
+/// and rollback, and the steps are rolled back in reverse order (ADR 27).
 /// </summary>
 internal sealed class WavePlanner(
     IReadOnlyDictionary<string, InventoryHost> inventory, TargetEnvironment environment, IReadOnlyDictionary<string, string> inputs)
@@ -17,7 +17,7 @@ internal sealed class WavePlanner(
     private readonly Dictionary<string, string> _problems = new(StringComparer.Ordinal);
     private int _steps;
 
-    /// <summary>Why hosts of a group cannot be had, by the group's key.</summary>
+    /// <summary>The errors that prevented a rolling update from being expanded, by its key.</summary>
     public IReadOnlyDictionary<string, string> Problems => _problems;
 
     public Runbook Expand(Runbook runbook)
@@ -36,7 +36,7 @@ internal sealed class WavePlanner(
         var hosts = selection.Hosts;
         var problem = selection.Problem ?? (hosts.IsEmpty ? $"{wave.Name} selects no hosts." : null);
         var waves = problem is null ? Waves(wave.Rollout, hosts) : [];
-        // Each preview is one more, before the first host.
+        // Each preview adds a step before the first wave.
         var count = waves.Sum(w => steps.Sum(s => IsForEachHost(s) ? w.Length : 1))
             + steps.Where(s => s.Preview is not null).Sum(s => IsForEachHost(s) ? hosts.Length : 1);
         problem ??= _steps + count <= SessionPlan.MostSteps ? MissingValue(steps, hosts)
@@ -49,7 +49,7 @@ internal sealed class WavePlanner(
         return steps.Select((s, at) => StepWave.ForHost(s, _ => "1") with { Wave = wave with { Place = at } });
     }
 
-    /// <summary>The group with its numbers. Hosts that go first must all succeed.</summary>
+    /// <summary>Returns the rolling update's settings for one wave. The canary wave stops at its first failure.</summary>
     private static StepWave Limited(StepWave group, int wave, int hosts) => group with
     {
         Round = wave,
@@ -57,7 +57,7 @@ internal sealed class WavePlanner(
         StopAfter = group.Rollout.Canary > 0 && wave == 0 ? 1 : group.Rollout.StopAfter.Of(hosts),
     };
 
-    /// <summary>Those that go first, then always as many as may go at once.</summary>
+    /// <summary>Splits the hosts into waves: the canary hosts first, then batches of the maximum parallel size.</summary>
     private static List<ImmutableArray<InventoryHost>> Waves(RolloutRule rule, ImmutableArray<InventoryHost> hosts)
     {
         var waves = new List<ImmutableArray<InventoryHost>>();
@@ -95,10 +95,13 @@ internal sealed class WavePlanner(
         var label => host.Labels.GetValueOrDefault(label),
     };
 
-    /// <summary>A step that names its host is done for one after the other; any other once, for all hosts of the wave.</summary>
+    /// <summary>
+    /// Returns whether the step uses <c>host.*</c> values and therefore runs separately for each host. Other steps run once for the whole
+    /// wave.
+    /// </summary>
     private static bool IsForEachHost(RunbookStep step) => StepWave.NeedsOfHost(step).Any();
 
-    /// <summary>The steps of a group for the hosts of one wave.</summary>
+    /// <summary>Generates the plan steps of a rolling update for one wave of hosts.</summary>
     private sealed class Wave(ImmutableArray<RunbookStep> steps, ImmutableArray<InventoryHost> hosts, int number, StepWave group)
     {
         private readonly ImmutableArray<string> _names = [.. hosts.Select(h => h.Name)];
@@ -110,14 +113,15 @@ internal sealed class WavePlanner(
             steps.SelectMany((step, at) => !IsForEachHost(step) ? [Of(step, at, _names, hosts.Length)]
                 : hosts.Select((host, i) => Of(StepWave.ForHost(step, name => Value(host, name)!), at, [host.Name], i + 1)));
 
-        /// <param name="step">The step with the values of its host.</param>
-        /// <param name="at">Which step of the group it is.</param>
-        /// <param name="on">Where it acts.</param>
-        /// <param name="place">Which of the wave's hosts is the last of them.</param>
+        /// <summary>Creates the copy of a step for some hosts of this wave.</summary>
+        /// <param name="step">The step, with host values already substituted.</param>
+        /// <param name="at">The step's index within the rolling update.</param>
+        /// <param name="on">The hosts that the copy runs for.</param>
+        /// <param name="place">The 1-based position of the last of those hosts within the wave.</param>
         private RunbookStep Of(RunbookStep step, int at, ImmutableArray<string> on, int place)
         {
             var own = step with { Name = Named(step.Name, on), Wave = group with { For = on, Place = at } };
-            // On hosts of its own, such as the balancer, a step stays there.
+            // Narrow only the steps that inherit the update's hosts. A step with its own hosts, such as a load balancer, keeps them.
             if (own.Hosts.SequenceEqual(step.Wave!.Hosts))
             {
                 own.Hosts = own.Wave.For;
@@ -134,7 +138,7 @@ internal sealed class WavePlanner(
 
         private string Renamed(string name, int place) => name.Split('.') is [var steps, var id, var output] ? $"{steps}.{IdOf(id, place)}.{output}" : name;
 
-        // What steps of this wave find is not what those of another did.
+        // Make step IDs unique per wave, so that the outputs of different waves stay separate.
         private string IdOf(string id, int place) => !_ids.TryGetValue(id, out var isForEachHost) ? id
             : string.Create(CultureInfo.InvariantCulture, $"{id}__{number}{(isForEachHost ? $"_{place}" : "")}");
 

@@ -6,13 +6,14 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Schema;
 
-/// <summary>Every field of a runbook with its bounds: the one source of the loader's checks and of <c>runbook.schema.json</c>.</summary>
+/// <summary>
+/// Defines every runbook field and its limits. This is the single source for both the loader's validation and <c>runbook.schema.json</c>.
+/// </summary>
 internal static class RunbookShapes
 {
-    /// <summary>Most steps of all phases together.</summary>
+    /// <summary>The maximum number of steps across all phases.</summary>
     public const int MaxSteps = 200;
 
-    /// <summary>Most inputs of one runbook.</summary>
     private const int MaxInputs = 64;
 
     private const string RunbookId = "^rb-[A-Za-z0-9][A-Za-z0-9._-]*$";
@@ -21,18 +22,18 @@ internal static class RunbookShapes
 
     private static readonly Shape InputValue = new WordShape("A value.", 32 * 1024);
 
-    /// <summary>A value that somebody gives to an input.</summary>
+    /// <summary>The schema of a value passed to an input: a scalar or a list.</summary>
     public static readonly Shape GivenValue = new EitherShape(
         "A single value, or a list of items for a list input.",
         new ListShape("Items.", InputValue, 0, ListInputs.MostItems),
         InputValue
     );
 
-    /// <summary>One value for each environment.</summary>
+    /// <summary>One value field for each environment.</summary>
     public static readonly FieldShape[] ByEnvironment =
         [.. Enum.GetValues<TargetEnvironment>().Select(e => new FieldShape(e.WireName(), GivenValue))];
 
-    /// <summary>Values as their author writes them: one for all environments, or one for each.</summary>
+    /// <summary>The <c>values</c> field. Each entry has one value for all environments, or one value per environment.</summary>
     public static readonly FieldShape Values = new(
         EnvironmentValue.Field,
         new TableShape(
@@ -75,7 +76,6 @@ internal static class RunbookShapes
 
     private static readonly FieldShape[] OwnFields = [.. StepFields.All.Where(f => !f.IsStoredOnly).Select(f => f.Schema), OpenPoints];
 
-    /// <summary>One step.</summary>
     public static readonly MapShape Step = new("A step: a command, an included runbook, or a rolling update.",
     [
         .. OwnFields,
@@ -104,7 +104,6 @@ internal static class RunbookShapes
         ],
     };
 
-    /// <summary>One input.</summary>
     public static readonly MapShape Input = new(
         "A runbook input.",
         new FieldShape("name", StepParts.Name("The input name. Steps refer to it as {{inputs.name}}."), true),
@@ -120,7 +119,7 @@ internal static class RunbookShapes
         new FieldShape("max_length", new IntegerShape("The maximum length of the value.", 1, 32 * 1024)),
         new FieldShape("description", new TextShape("A description shown to the operator.", 2000, Multiline: true)));
 
-    /// <summary>The document.</summary>
+    /// <summary>The schema of the whole runbook document.</summary>
     public static readonly MapShape Runbook = new("A Cavra runbook.",
     [
         new FieldShape(

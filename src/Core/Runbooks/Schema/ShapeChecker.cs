@@ -7,13 +7,13 @@ using Cavra.Actors.Runbooks.Rollouts;
 
 namespace Cavra.Actors.Runbooks.Schema;
 
-/// <summary>Compares raw nodes with shapes and reports every difference.</summary>
+/// <summary>Validates document nodes against a schema and reports every violation.</summary>
 internal sealed class ShapeChecker(ProblemList problems)
 {
-    // The runtime keeps fifteen of them, and fields have more.
+    // Cache compiled patterns here, because the runtime's regex cache holds only 15 and the schema has more.
     private static readonly ConcurrentDictionary<string, Regex> Patterns = new(StringComparer.Ordinal);
 
-    /// <summary>The newest field that was found, by the format level that it needs.</summary>
+    /// <summary>The field with the highest required format level seen so far.</summary>
     public NewestField Newest { get; private set; }
 
     public void Check(RawNode node, Shape shape, string path)
@@ -69,7 +69,9 @@ internal sealed class ShapeChecker(ProblemList problems)
         }
     }
 
-    /// <summary>Why a field cannot stand beside the others, or null.</summary>
+    /// <summary>
+    /// Returns an error message if the field conflicts with, or requires, another field of the mapping. Otherwise returns null.
+    /// </summary>
     private static string? Misplaced(string name, RawMap map, MapShape shape)
     {
         if (Array.Find(shape.Substitutes, other => map[other.Name] is not null) is { } other)
@@ -172,7 +174,7 @@ internal sealed class ShapeChecker(ProblemList problems)
             _ => $"Must be {Wanted(shape)}, not {scalar.Kind}.",
         };
 
-    // They are the schema's own, and each goes through the text once.
+    // Backtracking is safe here: the patterns come from the schema, not from users, and each scans the text only once.
     private static Regex Compile(string pattern) =>
         new(pattern.Replace("$", "\\z", StringComparison.Ordinal), RegexOptions.CultureInvariant, TimeSpan.FromSeconds(10));
 

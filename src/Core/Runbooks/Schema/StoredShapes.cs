@@ -4,12 +4,12 @@ using Cavra.Actors.Runbooks.Model;
 namespace Cavra.Actors.Runbooks.Schema;
 
 /// <summary>
-/// The normal form, as it is stored. In place of each use it has the steps of the used runbook, and says where they come from: fields that no author
-/// writes.
+/// Defines the schema of a stored runbook's canonical JSON. Each <c>use</c> is replaced by the included runbook's steps, and additional
+/// fields, which authors cannot set, record where those steps came from.
 /// </summary>
 internal static class StoredShapes
 {
-    /// <summary>Longest name: it gets a prefix at each level of use, which may be a step's id.</summary>
+    /// <summary>The maximum length of a name in a stored runbook. Each level of inclusion adds a prefix, which can be a step ID.</summary>
     public const int MaxName = 512;
 
     private const int MaxArguments = 2000;
@@ -44,7 +44,7 @@ internal static class StoredShapes
         new FieldShape("through", new ListShape("The chain of parent runbooks through which this runbook is included, starting with the "
             + "outermost.", Id, 1, 10)));
 
-    /// <summary>The document.</summary>
+    /// <summary>The schema of the whole stored runbook.</summary>
     public static readonly MapShape Runbook = new("A stored runbook.",
     [
         .. RunbookShapes.Runbook.Fields.Where(f => f != RunbookShapes.Values).Select(f =>

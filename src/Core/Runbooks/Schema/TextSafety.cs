@@ -1,9 +1,11 @@
 namespace Cavra.Actors.Runbooks.Schema;
 
-/// <summary>Characters that no text of ours may hold: they break storage, terminals or the reader's trust.</summary>
+/// <summary>
+/// Rejects characters that can corrupt storage, control a terminal or mislead a reader, such as NUL and bidirectional overrides.
+/// </summary>
 internal static class TextSafety
 {
-    /// <summary>Says what is wrong with the text, or null.</summary>
+    /// <summary>Returns an error message for the first unsafe character in the text, or null.</summary>
     public static string? Problem(string text, bool multiline)
     {
         for (var i = 0; i < text.Length; i++)

@@ -4,11 +4,12 @@ using Cavra.Actors.Runbooks.StepData;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
 
-/// <summary>Addresses in commands.</summary>
+/// <summary>Validates URLs in step commands, and the values that are substituted into them.</summary>
 internal static class AddressText
 {
     /// <summary>
-    /// What a step reaches is shown, judged and approved before the run starts, so the host in its address must be known by then. Null when it is.
+    /// Returns an error message if a URL's host depends on a step output, or null. A step's destinations are displayed, evaluated and
+    /// approved before the run starts, so they must be known by then.
     /// </summary>
     public static string? HostProblem(RunbookStep step)
     {
@@ -19,17 +20,21 @@ internal static class AddressText
                 + "starts. Use an input.";
     }
 
-    /// <summary>Why an address, as written or with values in place, reaches another resource than it names; null when it does not.</summary>
+    /// <summary>
+    /// Returns an error message if the URL contains a <c>.</c> or <c>..</c> segment and would therefore resolve to a different resource.
+    /// Otherwise returns null.
+    /// </summary>
     public static string? PathProblem(string address) => PathSegments.Dots(address) is not { } segment
         ? null
         : $"The URL {address} contains the segment {segment}, which servers and proxies resolve to a different path. Use the resolved path.";
 
     /// <summary>
-    /// What is wrong with values in the path of an address; null when each stays in its segment. One that is empty would make the segment vanish.
+    /// Returns an error message if a substituted value escapes its URL path segment, or is empty and would remove the segment. Otherwise
+    /// returns null.
     /// </summary>
-    /// <param name="written">The address, templates in place.</param>
-    /// <param name="values">Their values, as they are put into the address.</param>
-    /// <param name="mayEnd">Whether the last segment may be empty: a request that only reads then shows the whole folder.</param>
+    /// <param name="written">The URL with templates unexpanded.</param>
+    /// <param name="values">The template values, exactly as they are inserted into the URL.</param>
+    /// <param name="mayEnd">Whether the last segment may be empty. A read-only request then lists the whole collection.</param>
     public static string? ValueProblem(string written, IReadOnlyDictionary<string, string> values, bool mayEnd)
     {
         var names = InputTemplate.Names([written]).ToList();
@@ -37,7 +42,7 @@ internal static class AddressText
             return null;
         if (PathSegments.Dots(InputSubstitution.Fill(written, values)) is { } segment)
         {
-            // The value that does it alone; several may only do it together.
+            // Find a single value that produces the segment. There may be none if only a combination of values does.
             var culprit = names.Find(name => PathSegments.Dots(InputTemplate.Rewrite(written, n => n == name ? values[n] : "x")) is not null);
             return $"{Named(culprit ?? names[^1])} produces the segment {segment} in the URL {written}, which servers and proxies resolve to a "
                 + "different path. Use a value without . or .. segments.";
@@ -52,7 +57,8 @@ internal static class AddressText
     }
 
     /// <summary>
-    /// What is wrong with values that stand in an address as they are, as in those of databases; null when none adds a part to it.
+    /// Returns an error message if a value that is inserted without encoding, as in a database URL, would change the URL's structure.
+    /// Otherwise returns null.
     /// </summary>
     public static string? PartProblem(string written, IReadOnlyDictionary<string, string> values)
     {
@@ -65,13 +71,13 @@ internal static class AddressText
         return ValueProblem(written, values, mayEnd: true);
     }
 
-    // Stands for a value without text; no address has it.
+    // A private-use character that marks an empty value. It does not occur in URLs.
     private const char Gone = '\uE000';
 
-    /// <summary>A value as people know it, by the name of its template.</summary>
+    /// <summary>Describes an input or step output by name, for the start of an error message.</summary>
     public static string Named(string name) => StepTemplates.IsOfStep(name) ? name : $"The input {name}";
 
-    /// <summary>The hosts in the addresses of its commands, templates in place.</summary>
+    /// <summary>Returns the host part of each URL in the step's command and rollback, with templates unexpanded.</summary>
     public static IEnumerable<string> Hosts(RunbookStep step) =>
         step.Command.Argv.Concat(step.Rollback?.Command.Argv ?? []).Where(w => w.Contains("://", StringComparison.Ordinal)).Select(Host);
 

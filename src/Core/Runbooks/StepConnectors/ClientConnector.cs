@@ -3,43 +3,42 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.StepConnectors;
 
 /// <summary>
-/// The step is work of another machine, and the worker's own program is its client. That work does not end with the client, so the client tells what
-/// became of it:
-/// <list type="number">
-/// <item>It has <see cref="TimeVariable"/>, and gives that limit to the other side where that takes one.</item>
-/// <item>When the step's time is over or somebody stops it, the client's standard input ends. The client then has <see cref="StopLimit"/> to ask the
-/// other side to stop and to hear its answer; after that it is killed.</item>
-/// <item>It ends with one of the exit codes below, and its last line on standard error says in plain words what is known.</item>
-/// </list>
-/// Whatever else ends it (a kill, a crash) leaves the outcome <c>unknown</c>: nobody saw what the other side did.
+/// The base class for connectors whose work happens on a remote service, with the worker's own program as the client. The remote work can
+/// outlive the client, so the client must report the outcome.
 /// </summary>
+/// <remarks>
+/// The client reads its time limit from <see cref="TimeVariable"/> and passes it to the service if the service supports one. When the step
+/// times out or is stopped, the client's standard input is closed. The client then has <see cref="StopLimit"/> to ask the service to stop
+/// and receive a response, after which it is killed. It exits with one of the codes defined here, and its last line on standard error
+/// summarizes what is known. If it ends in any other way, such as a kill or a crash, the outcome is <c>unknown</c>.
+/// </remarks>
 public abstract class ClientConnector : StepConnector
 {
     /// <inheritdoc/>
     internal override bool LeavesFiles => false;
 
-    /// <summary>Variable with the seconds that the step may take.</summary>
+    /// <summary>The environment variable that holds the step's timeout, in seconds.</summary>
     public const string TimeVariable = "CAVRA_STEP_SECONDS";
 
-    /// <summary>The other side did it.</summary>
+    /// <summary>The remote service completed the operation.</summary>
     public const int Done = 0;
 
-    /// <summary>The other side answered that it did not do it, or the answer is not the expected one. All that it did is known.</summary>
+    /// <summary>The remote service reported a failure or returned an unexpected response. The outcome is fully known.</summary>
     public const int Refused = 1;
 
-    /// <summary>The command was not understood; the plan has been checked, so this is a fault.</summary>
+    /// <summary>The client could not parse its command. The plan was already validated, so this indicates a bug.</summary>
     public const int Misused = 2;
 
-    /// <summary>The other side was never asked, so nothing happened.</summary>
+    /// <summary>The request was never sent, so nothing changed.</summary>
     public const int NotAsked = 3;
 
-    /// <summary>The other side was asked, and its answer did not come: it may have done it, or may still do it.</summary>
+    /// <summary>The request was sent but no response arrived. The operation may have completed or may still be running.</summary>
     public const int NoAnswer = 5;
 
-    /// <summary>The other side confirmed that it ended the work before it was done, and that nothing of it goes on.</summary>
+    /// <summary>The remote service confirmed that it aborted the operation and that no part of it is still running.</summary>
     public const int Ended = 6;
 
-    /// <summary>What a client has to ask the other side to stop.</summary>
+    /// <summary>The time that a client has to ask the remote service to stop before the client is killed.</summary>
     public static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(8);
 
     /// <inheritdoc/>

@@ -2,12 +2,12 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
 
-/// <summary>Which fields of a step fit its connector.</summary>
+/// <summary>Validates that a step's fields are compatible with its connector.</summary>
 internal static class ConnectorRules
 {
     public static IEnumerable<(string Field, string Message)> Problems(RunbookStep step)
     {
-        // An unknown one has been reported by the shape check.
+        // Schema validation has already reported an unknown connector.
         if (StepConnectorTable.Find(step.Connector) is not { } connector)
             return [];
         var problems = connector.Problems(step)

@@ -2,17 +2,17 @@ using Cavra.Actors.Runbooks.StepConnectors.Host;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
 
-/// <summary>A capability that workers offer by themselves: no operator names it.</summary>
-/// <param name="Name">The word by which steps ask for it.</param>
-/// <param name="Advice">What brings it to a worker that lacks it.</param>
+/// <summary>A capability that workers advertise automatically, without operator configuration.</summary>
+/// <param name="Name">The name by which steps require the capability.</param>
+/// <param name="Advice">How to get a worker with this capability, for error messages.</param>
 public sealed record OwnCapability(string Name, string Advice = "start a worker that runs this version of Cavra")
 {
-    /// <summary>The program that a worker's machine needs for it; null for none.</summary>
+    /// <summary>The program that must be installed on the worker for this capability, or null.</summary>
     public string? Program { get; init; }
 
-    /// <summary>Whether a worker without it is a whole one.</summary>
+    /// <summary>Whether a worker is still considered complete without this capability.</summary>
     public bool IsOptional { get; init; }
 
-    /// <summary>What the worker must allow steps on its own machine.</summary>
+    /// <summary>The level of access to its own machine that the worker must grant to steps.</summary>
     public HostAccess Access { get; init; }
 }

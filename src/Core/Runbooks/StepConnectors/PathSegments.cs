@@ -1,30 +1,30 @@
 namespace Cavra.Actors.Runbooks.StepConnectors;
 
 /// <summary>
-/// Finds <c>.</c> and <c>..</c> among the segments of an address' path. Clients, proxies and servers take them for folders, and so reach another
-/// resource than the one that was written and approved.
+/// Detects <c>.</c> and <c>..</c> segments in a URL path. Clients, proxies and servers resolve them, so the request would reach a different
+/// resource from the one that was approved.
 /// </summary>
 public static class PathSegments
 {
-    // Nobody encodes more often; beyond that a segment counts as one that leaves its place.
+    // The maximum number of percent-decoding passes. A segment that is encoded more often is treated as a dot segment.
     private const int MostDecodings = 6;
 
-    // What old decoders make of bytes that are no UTF-8, and of letters that only look like these.
+    // Overlong UTF-8 sequences and Unicode lookalikes that some decoders convert to dots or slashes.
     private static readonly (string Written, string Read)[] Variants =
     [
         ("%c0%ae", "."), ("%e0%80%ae", "."), ("%c0%af", "/"), ("%e0%80%af", "/"), ("%c1%9c", "\\"),
         ("\uFF0E", "."), ("\u2024", "."), ("\uFE52", "."), ("\u2025", ".."), ("\uFF0F", "/"), ("\uFF3C", "\\"),
     ];
 
-    /// <summary>The first segment that somebody on the way takes for another folder; null without one.</summary>
-    /// <param name="address">An address with its scheme.</param>
+    /// <summary>Returns the first path segment that a client, proxy or server could interpret as <c>.</c> or <c>..</c>, or null.</summary>
+    /// <param name="address">An absolute URL, including its scheme.</param>
     public static string? Dots(string address)
     {
         var path = Path(address);
         return path < 0 ? null : address[path..].Split('?', '#')[0].Split('/', '\\').FirstOrDefault(AreDots);
     }
 
-    /// <summary>Where the path of an address begins; -1 without one.</summary>
+    /// <summary>Returns the index at which the URL's path starts, or -1 if it has no path.</summary>
     internal static int Path(string address)
     {
         var host = address.IndexOf("://", StringComparison.Ordinal);
@@ -32,7 +32,7 @@ public static class PathSegments
         return end < 0 || address[host + 3 + end] is '?' or '#' ? -1 : host + 3 + end;
     }
 
-    /// <summary>Whether a segment is, or holds once it is decoded, one of the two.</summary>
+    /// <summary>Returns whether the segment is <c>.</c> or <c>..</c>, or contains such a segment after decoding.</summary>
     private static bool AreDots(string segment)
     {
         var text = segment;
@@ -51,6 +51,9 @@ public static class PathSegments
         }
     }
 
-    /// <summary>Some servers drop what stands behind a semicolon, and blanks and control characters, before they look.</summary>
+    /// <summary>
+    /// Returns whether the text is <c>.</c> or <c>..</c> after removing path parameters (<c>;...</c>), spaces and control characters, as
+    /// some servers do.
+    /// </summary>
     private static bool IsOne(string part) => string.Concat(part.Split(';')[0].Where(c => c > ' ')) is "." or "..";
 }

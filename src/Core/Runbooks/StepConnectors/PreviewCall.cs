@@ -3,10 +3,15 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
 
-/// <summary>The preview of a step as a step of its own: what a worker runs right before the step, and what a certificate allows for that.</summary>
+/// <summary>
+/// Converts a step's preview to a standalone step. The worker runs it immediately before the step, and SSH certificates for the preview are
+/// issued from it.
+/// </summary>
 public static class PreviewCall
 {
-    /// <summary>It has the step's hosts, account and credentials, and keeps no files.</summary>
+    /// <summary>
+    /// Creates a step that runs the preview command with the original step's hosts, user and credentials. It saves no artifacts.
+    /// </summary>
     public static PlannedStep Of(PlannedStep step)
     {
         var preview = step.Preview ?? throw new ArgumentException("the step has no preview", nameof(step));

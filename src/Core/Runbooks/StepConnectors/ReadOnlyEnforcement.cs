@@ -4,10 +4,12 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
 
-/// <summary>Restricts a step that policy classified as read-only, in case it reaches something that writes.</summary>
+/// <summary>Restricts a step that policy classified as read-only, in case the classification missed a write.</summary>
 public static class ReadOnlyEnforcement
 {
-    /// <summary>Returns the command to execute. The SSH connector restricts its commands itself.</summary>
+    /// <summary>
+    /// Returns the command to execute, restricted to reading if the step requires it. The SSH connector restricts its own commands.
+    /// </summary>
     public static StepCommand Apply(PlannedStep step, StepCommand command) =>
         !step.EnforceReadOnly ? command
         : StepConnectorTable.Of(step) switch
@@ -18,8 +20,8 @@ public static class ReadOnlyEnforcement
         };
 
     /// <summary>
-    /// Returns the <c>writable</c> paths to mount read-only. A path that may hold a database which the step opens with sqlite3 is not among them:
-    /// SQLite must create the -wal and -shm files of a WAL database even to read it.
+    /// Returns the <c>writable</c> paths to mount read-only. Excludes paths that may contain a database that the step opens with
+    /// <c>sqlite3</c>, because SQLite must create the <c>-wal</c> and <c>-shm</c> files of a WAL database even to read it.
     /// </summary>
     public static ImmutableArray<string> FindReadOnlyPaths(PlannedStep step)
     {
@@ -28,11 +30,14 @@ public static class ReadOnlyEnforcement
         return [.. step.Writable.Where(path => !databases.Exists(database => MayContain(path, database)))];
     }
 
-    /// <summary>Whether a read-only step has anything to restrict.</summary>
+    /// <summary>Returns whether read-only enforcement would restrict anything in this step.</summary>
     internal static bool HasEffect(PlannedStep step) => !step.Services.IsDefaultOrEmpty || !step.Writable.IsDefaultOrEmpty
         || ListCommands(step).Select(StepConnectorTable.Of(step).Judged).Any(ReadOnlyClientCalls.AreIn);
 
-    /// <summary>A relative name can be anywhere, because a script may change its directory.</summary>
+    /// <summary>
+    /// Returns whether the path may contain the database file. A relative file name could be anywhere, because a script can change its
+    /// working directory.
+    /// </summary>
     private static bool MayContain(string path, string database) =>
         !database.StartsWith('/') || (Path.GetFullPath(database) + "/").StartsWith(path.TrimEnd('/') + "/", StringComparison.Ordinal);
 

@@ -4,15 +4,16 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.StepConnectors;
 
 /// <summary>
-/// How a command becomes a process on the worker: an argument list as it is, a script by the interpreter that its first line names.
+/// Builds the process launch for a command on the worker. An argument list runs directly, and a script runs with the interpreter in its
+/// shebang line.
 /// </summary>
 internal static class ScriptLaunch
 {
     private const string FileName = "script";
 
     /// <summary>
-    /// The launch with program and arguments of the command. As the kernel does it, the interpreter is given a file: no option of its own is needed
-    /// for that.
+    /// Creates the launch for a command. A script with a shebang is passed to its interpreter as a file, as the kernel would do, so no
+    /// interpreter-specific option is needed.
     /// </summary>
     public static ConnectorLaunch Of(StepCommand command) =>
         command.Shell && ScriptInterpreter.Of(command.Argv[0]) is { } interpreter

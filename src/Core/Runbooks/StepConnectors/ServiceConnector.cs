@@ -4,22 +4,24 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
 
-/// <summary>Sends one request to a service, from a program of the worker's own. The command has an address and may have JSON.</summary>
+/// <summary>
+/// The base class for connectors that send one request to a URL, with an optional JSON body, using the worker's own program as the client.
+/// </summary>
 public abstract class ServiceConnector : ClientConnector
 {
     /// <inheritdoc/>
     internal override bool TakesLists => false;
 
-    /// <summary>Which word of the command is the address.</summary>
+    /// <summary>The index of the URL in the command's arguments.</summary>
     protected abstract int AddressAt { get; }
 
-    /// <summary>The option that names the certificates of the service's own authority.</summary>
+    /// <summary>The option that specifies a CA certificate file for verifying the server.</summary>
     public const string AuthorityOption = "--ca";
 
-    /// <summary>Capability of a worker that knows the options of <see cref="NewOptions"/>.</summary>
+    /// <summary>The capability of a worker that supports the options in <see cref="NewOptions"/>.</summary>
     public const string OptionsCapability = "service-options";
 
-    /// <summary>Options of the command that workers of the first release do not know.</summary>
+    /// <summary>The command options that workers from the first release do not support.</summary>
     protected abstract ImmutableArray<string> NewOptions { get; }
 
     /// <inheritdoc/>
@@ -29,11 +31,12 @@ public abstract class ServiceConnector : ClientConnector
     public override ImmutableArray<string> Capabilities(PlannedStep step) =>
         step.Command.Argv.Concat(step.Rollback?.Command.Argv ?? []).Any(NewOptions.Contains) ? [Name, OptionsCapability] : [Name];
 
-    /// <summary>Sent with each request that names no other: some services refuse those without.</summary>
+    /// <summary>The default <c>User-Agent</c> header. Some services reject requests that have none.</summary>
     public static string UserAgent { get; } = $"cavra-actors/{typeof(ServiceConnector).Assembly.GetName().Version!.ToString(3)}";
 
     /// <summary>
-    /// Inputs are percent-encoded in the address and escaped in the JSON text: they change neither the path nor the shape of the body.
+    /// Substitutes inputs into the command. Values are percent-encoded in the URL and escaped in the JSON body, so they cannot change the
+    /// path or the body's structure.
     /// </summary>
     public override StepCommand Fill(StepCommand command, IReadOnlyDictionary<string, string> inputs)
     {

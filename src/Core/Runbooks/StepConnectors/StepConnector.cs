@@ -6,285 +6,306 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.StepConnectors;
 
 /// <summary>
-/// One way in which a step acts. Everything that knows how it works stands in its own folder: what a runbook may write, what a worker must offer,
-/// which process carries the step out, and what the end of that process means. Plans, gates, digests, locks, redaction, events and rollback do not
-/// know which one it is. A connector is pure: the worker starts what <see cref="Launch"/> describes.
+/// The base class for the ways that a step can run, such as SSH, SQL or HTTP. A connector defines the allowed runbook fields, the required
+/// worker capabilities, the process to start and how to interpret its exit. Plans, gates, digests, locks, redaction, events and rollback
+/// are independent of the connector. Connectors have no side effects: the worker starts the process that <see cref="Launch"/> describes.
 /// </summary>
 public abstract class StepConnector
 {
-    /// <summary>The word in a runbook's <c>connector</c>.</summary>
+    /// <summary>The value that selects this connector in a step's <c>connector</c> field.</summary>
     public abstract string Name { get; }
 
-    /// <summary>Whether it acts on hosts of the inventory, one process each.</summary>
+    /// <summary>Whether the connector runs on inventory hosts.</summary>
     public virtual bool NeedsHosts => false;
 
-    /// <summary>Whether one process acts on all hosts that may have their turn at once, and tells of each; else each host has its own.</summary>
+    /// <summary>
+    /// Whether one process handles a whole batch of hosts and reports the status of each. Otherwise each host has its own process.
+    /// </summary>
     public virtual bool TakesAllHosts => false;
 
-    /// <summary>Whether the step needs a folder that lies beside its runbook.</summary>
+    /// <summary>Whether the step requires a folder that is stored with its runbook.</summary>
     public virtual bool NeedsFolder => false;
 
-    /// <summary>Whether its commands can leave files that a step keeps.</summary>
+    /// <summary>Whether the connector's commands can produce files to save as artifacts.</summary>
     internal virtual bool LeavesFiles => true;
 
-    /// <summary>Words of a command that one process has for all of its hosts, so that nothing in them can differ between these.</summary>
+    /// <summary>
+    /// Returns the arguments that one process shares across all of its hosts, which therefore cannot contain per-host values.
+    /// </summary>
     internal virtual IEnumerable<string> SharedWords(StepCommand command) => [];
 
-    /// <summary>Whether an input of type list may stand in its command.</summary>
+    /// <summary>Whether the connector's commands can contain inputs of type <c>list</c>.</summary>
     internal virtual bool TakesLists => true;
 
-    /// <summary>Whether lists may stand inside a word of its command, where its own syntax has them.</summary>
-    /// <param name="word">The word, templates in place.</param>
-    /// <param name="isList">Which inputs are lists.</param>
+    /// <summary>
+    /// Returns whether list inputs are allowed inside this argument, because the connector's own syntax supports lists there.
+    /// </summary>
+    /// <param name="word">The argument, with templates unexpanded.</param>
+    /// <param name="isList">Returns whether the named input is a list.</param>
     internal virtual bool HoldsLists(string word, Func<string, bool> isList) => false;
 
-    /// <summary>What workers offer by themselves so that such steps can run on them.</summary>
+    /// <summary>The capabilities that workers advertise automatically for this connector.</summary>
     public virtual ImmutableArray<OwnCapability> Offers => [];
 
-    /// <summary>Capabilities that a worker must offer for the step.</summary>
+    /// <summary>Returns the capabilities that a worker needs to run the step.</summary>
     public virtual ImmutableArray<string> Capabilities(PlannedStep step) => [];
 
-    /// <summary>What is wrong with a step as written: the field, and a sentence.</summary>
+    /// <summary>Validates a step as written in the runbook and returns the field and message of each error.</summary>
     internal virtual IEnumerable<(string Field, string Message)> Problems(RunbookStep step) => [];
 
     /// <summary>
-    /// The command with its inputs in place. A connector whose command has a syntax of its own keeps values from being read as part of it.
+    /// Substitutes input values into the command. A connector with its own command syntax overrides this to escape the values.
     /// </summary>
     public virtual StepCommand Fill(StepCommand command, IReadOnlyDictionary<string, string> inputs) => InputSubstitution.Fill(command, inputs);
 
-    /// <summary>The command as policy judges it: what it would be if it were typed on the worker.</summary>
+    /// <summary>Returns the equivalent command line for policy evaluation, such as a <c>curl</c> call for an HTTP step.</summary>
     public virtual StepCommand Judged(StepCommand command) => command;
 
-    /// <summary>What a command reaches of the network by itself, <c>host:port</c>; shown and approved with the step.</summary>
+    /// <summary>
+    /// Returns the <c>host:port</c> destinations that the command connects to. They are displayed and approved with the step.
+    /// </summary>
     public virtual ImmutableArray<string> Reaches(StepCommand command) => [];
 
-    /// <summary>What it must reach to get to these hosts, <c>host:port</c>, where a program of the step's author does that.</summary>
+    /// <summary>
+    /// Returns the <c>host:port</c> destinations needed to reach these hosts, for connectors that run the step author's own program to
+    /// connect.
+    /// </summary>
     public virtual ImmutableArray<string> NetworkOf(ImmutableArray<PlannedHost> hosts) => [];
 
-    /// <summary>The account on the hosts as which policy judges the step.</summary>
-    /// <param name="become">The one that the step names.</param>
+    /// <summary>Returns the user that policy assumes the step runs as on its hosts.</summary>
+    /// <param name="become">The user that the step specifies, if any.</param>
     public virtual string? AccountOf(string? become) => become;
 
-    /// <summary>What people must know of a planned step beside its fields; null when there is nothing.</summary>
+    /// <summary>Returns an additional notice to display with a planned step, or null.</summary>
     public virtual NamedValue? Note(PlannedStep step) => null;
 
-    /// <summary>What is wrong with a command once its inputs are in place; null when it is good.</summary>
+    /// <summary>Returns an error message if the command is invalid after input substitution, or null.</summary>
     public virtual string? CommandProblem(StepCommand command) => null;
 
     /// <summary>
-    /// What is wrong with values in their places, where a command with them would act on something else than was written; null when nothing is.
+    /// Returns an error message if an input value would make the command act on something other than what the author wrote, or null.
     /// </summary>
-    /// <param name="written">The command, templates in place.</param>
+    /// <param name="written">The command, with templates unexpanded.</param>
     /// <param name="inputs">The value of each template.</param>
     public virtual string? ValueProblem(StepCommand written, IReadOnlyDictionary<string, string> inputs) => ValueEffects.Problem(written, inputs);
 
-    /// <summary>The process that carries out one command of the step.</summary>
+    /// <summary>Describes the process that the worker must start to run one command of the step.</summary>
     public abstract ConnectorLaunch Launch(ConnectorCall call);
 
     /// <summary>
-    /// What the end of the process means when its exit code does not tell; null when it does. It is asked too when the worker ended the step
-    /// (<see cref="ConnectorEnd.EndedBy"/>): a process that is gone says nothing of work that goes on elsewhere.
+    /// Interprets how the process ended when its exit code alone is not enough. Returns null if the exit code determines the outcome. Also
+    /// called when the worker stopped the step (<see cref="ConnectorEnd.EndedBy"/>), because remote work can continue after the local
+    /// process exits.
     /// </summary>
-    /// <param name="call">The call that was launched.</param>
-    /// <param name="end">How the process ended.</param>
     public virtual ConnectorFailure? Failure(ConnectorCall call, ConnectorEnd end) => null;
 }
 
-/// <summary>One command to carry out.</summary>
-/// <param name="Step">The planned step.</param>
-/// <param name="Command">Its command, or that of its rollback.</param>
-/// <param name="Host">The host, for a connector that needs one.</param>
-/// <param name="Nonce">Unguessable text for this call, by which the connector's own words are told from the command's output.</param>
+/// <summary>One command for a connector to run.</summary>
+/// <param name="Command">The step's command, or the command of its rollback.</param>
+/// <param name="Host">The target host, if the connector requires one.</param>
+/// <param name="Nonce">An unguessable string for this call, used to distinguish the connector's own output from the command's output.</param>
 public sealed record ConnectorCall(PlannedStep Step, StepCommand Command, PlannedHost? Host, string Nonce)
 {
-    /// <summary>The account that the command gets on the host; null for the one that logs in.</summary>
+    /// <summary>The user that the command runs as on the host, or null for the login user.</summary>
     public string? Become { get; init; }
 
-    /// <summary>The hosts of one process, for a connector that takes several.</summary>
+    /// <summary>The hosts that one process handles, for a connector that supports several hosts per process.</summary>
     public ImmutableArray<PlannedHost> Hosts { get; init; } = [];
 
-    /// <summary>The command of each of <see cref="Hosts"/>, where earlier steps found something for each. Default: all have the same.</summary>
+    /// <summary>
+    /// The command for each entry of <see cref="Hosts"/>, if it uses per-host outputs of earlier steps. A default array means that all
+    /// hosts share one command.
+    /// </summary>
     public ImmutableArray<StepCommand> OfHosts { get; init; }
 }
 
-/// <summary>What a sandbox shows of the worker's machine.</summary>
+/// <summary>How much of the worker's machine is visible inside a sandbox.</summary>
 public enum MachineView
 {
-    /// <summary>System programs and a copy of public configuration; everything else is private to the step.</summary>
+    /// <summary>Only system programs and a copy of the public configuration are visible. Everything else is private to the step.</summary>
     Private,
 
-    /// <summary>The real root, read-only, with its processes, disks and logs.</summary>
+    /// <summary>The real root file system is visible, read-only, along with the machine's processes, disks and logs.</summary>
     Host,
 }
 
-/// <summary>A text file shown read-only to the process; never a secret.</summary>
-/// <param name="Name">File name below <see cref="ConnectorLaunch.Folder"/>.</param>
-/// <param name="Text">Its content.</param>
+/// <summary>A read-only text file provided to the process. It must not contain secrets.</summary>
+/// <param name="Name">The file name within <see cref="ConnectorLaunch.Folder"/>.</param>
 public sealed record ConnectorFile(string Name, string Text);
 
-/// <summary>The process that a connector needs, in the sandbox of the step's profile.</summary>
+/// <summary>Describes the process that the worker starts for a connector, in the sandbox of the step's profile.</summary>
 public sealed record ConnectorLaunch
 {
-    /// <summary>Where the sandbox shows <see cref="Files"/>.</summary>
+    /// <summary>The sandbox directory that contains <see cref="Files"/>.</summary>
     public const string Folder = "/run/cavra/connector";
 
-    /// <summary>Where the sandbox shows the step's credentials, each as a file.</summary>
+    /// <summary>The sandbox directory that contains the step's credentials, one file each.</summary>
     public const string Credentials = DeclaredCredentials.SandboxFolder;
 
-    /// <summary>Program and arguments; never a secret.</summary>
+    /// <summary>The program and its arguments. They must not contain secrets.</summary>
     public required ImmutableArray<string> Argv { get; init; }
 
     /// <summary>
-    /// Whether the process is the worker's own program, which has a part for this connector; <see cref="Argv"/> are its arguments then. It is the
-    /// client of another machine and keeps to the contract of <see cref="ClientConnector"/>.
+    /// Whether the process is the worker's own executable acting as a client for this connector, with <see cref="Argv"/> as its arguments.
+    /// It follows the contract of <see cref="ClientConnector"/>.
     /// </summary>
     public bool IsWorkersOwn { get; init; }
 
-    /// <summary>What the sandbox shows of the machine.</summary>
     public MachineView View { get; init; }
 
     /// <summary>
-    /// A script for standard input, which then stays open until the process has ended or is stopped. Null: standard input is empty. Variables with
-    /// secret values are set by lines that the worker puts where <see cref="SecretsMark"/> stands.
+    /// A script to write to standard input, which then stays open until the process exits or is stopped. If null, standard input is empty.
+    /// The worker replaces <see cref="SecretsMark"/> with assignments of the secret variables.
     /// </summary>
     public string? Input { get; init; }
 
-    /// <summary>The script to send instead of <see cref="Input"/> if an older API host signed the certificate; null if it is the same.</summary>
+    /// <summary>
+    /// The script to send instead of <see cref="Input"/> if an older API server signed the certificate. Null if the scripts are identical.
+    /// </summary>
     public string? EarlierInput { get; init; }
 
-    /// <summary>Credential whose content is the first line of standard input, in front of <see cref="Input"/>; null for none.</summary>
+    /// <summary>The ID of a credential whose value is sent as the first line of standard input, before <see cref="Input"/>, or null.</summary>
     public string? Password { get; init; }
 
-    /// <summary>The line of <see cref="Input"/> that stands for the assignments of secret variables.</summary>
+    /// <summary>The placeholder line in <see cref="Input"/> that is replaced with the secret variable assignments.</summary>
     public const string SecretsMark = "#cavra-secrets\n";
 
     /// <summary>
-    /// The line of <see cref="Input"/> that stands for those that make the step's files, below the folder that <c>$cavra_files</c> names.
+    /// The placeholder line in <see cref="Input"/> that is replaced with commands that create the step's files under <c>$cavra_files</c>.
     /// </summary>
     public const string FilesMark = "#cavra-files\n";
 
     /// <summary>
-    /// Whether a launcher on the other side reads <see cref="Input"/>: it gets the length first, and password, files and secrets behind it as data.
+    /// Whether a remote launcher reads <see cref="Input"/>. If so, the script is prefixed with its length and followed by the password,
+    /// files and secrets as data.
     /// </summary>
     public bool SendsData { get; init; }
 
-    /// <summary>What the process must reach, <c>host:port</c>, beside what the step lists.</summary>
+    /// <summary>The <c>host:port</c> destinations that the process needs in addition to those that the step lists.</summary>
     public ImmutableArray<string> Network { get; init; } = [];
 
-    /// <summary>Hosts that the process reaches through jump hosts.</summary>
+    /// <summary>The routes to hosts that the process reaches through jump hosts.</summary>
     public ImmutableArray<ConnectorRoute> Routes { get; init; } = [];
 
-    /// <summary>Credentials of the step that only the logins of <see cref="Routes"/> get.</summary>
+    /// <summary>The step's credentials that are hidden from the process and used only for the logins in <see cref="Routes"/>.</summary>
     public ImmutableArray<string> WithheldCredentials { get; init; } = [];
 
     /// <summary>
-    /// Units of the machine's service manager that it may change, beside reading the state of all. Default: it has no service manager.
+    /// The systemd units that the process may change. It can read the state of all units. A default array means no access to systemd.
     /// </summary>
     public ImmutableArray<string> Services { get; init; }
 
-    /// <summary>Files that it reads.</summary>
+    /// <summary>The read-only files provided to the process.</summary>
     public ImmutableArray<ConnectorFile> Files { get; init; } = [];
 
-    /// <summary>Set when the process only holds a connection, over which the command is started; null when the process is the command.</summary>
+    /// <summary>
+    /// The shared connection over which the command starts, if the process only holds that connection open. Null if the process runs the
+    /// command itself.
+    /// </summary>
     public ConnectorConnection? Connection { get; init; }
 
     /// <summary>
-    /// Whether the process tells of the hosts on which it acts. Lines of standard output that begin with <see cref="ConnectorCall.Nonce"/> and a space
-    /// are objects of JSON then: <c>host</c>, and <c>text</c> for people, <c>busy</c> while something runs there, <c>ran</c> when
-    /// something did, or <c>end</c> (<c>ok</c>, <c>failed</c>, <c>unreachable</c>, <c>stopped</c>, <c>waiting</c>) with <c>detail</c>. Its input is a
-    /// pipe, whose end asks it to stop soon. The rest of a long text arrives as <c>omitted</c>, followed by <c>truncated</c>.
+    /// Whether the process reports the status of each host. If so, standard output lines that start with <see cref="ConnectorCall.Nonce"/>
+    /// and a space are JSON objects, and closing the process's input pipe asks it to stop.
     /// </summary>
+    /// <remarks>
+    /// Each object has <c>host</c> and any of: <c>text</c> (a message to display), <c>busy</c> (a task is running), <c>ran</c> (a task
+    /// ran), or <c>end</c> (<c>ok</c>, <c>failed</c>, <c>unreachable</c>, <c>stopped</c> or <c>waiting</c>) with <c>detail</c>. The rest of
+    /// a long text arrives as <c>omitted</c>, followed by <c>truncated</c>.
+    /// </remarks>
     public bool TellsOfHosts { get; init; }
 
-    /// <summary>Whether the output stands between the connector's own marks (<see cref="OutputMarks"/>).</summary>
+    /// <summary>The markers that delimit the command's output, or null if the output is not delimited.</summary>
     public OutputMarks? Marks { get; init; }
 }
 
 /// <summary>
-/// A connection that commands of one session use one after the other. Its process prints something once it is connected, and then takes commands at
+/// A connection that the commands of one session reuse in sequence. Its process prints output once connected and then accepts commands on
 /// its control socket, as the OpenSSH client does.
 /// </summary>
-/// <param name="Command">What is started on the other side; it reads <see cref="ConnectorLaunch.Input"/>.</param>
-/// <param name="Way">The logins that lead there, one behind the other; the last one is at the host itself.</param>
+/// <param name="Command">The remote command to start. It reads <see cref="ConnectorLaunch.Input"/>.</param>
+/// <param name="Way">The logins in order, ending with the login to the target host.</param>
 public sealed record ConnectorConnection(string Command, ImmutableArray<ConnectorLogin> Way)
 {
-    /// <summary>Whether the last login serves this one command only.</summary>
+    /// <summary>Whether the final login is valid for only one command, as with a certificate login.</summary>
     public bool IsForOne => Way[^1].NeedsCertificate;
 
-    /// <summary>Credentials that the logins need.</summary>
+    /// <summary>The distinct key credentials that the logins need.</summary>
     public ImmutableArray<string> Keys => [.. Way.Select(login => login.Key).Distinct(StringComparer.Ordinal)];
 
-    /// <summary>A folder that only the process has.</summary>
+    /// <summary>A sandbox directory that is private to the connection's process.</summary>
     public const string Folder = "/run/cavra/connection";
 
-    /// <summary>Name of the control socket in it.</summary>
+    /// <summary>The file name of the control socket.</summary>
     public const string Socket = "control";
 }
 
-/// <summary>A login at one host, held by a process of its own. All connections that lead through the host share it.</summary>
+/// <summary>A login to one host, held open by a dedicated process. All connections that pass through the host share it.</summary>
 /// <param name="Host">The host's name in the inventory.</param>
-/// <param name="Address">Its address, as the host before it sees it; as the worker does for the first.</param>
-/// <param name="Port">The port of its server.</param>
-/// <param name="Key">Credential that the process has as a file until it is connected, and no other.</param>
+/// <param name="Address">The host's address as seen from the previous hop, or from the worker for the first hop.</param>
+/// <param name="Key">The only credential that the process receives. It is available as a file until the login completes.</param>
 public sealed record ConnectorLogin(string Host, string Address, int Port, string Key)
 {
-    /// <summary>Program and arguments; never a secret.</summary>
+    /// <summary>The program and its arguments. They must not contain secrets.</summary>
     public required ImmutableArray<string> Argv { get; init; }
 
-    /// <summary>Files that it reads.</summary>
+    /// <summary>The read-only files provided to the login process.</summary>
     public required ImmutableArray<ConnectorFile> Files { get; init; }
 
-    /// <summary>Whether it needs a certificate for <see cref="Key"/>, which the worker makes itself then.</summary>
+    /// <summary>Whether the login needs a certificate for <see cref="Key"/>. In that case the worker generates the key itself.</summary>
     public bool NeedsCertificate { get; init; }
 
-    /// <summary>How often to try at most, by what was said of a login that failed: once where another try cannot help.</summary>
+    /// <summary>Returns the maximum number of attempts, given the output of a failed login. Returns 1 if a retry cannot succeed.</summary>
     public required Func<string, int> MostTries { get; init; }
 
-    /// <summary>How the server begins to speak. A server that begins otherwise and hangs up has said why.</summary>
+    /// <summary>
+    /// The expected start of the server's banner. If a server sends other text and disconnects, that text is the error message.
+    /// </summary>
     public required string Greeting { get; init; }
 }
 
 /// <summary>
-/// Lines by which a connector finds the command's own output and exit code in the streams of its process. What stands before <paramref name="Begin"/>
-/// is the connector's, not the command's; behind <paramref name="End"/> on standard error follow the exit code and a line feed.
+/// The markers that delimit a command's output within the streams of a connector's process. Text before <paramref name="Begin"/> comes from
+/// the connector. On standard error, <paramref name="End"/> is followed by the exit code and a line feed.
 /// </summary>
 public sealed record OutputMarks(string Begin, string End);
 
-/// <summary>How the process of a connector ended.</summary>
-/// <param name="ExitCode">The process's exit code; null when it was killed.</param>
-/// <param name="Began">Whether the command's begin was seen; true without marks.</param>
-/// <param name="Ended">The command's exit code behind the end mark; null when none was seen.</param>
-/// <param name="Said">What the connector's process said on standard error outside the marks, at most 8 KiB.</param>
+/// <summary>Describes how a connector's process ended.</summary>
+/// <param name="ExitCode">The process's exit code, or null if it was killed.</param>
+/// <param name="Began">Whether the start marker was seen. Always true if the connector uses no markers.</param>
+/// <param name="Ended">The command's exit code, read after the end marker, or null if none was seen.</param>
+/// <param name="Said">The process's standard error outside the markers, limited to 8 KiB.</param>
 public sealed record ConnectorEnd(int? ExitCode, bool Began, int? Ended, string Said)
 {
     /// <summary>
-    /// A number above 255 behind the end mark, by which the connector's own script says what an exit code cannot; null when none was seen.
+    /// A status code above 255 that the connector's script printed after the end marker, for an outcome that an exit code cannot express.
+    /// Null if there is none.
     /// </summary>
     public int? Note { get; init; }
 
-    /// <summary>The end of the command's own error output; empty without marks.</summary>
+    /// <summary>The tail of the command's own standard error. Empty if the connector uses no markers.</summary>
     public string Printed { get; init; } = "";
 
-    /// <summary>What the connector's own script printed after the exit code.</summary>
+    /// <summary>The text that the connector's script printed after the exit code.</summary>
     public string Report { get; init; } = "";
 
-    /// <summary>Whether the other side was given the command. It may have run then, even if nothing was heard of it.</summary>
+    /// <summary>Whether the command was sent to the remote side. If so, it may have run even if no output was received.</summary>
     public bool WasSent { get; init; }
 
-    /// <summary>The host on the way at which it ended; null when that is not known, or it was the host itself.</summary>
+    /// <summary>The name of the jump host at which the connection failed. Null if it is unknown or was the target host.</summary>
     public string? At { get; init; }
 
-    /// <summary>The last line of <see cref="Said"/>; null when it said nothing.</summary>
+    /// <summary>The last non-empty line of <see cref="Said"/>, or null.</summary>
     public string? LastWords =>
         Said.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).LastOrDefault();
 
-    /// <summary>Whether the process told of the host, or of any when several are meant.</summary>
+    /// <summary>Whether the process reported a status for the host, or for any host if the call covers several.</summary>
     public bool Told { get; init; } = true;
 
-    /// <summary>Why the worker ended the step before it had ended by itself.</summary>
+    /// <summary>The reason that the worker stopped the step early, if it did.</summary>
     public StepStop EndedBy { get; init; }
 
-    /// <summary>The reason of a step whose outcome this end leaves unknown.</summary>
+    /// <summary>The reason to report if this result leaves the step's outcome unknown.</summary>
     public StepReason ReasonWhenUnknown => EndedBy switch
     {
         StepStop.TimeLimit => StepReason.Timeout,
@@ -292,31 +313,34 @@ public sealed record ConnectorEnd(int? ExitCode, bool Began, int? Ended, string 
         _ => StepReason.ConnectionLost,
     };
 
-    /// <summary>Whether the process, asked to end, did so by itself in time; otherwise it was killed.</summary>
+    /// <summary>Whether the process exited in time after it was asked to stop. If false, it was killed.</summary>
     public bool WasPolite { get; init; }
 
-    /// <summary>Why the process' last connection to a target did not come about, though it seemed so to the process; null when it did.</summary>
+    /// <summary>
+    /// The reason that the process's last connection never reached its target, although it appeared to the process to succeed. Null if it
+    /// did reach the target.
+    /// </summary>
     public string? Unreached { get; init; }
 
-    /// <summary>What the worker began for the step outside its sandbox and cannot end, in words; null when there is nothing.</summary>
+    /// <summary>A description of work that the worker started for the step outside its sandbox and cannot stop, or null.</summary>
     public string? GoesOn { get; init; }
 }
 
-/// <summary>Why a worker ends a step.</summary>
+/// <summary>The reason that a worker stopped a step.</summary>
 public enum StepStop
 {
-    /// <summary>It does not: the step ended by itself.</summary>
+    /// <summary>The worker did not stop the step.</summary>
     None,
 
-    /// <summary>Its time is over.</summary>
+    /// <summary>The step timed out.</summary>
     TimeLimit,
 
-    /// <summary>Somebody stopped it.</summary>
+    /// <summary>A stop was requested.</summary>
     Request,
 }
 
-/// <summary>Why the command did not end by itself.</summary>
-/// <param name="Outcome">What is known of its effect.</param>
-/// <param name="Reason">The stable code.</param>
-/// <param name="Detail">Plain words, never a secret.</param>
+/// <summary>Explains why a connector's command did not complete normally.</summary>
+/// <param name="Outcome">What is known about the command's effect.</param>
+/// <param name="Reason">The stable reason code.</param>
+/// <param name="Detail">A user-facing explanation. It must not contain secrets.</param>
 public sealed record ConnectorFailure(StepOutcome Outcome, StepReason Reason, string Detail);

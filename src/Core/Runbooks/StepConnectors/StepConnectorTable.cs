@@ -10,16 +10,15 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors;
 
-/// <summary>Every connector. A new one is a folder beside the others and a line here.</summary>
+/// <summary>The registry of all step connectors. To add a connector, create a folder for it and add it to <see cref="All"/>.</summary>
 public static class StepConnectorTable
 {
-    /// <summary>The connector of a step that names none.</summary>
+    /// <summary>The connector for a step that specifies neither a connector nor hosts.</summary>
     public const string Default = "command";
 
-    /// <summary>The connector of a step that names hosts and nothing else.</summary>
+    /// <summary>The connector for a step that specifies hosts but no connector.</summary>
     public const string DefaultWithHosts = "ssh";
 
-    /// <summary>All of them.</summary>
     public static ImmutableArray<StepConnector> All { get; } =
     [
         new CommandConnector(), new HostConnector(), new SshConnector(), new SqlConnector(), new HttpConnector(), new McpConnector(),
@@ -28,13 +27,15 @@ public static class StepConnectorTable
 
     private static readonly FrozenDictionary<string, StepConnector> Rows = All.ToFrozenDictionary(c => c.Name, StringComparer.Ordinal);
 
-    /// <summary>The names, in order.</summary>
+    /// <summary>The connector names, sorted alphabetically.</summary>
     public static string[] Names { get; } = [.. Rows.Keys.Order(StringComparer.Ordinal)];
 
-    /// <summary>The connector of that name, or null.</summary>
     public static StepConnector? Find(string name) => Rows.GetValueOrDefault(name);
 
-    /// <summary>The connector of a planned step. One that this version does not know must not run as another.</summary>
+    /// <summary>
+    /// Returns the connector of a planned step. Throws if this version does not support it, because the step must never run with a
+    /// different connector.
+    /// </summary>
     public static StepConnector Of(PlannedStep step) =>
         Find(step.Connector ?? Default) ?? throw new NotSupportedException($"this version does not support the connector {step.Connector}");
 }

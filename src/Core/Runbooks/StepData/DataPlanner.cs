@@ -5,31 +5,38 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepData;
 
-/// <summary>Finds out of a step what is known when the plan is made, and keeps the rest for later.</summary>
+/// <summary>
+/// Evaluates the parts of a step's condition and templates that are known at planning time, and defers the parts that depend on outputs of
+/// earlier steps.
+/// </summary>
 internal sealed class DataPlanner(Runbook runbook, IReadOnlyDictionary<string, string> inputs)
 {
     private static readonly Dictionary<string, IReadOnlyDictionary<string, object>> NoSteps = [];
     private readonly Dictionary<int, string> _problems = [];
     private readonly EvaluationBudget _budget = new();
 
-    // The steps of a group repeat their conditions for every round. With the same condition and inputs, the budget reuses the result.
+    // Cache parsed conditions. A rolling update repeats them for every wave, and the budget reuses a result only for the same parsed
+    // condition and inputs.
     private readonly Dictionary<string, StepCondition?> _conditions = new(StringComparer.Ordinal);
     private Dictionary<string, object>? _known;
 
-    /// <summary>Arguments that earlier steps decide on, with what these must find.</summary>
+    /// <summary>Maps each argument that depends on step outputs to the outputs that it needs.</summary>
     private readonly IReadOnlyDictionary<string, ImmutableArray<string>> _found = FoundArguments.Needs(runbook.Arguments);
 
     private readonly ImmutableArray<InputDeclaration> _declared = runbook.Declared();
 
-    /// <summary>Why the condition of a step cannot be decided, by its number.</summary>
+    /// <summary>The errors for conditions that could not be evaluated, by step number.</summary>
     public IReadOnlyDictionary<int, string> Problems => _problems;
 
-    /// <summary>Why the step does not run, if that is known; and what of it is not known yet.</summary>
+    /// <summary>
+    /// Returns the reason that the step is skipped, if that is already known, and a template for the parts that must be resolved at run
+    /// time.
+    /// </summary>
     public (string? Omitted, StepTemplate? Template) Plan(int number, RunbookStep step)
     {
         var condition = step.When is { } when ? ParseCondition(when) : null;
         var needsFound = condition?.Needs.Any(n => _found.ContainsKey(InputOf(n))) == true;
-        // Of an input that is not known yet a condition may ask whether it is there at all: it will be.
+        // Do not evaluate `has()` on a deferred argument now: it is absent during planning but will be present at run time.
         if (condition is not null && !(needsFound && step.When!.Contains("has", StringComparison.Ordinal)))
         {
             _known ??= _declared.Where(i => !_found.ContainsKey(i.Name)).ToDictionary(i => i.Name, Typed, StringComparer.Ordinal);
@@ -41,7 +48,7 @@ internal sealed class DataPlanner(Runbook runbook, IReadOnlyDictionary<string, s
                     ? $"{host} refers to the current host of a rolling update and is only valid in its nested `steps`. Elsewhere, select hosts with "
                         + "`hosts`, for example hosts: 'role=web, site=fra'."
                     : problem!;
-            // One that needs steps is false here only when these cannot change that.
+            // A condition that depends on step outputs is false here only if those outputs cannot change the result.
             if (isUndecidable || holds == false)
                 return ($"its condition is false: {step.When}", null);
         }
@@ -49,7 +56,7 @@ internal sealed class DataPlanner(Runbook runbook, IReadOnlyDictionary<string, s
         var isLate = needsFound || condition is { NeedsSteps: true };
         var ofCommand = Needs(step.Command).ToList();
         var ofRollback = step.Rollback is { } rollback ? Needs(rollback.Command).ToList() : [];
-        // What people saw of its effect is decided with it, and is known when that step has run.
+        // The preview result is approved together with the step, and is not known until the preview step has run.
         ImmutableArray<string> ofPreview = step.Preview?.Found is { } found ? [found] : [];
         var isFilled = ofCommand.Count + ofRollback.Count + ofPreview.Length > 0;
         if (!isFilled && !isLate)
@@ -82,20 +89,20 @@ internal sealed class DataPlanner(Runbook runbook, IReadOnlyDictionary<string, s
 
     private static IEnumerable<string> Own(RunbookStep step) => step.Rollback is { } undo ? StepTemplates.OwnNeeds(step.StepId, undo.Command) : [];
 
-    /// <summary>What a command needs of earlier steps, by itself and through arguments.</summary>
+    /// <summary>Returns the step outputs that a command needs, directly or through arguments.</summary>
     private IEnumerable<string> Needs(StepCommand command) =>
         InputTemplate.Names(command.Argv)
             .SelectMany(n => StepTemplates.IsOfStep(n) ? [n] : _found.GetValueOrDefault(n, []))
             .Distinct(StringComparer.Ordinal);
 
-    /// <summary>The arguments that earlier steps decide on and that the step reads, with those between.</summary>
+    /// <summary>Returns the deferred arguments that the step reads, including those that they depend on.</summary>
     private ImmutableArray<InputDeclaration> Arguments(RunbookStep step, ImmutableArray<string> ofCondition)
     {
         if (_found.Count == 0)
             return [];
         var read = InputTemplate.Names(Texts(step)).Concat(ofCondition.Select(InputOf)).ToHashSet(StringComparer.Ordinal);
         var arguments = new List<InputDeclaration>();
-        // Each stands behind those that it names.
+        // An argument is declared after the arguments that it refers to, so one reverse pass finds all dependencies.
         foreach (var argument in runbook.Arguments.Reverse().Where(a => _found.ContainsKey(a.Name) && read.Contains(a.Name)))
         {
             arguments.Add(argument);

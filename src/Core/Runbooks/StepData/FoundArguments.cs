@@ -4,13 +4,13 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.StepData;
 
 /// <summary>
-/// Inputs of used runbooks whose values earlier steps find. They are worked out when these have run, and held to what the input demands before the
-/// step that needs them is decided on.
+/// Resolves the arguments of used runbooks whose values come from outputs of earlier steps. Each is resolved once those steps have run, and
+/// validated against its input declaration before the dependent step is evaluated for approval.
 /// </summary>
 public static class FoundArguments
 {
-    /// <summary>Of each argument that steps decide on, what it needs of them: <c>steps.ID.NAME</c>.</summary>
-    /// <param name="arguments">Arguments, each behind those that it names.</param>
+    /// <summary>Maps each argument that depends on step outputs to the <c>steps.ID.NAME</c> references that it needs.</summary>
+    /// <param name="arguments">The arguments, each after those that it refers to.</param>
     internal static IReadOnlyDictionary<string, ImmutableArray<string>> Needs(ImmutableArray<InputDeclaration> arguments)
     {
         var needs = new Dictionary<string, ImmutableArray<string>>(StringComparer.Ordinal);
@@ -27,11 +27,11 @@ public static class FoundArguments
         return needs;
     }
 
-    /// <summary>What the arguments of a template need of earlier steps.</summary>
+    /// <summary>Returns the step outputs that a template's arguments depend on.</summary>
     public static IEnumerable<string> Needs(StepTemplate template) =>
         Needs(template.Arguments).SelectMany(n => n.Value).Distinct(StringComparer.Ordinal);
 
-    /// <summary>Adds the arguments of a template to the values from which they come.</summary>
+    /// <summary>Resolves a template's arguments from the given values and adds them to that dictionary, without validation.</summary>
     internal static void Add(StepTemplate template, Dictionary<string, string> values)
     {
         var arguments = new ArgumentValues(values, ImmutableSortedDictionary.CreateBuilder<string, ImmutableArray<string>>());
@@ -39,10 +39,10 @@ public static class FoundArguments
             arguments.Add(argument, isChecked: false);
     }
 
-    /// <summary>Why an input does not take what was found for it; null when all do.</summary>
-    /// <param name="template">What of the step was not known.</param>
-    /// <param name="values">What earlier steps found.</param>
-    /// <param name="hosts">What they found on each of its hosts.</param>
+    /// <summary>Returns an error message if a step output is invalid for the input that receives it, or null.</summary>
+    /// <param name="template">The unresolved parts of the step.</param>
+    /// <param name="values">The outputs of earlier steps.</param>
+    /// <param name="hosts">The per-host outputs of earlier steps.</param>
     public static string? Problem(StepTemplate template, ImmutableArray<NamedValue> values, ImmutableArray<HostValues> hosts)
     {
         if (template.Arguments.IsDefaultOrEmpty)
@@ -55,10 +55,13 @@ public static class FoundArguments
                 .FirstOrDefault(p => p is not null);
     }
 
-    /// <summary>The arguments that a condition may read: those whose values were found, and are taken.</summary>
-    /// <param name="template">What of the step was not known.</param>
-    /// <param name="found">What earlier steps found.</param>
-    /// <param name="problem">Why an input does not take its value, or null.</param>
+    /// <summary>
+    /// Returns the typed arguments that a condition can read, which are those whose outputs are available. Returns none if any value is
+    /// invalid.
+    /// </summary>
+    /// <param name="template">The unresolved parts of the step.</param>
+    /// <param name="found">The outputs of earlier steps.</param>
+    /// <param name="problem">The validation error, or null.</param>
     public static IEnumerable<KeyValuePair<string, object>> OfCondition(StepTemplate template, ImmutableArray<NamedValue> found, out string? problem)
     {
         problem = null;
@@ -68,7 +71,7 @@ public static class FoundArguments
         return problem is null ? Known(template, values).Select(a => KeyValuePair.Create(a.Name, Typed(a.Type, values[a.Name]))) : [];
     }
 
-    /// <summary>A value as conditions compare it.</summary>
+    /// <summary>Converts an input's string value to the type that conditions compare.</summary>
     internal static object Typed(InputType type, string text) => (type, text) switch
     {
         (InputType.Integer, { Length: > 0 }) => long.Parse(text, CultureInfo.InvariantCulture),
@@ -90,7 +93,10 @@ public static class FoundArguments
         return (values, problems.Count == 0 ? null : $"{problems.First().Key} {problems.First().Value[0]}");
     }
 
-    /// <summary>The arguments whose values can be worked out. Lazy: each may name the one before it.</summary>
+    /// <summary>
+    /// Returns the arguments whose references are all available. The sequence is lazy on purpose, because an argument can refer to one that
+    /// was resolved just before it.
+    /// </summary>
     private static IEnumerable<InputDeclaration> Known(StepTemplate template, Dictionary<string, string> values) =>
         template.Arguments.IsDefault ? [] : template.Arguments.Where(a => InputTemplate.Names(ArgumentValues.Written(a)).All(values.ContainsKey));
 }

@@ -3,16 +3,20 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepData;
 
-/// <summary>What a step found on each of its hosts, as a later step on these hosts uses it: every host takes its own value.</summary>
+/// <summary>
+/// Substitutes per-host outputs of earlier steps into a later step on the same hosts, so that each host receives its own value.
+/// </summary>
 public static class HostData
 {
-    /// <summary>Longest value found on a host: there are as many as hosts.</summary>
+    /// <summary>The maximum length of a per-host output. It is small because one value is stored for every host.</summary>
     public const int MaxLength = 256;
 
-    /// <summary>Most outputs of a step on hosts.</summary>
+    /// <summary>The maximum number of outputs for a step that runs on hosts.</summary>
     public const int MaxOutputs = 8;
 
-    /// <summary>The command for one host; that of the step when nothing in it differs between hosts.</summary>
+    /// <summary>
+    /// Returns the step's command or rollback with one host's values substituted. Returns the shared command if it has no per-host values.
+    /// </summary>
     public static StepCommand Command(PlannedStep step, string host, bool isRollback)
     {
         var same = isRollback ? step.Rollback!.Command : step.Command;
@@ -27,7 +31,7 @@ public static class HostData
         return StepConnectorTable.Of(step).Fill(template, known);
     }
 
-    /// <summary>The step as policy has to judge it: once for each command that differs.</summary>
+    /// <summary>Returns one copy of the step for each distinct per-host command, so that policy can evaluate every variant.</summary>
     public static IEnumerable<PlannedStep> Variants(PlannedStep step) => step.HostValues.IsDefault ? [step]
         : step.HostValues.Select(v => v.Host).Select(host => step with
         {
@@ -35,7 +39,7 @@ public static class HostData
             Rollback = step.Rollback is null ? null : step.Rollback with { Command = Command(step, host, isRollback: true) },
         }).DistinctBy(s => (s.Command, s.Rollback?.Command));
 
-    /// <summary>Why steps cannot use what others find on hosts, by their number: a host that the other step does not have finds nothing.</summary>
+    /// <summary>Returns an error for each step that uses a per-host output on a host where the producing step does not run.</summary>
     internal static IEnumerable<(int Step, string Problem)> Problems(IReadOnlyList<PlannedStep> steps)
     {
         foreach (var step in steps.Where(s => s.Template is { Needs.IsDefaultOrEmpty: false } && !s.Hosts.IsDefaultOrEmpty))

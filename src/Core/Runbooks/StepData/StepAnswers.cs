@@ -5,20 +5,19 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.StepData;
 
-/// <summary>What people may answer to a manual step, and what later steps get of it.</summary>
+/// <summary>Validates answers to manual steps and converts them to outputs for later steps.</summary>
 public static class StepAnswers
 {
-    /// <summary>The answer of a question that names none.</summary>
+    /// <summary>The only answer to a question that defines no choices.</summary>
     public const string Done = "done";
 
-    /// <summary>The answers to choose from.</summary>
     public static ImmutableArray<string> Of(StepQuestion question) => question.Answers.IsDefaultOrEmpty ? [Done] : question.Answers;
 
-    /// <summary>What the step hands on; null with a refusal when the answer does not fit.</summary>
-    /// <param name="question">The question.</param>
-    /// <param name="answer">The answer; may be left out where there is only one.</param>
-    /// <param name="values">Values by name.</param>
-    /// <param name="refusal">What is wrong.</param>
+    /// <summary>
+    /// Validates an answer and its values, and returns them as step outputs. If they are invalid, returns null and sets the refusal.
+    /// </summary>
+    /// <param name="answer">The chosen answer. It can be omitted if there is only one choice.</param>
+    /// <param name="values">The entered values, by name.</param>
     public static ImmutableArray<NamedValue>? Read(
         StepQuestion question, string? answer, ImmutableSortedDictionary<string, string> values, out Refusal? refusal)
     {
@@ -48,7 +47,10 @@ public static class StepAnswers
         return refusal is null ? found.ToImmutable() : null;
     }
 
-    /// <summary>The same as outputs of the step, so that later steps can name them. A pattern says what no value can become code of.</summary>
+    /// <summary>
+    /// Declares a question's answer and values as step outputs that later steps can refer to. Each output's pattern is used to decide
+    /// whether it is injection-safe.
+    /// </summary>
     internal static ImmutableArray<StepOutputRule> Outputs(StepQuestion question) =>
     [
         new(StepQuestion.AnswerOutput, null, null, OneOf(Of(question))),

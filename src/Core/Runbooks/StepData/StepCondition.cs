@@ -6,35 +6,34 @@ using Cavra.Actors.Runbooks.Model;
 namespace Cavra.Actors.Runbooks.StepData;
 
 /// <summary>
-/// The condition of a step's <c>when</c>, in the Common Expression Language: total, without side effects, and without a clock. It reads
-/// <c>inputs.NAME</c> and of earlier steps <c>steps.ID.NAME</c>, <c>steps.ID.state</c> and <c>steps.ID.exit_code</c>.
+/// A step's <c>when</c> condition, in the Common Expression Language (CEL). It always terminates, has no side effects and cannot read the
+/// clock. It can read <c>inputs.NAME</c> and, for earlier steps, <c>steps.ID.NAME</c>, <c>steps.ID.state</c> and <c>steps.ID.exit_code</c>.
 /// </summary>
 public sealed partial class StepCondition
 {
-    /// <summary>Longest text.</summary>
+    /// <summary>The maximum length of a condition, in characters.</summary>
     public const int MaxLength = CelExpression.MaxLength;
 
-    /// <summary>How a step stands, beside what it found: names that no output may have.</summary>
+    /// <summary>The built-in values that every step exposes to conditions. Outputs cannot use these names.</summary>
     public static readonly ImmutableArray<string> Facts = ["state", "exit_code"];
 
     private readonly CelExpression _expression;
 
     private StepCondition(CelExpression expression) => (_expression, Needs) = (expression, Names(expression.Tokens));
 
-    /// <summary>The names that it reads: <c>inputs.NAME</c>, <c>steps.ID.NAME</c>.</summary>
+    /// <summary>The names that the condition reads, such as <c>inputs.NAME</c> and <c>steps.ID.NAME</c>.</summary>
     public ImmutableArray<string> Needs { get; }
 
-    /// <summary>Whether it can only be decided when earlier steps have run.</summary>
+    /// <summary>Whether the condition refers to earlier steps and so cannot be fully evaluated until they have run.</summary>
     public bool NeedsSteps => Needs.Any(n => n.StartsWith("steps.", StringComparison.Ordinal));
 
-    /// <summary>Reads an expression; null with what is wrong and the column where.</summary>
+    /// <summary>Parses a condition. If the text is invalid, returns null and sets the error message and its column.</summary>
     public static StepCondition? Parse(string text, out string problem, out int column) =>
         CelExpression.Parse(text, out problem, out column) is { } expression ? new StepCondition(expression) : null;
 
-    /// <summary>A condition that can be read, over other names.</summary>
-    /// <param name="text">The condition.</param>
-    /// <param name="input">The new name of an input.</param>
-    /// <param name="step">The new id of a step and name of its output, which is empty when none is named.</param>
+    /// <summary>Renames the inputs and step references in a valid condition.</summary>
+    /// <param name="input">Returns the new name of an input.</param>
+    /// <param name="step">Returns the new step ID and output name. The output name is empty if the reference has none.</param>
     public static string Rename(string text, Func<string, string> input, Func<string, string, (string Id, string Output)> step)
     {
         var renamed = new StringBuilder();
@@ -66,22 +65,22 @@ public sealed partial class StepCondition
         }
     }
 
-    /// <summary>A condition in which <c>values.api</c> is the input that it is.</summary>
+    /// <summary>Rewrites each <c>values.NAME</c> reference in a condition as a reference to its generated input.</summary>
     internal static string ValuesAsInputs(string text) => OfValue().Replace(text, match =>
         match.Groups["name"].Success ? $"inputs.{EnvironmentValue.Prefix}{match.Groups["name"].Value}" : match.Value);
 
-    /// <summary>Values of the step's host that a condition reads, such as <c>host.role</c>.</summary>
+    /// <summary>Returns the host values that a condition refers to, such as <c>host.role</c>.</summary>
     internal static IEnumerable<string> HostNames(string text) =>
         OfHost().Matches(text).Where(m => m.Groups["name"].Success).Select(m => m.Value);
 
-    /// <summary>A condition with the values of one host in their places, as texts.</summary>
+    /// <summary>Replaces each <c>host.*</c> reference in a condition with one host's value, as a string literal.</summary>
     internal static string HostAsText(string text, Func<string, string> value) =>
         OfHost().Replace(text, match => match.Groups["name"].Success ? $"'{value(match.Value)}'" : match.Value);
 
-    /// <summary>Whether it holds; null with the reason when that cannot be said.</summary>
-    /// <param name="inputs">Numbers as <c>long</c> or <c>double</c>, the rest as text and <c>bool</c>.</param>
-    /// <param name="steps">By step, what is known of it.</param>
-    /// <param name="budget">The cost that is left for the request; a full budget when null.</param>
+    /// <summary>Evaluates the condition. If it cannot be evaluated, returns null and sets the reason.</summary>
+    /// <param name="inputs">The input values. Numbers are <c>long</c> or <c>double</c>, and other values are strings or Booleans.</param>
+    /// <param name="steps">The known outputs and state of each step, by step ID.</param>
+    /// <param name="budget">The remaining cost budget of the request, or null for a full budget.</param>
     public bool? Holds(
         IReadOnlyDictionary<string, object> inputs,
         IReadOnlyDictionary<string, IReadOnlyDictionary<string, object>> steps,
@@ -104,7 +103,7 @@ public sealed partial class StepCondition
     /// <inheritdoc cref="CelExpression.FindImpossiblePart"/>
     internal string? FindImpossiblePart(Func<string, ValueDomain?> findDomain) => _expression.FindImpossiblePart(findDomain);
 
-    /// <summary>Paths that begin with <c>inputs</c> or <c>steps</c>; of the latter at most three words.</summary>
+    /// <summary>Returns the distinct paths that start with <c>inputs</c> (up to two segments) or <c>steps</c> (up to three).</summary>
     private static ImmutableArray<string> Names(ImmutableArray<IToken> tokens)
     {
         var names = new SortedSet<string>(StringComparer.Ordinal);
@@ -126,12 +125,15 @@ public sealed partial class StepCondition
         return [.. names];
     }
 
-    /// <summary>Whether a word is a member of the value in front of it. In <c>.inputs.mode</c> there is none, and <c>inputs</c> is a name.</summary>
+    /// <summary>
+    /// Returns whether the token is a member of the preceding expression. In <c>.inputs.mode</c> nothing precedes the dot, so <c>inputs</c>
+    /// is a top-level name.
+    /// </summary>
     private static bool IsMember(ImmutableArray<IToken> tokens, int word) =>
         word > 1 && tokens[word - 1].Text == "." && tokens[word - 2].Text is var before && before != "in"
         && (char.IsLetterOrDigit(before[^1]) || "_)]}'\"".Contains(before[^1], StringComparison.Ordinal));
 
-    // Texts in quotes are passed over, and members that are called values.
+    // Matches `values.NAME`, skipping quoted strings and nested members that are named `values`.
     [GeneratedRegex("""'(\\.|[^'\\])*'|"(\\.|[^"\\])*"|(?<![A-Za-z0-9_.])values\.(?<name>[A-Za-z_][A-Za-z0-9_]*)""", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex OfValue();
 

@@ -6,13 +6,13 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepData;
 
-/// <summary>Which files a command may open, from fewest to most.</summary>
+/// <summary>Which files a command may open, ordered from least to most access.</summary>
 public enum FileReach
 {
-    /// <summary>No file.</summary>
+    /// <summary>No files.</summary>
     None,
 
-    /// <summary>Only files that its text names.</summary>
+    /// <summary>Only the files that are named in the command.</summary>
     Named,
 
     /// <summary>Any file.</summary>
@@ -22,7 +22,10 @@ public enum FileReach
 /// <summary>Classifies which files a step may read and write. A program that is not listed here may read and write any file.</summary>
 public static partial class StepFileAccess
 {
-    /// <summary>Programs that do not store their arguments in a file or use a file's content. A wrapper's inner command is classified too.</summary>
+    /// <summary>
+    /// Programs that neither write their arguments to a file nor read a file's content. For wrappers such as <c>sudo</c>, the inner command
+    /// is classified separately.
+    /// </summary>
     private static readonly FrozenSet<string> WithoutFiles = CreateSet(
         ": [ basename break cd chgrp chmod chown continue date df dig dirname doas echo env exit export expr false free getent host hostname id "
         + "kill local nice nslookup pgrep ping pkill printf ps pwd read return rm rmdir seq service set shift sleep ss sudo systemctl test "
@@ -32,11 +35,11 @@ public static partial class StepFileAccess
     private static readonly FrozenSet<string> NamedWriters = CreateSet("cp mkdir mv tee touch");
     private static readonly FrozenSet<string> SystemFolders = CreateSet("/bin /sbin /usr/bin /usr/sbin");
 
-    /// <summary>Subcommands of kubectl that only call the cluster.</summary>
+    /// <summary>The <c>kubectl</c> subcommands that only call the cluster API.</summary>
     private static readonly FrozenSet<string> KubectlVerbs = CreateSet(
         "annotate cordon delete describe drain get label logs patch rollout scale set taint top uncordon wait");
 
-    /// <summary>Returns what the command, the rollback and the preview of a step may read and write.</summary>
+    /// <summary>Returns which files the step's command, rollback and preview may read and write.</summary>
     public static (FileReach Reads, FileReach Writes) Analyze(PlannedStep step)
     {
         if (step.Ask is not null || StepConnectorTable.Of(step) is ClientConnector) return (FileReach.None, FileReach.None);
@@ -52,7 +55,7 @@ public static partial class StepFileAccess
         var facts = CommandAnalyzer.Analyze(command);
         if (facts.Opaque.Count > 0) return [(FileReach.Any, FileReach.Any)];
         var text = string.Join(' ', command.Argv);
-        // The analyzer reports neither input redirections nor the patterns of a for loop.
+        // Check the raw text, because the command analyzer does not report input redirections or the glob patterns of a `for` loop.
         var ofShell = ComputedInput().IsMatch(text) ? FileReach.Any : ShellRead().IsMatch(text) ? FileReach.Named : FileReach.None;
         return facts.Commands.Where(c => c.Origin != CommandOrigin.StepShell && !facts.Functions.Contains(c.Path))
             .Select(Classify).Append((ofShell, FileReach.None));
@@ -68,11 +71,11 @@ public static partial class StepFileAccess
         return command.Program switch
         {
             "sh" or "bash" when command.Arguments is [{ Text: "-c" }, ..] => (FileReach.None, FileReach.None),
-            // These test whether a file exists, and a file's name can be the value.
+            // A file test counts as a read, because a file's name can itself carry a value.
             "test" or "[" when command.Arguments.Any(word => FileTest().IsMatch(word.Text)) => (named, FileReach.None),
             "date" or "dig" or "hostname" or "pgrep" or "pkill" or "ss" or "xargs" when command.Arguments.Any(w => FileOption().IsMatch(w.Text))
                 => (named, FileReach.None),
-            // A listing shows only names, and a step that names a file after a value counts as writing any file.
+            // `ls` reveals only names, and a step that names a file after a value is already classified as writing any file.
             "ls" => (FileReach.Named, FileReach.None),
             var program when WithoutFiles.Contains(program) => (FileReach.None, FileReach.None),
             var program when NamedReaders.Contains(program) => (named, FileReach.None),
@@ -83,11 +86,15 @@ public static partial class StepFileAccess
     }
 
     /// <summary>
-    /// False for a name that is computed or not filled in yet, for a recursive option, and for a hidden file, which programs read as configuration.
+    /// Returns whether an argument is a fixed file name. False for computed or unsubstituted names, recursive options, and hidden files,
+    /// which programs read as configuration.
     /// </summary>
     private static bool IsPlainName(ShellWord word) => !word.Dynamic && !UnknownName().IsMatch(word.Text);
 
-    /// <summary>Whether a client only calls its server. It still reads its configuration from the home directory, which is the workspace.</summary>
+    /// <summary>
+    /// Returns whether a client such as <c>kubectl</c> or <c>curl</c> only calls its server. It still reads configuration from the home
+    /// directory, which is the workspace.
+    /// </summary>
     private static bool IsPlainClientCall(FoundCommand command)
     {
         var words = command.Arguments.Select(word => word.Text).ToList();

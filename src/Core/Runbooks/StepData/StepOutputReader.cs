@@ -5,15 +5,15 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepData;
 
-/// <summary>Finds in what a step has printed or written what it is to hand on.</summary>
+/// <summary>Extracts a step's output values from its standard output or from a file that it wrote.</summary>
 public static class StepOutputReader
 {
-    /// <summary>Longest value.</summary>
+    /// <summary>The maximum length of an output value, in characters.</summary>
     public const int MaxLength = 4096;
 
     private static readonly TimeSpan MatchLimit = TimeSpan.FromSeconds(2);
 
-    /// <summary>The value, or null and why there is none.</summary>
+    /// <summary>Extracts an output value from text using the rule. On failure, returns null and sets the reason.</summary>
     public static string? Read(StepOutputRule rule, string text, out string? problem)
     {
         problem = null;
@@ -50,7 +50,7 @@ public static class StepOutputReader
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines))));
     }
 
-    /// <summary>Why a value cannot be handed on, or null.</summary>
+    /// <summary>Returns an error message if the value is too long or contains unsafe characters, or null.</summary>
     public static string? Problem(string value) => value.Length > MaxLength
         ? $"it has {value.Length} characters; the maximum is {MaxLength}"
         : TextSafety.Problem(value, multiline: true);

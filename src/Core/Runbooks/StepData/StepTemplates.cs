@@ -6,14 +6,14 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.StepData;
 
 /// <summary>
-/// Steps whose command needs what earlier steps found. The plan shows the names; when the steps before have run, session and worker put the values in
-/// place, each by itself and by the rules of inputs, so that they stay data.
+/// Substitutes outputs of earlier steps into a step's commands. The plan shows the output names. Once the earlier steps have run, the
+/// session and the worker each substitute the values independently, using the same quoting rules as for inputs.
 /// </summary>
 public static class StepTemplates
 {
     private const string Prefix = "steps.";
 
-    /// <summary>Names of earlier steps' outputs in a command's templates.</summary>
+    /// <summary>Returns the distinct step outputs that a command's templates refer to.</summary>
     public static IEnumerable<string> Needs(StepCommand command) =>
         command
             .Argv.SelectMany(InputTemplate.Parse)
@@ -22,29 +22,33 @@ public static class StepTemplates
             .Where(IsOfStep)
             .Distinct(StringComparer.Ordinal);
 
-    /// <summary>Whether a template's name is that of an earlier step's output.</summary>
+    /// <summary>Returns whether a template name refers to a step output.</summary>
     public static bool IsOfStep(string name) => name.StartsWith(Prefix, StringComparison.Ordinal);
 
-    /// <summary>What a step's rollback needs of the step itself.</summary>
+    /// <summary>Returns the step's own outputs that its rollback refers to.</summary>
     public static IEnumerable<string> OwnNeeds(string? stepId, StepCommand rollback) =>
         Needs(rollback).Where(n => n.Split('.')[1] == stepId);
 
-    /// <summary>Whether nothing of a step in a group is open but what its preview finds, which is known before the group's first host.</summary>
+    /// <summary>
+    /// Returns whether the step's only unresolved value is its preview result. In a rolling update, that result is known before the first
+    /// host starts.
+    /// </summary>
     public static bool AwaitsPreviewAlone(PlannedStep step) =>
         step is { Preview.Found: var found, Template: { When: null, Needs: [var only] } } && only == found;
 
-    /// <summary>Inputs and, in place of values that are not known yet, their names.</summary>
+    /// <summary>
+    /// Returns the inputs plus a placeholder for each output that is not known yet. Each placeholder's value is its own name.
+    /// </summary>
     public static IReadOnlyDictionary<string, string> WithNames(IReadOnlyDictionary<string, string> inputs, IEnumerable<string> needs)
     {
         var names = needs.ToList();
         return names.Count == 0 ? inputs : inputs.Concat(names.Select(n => KeyValuePair.Create(n, n))).ToDictionary(StringComparer.Ordinal);
     }
 
-    /// <summary>The step as it runs: values in place, and the digests of exactly that.</summary>
-    /// <param name="step">The step as planned, or as it was filled for an earlier attempt.</param>
-    /// <param name="values">What its template needs; one that is not there counts as empty.</param>
-    /// <param name="origin">Where the step comes from.</param>
-    /// <param name="hosts">What its template needs of each of its hosts; these keep their names in the command.</param>
+    /// <summary>Returns the step with output values substituted and its digests recomputed.</summary>
+    /// <param name="step">The step as planned, or as substituted for an earlier attempt.</param>
+    /// <param name="values">The outputs that the step needs. A missing output is treated as empty.</param>
+    /// <param name="hosts">The per-host outputs. They remain placeholders in the returned command.</param>
     public static PlannedStep Fill(PlannedStep step, ImmutableArray<NamedValue> values, StepOrigin origin, ImmutableArray<HostValues> hosts = default)
     {
         if (step.Template is not { } template || (template.Needs.IsDefaultOrEmpty && values.IsDefaultOrEmpty))
@@ -62,10 +66,8 @@ public static class StepTemplates
         return filled with { Digest = StepDigest.Of(filled, origin), RollbackDigest = StepDigest.OfRollback(filled, origin) };
     }
 
-    /// <summary>Why a step cannot run with what earlier steps found; null when it can.</summary>
-    /// <param name="step">The step as planned.</param>
-    /// <param name="values">What they found.</param>
-    /// <param name="hosts">What they found on each of its hosts.</param>
+    /// <summary>Returns an error message if the step cannot run with these outputs of earlier steps, or null.</summary>
+    /// <param name="hosts">The per-host outputs.</param>
     public static string? Problem(PlannedStep step, ImmutableArray<NamedValue> values, ImmutableArray<HostValues> hosts)
     {
         if (step.Template is not { } template)
@@ -82,14 +84,14 @@ public static class StepTemplates
             .FirstOrDefault(p => p is not null);
     }
 
-    /// <summary>The value of each of a template's names; one that is not there counts as empty.</summary>
+    /// <summary>Builds the value for each name in a template. A missing output is treated as empty.</summary>
     private static Dictionary<string, string> Known(StepTemplate template, ImmutableArray<NamedValue> values, IEnumerable<NamedValue> ofHost)
     {
         var known = template.Needs.ToDictionary(n => n, _ => "", StringComparer.Ordinal);
         foreach (var value in ofHost.Concat(template.Inputs).Concat(values.IsDefault ? [] : values))
             known[value.Name] = value.Value;
         FoundArguments.Add(template, known);
-        // What the step itself is to find keeps its name in the rollback until then.
+        // The step's own outputs remain placeholders in its rollback until the step has run.
         foreach (var own in template.Rollback is { } rollback ? Needs(rollback) : [])
             known.TryAdd(own, own);
         return known;

@@ -5,12 +5,12 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.StepData;
 
-/// <summary>The values that the names in a step's condition can have.</summary>
+/// <summary>Determines the possible values of the names in a step's condition, in order to detect conditions that can never be true.</summary>
 public static class StepValueDomains
 {
     private static readonly ValueDomain States = ValueDomain.CreateChoice(Enum.GetValues<StepState>().Select(state => state.WireName()));
 
-    /// <summary>Lists the conditions of a runbook that can never be true, each with the path of its field.</summary>
+    /// <summary>Returns the field path and error message of each condition in the runbook that can never be true.</summary>
     public static IEnumerable<(string Path, string Problem)> ListImpossibleConditions(Runbook runbook) =>
         from phase in new (string Name, ImmutableArray<RunbookStep> Steps)[]
         {
@@ -22,14 +22,16 @@ public static class StepValueDomains
         where problem is not null
         select ((step.Item.Path ?? $"{phase.Name}[{step.Index}]") + ".when", problem);
 
-    /// <summary>Returns the values of a name such as <c>steps.decide.answer</c> or <c>inputs.mode</c>; null when they are not known.</summary>
+    /// <summary>
+    /// Returns the possible values of a name such as <c>steps.decide.answer</c> or <c>inputs.mode</c>, or null if they are unknown.
+    /// </summary>
     internal static ValueDomain? FindDomain(Runbook runbook, string name)
     {
         if (name.Split('.') is ["inputs", var inputName])
             return runbook.Inputs.FirstOrDefault(input => input.Name == inputName) is { } input ? GetInputDomain(input) : null;
         if (name.Split('.') is not ["steps", var id, var output])
             return null;
-        // Steps of different groups may share an id.
+        // Several steps can match, because steps in different rolling updates may share an ID.
         var steps = runbook.Numbered().Select(s => s.Step).Where(step => step.StepId == id).ToList();
         return steps.Count == 0 || steps.Exists(step => step.Use is not null) ? null : output switch
         {
@@ -41,7 +43,7 @@ public static class StepValueDomains
         };
     }
 
-    /// <summary>Lists the texts that a person can choose for an output; empty when any text is possible.</summary>
+    /// <summary>Returns the values that a person can choose for a manual step's output, or an empty array if any text is allowed.</summary>
     private static ImmutableArray<string> ListChoices(RunbookStep step, string output)
     {
         if (step.Ask is not { } question)

@@ -8,25 +8,24 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.Uses;
 
 /// <summary>
-/// What used runbooks give back, by the id of the step that uses each. In the texts behind it, the name there becomes that of the step's output that
-/// it is.
+/// Rewrites references to the outputs of used runbooks. A reference through the <c>use</c> step's ID becomes a reference to the included
+/// step that produces the output.
 /// </summary>
-/// <param name="report">Takes problems.</param>
+/// <param name="report">Receives validation errors.</param>
 internal sealed class GivenBack(ReportProblem report)
 {
     private readonly Dictionary<string, (Runbook Runbook, Dictionary<string, string> Names)> _uses = new(StringComparer.Ordinal);
 
-    /// <summary>Makes known what a used runbook gives back.</summary>
-    /// <param name="stepId">The id of the step that uses it.</param>
-    /// <param name="used">The used runbook.</param>
-    /// <param name="prefix">What the ids of its steps begin with from now on.</param>
+    /// <summary>Registers the outputs of a used runbook.</summary>
+    /// <param name="stepId">The ID of the <c>use</c> step.</param>
+    /// <param name="prefix">The prefix that is added to the IDs of the included steps.</param>
     public void Add(string stepId, Runbook used, string prefix) =>
         _uses[stepId] = (
             used,
             used.Outputs.ToDictionary(o => o.Name, o => "steps." + prefix + InputTemplate.Names([o.Value]).Single()["steps.".Length..], StringComparer.Ordinal)
         );
 
-    /// <summary>A step that its author wrote here.</summary>
+    /// <summary>Rewrites the output references in one of the including runbook's own steps.</summary>
     public RunbookStep Resolve(string path, RunbookStep step) => _uses.Count == 0 ? step : step with
     {
         Name = Resolve(path + ".name", step.Name),
@@ -39,7 +38,7 @@ internal sealed class GivenBack(ReportProblem report)
         } : null,
     };
 
-    /// <summary>A text; one that names nothing given back stays as it is written.</summary>
+    /// <summary>Rewrites the output references in a string. A string that refers to no used runbook is returned unchanged.</summary>
     public string Resolve(string path, string text) =>
         InputTemplate.Names([text]).Any(n => n.Split('.') is ["steps", var id, _] && _uses.ContainsKey(id))
             ? InputTemplate.Rewrite(text, name => InputTemplate.Written(NameOf(path, name)))

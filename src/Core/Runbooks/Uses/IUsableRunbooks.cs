@@ -2,20 +2,18 @@ using Cavra.Actors.Runbooks.Model;
 
 namespace Cavra.Actors.Runbooks.Uses;
 
-/// <summary>The runbooks that another one may use.</summary>
+/// <summary>Looks up the runbooks that another runbook can include with <c>use</c>.</summary>
 public interface IUsableRunbooks
 {
-    /// <summary>Their ids, to find the one that a misspelt id means.</summary>
+    /// <summary>The IDs of all available runbooks, used to suggest a correction for a misspelled ID.</summary>
     IEnumerable<string> Ids { get; }
 
-    /// <summary>Where they were looked for, to end the sentence that there is none; empty when that is plain.</summary>
+    /// <summary>A phrase that names the locations searched, appended to a not-found message. Empty if the location is obvious.</summary>
     string Places => "";
 
-    /// <summary>The newest version of a runbook; null when it cannot be used.</summary>
-    /// <param name="runbookId">Its id.</param>
-    /// <param name="problem">Why not, in a sentence; null when there is no such runbook.</param>
+    /// <summary>Returns the latest version of a runbook, or null if it cannot be used.</summary>
+    /// <param name="problem">The reason that the runbook cannot be used, or null if it does not exist.</param>
     UsableRunbook? Find(string runbookId, out string? problem);
 }
 
-/// <summary>A stored runbook with its version.</summary>
 public sealed record UsableRunbook(Runbook Runbook, int Version);

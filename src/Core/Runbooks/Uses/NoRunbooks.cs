@@ -1,6 +1,9 @@
 namespace Cavra.Actors.Runbooks.Uses;
 
-/// <summary>Where no runbooks are known, none can be used: a runbook without the steps that it uses must never pass for a whole one.</summary>
+/// <summary>
+/// A resolver that rejects every lookup, for use when no other runbooks are available. This prevents a runbook from passing validation
+/// without the steps that it includes.
+/// </summary>
 internal sealed class NoRunbooks : IUsableRunbooks
 {
     public static readonly NoRunbooks Known = new();

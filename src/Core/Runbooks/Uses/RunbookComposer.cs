@@ -6,15 +6,15 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Runbooks.Uses;
 
 /// <summary>
-/// Puts the steps of used runbooks in the place of each use. The result is the runbook that is stored, hashed, planned and approved: what others
-/// change later changes nothing in it.
+/// Expands each <c>use</c> step into the steps of the runbook that it names. The expanded runbook is what gets stored, hashed, planned and
+/// approved, so later changes to a used runbook do not affect it.
 /// </summary>
 /// <param name="outer">The runbook as its author wrote it.</param>
-/// <param name="usable">Where used runbooks are found.</param>
-/// <param name="report">Takes problems: the path of a field and a sentence.</param>
+/// <param name="usable">Looks up used runbooks.</param>
+/// <param name="report">Receives the field path and message of each problem.</param>
 internal sealed class RunbookComposer(Runbook outer, IUsableRunbooks usable, ReportProblem report)
 {
-    /// <summary>How deep runbooks may use each other.</summary>
+    /// <summary>The maximum nesting depth of runbooks that use other runbooks.</summary>
     public const int Deepest = 5;
 
     private const int MaxName = 200;
@@ -25,7 +25,7 @@ internal sealed class RunbookComposer(Runbook outer, IUsableRunbooks usable, Rep
     private readonly List<string> _prefixes = [];
     private readonly GivenBack _back = new(report);
 
-    /// <summary>By a step's place in the result, the place where it was written; and its name when it comes from a use.</summary>
+    /// <summary>Maps a step's path in the expanded runbook to its path in the source, and to its name if it came from a used runbook.</summary>
     private readonly Dictionary<string, (string Path, string? Used)> _sources = new(StringComparer.Ordinal);
     private WorkerRequirements _needs = outer.WorkerRequirements;
     private int _number;
@@ -50,7 +50,7 @@ internal sealed class RunbookComposer(Runbook outer, IUsableRunbooks usable, Rep
         };
     }
 
-    /// <summary>A problem of the result as one of what the author wrote: the path of a field and a sentence.</summary>
+    /// <summary>Maps a problem in the expanded runbook to a field path and message for the author's source.</summary>
     public (string Path, string Message) Locate(RunbookProblem problem)
     {
         var end = problem.Path.IndexOf(']', StringComparison.Ordinal) + 1;
@@ -61,7 +61,7 @@ internal sealed class RunbookComposer(Runbook outer, IUsableRunbooks usable, Rep
             : (source.Path + problem.Path[end..], problem.Message);
     }
 
-    /// <summary>Where the author wrote what stands at a place of the result.</summary>
+    /// <summary>Returns the source path of the step at this path in the expanded runbook, or null if the path is unknown.</summary>
     public string? Written(string place) => _sources.TryGetValue(place, out var source) ? source.Path : null;
 
     private ImmutableArray<RunbookStep> Steps(string phase, ImmutableArray<RunbookStep> written)
@@ -158,7 +158,10 @@ internal sealed class RunbookComposer(Runbook outer, IUsableRunbooks usable, Rep
         return taken;
     }
 
-    /// <summary>The names of the use and of the step, as long as names may be; no template is cut in two.</summary>
+    /// <summary>
+    /// Joins the names of the <c>use</c> step and the inlined step. Truncates the result to the maximum length without splitting a
+    /// template.
+    /// </summary>
     private static string Name(string user, string step)
     {
         var name = $"{user}: {step}";
@@ -171,7 +174,10 @@ internal sealed class RunbookComposer(Runbook outer, IUsableRunbooks usable, Rep
         return name[..end] + "\u2026";
     }
 
-    /// <summary>What the names of a use begin with, and no other: the id of its step, so that people know them again, or a number.</summary>
+    /// <summary>
+    /// Reserves a unique prefix for the names of a used runbook. Prefers the ID of the <c>use</c> step, which users recognize, and falls
+    /// back to a number.
+    /// </summary>
     private string Prefix(string? id)
     {
         var prefix = id + "_";
@@ -207,7 +213,7 @@ internal sealed class RunbookComposer(Runbook outer, IUsableRunbooks usable, Rep
         };
     }
 
-    /// <summary>Why runbooks cannot use each other this way, or null.</summary>
+    /// <summary>Returns an error message if using this runbook creates a cycle or nests too deeply; otherwise null.</summary>
     private string? Loop(Runbook used)
     {
         if (used.Uses.FirstOrDefault(u => u.RunbookId == outer.RunbookId) is { } back)

@@ -7,30 +7,31 @@ using Cavra.Actors.Runbooks.StepData;
 namespace Cavra.Actors.Runbooks.Uses;
 
 /// <summary>
-/// What one use gives to the inputs of the used runbook. Each becomes an argument of the runbook that uses it, under a name of its own, and stays a
-/// value: it is never written into a command's text.
+/// Binds the values of a <c>use</c> step to the inputs of the used runbook. Each value becomes a prefixed argument of the outer runbook and
+/// is never substituted into command text.
 /// </summary>
-/// <param name="outer">The runbook with the use.</param>
-/// <param name="used">The used runbook.</param>
-/// <param name="prefix">What its names begin with from now on.</param>
-/// <param name="report">Takes problems: the field of the step and a sentence.</param>
+/// <param name="outer">The runbook that contains the <c>use</c> step.</param>
+/// <param name="prefix">The prefix added to the names of the used runbook.</param>
+/// <param name="report">Receives the step field and message of each problem.</param>
 internal sealed class UsedInputs(Runbook outer, Runbook used, string prefix, ReportProblem report)
 {
     private readonly Dictionary<string, string> _names = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _constants = new(StringComparer.Ordinal);
 
-    /// <summary>Arguments that steps decide on, by their new name, with the field that says so.</summary>
+    /// <summary>Maps the prefixed name of each argument that depends on a step output to the field that introduces the dependency.</summary>
     private readonly Dictionary<string, string> _decided = new(StringComparer.Ordinal);
 
     private readonly ILookup<string, InputType> _outer = outer.Inputs.ToLookup(i => i.Name, i => i.Type, StringComparer.Ordinal);
 
-    /// <summary>The arguments that this use needs, each behind those that it names.</summary>
+    /// <summary>The arguments that the <c>use</c> step needs, in dependency order.</summary>
     public List<InputDeclaration> Arguments { get; } = [];
 
-    /// <summary>The new name of an input; a file keeps that of the operator's input.</summary>
+    /// <summary>
+    /// Returns an input's name in the outer runbook. A file input takes the name of the outer file input that it is bound to.
+    /// </summary>
     public string NameOf(string input) => _names.GetValueOrDefault(input, prefix + input);
 
-    /// <summary>A value that is known already and may stand in texts that are no code, or null.</summary>
+    /// <summary>Returns an input's value if it is already known and safe to substitute into non-executable text; otherwise null.</summary>
     public string? ConstantOf(string input) => _constants.GetValueOrDefault(input);
 
     public void Bind(StepUse use)
@@ -72,7 +73,7 @@ internal sealed class UsedInputs(Runbook outer, Runbook used, string prefix, Rep
             return;
         if (value is not null && InputValues.Problem(input, value) is { } problem)
             report(field, $"{argument.Description} {problem}");
-        // Beside other text, braces could make a template.
+        // A value with braces could combine with adjacent text to form a template.
         if (input.Type != InputType.List && known.Length > 0 && known.AsSpan().IndexOfAny('{', '}') < 0)
             _constants[input.Name] = known;
     }
@@ -81,8 +82,8 @@ internal sealed class UsedInputs(Runbook outer, Runbook used, string prefix, Rep
         input.Type == InputType.List ? ListInputs.Write(texts) : texts.Single();
 
     /// <summary>
-    /// What a step touches is shown, locked and approved before the run starts. Reports each value that would decide on it and that is found only
-    /// later.
+    /// Reports each input that determines a step's targets but depends on a step output. Targets must be known up front because they are
+    /// displayed, locked and approved before the run starts.
     /// </summary>
     public void CheckReach(RunbookStep step)
     {
@@ -103,7 +104,10 @@ internal sealed class UsedInputs(Runbook outer, Runbook used, string prefix, Rep
         }
     }
 
-    /// <summary>Whether the value has the kind that the input takes; what it holds is checked once it is known.</summary>
+    /// <summary>
+    /// Reports a problem and returns false if the value is the wrong kind (single value, list or file) for the input. The content is
+    /// validated later, once it is known.
+    /// </summary>
     private bool Fits(InputDeclaration input, GivenInput given)
     {
         var field = "with." + given.Name;
@@ -118,7 +122,10 @@ internal sealed class UsedInputs(Runbook outer, Runbook used, string prefix, Rep
         return false;
     }
 
-    /// <summary>A file is the operator's own input: steps find it by that name. One that is left out is empty text.</summary>
+    /// <summary>
+    /// Binds a file input to a file input of the outer runbook, whose name the steps use to find the file. An omitted file becomes an empty
+    /// string.
+    /// </summary>
     private void BindFile(InputDeclaration input, GivenInput? given)
     {
         if (given is null)

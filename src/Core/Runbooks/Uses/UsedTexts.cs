@@ -4,22 +4,23 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.Uses;
 
-/// <summary>Gives the texts of a used runbook the names that its inputs and steps have where it is used.</summary>
-/// <param name="inputs">Its inputs.</param>
-/// <param name="prefix">What its steps' ids begin with from now on.</param>
+/// <summary>Rewrites the templates and conditions of a used runbook to use the prefixed names of its inputs and steps.</summary>
+/// <param name="prefix">The prefix added to the step IDs of the used runbook.</param>
 internal sealed class UsedTexts(UsedInputs inputs, string prefix)
 {
-    /// <summary>A command: values stay in their templates, because only there they are kept data.</summary>
+    /// <summary>
+    /// Renames the references in a command. Values are never substituted, because only a template keeps a value from being interpreted as
+    /// code.
+    /// </summary>
     public StepCommand Rename(StepCommand command) =>
         command.Argv.Any(InputTemplate.HasTemplate) ? command with { Argv = [.. command.Argv.Select(text => Rewrite(text, _ => null))] } : command;
 
-    /// <summary>A text for people or a name of something; values that are known are put in, so that lists and searches show them.</summary>
+    /// <summary>Rewrites display text or a resource name. Substitutes known values so that they appear in lists and searches.</summary>
     public string Fill(string text) => Rewrite(text, inputs.ConstantOf);
 
-    /// <summary>The same of several, each once.</summary>
+    /// <summary>Rewrites each text and removes duplicates.</summary>
     public ImmutableArray<string> Fill(ImmutableArray<string> texts) => [.. texts.Select(Fill).Distinct(StringComparer.Ordinal)];
 
-    /// <summary>A condition.</summary>
     public string Rename(string condition) => StepCondition.Rename(condition, inputs.NameOf, (id, output) => (prefix + id, output));
 
     private string Rewrite(string text, Func<string, string?> known) =>

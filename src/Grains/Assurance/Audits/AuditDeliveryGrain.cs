@@ -7,8 +7,8 @@ using Cavra.Actors.Journal;
 namespace Cavra.Actors.Grains.Assurance.Audits;
 
 /// <summary>
-/// The shell around <see cref="AuditDeliveryState"/>. That a retry begins is stored before anything is sent, so a repeated request sends once; how it
-/// ended is stored with its evidence.
+/// Hosts the <see cref="AuditDeliveryState"/> of one delivery. The start of a retry is saved before anything is sent, so a repeated request
+/// sends only once. The outcome is saved together with its evidence.
 /// </summary>
 [GrainType("auditdelivery")]
 internal sealed class AuditDeliveryGrain(IAssuranceStore store, IAssuranceReader reader, IAssuranceConnectors connectors, TimeProvider time)
@@ -88,7 +88,7 @@ internal sealed class AuditDeliveryGrain(IAssuranceStore store, IAssuranceReader
         return new(AssuranceJson.Text(result));
     }
 
-    /// <summary>The answer of a delivery whose first answer was lost.</summary>
+    /// <summary>Rebuilds the reply from stored rows when a delivery request is repeated after a lost response.</summary>
     private async Task<AssuranceReply> Stored(AuditDeliveryState state)
     {
         var (package, plan) = (
@@ -115,7 +115,8 @@ internal sealed class AuditDeliveryGrain(IAssuranceStore store, IAssuranceReader
 
     private static AssuranceReply Skipped(string reason) => new(AssuranceJson.Text(WorkerRules.Result(null, null, null, null, null, reason)));
 
-    /// <param name="by">Retries: what allowed it.</param>
+    /// <summary>Creates the evidence row for a delivery attempt.</summary>
+    /// <param name="by">The acceptance that authorized a retry, or null for the first attempt.</param>
     private EvidenceRow Row(ConnectorDelivery delivery, string auditId, string generatedBy, string provider, Acceptance? by = null)
     {
         var id = AssuranceService.DeliveryRowId(Key.Name, delivery.GeneratedAt, provider);
@@ -148,7 +149,7 @@ internal sealed class AuditDeliveryGrain(IAssuranceStore store, IAssuranceReader
             return true;
         }
 
-        // What is stored now is not known here: the next activation reads it.
+        // The stored state is unknown, so deactivate; the next activation reloads it.
         DeactivateOnIdle();
         return false;
     }

@@ -8,7 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Grains.Assurance.Drills;
 
 /// <summary>
-/// The shell around <see cref="DrillRules"/>: stores the schedule, tells its routes, and wakes by a durable reminder when a drill comes near.
+/// Hosts one drill schedule: stores it, notifies its routes, and uses a durable reminder to notify them when a drill is nearly due.
+/// <see cref="DrillRules"/> makes the decisions.
 /// </summary>
 [GrainType("drillschedule")]
 internal sealed partial class DrillScheduleGrain(
@@ -44,7 +45,7 @@ internal sealed partial class DrillScheduleGrain(
         var audit = AssuranceService.Audit(actor, now, "assurance.schedule", $"drill_schedule:{schedule.ScheduleId}", traceId);
         if (await _assurance.Store.Save(state, [], audit) != AppendOutcome.Committed)
         {
-            // What is stored now is not known here: the next activation reads it.
+            // The write may or may not have committed. Deactivate so that the next activation reloads the stored state.
             DeactivateOnIdle();
             return AssuranceService.Unavailable;
         }
@@ -58,7 +59,8 @@ internal sealed partial class DrillScheduleGrain(
     {
         var (configured, no) = _assurance.Eligible(command.Order);
         if (no is not null) return no;
-        // A tenant without any schedule may say so; a name that nobody stored is a mistake, and nobody is alerted by it.
+        // A tenant with no schedule may still notify under the default name. Any other unknown name is a caller error and must not send an
+        // alert.
         if (_schedule is null && Key.Name != DrillRules.DefaultSchedule) return AssuranceService.NoSchedule(Key.Name);
         var now = _assurance.Now();
         var schedule = _schedule ?? DrillRules.Unplanned(Key.Name);
@@ -105,7 +107,10 @@ internal sealed partial class DrillScheduleGrain(
         await Arm(notified: false, now);
     }
 
-    /// <summary>One reminder, at the next notification; a late one does no harm, and one that is too early looks at the clock.</summary>
+    /// <summary>
+    /// Sets the single reminder to the next notification time. A late tick is harmless, and an early tick is detected by checking the
+    /// clock.
+    /// </summary>
     private async Task Arm(bool notified, DateTimeOffset now)
     {
         try

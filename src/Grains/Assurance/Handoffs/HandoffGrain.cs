@@ -13,8 +13,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Grains.Assurance.Handoffs;
 
 /// <summary>
-/// The shell around <see cref="HandoffRules"/>: a durable reminder starts the checks that are due, and what became of them is asked of their
-/// sessions.
+/// Hosts one handoff. A durable reminder starts the checks that are due, and their results are read from the checks' sessions.
+/// <see cref="HandoffRules"/> makes the decisions.
 /// </summary>
 [GrainType("handoff")]
 internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds ids, TimeProvider time, ILogger<HandoffGrain> log)
@@ -63,7 +63,8 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
         };
         if (!await Save(state, actor, "handoff.accept", traceId))
             return AssuranceService.Unavailable;
-        // Nothing is due at most ticks of a long interval; they find the end of sessions whose host went away.
+        // Split a long interval into several ticks. Most of them have no check due, but they detect finished sessions whose server went
+        // down.
         var interval = TimeSpan.FromMinutes(handoff.IntervalMinutes);
         await this.RegisterOrUpdateReminder(ReminderName, AtOnce, interval / Math.Ceiling(interval / LongestUnseen));
         return new(AssuranceJson.Text(HandoffRules.View(state)));
@@ -100,7 +101,8 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
         foreach (var check in looked.Checks)
             checks.Add(check.NextRunAt <= now + AtOnce ? await Begin(state, check, now) with { NextRunAt = next } : check);
         var after = state with { Checks = checks.ToImmutable() };
-        // What is known at once is in the evidence now, and of sessions when they have ended; those that a new run overtakes are noted as they are.
+        // Record immediate results as evidence now; results of sessions are recorded when the sessions end. Unfinished checks that this
+        // round supersedes are recorded in their current state.
         var found = !IsRunning(after) ? after : IsRunning(looked) ? looked : null;
         if (!await Save(after, Actor.System(Key.Tenant), "handoff.run", null, found)) LogNotSaved(Key.Name);
         Watch();
@@ -108,7 +110,9 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
 
     private static bool IsRunning(HandoffState? state) => state is { EndedAt: null } && state.Checks.Any(c => c.IsRunning);
 
-    /// <summary>The handoff as its sessions are now. Once all have ended, what they found is kept, with its evidence.</summary>
+    /// <summary>
+    /// Returns the handoff updated with the current state of its sessions. Once all sessions have ended, saves their results and evidence.
+    /// </summary>
     private async Task<HandoffState> Look(HandoffState state)
     {
         if (!IsRunning(state)) return state;
@@ -117,7 +121,9 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
         return looked;
     }
 
-    /// <summary>Waits for the sessions that run, beside other calls, so that their evidence comes with their end.</summary>
+    /// <summary>
+    /// Starts an interleaving timer that waits for the running sessions, so that their evidence is saved as soon as they end.
+    /// </summary>
     private void Watch()
     {
         if (_watch is not null || !IsRunning(_state)) return;
@@ -144,7 +150,7 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
         _watch = null;
     }
 
-    /// <summary>What sessions say that was not known before.</summary>
+    /// <summary>Returns the checks with the outcomes of their finished sessions applied.</summary>
     private async Task<ImmutableArray<HandoffCheck>> Looked(ImmutableArray<HandoffCheck> checks)
     {
         var looked = ImmutableArray.CreateBuilder<HandoffCheck>(checks.Length);
@@ -204,7 +210,8 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
         });
         if (reply.Refusal is null) return check with { Status = "planned", LastSessionId = id.Value };
 
-        // The run before has not ended, or this one was begun before a crash: it is the check's session.
+        // If the refusal names a session, that session belongs to this check: either the previous round is still running or this round
+        // started it before a crash.
         return
             reply.Refusal.Extra.TryGetValue("session_id", out var busy)
             && long.TryParse(busy, NumberStyles.None, CultureInfo.InvariantCulture, out var running)
@@ -233,7 +240,8 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
                 ?? [],
         ];
 
-    /// <param name="found">What the checks found, for the evidence; null when nothing was looked at.</param>
+    /// <summary>Saves the state with an audit entry. Returns false and deactivates the grain if the write was not confirmed.</summary>
+    /// <param name="found">The check results to record as evidence, or null if there are none.</param>
     private async Task<bool> Save(HandoffState state, Actor actor, string action, string? traceId, HandoffState? found = null)
     {
         ImmutableArray<EvidenceRow> evidence = found is not null && found.Checks.Any(c => c.Evidence is not null)
@@ -249,7 +257,7 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
             return true;
         }
 
-        // What is stored now is not known here: the next activation reads it.
+        // The write may or may not have committed. Deactivate so that the next activation reloads the stored state.
         DeactivateOnIdle();
         return false;
     }

@@ -4,14 +4,14 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Grains.Assurance.Handoffs;
 
-/// <summary>Asks whether a worker exists that a plan could run on.</summary>
+/// <summary>Checks whether any worker could run a plan.</summary>
 internal static class HandoffWorkers
 {
-    /// <summary>Answers a worker, busy or not; else what the nearest one lacks.</summary>
+    /// <summary>Returns a matching worker, even a busy one. If there is none, returns the requirement that the closest match fails.</summary>
     public static async Task<(string? Worker, string? Missing)> Find(
         IGrainFactory grains, TenantId tenant, SessionPlan plan, bool useWorkers, DateTimeOffset now)
     {
-        // No session waits yet: the question takes no place in the queue.
+        // No session exists yet, so use a placeholder ID. This query does not add an entry to the queue.
         var nobody = new SessionId(0);
         var explanation = await grains.GetGrain<IDispatch>(DispatchKeys.Of(tenant, plan.Environment)).Explain(new()
         {

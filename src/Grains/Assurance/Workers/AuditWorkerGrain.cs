@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Grains.Assurance.Workers;
 
 /// <summary>
-/// The tenant's retry worker: runs by hand and by a durable reminder, judges its own health and tells of it. What it decides is in
-/// <see cref="WorkerRules"/>.
+/// A tenant's audit retry worker. Runs on request and from a durable reminder, evaluates its own health, and sends health alerts.
+/// <see cref="WorkerRules"/> makes the decisions.
 /// </summary>
 [GrainType("auditworker")]
 internal sealed partial class AuditWorkerGrain(
@@ -58,7 +58,7 @@ internal sealed partial class AuditWorkerGrain(
         }
         catch (Exception e)
         {
-            // The run is kept as failed, which health shows; what was sent has evidence of its own.
+            // Store the run as failed so that it shows in the health report. Deliveries that were already sent have their own evidence.
             LogRunFailed(e, run.RunId);
             run = run with { Status = "failed" };
         }
@@ -130,7 +130,7 @@ internal sealed partial class AuditWorkerGrain(
     public Task<AssuranceReply> AcknowledgeRetry(Actor actor, Acknowledge acknowledgement, string? traceId) =>
         Acknowledgements.Retry(_assurance, GrainFactory, actor, acknowledgement, traceId);
 
-    /// <summary>The schedule's tick: dry, unless the installation lets the worker carry out what was accepted.</summary>
+    /// <summary>Performs the scheduled run. It is a dry run unless the installation enables live retries of accepted deliveries.</summary>
     public async Task ReceiveReminder(string reminderName, TickStatus status)
     {
         var minutes = Math.Clamp((int)status.Period.TotalMinutes, 1, WorkerRules.MostMinutes);
@@ -219,7 +219,8 @@ internal sealed partial class AuditWorkerGrain(
     }
 
     /// <summary>
-    /// The schedule is that of the last run by hand: its next tick is an interval away, in the next window. Late or lost ticks show in health.
+    /// Updates the schedule to the settings of the latest manual run. The next tick is one interval away, so it falls in the next window.
+    /// Late or missed ticks show in the health report.
     /// </summary>
     private async Task Arm(RunAuditWorker command)
     {

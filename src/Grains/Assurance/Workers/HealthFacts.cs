@@ -5,7 +5,7 @@ using Cavra.Actors.Identity;
 
 namespace Cavra.Actors.Grains.Assurance.Workers;
 
-/// <summary>Gathers what the worker's health is judged by, kind by kind.</summary>
+/// <summary>Loads the stored runs, retry plans and failed deliveries from which the audit worker's health is evaluated.</summary>
 internal static class HealthFacts
 {
     private const int MostRows = 10;
@@ -57,7 +57,7 @@ internal static class HealthFacts
         };
     }
 
-    /// <summary>Who took an alert about a health state, with the last time.</summary>
+    /// <summary>Returns the providers that accepted an alert for this health state, each with the time of its latest delivery.</summary>
     public static async Task<IEnumerable<ToldProvider>> Told(IAssuranceReader reader, TenantId tenant, string healthId)
     {
         var fields = ImmutableSortedDictionary<string, string>
@@ -76,7 +76,9 @@ internal static class HealthFacts
     public static ImmutableArray<AuditDeliveryState> States(ImmutableArray<string> stored) =>
         [.. stored.Select(s => AssuranceJson.Read<AuditDeliveryState>(Element(s)))];
 
-    /// <summary>A row that also goes to connectors: none of them has to know where the others are.</summary>
+    /// <summary>
+    /// Removes provider URLs from a row. The row is included in notifications, and one provider must not learn the URLs of the others.
+    /// </summary>
     private static JsonElement WithoutAddresses(string row)
     {
         var json = JsonNode.Parse(row)!;

@@ -4,8 +4,8 @@ using Cavra.Actors.Domain.Sessions.Machine;
 
 namespace Cavra.Actors.Grains.Sessions.Telemetry;
 
-/// <summary>What one durable append of a session changed: all that metrics, log lines and spans are made of.</summary>
-/// <param name="Before">The state before; null when the session is new.</param>
+/// <summary>The changes made by one committed session turn. Metrics, logs and spans are derived from it.</summary>
+/// <param name="Before">The previous state, or null if the session is new.</param>
 internal readonly record struct CommittedTurn(
     Session? Before,
     Session After,

@@ -8,9 +8,9 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Grains.Sessions.Telemetry;
 
 /// <summary>
-/// One event of a session as one log record with the fields, those that it has. Levels are the spec's too: INFO for transitions, DEBUG for output and
-/// what moves nothing, WARN for retries and losses, ERROR for failures. Never a command's text, its output or anybody's words: ids, names and digests
-/// only.
+/// The structured log record for one session event. Levels follow the spec: INFO for transitions, DEBUG for output and events that change
+/// no state, WARN for retries and losses, ERROR for failures. It contains only IDs, names and digests, never command text, output or
+/// user-written text.
 /// </summary>
 internal sealed class SessionLine : IReadOnlyList<KeyValuePair<string, object?>>
 {
@@ -29,7 +29,7 @@ internal sealed class SessionLine : IReadOnlyList<KeyValuePair<string, object?>>
         Add("event_type", happened.Type);
         Add("tenant_id", session.Tenant.Value);
         Add("session_id", session.Id.Value);
-        // What a loss ends happened on the worker that the session no longer has.
+        // After a worker is lost the session no longer has one, so fall back to the previous worker.
         Add("worker_id", happened.Holder ?? (session.Placement.Worker ?? before?.Placement.Worker)?.Value);
         Add("step_number", happened.Step);
         Add("sandbox_profile", session.Plan.SandboxProfile);
@@ -61,7 +61,7 @@ internal sealed class SessionLine : IReadOnlyList<KeyValuePair<string, object?>>
 
     public KeyValuePair<string, object?> this[int index] => _fields[index];
 
-    /// <summary>Writes the event, if its level is asked for.</summary>
+    /// <summary>Logs the event if its log level is enabled.</summary>
     public static void Write(ILogger log, in CommittedTurn turn, SessionEvent happened)
     {
         var level = LevelOf(happened);
@@ -91,7 +91,7 @@ internal sealed class SessionLine : IReadOnlyList<KeyValuePair<string, object?>>
             _ => LogLevel.Debug,
         };
 
-    // A code, never an operator's words.
+    // Returns only reason codes, never text that an operator wrote.
     private static string? ReasonOf(SessionEvent happened) => happened switch
     {
         StepFailed failed => failed.Reason.WireName(),

@@ -8,7 +8,7 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Grains.Sessions.Telemetry;
 
-/// <summary>The metrics that come from sessions, counted from what was committed: an append that was lost counts nothing.</summary>
+/// <summary>Session metrics. They are recorded only from committed turns, so a failed append is not counted.</summary>
 internal sealed class SessionMetrics
 {
     private static readonly string[] States = Names<SessionState>();
@@ -61,7 +61,7 @@ internal sealed class SessionMetrics
         Begin();
     }
 
-    // What can be known beforehand is there from the start, or the first failure after each start of a host would show in no rate.
+    // Create every series that is known in advance. Otherwise the first failure after a server restart would not show up in rate queries.
     private void Begin()
     {
         foreach (var source in Sources) _starts.Add(0, new KeyValuePair<string, object?>("source", source));
@@ -74,7 +74,6 @@ internal sealed class SessionMetrics
         }
     }
 
-    /// <summary>Counts a commit.</summary>
     public void Count(in CommittedTurn turn)
     {
         var environment = new KeyValuePair<string, object?>("environment", Environments[(int)turn.After.Plan.Environment]);
@@ -82,7 +81,7 @@ internal sealed class SessionMetrics
         {
             var worker = new KeyValuePair<string, object?>("worker_id", row.WorkerId.Value);
             _assignments.Add(1, worker, new("status", row.Status));
-            // Begins it, for the same reason.
+            // Create the worker's `failed` series at zero so that its first failure shows up in rate queries.
             _assignments.Add(0, worker, new("status", "failed"));
         }
 
@@ -105,7 +104,7 @@ internal sealed class SessionMetrics
                     foreach (var rule in no.Rules) _violations.Add(1, new KeyValuePair<string, object?>("policy_id", rule.Id));
                     break;
                 case StepFailed { Reason: StepReason.PolicyDenied or StepReason.DigestMismatch or StepReason.SandboxError } refused when !denied:
-                    // The worker's own word; a denial of the orchestrator has named its rules already.
+                    // The worker blocked this step. A denial by the orchestrator was already counted by rule.
                     _violations.Add(1, new KeyValuePair<string, object?>("policy_id", "worker:" + refused.Reason.WireName()));
                     break;
                 case SessionAssignmentFailed { Checks: { IsDefaultOrEmpty: false } checks }:
@@ -122,7 +121,7 @@ internal sealed class SessionMetrics
         }
     }
 
-    /// <summary>What a worker refused before anything ran: by its own policy, or for want of a sandbox.</summary>
+    /// <summary>Returns the reasons for which a worker failed preflight: a denial by its own policy or a missing sandbox.</summary>
     private static IEnumerable<StepReason> Refusals(ImmutableArray<PreflightCheck> checks) =>
         checks
             .Where(c => !c.Ok)
@@ -132,7 +131,7 @@ internal sealed class SessionMetrics
             .OfType<StepReason>()
             .Distinct();
 
-    /// <summary>When people were first asked: a task that expired goes on in its successor.</summary>
+    /// <summary>Returns when the approval was first requested, following escalations back to the original task.</summary>
     internal static DateTimeOffset AskedAt(Session session, ApprovalId id)
     {
         var approval = session.Approvals.First(a => a.Id == id);
@@ -141,7 +140,7 @@ internal sealed class SessionMetrics
         return approval.Request.RequestedAt;
     }
 
-    // By what a step reaches its target: the runbook says it as capabilities.
+    // The connector label is derived from the capabilities that the runbook requires.
     private static string Connector(Session session) => session.Plan.Requirements.Capabilities switch
     {
         [] => "none",

@@ -8,17 +8,17 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Grains.Sessions.Telemetry;
 
 /// <summary>
-/// The spans that the orchestrator knows. A session may wait for hours and outlive its host, so no span stays open meanwhile: each is written when
-/// its end is committed, with the times of the events, below the span of the creation, whose context is stored with the session.
+/// Emits the orchestrator's trace spans. A session can wait for hours and outlive its server, so no span is held open. Each span is emitted
+/// when its end is committed, using the event timestamps, as a child of the creation span whose context is stored with the session.
 /// </summary>
 internal static class SessionSpans
 {
-    /// <summary>Name of the source; the worker's spans have the same.</summary>
+    /// <summary>The activity source name. Workers use the same name.</summary>
     public const string SourceName = "Cavra.Actors";
 
     private static readonly ActivitySource Source = new(SourceName);
 
-    /// <summary>Begins the span of a creation, below the request that asked for it; null when nobody listens.</summary>
+    /// <summary>Starts the span for creating a session, as a child of the request's span. Returns null if there are no listeners.</summary>
     public static Activity? Create(CreateSession create, SessionId session) =>
         Source
             .StartActivity("session.create", ActivityKind.Internal, Context(create.Traceparent))
@@ -27,8 +27,8 @@ internal static class SessionSpans
             .SetTag("ticket_id", create.TicketId)
             .SetTag("runbook_id", create.Plan.RunbookId);
 
-    /// <summary>Writes the spans that a commit ended.</summary>
-    /// <param name="votes">The requests that voted on the gate.</param>
+    /// <summary>Emits the spans that ended in this commit.</summary>
+    /// <param name="votes">The traceparents of the requests that voted on the gate.</param>
     public static void Write(in CommittedTurn turn, IEnumerable<string> votes)
     {
         if (!Source.HasListeners() || turn.After.Traceparent is null) return;
@@ -49,7 +49,7 @@ internal static class SessionSpans
                     Wait(after, expired, expired.At, expired.Reason, votes);
                     break;
                 case StepFailed { Reason: StepReason.WorkerLost, Step: { } step } when before?.Steps[step - 1].StartedAt is { } began:
-                    // Its worker would have told, and cannot.
+                    // The worker normally emits this span, but the worker was lost.
                     using (var span = Begin(after, "step.execute", began))
                     {
                         span?.SetTag("step_number", step)
@@ -64,7 +64,7 @@ internal static class SessionSpans
         }
     }
 
-    /// <summary>A span's context from its W3C text; none for anything else.</summary>
+    /// <summary>Parses a W3C traceparent. Returns the default context if the value is missing or invalid.</summary>
     public static ActivityContext Context(string? traceparent) =>
         ActivityContext.TryParse(traceparent, null, isRemote: true, out var context) ? context : default;
 
@@ -90,7 +90,7 @@ internal static class SessionSpans
 
     private static void End(Activity? span, DateTimeOffset until) => span?.SetEndTime(until.UtcDateTime);
 
-    // The first search began with the session; a later one when its assignment did.
+    // The first search for a worker starts when the session is created. A later search starts with its assignment.
     private static DateTimeOffset Since(Session? before, Placement placement) =>
         before is { CurrentStep: null, AssignmentRetries: 0 } ? before.CreatedAt : placement.Since;
 }

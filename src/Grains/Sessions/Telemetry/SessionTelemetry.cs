@@ -3,13 +3,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Grains.Sessions.Telemetry;
 
-/// <summary>What operators get to see of every commit: numbers, a log line per transition, spans. One per host.</summary>
+/// <summary>Records metrics, log entries and spans for every session commit. There is one instance per server.</summary>
 internal sealed partial class SessionTelemetry(Meter meter, ILogger<SessionTelemetry> log)
 {
     private readonly SessionMetrics _metrics = new(meter);
 
-    /// <summary>A turn is durable.</summary>
-    /// <param name="votes">The requests that voted on the open gate.</param>
+    /// <summary>Records telemetry for a committed turn.</summary>
+    /// <param name="votes">The traceparents of the requests that voted on the open gate.</param>
     public void Committed(in CommittedTurn turn, IEnumerable<string> votes)
     {
         try
@@ -20,7 +20,7 @@ internal sealed partial class SessionTelemetry(Meter meter, ILogger<SessionTelem
         }
         catch (Exception e)
         {
-            // What is durable must go on, whatever is wrong with telling about it.
+            // A telemetry failure must not fail a committed turn.
             LogFailed(e, turn.After.Id.Value);
         }
     }

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 namespace Cavra.Actors.Credentials.Aws;
 
 /// <summary>
-/// Signs requests with AWS Signature Version 4. The AWS SDK is not used, because it looks for credentials at addresses that nobody configured.
+/// Signs requests with AWS Signature Version 4. The AWS SDK is not used because it probes unconfigured endpoints for credentials.
 /// </summary>
 /// <param name="service">The signing name, such as <c>s3</c> or <c>sts</c>.</param>
 public sealed class RequestSignature(string keyId, string secret, string region, string service)

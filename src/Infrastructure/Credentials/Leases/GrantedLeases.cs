@@ -2,36 +2,33 @@ using Cavra.Actors.Credentials.Memory;
 
 namespace Cavra.Actors.Credentials.Leases;
 
-/// <summary>A lease that the orchestrator gives to a run.</summary>
-/// <param name="LeaseId">Its name in the ledger.</param>
-/// <param name="CredentialId">The credential.</param>
-/// <param name="TtlS">Seconds from now.</param>
-/// <param name="Source">Where the value is.</param>
-/// <param name="Value">The value, when the orchestrator's own store has it.</param>
+/// <summary>A credential lease that the orchestrator grants for a step execution.</summary>
+/// <param name="LeaseId">The lease's ID in the lease ledger.</param>
+/// <param name="TtlS">The remaining lifetime, in seconds.</param>
+/// <param name="Source">The store that holds the credential's value.</param>
+/// <param name="Value">The value if Cavra's own store holds it; otherwise, null.</param>
 public sealed record GrantedLease(string LeaseId, string CredentialId, int TtlS, CredentialSource Source, SecretBuffer? Value)
 {
-    /// <summary>Vault: the engine's mount.</summary>
+    /// <summary>The mount path of the Vault secrets engine.</summary>
     public string? VaultMount { get; init; }
 
-    /// <summary>Vault: path below the mount, or the role.</summary>
+    /// <summary>The secret's path under the Vault mount, or the role name.</summary>
     public string? VaultPath { get; init; }
 
-    /// <summary>Vault KV: the field.</summary>
+    /// <summary>The field to read from a Vault KV secret.</summary>
     public string? VaultField { get; init; }
 
-    /// <summary>Leaves the value out.</summary>
+    /// <summary>Returns only the lease ID, never the secret value.</summary>
     public override string ToString() => $"{nameof(GrantedLease)} {{ {LeaseId} }}";
 }
 
-/// <summary>The leases of one run. Disposing wipes their values.</summary>
+/// <summary>The leases granted for one step execution. Disposing the collection wipes their values.</summary>
 public sealed class GrantedLeases : IDisposable
 {
     private ImmutableArray<GrantedLease> _items = [];
 
-    /// <summary>The leases.</summary>
     public ImmutableArray<GrantedLease> Items => _items;
 
-    /// <summary>Adds one.</summary>
     public void Add(GrantedLease lease) => _items = _items.Add(lease);
 
     /// <inheritdoc/>

@@ -6,17 +6,17 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Credentials.Leases;
 
 /// <summary>
-/// The answer to a worker's request for credentials, as JSON. It is written and read here, both without a managed copy of a value: values are base64
-/// within locked memory.
+/// Serializes the JSON response to a worker's credential request. Secret values are base64-encoded in locked memory and never copied to the
+/// managed heap.
 /// </summary>
 public static class LeaseAnswer
 {
-    /// <summary>Most bytes of an answer: a step's sixteen credentials of the largest size.</summary>
+    /// <summary>The maximum response size in bytes, enough for a step's 16 credentials at the maximum secret size.</summary>
     public const int Limit = 16 * ((SecretBuffer.LargestSecret * 4 / 3) + 2048);
 
     private const int Slack = 16 * 1024;
 
-    /// <summary>Writes the answer; the caller disposes of the writer.</summary>
+    /// <summary>Serializes the leases into locked memory. The caller must dispose the returned writer.</summary>
     public static SecretWriter Write(GrantedLeases leases)
     {
         var size = Slack + leases.Items.Sum(l => 2048 + (4 * (l.Value?.Length ?? 0) / 3));
@@ -32,8 +32,8 @@ public static class LeaseAnswer
         return target;
     }
 
-    /// <summary>Reads an answer. The caller wipes the bytes and disposes of the leases.</summary>
-    /// <exception cref="JsonException">It is not one.</exception>
+    /// <summary>Parses a response. The caller must wipe the input bytes and dispose the returned leases.</summary>
+    /// <exception cref="JsonException">The input is not a valid lease response.</exception>
     /// <exception cref="SecretMemoryException">Memory cannot be locked.</exception>
     public static GrantedLeases Read(ReadOnlySpan<byte> json)
     {

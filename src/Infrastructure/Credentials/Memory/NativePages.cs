@@ -3,7 +3,9 @@ using System.Runtime.InteropServices;
 
 namespace Cavra.Actors.Credentials.Memory;
 
-/// <summary>Pages of memory outside the managed heap: never swapped (mlock), never in a core dump, never copied into a child. Linux only.</summary>
+/// <summary>
+/// Allocates native memory pages that are never swapped (<c>mlock</c>), included in a core dump or copied to a child process. Linux only.
+/// </summary>
 internal static unsafe partial class NativePages
 {
     private const string Library = "libc";
@@ -12,8 +14,8 @@ internal static unsafe partial class NativePages
     private const int DontFork = 10;
     private const int DontDump = 16;
 
-    /// <summary>Takes whole pages, zeroed.</summary>
-    /// <exception cref="SecretMemoryException">The kernel does not give or does not lock them.</exception>
+    /// <summary>Allocates enough locked, zeroed pages to hold the given number of bytes.</summary>
+    /// <exception cref="SecretMemoryException">The kernel cannot map or lock the pages.</exception>
     internal static (nint Start, nuint Length) Take(int bytes)
     {
         var page = (nuint)Environment.SystemPageSize;
@@ -31,7 +33,7 @@ internal static unsafe partial class NativePages
         return (start, length);
     }
 
-    /// <summary>Gives pages back; their content must have been wiped.</summary>
+    /// <summary>Unmaps the pages. The caller must wipe them first.</summary>
     internal static void Give(nint start, nuint length) => _ = Unmap(start, length);
 
     private static SecretMemoryException Failed(string call) =>
@@ -53,5 +55,5 @@ internal static unsafe partial class NativePages
     private static partial int Advise(nint address, nuint length, int advice);
 }
 
-/// <summary>A secret cannot be kept safely here; the message says what to do. The secret is not in it.</summary>
+/// <summary>Thrown when memory for a secret cannot be locked. The message explains the fix and never contains the secret.</summary>
 public sealed class SecretMemoryException(string message) : Exception(message);

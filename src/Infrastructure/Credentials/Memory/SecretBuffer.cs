@@ -4,12 +4,12 @@ using System.Security.Cryptography;
 namespace Cavra.Actors.Credentials.Memory;
 
 /// <summary>
-/// A secret's bytes in locked native memory, zeroed when disposed. <see cref="MemoryManager{T}.Memory"/> hands them to readers without a
-/// copy; none of them may keep it beyond the buffer's life. Not for use by two threads while it is written or disposed.
+/// Holds a secret in locked native memory that is zeroed on disposal. <see cref="MemoryManager{T}.Memory"/> exposes the bytes without
+/// copying, so callers must not use it after disposal. Writing and disposing are not thread-safe.
 /// </summary>
 public sealed class SecretBuffer : MemoryManager<byte>
 {
-    /// <summary>Most bytes of one secret: 16 KiB, a certificate chain with its key.</summary>
+    /// <summary>The maximum size of one secret: 16 KiB, enough for a certificate chain and its key.</summary>
     public const int LargestSecret = 16 * 1024;
 
     private readonly nuint _mapped;
@@ -17,10 +17,10 @@ public sealed class SecretBuffer : MemoryManager<byte>
 
     private SecretBuffer(nint start, nuint mapped, int length) => (_start, _mapped, Length) = (start, mapped, length);
 
-    /// <summary>Bytes in use.</summary>
+    /// <summary>The number of bytes in use.</summary>
     public int Length { get; private set; }
 
-    /// <summary>Makes an empty buffer of this many zero bytes.</summary>
+    /// <summary>Creates a zero-filled buffer of the given length.</summary>
     /// <exception cref="SecretMemoryException">Memory cannot be locked.</exception>
     public static SecretBuffer Create(int length)
     {
@@ -29,8 +29,8 @@ public sealed class SecretBuffer : MemoryManager<byte>
         return new SecretBuffer(start, mapped, length);
     }
 
-    /// <summary>Reads a stream to its end.</summary>
-    /// <returns>Null when there is more than <paramref name="limit"/> bytes.</returns>
+    /// <summary>Reads a stream to its end into locked memory.</summary>
+    /// <returns>The buffer, or null if the stream has more than <paramref name="limit"/> bytes.</returns>
     /// <exception cref="SecretMemoryException">Memory cannot be locked.</exception>
     public static async Task<SecretBuffer?> ReadToEnd(Stream stream, int limit, CancellationToken cancellationToken)
     {
@@ -56,7 +56,7 @@ public sealed class SecretBuffer : MemoryManager<byte>
         }
     }
 
-    /// <summary>Keeps only the first bytes; the rest is zeroed.</summary>
+    /// <summary>Truncates the buffer to the given length and zeroes the remaining bytes.</summary>
     public void Shorten(int length)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(length, Length);
@@ -64,7 +64,7 @@ public sealed class SecretBuffer : MemoryManager<byte>
         Length = length;
     }
 
-    /// <summary>Zeroes the bytes and gives the memory back. Repeats do no harm.</summary>
+    /// <summary>Zeroes the bytes and frees the memory. Safe to call more than once.</summary>
     public void Wipe() => Dispose(disposing: true);
 
     /// <inheritdoc/>
@@ -84,10 +84,10 @@ public sealed class SecretBuffer : MemoryManager<byte>
     /// <inheritdoc/>
     public override void Unpin()
     {
-        // Native memory does not move.
+        // Nothing to unpin: native memory does not move.
     }
 
-    /// <summary>Says how long it is, never what.</summary>
+    /// <summary>Returns the buffer's length, never its contents.</summary>
     public override string ToString() => $"{nameof(SecretBuffer)} {{ {Length} bytes }}";
 
     /// <inheritdoc/>

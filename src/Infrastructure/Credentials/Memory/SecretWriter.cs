@@ -2,18 +2,17 @@ using System.Buffers;
 
 namespace Cavra.Actors.Credentials.Memory;
 
-/// <summary>Collects bytes that hold a secret, e.g. a JSON body, in locked memory of a fixed size.</summary>
+/// <summary>Writes bytes that contain a secret, such as a JSON body, to a fixed-size buffer in locked memory.</summary>
 public sealed class SecretWriter : IBufferWriter<byte>, IDisposable
 {
     private readonly SecretBuffer _buffer;
     private int _written;
 
-    /// <summary>Makes a writer.</summary>
-    /// <param name="capacity">Most bytes that can be written.</param>
+    /// <summary>Creates a writer with a fixed capacity in bytes.</summary>
     /// <exception cref="SecretMemoryException">Memory cannot be locked.</exception>
     public SecretWriter(int capacity) => _buffer = SecretBuffer.Create(capacity);
 
-    /// <summary>What was written; good until the writer is disposed.</summary>
+    /// <summary>The bytes written so far. Valid until the writer is disposed.</summary>
     public ReadOnlyMemory<byte> Written => _buffer.Memory[.._written];
 
     /// <inheritdoc/>

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 
 namespace Cavra.Actors.Credentials.Sealed;
 
-/// <summary>Whose a file is and who else may touch it, without following links.</summary>
+/// <summary>Checks a file's owner and permissions without following symbolic links.</summary>
 internal static unsafe partial class FileOwner
 {
     private const int CurrentFolder = -100;
@@ -14,15 +14,14 @@ internal static unsafe partial class FileOwner
     private const int OthersMask = 0x3F;
 
     /// <summary>
-    /// Why a file must not hold a secret; null when it may: a regular file of this process's own user, with no right for anybody else.
+    /// Returns why a file is unsafe for a secret, or null if it is a regular file that the process's user owns and no one else can access.
     /// </summary>
-    /// <param name="path">The file.</param>
     /// <param name="isMounted">
-    /// Whether it may be another user's: secrets that a platform mounts belong to root, and who else may read them is the platform's to say.
+    /// Whether another user may own the file. Secrets mounted by a platform belong to root, and the platform controls who can read them.
     /// </param>
     internal static string? Problem(string path, bool isMounted = false)
     {
-        // struct statx has one layout on every architecture: uid at 20, mode at 28.
+        // `struct statx` has the same layout on every architecture: the UID is at offset 20 and the mode at offset 28.
         Span<byte> status = stackalloc byte[256];
         int failed;
         fixed (byte* target = status)

@@ -4,11 +4,11 @@ using Cavra.Actors.Credentials.Memory;
 namespace Cavra.Actors.Credentials.Sealed;
 
 /// <summary>
-/// Credentials' values as earlier releases kept them: one file each in the data directory, which other hosts could not read, sealed under a key of
-/// its own. They are read once, to be sealed anew for all hosts.
+/// Reads credential values stored by earlier releases, which kept each value in a separate file in one server's data directory, encrypted
+/// with a separate key. Each value is read once and re-encrypted for all servers.
 /// </summary>
-/// <param name="folder">Folder of the sealed files.</param>
-/// <param name="keyFile">Their key.</param>
+/// <param name="folder">The directory that contains the encrypted files.</param>
+/// <param name="keyFile">The path of the key that encrypts them.</param>
 public sealed class FormerValues(string folder, string keyFile)
 {
     private const int KeyBytes = 32;
@@ -16,12 +16,12 @@ public sealed class FormerValues(string folder, string keyFile)
     private const int TagBytes = 16;
     private static ReadOnlySpan<byte> Magic => "CVS1"u8;
 
-    /// <summary>The versions of a credential that lie here.</summary>
+    /// <summary>Returns the file paths of all stored versions of a credential.</summary>
     public IReadOnlyList<string> Find(string tenant, string id) =>
         Directory.Exists(FolderOf(tenant)) ? Directory.GetFiles(FolderOf(tenant), id + "@*") : [];
 
-    /// <summary>Opens a value into locked memory, which the caller wipes; null when it does not lie here.</summary>
-    /// <exception cref="SealedValueException">It was changed, or its key is missing or not safe.</exception>
+    /// <summary>Decrypts a value into locked memory, which the caller must wipe. Returns null if the value has no file.</summary>
+    /// <exception cref="SealedValueException">The file was modified, or its key is missing or unsafe.</exception>
     /// <exception cref="SecretMemoryException">Memory cannot be locked.</exception>
     public SecretBuffer? Open(string tenant, string id, string scope, long version)
     {
@@ -54,7 +54,7 @@ public sealed class FormerValues(string folder, string keyFile)
         }
     }
 
-    // A tenant's name may be any text.
+    // Hash the tenant name, because it may contain any characters.
     private string FolderOf(string tenant) =>
         Path.Combine(folder, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(tenant)))[..32]);
 

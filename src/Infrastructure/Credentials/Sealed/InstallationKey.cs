@@ -4,8 +4,8 @@ using Cavra.Actors.Credentials.Memory;
 namespace Cavra.Actors.Credentials.Sealed;
 
 /// <summary>
-/// The key file of an installation, the same on each of its hosts (docs/guides/credentials.md). Its last key is the newest; those before it open what
-/// was not sealed anew yet.
+/// The encryption keys in an installation's key file, which is identical on every server (see <c>docs/guides/credentials.md</c>). The last
+/// key is the newest. Earlier keys decrypt values that have not been re-encrypted yet.
 /// </summary>
 public sealed class InstallationKey : IDisposable
 {
@@ -15,22 +15,19 @@ public sealed class InstallationKey : IDisposable
     private readonly Lock _gate = new();
     private ImmutableList<SealingKey> _keys = [];
 
-    /// <summary>Names the file; nothing is read before it is needed.</summary>
-    /// <param name="path">Where it lies.</param>
-    /// <param name="isGiven">Whether an operator named the file: then it is never made here.</param>
+    /// <summary>Creates a key ring for a key file. The file is not read until a key is needed.</summary>
+    /// <param name="isGiven">Whether an operator configured the path. A configured file is never created automatically.</param>
     public InstallationKey(string path, bool isGiven) => (FilePath, _isGiven) = (path, isGiven);
 
-    /// <summary>The file.</summary>
     public string FilePath { get; }
 
-    /// <summary>Whether there is one.</summary>
     public bool Exists => File.Exists(FilePath);
 
-    /// <summary>Id of the newest key that was read.</summary>
+    /// <summary>The ID of the newest key that has been loaded.</summary>
     public string Newest => _keys[^1].Id;
 
-    /// <summary>Whether a key is known; the file is read again for one that is not, so that a host learns a new key without a restart.</summary>
-    /// <exception cref="SealedValueException">The file cannot be used.</exception>
+    /// <summary>Returns whether a key is available. An unknown ID reloads the file, so a server picks up new keys without a restart.</summary>
+    /// <exception cref="SealedValueException">The key file is unsafe or invalid.</exception>
     public bool Has(string id)
     {
         if (_keys.Exists(k => k.Id == id)) return true;
@@ -39,35 +36,37 @@ public sealed class InstallationKey : IDisposable
         return _keys.Exists(k => k.Id == id);
     }
 
-    /// <summary>Reads the file.</summary>
-    /// <exception cref="SealedValueException">Others may read it, or it holds no keys.</exception>
+    /// <summary>Loads the keys from the key file.</summary>
+    /// <exception cref="SealedValueException">Other users can read the file, or it contains no valid keys.</exception>
     public void Read()
     {
         var read = InstallationKeyFile.Read(FilePath, _isGiven);
         lock (_gate)
         {
-            // A key that was taken out of the file is kept until the process ends.
+            // A key that was removed from the file stays in memory until the process exits.
             var again = _keys.FindAll(k => read.Exists(r => r.Id == k.Id));
             _keys = _keys.RemoveRange(again).AddRange(read);
             foreach (var old in again) old.Key.Wipe();
         }
     }
 
-    /// <summary>Makes the file unless there is one.</summary>
-    /// <returns>Whether it was made.</returns>
-    /// <exception cref="SealedValueException">It cannot be written, or is the operator's to make.</exception>
+    /// <summary>Creates the key file unless it already exists.</summary>
+    /// <returns>Whether the file was created.</returns>
+    /// <exception cref="SealedValueException">
+    /// The file cannot be written, or its path is configured and the operator must create it.
+    /// </exception>
     public bool Create() =>
         _isGiven
             ? throw new SealedValueException("installation_key_missing", $"the key file {FilePath} does not exist. {HowToMake}")
             : InstallationKeyFile.Create(FilePath);
 
-    /// <summary>How an operator makes the file.</summary>
+    /// <summary>Instructions that tell an operator how to create the key file.</summary>
     public string HowToMake =>
         $"Create it once with `(umask 077; openssl rand -base64 32 > {FilePath})`, copy it to every Cavra server, and set CAVRA_SECRETS__KEY_FILE to "
             + "its path.";
 
-    /// <summary>Seals a value (AES-256-GCM).</summary>
-    /// <exception cref="SealedValueException">The key is unknown here.</exception>
+    /// <summary>Encrypts a value with AES-256-GCM.</summary>
+    /// <exception cref="SealedValueException">This server does not have the key.</exception>
     public SealedRow Seal(string keyId, SealedName name, ReadOnlySpan<byte> value)
     {
         var content = new byte[NonceBytes + TagBytes + value.Length];
@@ -78,8 +77,10 @@ public sealed class InstallationKey : IDisposable
         return new SealedRow(name, keyId, content);
     }
 
-    /// <summary>Opens a value into locked memory; the caller wipes it.</summary>
-    /// <exception cref="SealedValueException">It was changed, is another name's, or its key is unknown here.</exception>
+    /// <summary>Decrypts a value into locked memory, which the caller must wipe.</summary>
+    /// <exception cref="SealedValueException">
+    /// The value was modified, belongs to another name, or needs a key that this server does not have.
+    /// </exception>
     /// <exception cref="SecretMemoryException">Memory cannot be locked.</exception>
     public SecretBuffer Open(SealedRow row)
     {
@@ -100,7 +101,7 @@ public sealed class InstallationKey : IDisposable
         }
     }
 
-    /// <summary>Says that this host lacks a key that the installation has.</summary>
+    /// <summary>Creates the exception for a key that the installation uses but this server does not have.</summary>
     public SealedValueException Unknown(string keyId)
     {
         const string Sealed = "which encrypts the secrets in the database";

@@ -6,16 +6,19 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Credentials.Sealed;
 
-/// <summary>Reads and makes key files: a line for each key, 32 random bytes in base64, as <c>openssl rand -base64 32</c> writes them.</summary>
+/// <summary>
+/// Reads and creates key files. Each line holds one key: 32 random bytes in base64, as written by <c>openssl rand -base64 32</c>.
+/// </summary>
 internal static class InstallationKeyFile
 {
     private const int LongestFile = 4096;
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    /// <summary>The keys of a file, in its order.</summary>
-    /// <param name="path">Where it lies.</param>
-    /// <param name="isMounted">Whether it may be a secret that the platform mounts: behind links, and another user's.</param>
-    /// <exception cref="SealedValueException">Others may read it, or it holds no keys.</exception>
+    /// <summary>Returns the keys in a file, in file order.</summary>
+    /// <param name="isMounted">
+    /// Whether the file may be a platform-mounted secret, which can be a symbolic link and can belong to another user.
+    /// </param>
+    /// <exception cref="SealedValueException">Other users can read the file, or it contains no valid keys.</exception>
     internal static ImmutableList<SealingKey> Read(string path, bool isMounted)
     {
         var file = isMounted ? File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path : path;
@@ -34,9 +37,9 @@ internal static class InstallationKeyFile
         return Parse(text.GetSpan()) ?? throw Unsafe($"is damaged: each line of {path} must be 32 bytes in base64");
     }
 
-    /// <summary>Makes a file with one key unless there is one. Of two processes that do so at once, the first one's counts.</summary>
-    /// <returns>Whether it was made.</returns>
-    /// <exception cref="SealedValueException">It cannot be written.</exception>
+    /// <summary>Creates a file with one new key unless the file exists. If two processes race, the first one wins.</summary>
+    /// <returns>Whether the file was created.</returns>
+    /// <exception cref="SealedValueException">The file cannot be written.</exception>
     internal static bool Create(string path)
     {
         using var key = SecretBuffer.Create(SealingKey.Bytes);

@@ -3,13 +3,14 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Credentials.Sealed;
 
-/// <summary>A sealed row beside the key file that opens it, for commands on a host's machine that have no access to the database.</summary>
+/// <summary>
+/// Stores a copy of an encrypted row in a file, together with the location of its key file. Local commands on a server use it when they
+/// have no database access.
+/// </summary>
 public static class SealedCopy
 {
-    /// <summary>Writes the copy, mode 0600.</summary>
-    /// <param name="path">Where to.</param>
-    /// <param name="row">What to copy.</param>
-    /// <param name="keyFile">Where the key file lies; null when it lies in the data directory, which may be moved.</param>
+    /// <summary>Writes a row to a file with mode 0600.</summary>
+    /// <param name="keyFile">The path of the key file, or null if it is in the data directory, which may be moved.</param>
     public static void Write(string path, SealedRow row, string? keyFile)
     {
         using var buffer = new MemoryStream();
@@ -27,10 +28,9 @@ public static class SealedCopy
         PrivateFile.Write(path, System.Text.Encoding.UTF8.GetString(buffer.ToArray()) + "\n");
     }
 
-    /// <summary>Opens a copy into locked memory, which the caller wipes.</summary>
-    /// <param name="path">Where it lies.</param>
-    /// <param name="keyFile">The data directory's key file.</param>
-    /// <exception cref="SealedValueException">The file is damaged, or the key file is missing or another one.</exception>
+    /// <summary>Decrypts the file into locked memory, which the caller must wipe.</summary>
+    /// <param name="keyFile">The key file in the data directory, used unless the file names a different one.</param>
+    /// <exception cref="SealedValueException">The file is damaged, or the key file is missing or has the wrong key.</exception>
     public static SecretBuffer Open(string path, string keyFile)
     {
         try

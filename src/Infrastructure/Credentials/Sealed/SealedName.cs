@@ -2,25 +2,24 @@ using System.Buffers.Binary;
 
 namespace Cavra.Actors.Credentials.Sealed;
 
-/// <summary>What a sealed value is bound to. A row that is put in another's place does not open.</summary>
-/// <param name="Tenant">Whose it is; empty for what belongs to the installation.</param>
-/// <param name="Kind">What it is for, one of <see cref="SealedKind"/>.</param>
-/// <param name="Id">Its name among those of its kind.</param>
-/// <param name="Scope">A credential's environment; empty for the rest.</param>
-/// <param name="Version">Rises with every value under the name.</param>
+/// <summary>The identity that an encrypted value is bound to. A row copied to another identity fails to decrypt.</summary>
+/// <param name="Tenant">The owning tenant, or empty for a value that belongs to the installation.</param>
+/// <param name="Kind">The value's purpose, one of the <see cref="SealedKind"/> constants.</param>
+/// <param name="Id">The value's ID within its kind.</param>
+/// <param name="Scope">A credential's environment, or empty for other kinds.</param>
+/// <param name="Version">A number that increases with each new value.</param>
 public sealed record SealedName(string Tenant, string Kind, string Id, string Scope, long Version)
 {
-    /// <summary>The name of a credential's value.</summary>
     public static SealedName OfCredential(string tenant, string id, string scope, long version) =>
         new(tenant, SealedKind.Credential, id, scope, version);
 
-    /// <summary>The name of a key that belongs to the installation.</summary>
+    /// <summary>Creates the name of a key that belongs to the installation instead of a tenant.</summary>
     public static SealedName OfInstallation(string kind, long version) => new("", kind, kind, "", version);
 
-    /// <summary>The associated data of the seal.</summary>
+    /// <summary>Returns the AES-GCM associated data that binds a ciphertext to this name.</summary>
     internal byte[] Associated() => Bind(Version, "cavra.sealed.v2", Tenant, Kind, Id, Scope);
 
-    /// <summary>Every part with its length, so that no two names give the same bytes.</summary>
+    /// <summary>Encodes each part with a length prefix, so that different names never produce the same bytes.</summary>
     internal static byte[] Bind(long version, params ReadOnlySpan<string> parts)
     {
         using var bytes = new MemoryStream();
@@ -40,7 +39,7 @@ public sealed record SealedName(string Tenant, string Kind, string Id, string Sc
     }
 }
 
-/// <summary>What the database keeps sealed.</summary>
+/// <summary>The kinds of value that the database stores encrypted.</summary>
 public static class SealedKind
 {
     /// <summary>A credential's value.</summary>
@@ -52,9 +51,9 @@ public static class SealedKind
     /// <summary>The public key of a Vault transit key version that has signed evidence.</summary>
     public const string TransitPublicKey = "transit_public_key";
 
-    /// <summary>A CA that signs workers' certificates, with its key.</summary>
+    /// <summary>The CA that signs worker certificates, including its private key.</summary>
     public const string WorkerAuthority = "worker_ca";
 
-    /// <summary>A tenant's CA for logins at hosts.</summary>
+    /// <summary>A tenant's SSH CA, which signs certificates for logging in to hosts.</summary>
     public const string SshAuthority = "ssh_ca";
 }

@@ -1,43 +1,47 @@
 namespace Cavra.Actors.Credentials.Sealed;
 
-/// <summary>A sealed value as the database has it.</summary>
-/// <param name="Name">What it is bound to.</param>
-/// <param name="KeyId">The key that opens it.</param>
-/// <param name="Content">Nonce, tag and cipher text.</param>
+/// <summary>An encrypted value as stored in the database.</summary>
+/// <param name="Name">The identity that the value is bound to.</param>
+/// <param name="KeyId">The ID of the key that decrypts the value.</param>
+/// <param name="Content">The nonce, authentication tag and ciphertext, in that order.</param>
 public sealed record SealedRow(SealedName Name, string KeyId, byte[] Content)
 {
-    /// <summary>Names it and its key.</summary>
+    /// <summary>Returns the row's name and key ID, without its content.</summary>
     public override string ToString() => $"{Name} under {KeyId}";
 }
 
-/// <summary>Where all hosts of an installation keep sealed values. It never sees one open, nor a key.</summary>
+/// <summary>Stores the encrypted values that all servers of an installation share. The store never receives plaintext or keys.</summary>
 public interface ISealedRows
 {
-    /// <summary>Id of the key under which new values are sealed; null when there is none yet.</summary>
+    /// <summary>Returns the ID of the key that encrypts new values, or null if none is set yet.</summary>
     Task<string?> SealingKey(CancellationToken cancellationToken);
 
-    /// <summary>Names the key that seals from now on, unless another than <paramref name="before"/> does already.</summary>
+    /// <summary>Sets the active encryption key, unless the current one differs from <paramref name="before"/>.</summary>
     Task UseKey(string? before, string keyId);
 
-    /// <summary>Adds a row. False when there is one of that name, or its key does not seal any more.</summary>
+    /// <summary>Adds a row. Returns false if the name already exists or the row's key is no longer active.</summary>
     Task<bool> Add(SealedRow row);
 
-    /// <summary>One row; null when there is none.</summary>
+    /// <summary>Returns the row with this name, or null if there is none.</summary>
     Task<SealedRow?> Find(SealedName name, CancellationToken cancellationToken);
 
-    /// <summary>All rows of a kind, of every tenant, the lowest version first.</summary>
+    /// <summary>Returns all rows of a kind across all tenants, in ascending version order.</summary>
     Task<IReadOnlyList<SealedRow>> All(string kind, CancellationToken cancellationToken);
 
-    /// <summary>Removes a name's versions up to this one.</summary>
+    /// <summary>Removes all versions of a name up to and including the given version.</summary>
     Task Remove(SealedName name);
 
-    /// <summary>Some of the rows that another key than this one opens, in the order of their names, after the one given.</summary>
+    /// <summary>
+    /// Returns one page of the rows that are encrypted with any other key, ordered by name and starting after <paramref name="after"/>.
+    /// </summary>
     Task<IReadOnlyList<SealedRow>> Others(string keyId, SealedName? after, CancellationToken cancellationToken);
 
-    /// <summary>Puts a row that was sealed anew in its place. False when the one before is not there any more.</summary>
+    /// <summary>
+    /// Replaces a row with its re-encrypted version. Returns false if the row encrypted with the previous key no longer exists.
+    /// </summary>
     Task<bool> Replace(SealedRow row, string before);
 
-    /// <summary>Removes everything that was sealed under a key, and the key's own name.</summary>
-    /// <returns>How many rows there were.</returns>
+    /// <summary>Deletes every row encrypted with a key, and the record of the key's ID.</summary>
+    /// <returns>The number of rows deleted.</returns>
     Task<int> Forget(string keyId);
 }

@@ -4,27 +4,23 @@ using Cavra.Actors.Credentials.Memory;
 namespace Cavra.Actors.Credentials.Sealed;
 
 /// <summary>
-/// Secrets that all hosts of an installation share: rows of the database, sealed under a key that lies in a file on each host. Nothing that was
-/// opened is kept, so a value that was put or removed through one host counts at once at the others.
+/// Stores the secrets that all servers share as database rows, encrypted with a key from each server's key file. Decrypted values are never
+/// cached, so a change on one server takes effect immediately on the others.
 /// </summary>
-/// <param name="rows">The database.</param>
-/// <param name="key">The key file.</param>
-/// <param name="isAlone">Whether this is the installation's only host, which makes a key when the first value comes.</param>
+/// <param name="isAlone">Whether this is the installation's only server. If so, it creates a key when the first value is stored.</param>
 public sealed class SealedValues(ISealedRows rows, InstallationKey key, bool isAlone)
 {
     private const int Attempts = 3;
 
-    /// <summary>Whether this host has a key file.</summary>
     public bool HasKey => key.Exists;
 
-    /// <summary>Gives up what was sealed under a key that is lost for good. One that this host has is not lost.</summary>
-    /// <returns>How many values there were.</returns>
+    /// <summary>Deletes the values encrypted with a permanently lost key. Does nothing if this server has the key.</summary>
+    /// <returns>The number of values deleted.</returns>
     public async Task<int> GiveUp(string keyId) => key.Has(keyId) ? 0 : await rows.Forget(keyId);
 
-    /// <summary>Looks whether this host's key is the one that the installation uses.</summary>
-    /// <param name="needed">The kinds that this host opens; without values of them it may have no key file.</param>
-    /// <param name="cancellationToken">Ends the wait.</param>
-    /// <exception cref="SealedValueException">It is another one, is missing, or cannot be used.</exception>
+    /// <summary>Verifies that this server has the installation's active encryption key.</summary>
+    /// <param name="needed">The kinds of value that this server decrypts. The key file may be absent if no such values exist.</param>
+    /// <exception cref="SealedValueException">The key file has a different key, is missing or is unusable.</exception>
     public async Task Check(IEnumerable<string> needed, CancellationToken cancellationToken)
     {
         if (key.Exists) key.Read();
@@ -34,17 +30,15 @@ public sealed class SealedValues(ISealedRows rows, InstallationKey key, bool isA
             if ((await rows.All(kind, cancellationToken)).Count > 0) throw key.Unknown(used);
     }
 
-    /// <summary>Seals a value under a name that has none yet. False when it has.</summary>
-    /// <param name="name">What it is bound to.</param>
-    /// <param name="value">The value.</param>
-    /// <param name="mayMakeKey">Whether an installation without a key gets one now, although it may have further hosts.</param>
-    /// <exception cref="SealedValueException">There is no key to seal with.</exception>
+    /// <summary>Encrypts and stores a value. Returns false if the name already has a value.</summary>
+    /// <param name="mayMakeKey">Whether to create a key if the installation has none, even though it may have other servers.</param>
+    /// <exception cref="SealedValueException">No encryption key is available.</exception>
     public async Task<bool> Put(SealedName name, ReadOnlyMemory<byte> value, bool mayMakeKey = false)
     {
         var used = "";
         for (var attempt = 0; attempt < Attempts; attempt++)
         {
-            // Another key may have come into use in between.
+            // Retry only if the active key changed since the previous attempt.
             if (await UsedKey(mayMakeKey) is var now && now == used) return false;
             used = now;
             if (await rows.Add(key.Seal(used, name, value.Span))) return true;
@@ -53,8 +47,8 @@ public sealed class SealedValues(ISealedRows rows, InstallationKey key, bool isA
         return false;
     }
 
-    /// <summary>Opens a value into locked memory; the caller wipes it.</summary>
-    /// <exception cref="SealedValueException">It is not there, was changed, or is sealed under a key that this host does not have.</exception>
+    /// <summary>Loads a value and decrypts it into locked memory, which the caller must wipe.</summary>
+    /// <exception cref="SealedValueException">The value is missing, was modified, or needs a key that this server does not have.</exception>
     /// <exception cref="SecretMemoryException">Memory cannot be locked.</exception>
     public async Task<SecretBuffer> Open(SealedName name, CancellationToken cancellationToken) =>
         key.Open(
@@ -62,27 +56,29 @@ public sealed class SealedValues(ISealedRows rows, InstallationKey key, bool isA
                 ?? throw new SealedValueException("sealed_value_missing",
                     $"the value of {name.Kind} {name.Id} is not in the database. Set the value again"));
 
-    /// <summary>Opens a value into locked memory; the caller wipes it.</summary>
-    /// <exception cref="SealedValueException">It was changed, or is sealed under a key that this host does not have.</exception>
+    /// <summary>Decrypts a row into locked memory, which the caller must wipe.</summary>
+    /// <exception cref="SealedValueException">The value was modified or needs a key that this server does not have.</exception>
     /// <exception cref="SecretMemoryException">Memory cannot be locked.</exception>
     public SecretBuffer Open(SealedRow row) => key.Open(row);
 
-    /// <summary>All values of a kind, the first one first.</summary>
+    /// <summary>Returns all rows of a kind, oldest first.</summary>
     public Task<IReadOnlyList<SealedRow>> All(string kind, CancellationToken cancellationToken) => rows.All(kind, cancellationToken);
 
-    /// <summary>Adds a key of the installation's own after those that were read. False when another host did so meanwhile.</summary>
-    /// <exception cref="SealedValueException">This host lacks the key that seals.</exception>
+    /// <summary>
+    /// Stores an installation key as the next version after the known rows. Returns false if another server stored that version first.
+    /// </summary>
+    /// <exception cref="SealedValueException">This server does not have the active encryption key.</exception>
     public Task<bool> Append(string kind, ReadOnlyMemory<byte> value, IReadOnlyList<SealedRow> known) =>
         Put(SealedName.OfInstallation(kind, known.Count > 0 ? known[^1].Name.Version + 1 : 1), value, mayMakeKey: true);
 
-    /// <summary>Removes a name's values up to this version.</summary>
+    /// <summary>Removes all versions of a name up to and including the given version.</summary>
     public Task Remove(SealedName name) => rows.Remove(name);
 
     /// <summary>
-    /// Makes the newest key of the file the one that seals, and seals everything anew under it. Every value opens all the time, and when this was
-    /// interrupted, the next call goes on.
+    /// Activates the newest key in the key file and re-encrypts every value with it. Values remain readable throughout, and the next call
+    /// resumes an interrupted rotation.
     /// </summary>
-    /// <exception cref="SealedValueException">This host lacks a key.</exception>
+    /// <exception cref="SealedValueException">This server is missing a required key.</exception>
     public async Task<Rekeyed> Rekey(CancellationToken cancellationToken)
     {
         var used = await UsedKey(mayMakeKey: false);
@@ -127,14 +123,15 @@ public sealed class SealedValues(ISealedRows rows, InstallationKey key, bool isA
         await rows.UseKey(null, key.Newest);
         var used = await rows.SealingKey(CancellationToken.None) ?? throw new CryptographicException("could not save the key ID to the database");
         if (key.Has(used)) return used;
-        // Another host with another file was first. This one must not find its own at the next start.
+        // Another server registered a different key first. Delete the file just created so that this server does not load it at the next
+        // startup.
         if (isMade) File.Delete(key.FilePath);
         throw key.Unknown(used);
     }
 }
 
-/// <summary>How a change of the key went.</summary>
-/// <param name="KeyId">The key under which everything is sealed now.</param>
-/// <param name="Count">How many values were sealed anew.</param>
-/// <param name="Left">Values that no key of this host opens; they are as they were.</param>
+/// <summary>The result of rotating the encryption key.</summary>
+/// <param name="KeyId">The ID of the key that is now active.</param>
+/// <param name="Count">The number of values that were re-encrypted.</param>
+/// <param name="Left">The values that this server could not decrypt. They are unchanged.</param>
 public sealed record Rekeyed(string KeyId, int Count, IReadOnlyList<string> Left);

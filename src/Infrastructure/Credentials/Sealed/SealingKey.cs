@@ -3,15 +3,15 @@ using Cavra.Actors.Credentials.Memory;
 
 namespace Cavra.Actors.Credentials.Sealed;
 
-/// <summary>One key of the key file, in locked memory.</summary>
-/// <param name="Id">Public: it stands beside each value that the key opens.</param>
-/// <param name="Key">What seals.</param>
+/// <summary>A key from the key file, held in locked memory.</summary>
+/// <param name="Id">The key's public ID, stored with each value that the key encrypts.</param>
+/// <param name="Key">The secret key material.</param>
 internal sealed record SealingKey(string Id, SecretBuffer Key)
 {
     internal const int Bytes = 32;
     private const int IdBytes = 8;
 
-    /// <summary>Both are derived (HKDF), so that the id tells nothing about the key.</summary>
+    /// <summary>Derives both the ID and the key with HKDF, so that the ID reveals nothing about the key.</summary>
     internal static SealingKey From(ReadOnlySpan<byte> secret)
     {
         Span<byte> id = stackalloc byte[IdBytes];
@@ -21,6 +21,6 @@ internal sealed record SealingKey(string Id, SecretBuffer Key)
         return new(Convert.ToHexStringLower(id), key);
     }
 
-    /// <summary>Names it.</summary>
+    /// <summary>Returns only the key ID, never the key material.</summary>
     public override string ToString() => Id;
 }

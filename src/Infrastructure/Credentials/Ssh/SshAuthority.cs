@@ -2,10 +2,10 @@ using System.Security.Cryptography;
 
 namespace Cavra.Actors.Credentials.Ssh;
 
-/// <summary>A key that signs certificates for logins; hosts trust it by <c>TrustedUserCAKeys</c>.</summary>
+/// <summary>An SSH certificate authority that signs user certificates. Hosts trust its public key through <c>TrustedUserCAKeys</c>.</summary>
 public sealed class SshAuthority : IDisposable
 {
-    /// <summary>Most bytes of an exported key.</summary>
+    /// <summary>The maximum size of an exported private key, in bytes.</summary>
     public const int ExportLimit = 512;
 
     internal const string CertificateType = "ecdsa-sha2-nistp256-cert-v01@openssh.com";
@@ -15,14 +15,14 @@ public sealed class SshAuthority : IDisposable
 
     private SshAuthority(ECDsa key) => (_key, _publicKey) = (key, SshBytes.PublicKey(key));
 
-    /// <summary>The public half, <c>TYPE BASE64</c>.</summary>
+    /// <summary>The CA's public key in OpenSSH format: <c>TYPE BASE64</c>.</summary>
     public string PublicKey => $"{SshBytes.KeyType} {Convert.ToBase64String(_publicKey)}";
 
-    /// <summary>Makes one.</summary>
+    /// <summary>Creates a CA with a new ECDSA P-256 key.</summary>
     public static SshAuthority Create() => new(ECDsa.Create(ECCurve.NamedCurves.nistP256));
 
-    /// <summary>Reads one that <see cref="Export"/> wrote.</summary>
-    /// <exception cref="CryptographicException">It is none.</exception>
+    /// <summary>Creates a CA from a private key written by <see cref="Export"/>.</summary>
+    /// <exception cref="CryptographicException">The data is not a valid key.</exception>
     public static SshAuthority Import(ReadOnlySpan<byte> exported)
     {
         var key = ECDsa.Create();
@@ -38,18 +38,18 @@ public sealed class SshAuthority : IDisposable
         }
     }
 
-    /// <summary>Whether a text is a public key that can be certified.</summary>
+    /// <summary>Returns whether the text is a public key that this CA can certify.</summary>
     public static bool Takes(string publicKey) => SshBytes.PointOf(publicKey) is not null;
 
-    /// <summary>Writes the key, to be sealed.</summary>
-    /// <returns>The number of bytes.</returns>
+    /// <summary>Writes the private key in PKCS #8 format so that it can be stored encrypted.</summary>
+    /// <returns>The number of bytes written.</returns>
     public int Export(Span<byte> target) =>
         _key.TryExportPkcs8PrivateKey(target, out var written) ? written : throw new CryptographicException("the SSH CA key is invalid");
 
-    /// <summary>Signs a certificate.</summary>
-    /// <param name="certificate">What it allows.</param>
-    /// <param name="publicKey">Whose holder it is for, <c>TYPE BASE64</c>.</param>
-    /// <returns>The line that the OpenSSH client reads.</returns>
+    /// <summary>Signs a user certificate.</summary>
+    /// <param name="certificate">The identity, validity period and permissions to certify.</param>
+    /// <param name="publicKey">The holder's public key, as <c>TYPE BASE64</c>.</param>
+    /// <returns>The certificate as a line in OpenSSH format.</returns>
     public string Sign(SshCertificate certificate, string publicKey)
     {
         var point = SshBytes.PointOf(publicKey) ?? throw new ArgumentException("not an ECDSA P-256 key", nameof(publicKey));
@@ -59,13 +59,13 @@ public sealed class SshAuthority : IDisposable
         bytes.Text(RandomNumberGenerator.GetBytes(32));
         bytes.Point(point);
         bytes.Long(certificate.Serial);
-        // 1 is a person's, 2 would be a host's.
+        // Certificate type: 1 is a user certificate and 2 is a host certificate.
         bytes.Number(1);
         bytes.Text(certificate.KeyId);
         bytes.Text(Packed(certificate.Principals.Select(Encoding.UTF8.GetBytes)));
         bytes.Long((ulong)certificate.ValidFrom.ToUnixTimeSeconds());
         bytes.Long((ulong)certificate.ValidUntil.ToUnixTimeSeconds());
-        // By name, as PROTOCOL.certkeys wants them.
+        // `PROTOCOL.certkeys` requires the critical options to be sorted by name.
         bytes.Text([.. Option("force-command", certificate.Command), .. Option("source-address", certificate.Sources)]);
         bytes.Text(certificate.MayForward ? Packed(["permit-port-forwarding"u8.ToArray(), []]) : []);
         bytes.Text("");

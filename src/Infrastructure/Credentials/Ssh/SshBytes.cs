@@ -3,10 +3,10 @@ using System.Security.Cryptography;
 
 namespace Cavra.Actors.Credentials.Ssh;
 
-/// <summary>Writes values as the SSH protocol has them (RFC 4251, section 5), into memory that the caller gives.</summary>
+/// <summary>Writes values in SSH wire format (RFC 4251, section 5) to a caller-supplied buffer.</summary>
 internal ref struct SshBytes(Span<byte> target)
 {
-    /// <summary>Most bytes of an ECDSA public key on P-256, with its type.</summary>
+    /// <summary>The maximum encoded size of an ECDSA P-256 public key, including its type, in bytes.</summary>
     internal const int PublicKeyLimit = 128;
 
     internal const string KeyType = "ecdsa-sha2-nistp256";
@@ -14,10 +14,9 @@ internal ref struct SshBytes(Span<byte> target)
     private const int PointBytes = 65;
     private readonly Span<byte> _target = target;
 
-    /// <summary>Bytes written so far.</summary>
+    /// <summary>The number of bytes written so far.</summary>
     internal int Length { get; private set; }
 
-    /// <summary>What was written.</summary>
     internal readonly ReadOnlySpan<byte> Written => _target[..Length];
 
     internal void Number(uint value)
@@ -46,7 +45,7 @@ internal ref struct SshBytes(Span<byte> target)
 
     internal void Text(string value) => Text(Encoding.UTF8.GetBytes(value));
 
-    /// <summary>A positive integer: no leading zeros, and one in front of a set first bit.</summary>
+    /// <summary>Writes a non-negative <c>mpint</c>. Leading zeros are removed, and one zero byte is added if the high bit is set.</summary>
     internal void Integer(scoped ReadOnlySpan<byte> value)
     {
         value = value.TrimStart((byte)0);
@@ -56,11 +55,11 @@ internal ref struct SshBytes(Span<byte> target)
         Raw(value);
     }
 
-    /// <summary>The public key without its type.</summary>
+    /// <summary>Writes a public key's curve name and point, without the key type.</summary>
     internal void Point(ECPoint point)
     {
         Span<byte> bytes = stackalloc byte[PointBytes];
-        // Uncompressed, the only form that OpenSSH takes.
+        // 4 marks an uncompressed point, the only form that OpenSSH accepts.
         bytes[0] = 4;
         point.X.CopyTo(bytes[1..]);
         point.Y.CopyTo(bytes[33..]);
@@ -68,7 +67,7 @@ internal ref struct SshBytes(Span<byte> target)
         Text(bytes);
     }
 
-    /// <summary>The public key as it stands behind its type in a line of OpenSSH.</summary>
+    /// <summary>Returns the public key blob, which an OpenSSH public key line contains in base64 after the key type.</summary>
     internal static byte[] PublicKey(ECDsa key)
     {
         var bytes = new SshBytes(stackalloc byte[PublicKeyLimit]);
@@ -77,7 +76,7 @@ internal ref struct SshBytes(Span<byte> target)
         return bytes.Written.ToArray();
     }
 
-    /// <summary>The point of a public key, or null when the text is no such key.</summary>
+    /// <summary>Returns the curve point of an OpenSSH public key, or null if the text is not an ECDSA P-256 key.</summary>
     internal static ECPoint? PointOf(string publicKey)
     {
         Span<byte> read = stackalloc byte[PublicKeyLimit];

@@ -1,29 +1,29 @@
 namespace Cavra.Actors.Credentials.Ssh;
 
-/// <summary>What a certificate lets its holder do.</summary>
+/// <summary>The contents of an SSH user certificate: its identity, validity period and permissions.</summary>
 public sealed record SshCertificate
 {
-    /// <summary>Number by which logs name it.</summary>
+    /// <summary>The serial number that identifies the certificate in logs.</summary>
     public required ulong Serial { get; init; }
 
-    /// <summary>Text that sshd logs with each login.</summary>
+    /// <summary>The identifier that sshd logs with each login.</summary>
     public required string KeyId { get; init; }
 
-    /// <summary>Names of which a host wants one: the account, or what its principals file has.</summary>
+    /// <summary>The principals, one of which the host must accept: the username or an entry in the host's principals file.</summary>
     public required ImmutableArray<string> Principals { get; init; }
 
-    /// <summary>From when on it counts.</summary>
+    /// <summary>The start of the validity period.</summary>
     public required DateTimeOffset ValidFrom { get; init; }
 
-    /// <summary>Until when it counts, for logins; a login that stands goes on.</summary>
+    /// <summary>The end of the validity period. It applies only to new logins, so established connections continue.</summary>
     public required DateTimeOffset ValidUntil { get; init; }
 
-    /// <summary>What runs in place of whatever the client asks for; null where it may ask for anything.</summary>
+    /// <summary>The command that runs regardless of what the client requests, or null to allow any command.</summary>
     public required string? Command { get; init; }
 
-    /// <summary>Addresses and networks from which it counts, with commas between them; null for all.</summary>
+    /// <summary>The comma-separated addresses and networks from which the certificate is valid, or null for any source.</summary>
     public string? Sources { get; init; }
 
-    /// <summary>Whether its holder may connect through the host to others.</summary>
+    /// <summary>Whether the holder may use port forwarding to connect through the host to other hosts.</summary>
     public bool MayForward { get; init; }
 }

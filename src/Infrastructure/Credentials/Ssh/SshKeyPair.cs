@@ -4,7 +4,10 @@ using Cavra.Actors.Credentials.Memory;
 
 namespace Cavra.Actors.Credentials.Ssh;
 
-/// <summary>A key pair for logins by certificate. Its private half is in locked memory only, as the file that the OpenSSH client reads.</summary>
+/// <summary>
+/// A key pair for certificate-based SSH logins. The private key is kept only in locked memory, in the file format that the OpenSSH client
+/// reads.
+/// </summary>
 public sealed class SshKeyPair : IDisposable
 {
     private const int Limit = 1024;
@@ -13,13 +16,13 @@ public sealed class SshKeyPair : IDisposable
 
     private SshKeyPair(string publicKey, SecretBuffer file) => (PublicKey, _file) = (publicKey, file);
 
-    /// <summary>The public half, <c>TYPE BASE64</c>.</summary>
+    /// <summary>The public key in OpenSSH format: <c>TYPE BASE64</c>.</summary>
     public string PublicKey { get; }
 
-    /// <summary>The private half, in OpenSSH's own format.</summary>
+    /// <summary>The contents of the private key file, in OpenSSH format.</summary>
     public ReadOnlyMemory<byte> PrivateFile => _file.Memory;
 
-    /// <summary>Makes a pair.</summary>
+    /// <summary>Generates a new ECDSA P-256 key pair.</summary>
     /// <exception cref="SecretMemoryException">Memory cannot be locked.</exception>
     public static SshKeyPair Create()
     {
@@ -48,7 +51,8 @@ public sealed class SshKeyPair : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _file.Wipe();
 
-    // PROTOCOL.key of OpenSSH. Only in this format the client finds the public half in the same file, and with it the certificate's key.
+    // Uses the format in OpenSSH's `PROTOCOL.key`. It is the only format that embeds the public key, which the client needs to match the
+    // certificate.
     private static int Write(Span<byte> target, ReadOnlySpan<byte> publicKey, ECParameters key)
     {
         var bytes = new SshBytes(target);
@@ -61,7 +65,7 @@ public sealed class SshKeyPair : IDisposable
         var length = bytes.Length;
         bytes.Number(0);
         var start = bytes.Length;
-        // Twice the same number, by which a reader of an encrypted file sees that its password was right.
+        // Two equal 32-bit check values, which a reader of an encrypted key uses to verify the passphrase.
         bytes.Long(0);
         bytes.Text(SshBytes.KeyType);
         bytes.Point(key.Q);

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Cavra.Actors.Credentials.Ssh;
 
-/// <summary>What a signed certificate says of itself.</summary>
+/// <summary>The fields parsed from a signed SSH certificate.</summary>
 public sealed class SshSigned
 {
     private readonly byte[] _options;
@@ -10,13 +10,13 @@ public sealed class SshSigned
     private SshSigned(ulong serial, string authority, byte[] options) =>
         (Serial, Authority, _options) = (serial.ToString(CultureInfo.InvariantCulture), authority, options);
 
-    /// <summary>Its serial number, as sshd logs it.</summary>
+    /// <summary>The serial number, formatted as sshd logs it.</summary>
     public string Serial { get; }
 
-    /// <summary>The key that signed it, <c>TYPE BASE64</c>.</summary>
+    /// <summary>The public key of the signing CA, as <c>TYPE BASE64</c>.</summary>
     public string Authority { get; }
 
-    /// <summary>Reads the line that the OpenSSH client reads; null when it is no certificate for an ECDSA key.</summary>
+    /// <summary>Parses an OpenSSH certificate line. Returns null if it is not an ECDSA certificate.</summary>
     public static SshSigned? Read(string line)
     {
         if (line.Split(' ') is not [SshAuthority.CertificateType, var text, ..])
@@ -24,11 +24,11 @@ public sealed class SshSigned
         try
         {
             var rest = Convert.FromBase64String(text).AsSpan();
-            // Type, nonce, curve and key.
+            // Skip the type, nonce, curve and public key.
             for (var i = 0; i < 4; i++) Take(ref rest);
             var serial = BinaryPrimitives.ReadUInt64BigEndian(rest);
             rest = rest[(sizeof(ulong) + sizeof(uint))..];
-            // Key id and principals, then two times.
+            // Skip the key ID, the principals and the two validity timestamps.
             for (var i = 0; i < 2; i++) Take(ref rest);
             rest = rest[(2 * sizeof(ulong))..];
             var options = Take(ref rest).ToArray();
@@ -43,7 +43,7 @@ public sealed class SshSigned
         }
     }
 
-    /// <summary>Whether it runs this in place of whatever the client asks for.</summary>
+    /// <summary>Returns whether the certificate's <c>force-command</c> option equals the command.</summary>
     public bool Forces(string command)
     {
         var rest = _options.AsSpan();

@@ -2,15 +2,17 @@ using System.Net;
 
 namespace Cavra.Actors.Credentials.Vault;
 
-/// <summary>The settings of the AWS IAM login. No endpoint has a default, so Cavra contacts only addresses that the operator names.</summary>
+/// <summary>
+/// The settings for the AWS IAM login. No endpoint has a default, so Cavra contacts only the endpoints that the operator configures.
+/// </summary>
 /// <param name="StsEndpoint">The STS endpoint that the login is signed for. Web identity tokens are exchanged there too.</param>
 /// <param name="Region">The signing region.</param>
 /// <param name="ServerId">The value that Vault requires in <c>X-Vault-AWS-IAM-Server-ID</c>, or null.</param>
-/// <param name="ContainerEndpoint">The base of <c>AWS_CONTAINER_CREDENTIALS_RELATIVE_URI</c>, or null.</param>
-/// <param name="MetadataEndpoint">The EC2 instance metadata service, or null.</param>
+/// <param name="ContainerEndpoint">The base URL for <c>AWS_CONTAINER_CREDENTIALS_RELATIVE_URI</c>, or null.</param>
+/// <param name="MetadataEndpoint">The URL of the EC2 instance metadata service, or null.</param>
 public sealed record AwsLoginOptions(Uri StsEndpoint, string Region, string? ServerId, Uri? ContainerEndpoint, Uri? MetadataEndpoint)
 {
-    /// <summary>The addresses that <see cref="ParseCredentialEndpoint"/> accepts, for messages.</summary>
+    /// <summary>Describes the URLs that <see cref="ParseCredentialEndpoint"/> accepts, for use in error messages.</summary>
     public const string CredentialEndpointRule = "an https URL, or an http URL with a loopback or link-local address";
 
     private const string GlobalRegion = "us-east-1";
@@ -18,13 +20,16 @@ public sealed record AwsLoginOptions(Uri StsEndpoint, string Region, string? Ser
     // AWS serves credentials over IPv6 from a unique local prefix, not a link-local one.
     private static readonly IPNetwork[] LocalNetworks = [IPNetwork.Parse("169.254.0.0/16"), IPNetwork.Parse("fd00:ec2::/32")];
 
-    /// <summary>Parses a credential source's address. Returns null if it is invalid or would send credentials over a network unencrypted.</summary>
+    /// <summary>
+    /// Parses the URL of a credential source. Returns null if it is invalid or would send credentials over a network unencrypted.
+    /// </summary>
     public static Uri? ParseCredentialEndpoint(string text) =>
         Uri.TryCreate(text, UriKind.Absolute, out var address) && address.UserInfo.Length == 0
         && (address.Scheme == "https" || (address.Scheme == "http" && IsLocal(address)))
             ? address
             : null;
 
+    /// <summary>Reads the options from settings.</summary>
     /// <exception cref="VaultSettingException">A setting is missing or invalid.</exception>
     internal static AwsLoginOptions Read(Func<string, string?> setting)
     {
@@ -52,7 +57,7 @@ public sealed record AwsLoginOptions(Uri StsEndpoint, string Region, string? Ser
             : throw new VaultSettingException(
                 "AWS_STS_ENDPOINT", "must be the https URL, without a path, of the STS endpoint that Vault uses (docs/guides/vault.md)");
 
-    // Regional endpoints are sts.REGION.DOMAIN, also behind the prefix of a VPC endpoint.
+    // Regional endpoints have the form `sts.REGION.DOMAIN`, optionally after a VPC endpoint prefix.
     private static string InferRegion(Uri sts) =>
         sts.Host.Split('.').SkipWhile(label => label is not ("sts" or "sts-fips")).ElementAtOrDefault(1) is { } region
         && region.Contains('-') && char.IsAsciiDigit(region[^1])

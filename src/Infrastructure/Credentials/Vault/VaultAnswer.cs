@@ -3,8 +3,8 @@ using Cavra.Actors.Credentials.Memory;
 namespace Cavra.Actors.Credentials.Vault;
 
 /// <summary>
-/// What is needed of an answer of Vault's. Values go from the answer's locked bytes into locked memory of their own; the client token alone becomes a
-/// string, because HTTP headers are strings in .NET (docs/guides/credentials.md).
+/// The fields that Cavra needs from a Vault response. Secret values are copied only between locked buffers. Only the client token becomes a
+/// string, because .NET HTTP headers are strings (see <c>docs/guides/credentials.md</c>).
 /// </summary>
 internal sealed class VaultAnswer : IDisposable
 {
@@ -22,12 +22,12 @@ internal sealed class VaultAnswer : IDisposable
 
     internal int TokenDuration { get; private set; }
 
-    /// <summary>Takes a value out; the caller wipes it.</summary>
+    /// <summary>Removes and returns the secret at a JSON path, or returns null if there is none. The caller must wipe it.</summary>
     internal SecretBuffer? Take(string path) => _values.Remove(path, out var value) ? value : null;
 
-    /// <summary>Reads an answer.</summary>
-    /// <param name="wanted">Paths of the values to keep, e.g. <c>data.data.password</c>.</param>
-    /// <exception cref="JsonException">It is not JSON.</exception>
+    /// <summary>Parses a Vault response.</summary>
+    /// <param name="wanted">The JSON paths of the secret values to keep, such as <c>data.data.password</c>.</param>
+    /// <exception cref="JsonException">The response is not valid JSON.</exception>
     /// <exception cref="SecretMemoryException">Memory cannot be locked.</exception>
     internal static VaultAnswer Read(ReadOnlySpan<byte> json, params string[] wanted)
     {
@@ -40,7 +40,7 @@ internal sealed class VaultAnswer : IDisposable
             {
                 if (reader.TokenType == JsonTokenType.PropertyName)
                 {
-                    // A name at depth n replaces all that stood there or deeper.
+                    // A property name at depth n replaces the path segments at that depth and below.
                     path.RemoveRange(reader.CurrentDepth - 1, path.Count - (reader.CurrentDepth - 1));
                     path.Add(reader.GetString()!);
                 }

@@ -1,10 +1,10 @@
 namespace Cavra.Actors.Credentials.Vault;
 
-/// <summary>Reads secrets. Their values go straight into locked memory.</summary>
+/// <summary>Reads secrets from Vault directly into locked memory.</summary>
 public sealed partial class VaultClient
 {
-    /// <summary>Reads a field of a KV secret, version 1 or 2.</summary>
-    /// <exception cref="VaultException">Vault refused or is unavailable, or the secret has no text in that field.</exception>
+    /// <summary>Reads a field of a KV version 1 or version 2 secret.</summary>
+    /// <exception cref="VaultException">Vault rejected the request or is unavailable, or the field is missing or not a string.</exception>
     public async Task<VaultSecret> ReadKv(VaultToken token, string mount, string path, string field, CancellationToken cancellationToken)
     {
         var operation = $"reading {mount}/{path}";
@@ -12,12 +12,14 @@ public sealed partial class VaultClient
         using var answer = await SendKvReadAsync(token, apiPath, fieldPrefix + field, operation, cancellationToken);
         var value = answer.Take(fieldPrefix + field)
             ?? throw new VaultException($"the secret {mount}/{path} has no text in the field {field}") { RequestId = answer.RequestId };
-        // The lease_duration of version 1 is only a refresh hint, 32 days by default. There is no lease.
+        // In KV version 1, `lease_duration` is only a refresh hint (32 days by default). There is no lease.
         return new VaultSecret(value, answer.RequestId);
     }
 
-    /// <summary>Has the database engine create a user for a role. Never retried, because each call creates another user.</summary>
-    /// <exception cref="VaultException">Vault refused or is unavailable.</exception>
+    /// <summary>
+    /// Creates a database user for a role through Vault's database engine. Never retried, because each call creates another user.
+    /// </summary>
+    /// <exception cref="VaultException">Vault rejected the request or is unavailable.</exception>
     public async Task<VaultSecret> ReadDatabase(VaultToken token, string mount, string role, CancellationToken cancellationToken)
     {
         using var answer = await _connection.Send(HttpMethod.Get, $"{mount}/creds/{role}", token, null, $"requesting credentials from {mount}/{role}",
@@ -48,7 +50,7 @@ public sealed partial class VaultClient
             }
             catch (VaultException error) when (error.IsTransient && node < _options.Addresses.Length)
             {
-                // The handler has moved on to the next node.
+                // The HTTP handler has already switched to the next node, so try again.
             }
         }
     }
@@ -67,7 +69,10 @@ public sealed partial class VaultClient
         }
     }
 
-    /// <summary>Asks Vault for the secret's mount and KV version, as <c>vault kv get</c> does. Any token with access to the mount may ask.</summary>
+    /// <summary>
+    /// Queries Vault for the secret's mount and KV version, as <c>vault kv get</c> does. Any token with access to the mount can make this
+    /// request.
+    /// </summary>
     private async Task<(string ApiPath, string FieldPrefix)> LocateKvSecretAsync(
         VaultToken token, string mount, string path, string operation, CancellationToken cancellationToken)
     {
@@ -77,7 +82,7 @@ public sealed partial class VaultClient
             using var answer = await _connection.Send(HttpMethod.Get, "sys/internal/ui/mounts/" + fullPath, token, null, operation, repeat: true,
                 cancellationToken, "data.path", "data.type", "data.options.version");
             var (actualMount, type) = (Text(answer, "data.path", operation), Text(answer, "data.type", operation));
-            // Without this check, a path such as database/creds/ROLE would create a lease that nobody tracks.
+            // Without this check, reading a path such as `database/creds/ROLE` would create an untracked lease.
             if (type is not ("kv" or "generic"))
                 throw new VaultException($"{operation}: the mount {actualMount} is a {type} engine, not a KV engine");
             using var version = answer.Take("data.options.version");
@@ -87,7 +92,7 @@ public sealed partial class VaultClient
         }
         catch (VaultException error) when (error.Status is 403 or 404)
         {
-            // Assume version 2. If the token has no access, the read reports that, and Vault logs the secret's path.
+            // Assume KV version 2. If the token has no access, the subsequent read reports the error and Vault logs the secret's path.
         }
 
         return ($"{mount}/data/{path}", "data.data.");

@@ -2,15 +2,16 @@ using Cavra.Actors.Credentials.Ssh;
 
 namespace Cavra.Actors.Credentials.Vault;
 
-/// <summary>The SSH engine, which signs certificates and gives nothing secret.</summary>
+/// <summary>Calls Vault's SSH secrets engine, which signs certificates and returns no secrets.</summary>
 public sealed partial class VaultClient
 {
-    /// <summary>Has a certificate signed.</summary>
-    /// <param name="mount">The engine's mount.</param>
-    /// <param name="role">Its role.</param>
-    /// <param name="lifetime">From now on.</param>
-    /// <returns>The line that the OpenSSH client reads, and the request's id in Vault's audit log.</returns>
-    /// <exception cref="VaultException">Vault says no or is away, or the role changed what was asked for.</exception>
+    /// <summary>Requests a signed SSH user certificate from Vault.</summary>
+    /// <param name="mount">The mount path of the SSH engine.</param>
+    /// <param name="lifetime">How long the certificate is valid, starting now.</param>
+    /// <returns>The certificate as a line in OpenSSH format, and the request ID in Vault's audit log.</returns>
+    /// <exception cref="VaultException">
+    /// Vault rejected the request or is unavailable, or the role altered the requested certificate.
+    /// </exception>
     public async Task<(string Line, string RequestId)> SignLogin(
         VaultToken token, string mount, string role, SshCertificate certificate, string publicKey, TimeSpan lifetime,
         CancellationToken cancellationToken)
@@ -43,8 +44,8 @@ public sealed partial class VaultClient
                 $"the role {role} at {mount} signed a certificate that differs from the request. Allow the force-command option in the Vault role");
     }
 
-    /// <summary>The public key by which hosts trust the engine.</summary>
-    /// <exception cref="VaultException">Vault says no or is away.</exception>
+    /// <summary>Returns the public key of the SSH engine's CA, which hosts must trust.</summary>
+    /// <exception cref="VaultException">Vault rejected the request or is unavailable.</exception>
     public async Task<string> SshKey(VaultToken token, string mount, CancellationToken cancellationToken)
     {
         using var answer = await _connection.Send(

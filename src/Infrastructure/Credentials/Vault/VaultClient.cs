@@ -4,26 +4,26 @@ using Cavra.Actors.Credentials.Memory;
 namespace Cavra.Actors.Credentials.Vault;
 
 /// <summary>
-/// The Vault calls that do not use VaultSharp (ADR 22). Every call has a timeout, and only idempotent calls are retried.
+/// Makes the Vault calls that do not use VaultSharp (ADR 22). Every call has a timeout, and only idempotent calls are retried.
 /// </summary>
 public sealed partial class VaultClient : IDisposable
 {
     private readonly VaultOptions _options;
     private readonly VaultConnection _connection;
 
-    /// <summary>Makes a client; nothing is sent yet.</summary>
-    /// <exception cref="VaultSettingException">The CA's file cannot be read.</exception>
+    /// <summary>Creates a client without connecting to Vault.</summary>
+    /// <exception cref="VaultSettingException">The CA file cannot be read.</exception>
     public VaultClient(VaultOptions options, TimeProvider time, Action<SslClientAuthenticationOptions>? configureTls = null) =>
         (_options, _connection) = (options, new VaultConnection(options, time, configureTls));
 
-    /// <summary>The transport, which VaultSharp shares. This client owns it.</summary>
+    /// <summary>The HTTP handler, which this client owns and shares with VaultSharp.</summary>
     public VaultHttpHandler Handler => _connection.Handler;
 
-    /// <summary>Name for metrics and ledger.</summary>
+    /// <summary>The Vault cluster name used in metrics and the lease ledger.</summary>
     public string Cluster => _options.Cluster;
 
-    /// <summary>Logs in as configured.</summary>
-    /// <exception cref="VaultException">Vault says no or is away.</exception>
+    /// <summary>Logs in to Vault with the configured auth method.</summary>
+    /// <exception cref="VaultException">Vault rejected the login or is unavailable.</exception>
     /// <exception cref="SecretMemoryException">Memory cannot be locked.</exception>
     public async Task<VaultToken> Login(CancellationToken cancellationToken)
     {
@@ -37,8 +37,8 @@ public sealed partial class VaultClient : IDisposable
             );
     }
 
-    /// <summary>Ends a lease; returns once it has ended (<c>sync</c>).</summary>
-    /// <exception cref="VaultException">Vault says no or is away.</exception>
+    /// <summary>Revokes a lease and waits until the revocation completes (<c>sync</c>).</summary>
+    /// <exception cref="VaultException">Vault rejected the request or is unavailable.</exception>
     public async Task Revoke(VaultToken token, string leaseId, CancellationToken cancellationToken)
     {
         using var body = Body(json =>
@@ -50,8 +50,8 @@ public sealed partial class VaultClient : IDisposable
             cancellationToken)).Dispose();
     }
 
-    /// <summary>Ends another's token by its accessor, with all its leases.</summary>
-    /// <exception cref="VaultException">Vault says no or is away.</exception>
+    /// <summary>Revokes another token, identified by its accessor, and all its leases.</summary>
+    /// <exception cref="VaultException">Vault rejected the request or is unavailable.</exception>
     public async Task RevokeAccessor(VaultToken token, string accessor, CancellationToken cancellationToken)
     {
         using var body = Body(json => json.WriteString("accessor", accessor));
@@ -95,7 +95,7 @@ public sealed partial class VaultClient : IDisposable
     {
         try
         {
-            // Read at each login: secret ids and tokens are rotated in place.
+            // Read the file at each login, because secret IDs and tokens are rotated in place.
             await using var file = new FileStream(
                 _options.SecretFile,
                 new FileStreamOptions

@@ -4,7 +4,7 @@ using Cavra.Actors.Credentials.Memory;
 
 namespace Cavra.Actors.Credentials.Vault;
 
-/// <summary>Sends calls through <see cref="VaultHttpHandler"/> and reads their answers into locked memory.</summary>
+/// <summary>Sends requests through <see cref="VaultHttpHandler"/> and reads the responses into locked memory.</summary>
 internal sealed class VaultConnection : IDisposable
 {
     private const int MaxAnswerBytes = 64 * 1024;
@@ -12,28 +12,28 @@ internal sealed class VaultConnection : IDisposable
     private readonly TimeProvider _time;
     private readonly VaultHttpHandler _handler;
 
-    /// <exception cref="VaultSettingException">The CA's file cannot be read.</exception>
+    /// <summary>Creates a connection without contacting Vault.</summary>
+    /// <exception cref="VaultSettingException">The CA file cannot be read.</exception>
     internal VaultConnection(VaultOptions options, TimeProvider time, Action<SslClientAuthenticationOptions>? configureTls)
     {
         (_options, _time, _handler) = (options, time, new VaultHttpHandler(options, configureTls));
         Http = new HttpClient(_handler, disposeHandler: false)
         {
             BaseAddress = new Uri(options.Addresses[0], "/v1/"),
-            // The handler enforces the timeout.
+            // Disable the client's timeout because the handler enforces its own.
             Timeout = Timeout.InfiniteTimeSpan,
         };
     }
 
-    /// <summary>The transport of this connection.</summary>
     internal VaultHttpHandler Handler => _handler;
 
-    /// <summary>The client of this connection.</summary>
     internal HttpClient Http { get; }
 
-    /// <param name="what">What the call is for, in errors.</param>
-    /// <param name="repeat">Whether the call is idempotent, so that it may be retried.</param>
-    /// <param name="wanted">Paths of the values to keep, e.g. <c>data.data.password</c>.</param>
-    /// <exception cref="VaultException">Vault refused the call or is unavailable.</exception>
+    /// <summary>Sends a request to Vault and parses the response.</summary>
+    /// <param name="what">A description of the call for error messages.</param>
+    /// <param name="repeat">Whether the call is idempotent and can therefore be retried.</param>
+    /// <param name="wanted">The JSON paths of the secret values to keep, such as <c>data.data.password</c>.</param>
+    /// <exception cref="VaultException">Vault rejected the request or is unavailable.</exception>
     internal Task<VaultAnswer> Send(
         HttpMethod method, string path, VaultToken? token, ReadOnlyMemory<byte>? body, string what, bool repeat, CancellationToken cancellationToken,
             params string[] wanted)

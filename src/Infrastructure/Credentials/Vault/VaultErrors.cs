@@ -3,14 +3,14 @@ using Cavra.Actors.Redaction;
 
 namespace Cavra.Actors.Credentials.Vault;
 
-/// <summary>Builds the error for a failed Vault response, with Vault's own reason as one bounded, redacted line.</summary>
+/// <summary>Builds the exception for a failed Vault response, quoting Vault's reason as a single truncated, redacted line.</summary>
 internal static partial class VaultErrors
 {
     private const int MaxBodyBytes = 16 * 1024;
     private const int MaxReasonLength = 400;
     private const string Mask = "***";
 
-    /// <summary>Reads the response's <c>errors</c> and <c>request_id</c>.</summary>
+    /// <summary>Creates an exception from the response's <c>errors</c> and <c>request_id</c> fields.</summary>
     internal static async Task<VaultException> ReadAsync(
         HttpRequestMessage request, HttpResponseMessage response, string operation, CancellationToken cancellationToken)
     {
@@ -41,12 +41,13 @@ internal static partial class VaultErrors
         }
         catch (Exception error) when (error is JsonException or InvalidOperationException)
         {
-            // A proxy's error page, or a truncated body.
+            // The body is not JSON. It may be a proxy's error page or may be truncated.
             return ("", null);
         }
     }
 
-    /// <param name="mayQuoteSecret">Whether the call carries or creates a secret that a plugin could quote without a keyword.</param>
+    /// <summary>Removes secrets from Vault's error text and reduces it to one line of limited length.</summary>
+    /// <param name="mayQuoteSecret">Whether the call sends or creates a secret that a plugin could echo without a recognizable keyword.</param>
     private static string Redact(string errors, string? token, bool mayQuoteSecret)
     {
         if (errors.Length == 0) return "";

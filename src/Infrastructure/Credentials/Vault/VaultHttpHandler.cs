@@ -6,16 +6,19 @@ using System.Security.Cryptography.X509Certificates;
 namespace Cavra.Actors.Credentials.Vault;
 
 /// <summary>
-/// The transport of every Vault call, including VaultSharp's. It replaces the request's host with the active node, follows redirects to configured
-/// hosts only, trusts the configured CA, enforces the timeout, and adds the namespace and the <see cref="VaultCorrelation"/> id. Every failure,
-/// including an error status, is a <see cref="VaultException"/>. It does not retry: see <see cref="VaultRetry"/>.
+/// The transport for every Vault call, including VaultSharp's. It sends each request to the active node, follows redirects only to
+/// configured hosts, trusts the configured CA, enforces the timeout, and adds the namespace and the <see cref="VaultCorrelation"/> ID.
+/// Every failure, including an error status, throws <see cref="VaultException"/>. It does not retry; see <see cref="VaultRetry"/>.
 /// </summary>
 public sealed class VaultHttpHandler : DelegatingHandler
 {
-    /// <summary>Names the operation in errors. The default is the request's method and path.</summary>
+    /// <summary>The request option that names the operation in error messages. Defaults to the request's method and path.</summary>
     public static readonly HttpRequestOptionsKey<string> Operation = new("Cavra.Vault.Operation");
 
-    /// <summary>Leaves the response body unread, so that the caller can read it into locked memory. The caller bounds that read.</summary>
+    /// <summary>
+    /// The request option that leaves the response body unread, so that the caller can read it into locked memory. The caller must limit
+    /// that read.
+    /// </summary>
     internal static readonly HttpRequestOptionsKey<bool> IsUnbuffered = new("Cavra.Vault.IsUnbuffered");
 
     private const int MaxRedirects = 3;
@@ -23,14 +26,14 @@ public sealed class VaultHttpHandler : DelegatingHandler
     private readonly VaultOptions _options;
     private readonly VaultNodes _nodes;
 
-    /// <summary>Creates a handler. It connects on the first call.</summary>
-    /// <param name="configureTls">Adds to the TLS options, for example a client certificate.</param>
+    /// <summary>Creates a handler that connects on the first request.</summary>
+    /// <param name="configureTls">Customizes the TLS options, for example to add a client certificate.</param>
     /// <exception cref="VaultSettingException">The CA file cannot be read.</exception>
     public VaultHttpHandler(VaultOptions options, Action<SslClientAuthenticationOptions>? configureTls = null)
         : base(CreateTransport(options, configureTls)) => (_options, _nodes) = (options, new VaultNodes(options.Addresses));
 
-    /// <summary>Converts a transport failure into the error for the operator. Returns null for any other exception.</summary>
-    /// <param name="callerToken">The caller's token: its cancellation is not a timeout.</param>
+    /// <summary>Converts a transport failure to an operator-facing exception. Returns null for any other exception.</summary>
+    /// <param name="callerToken">The caller's cancellation token, used to distinguish cancellation from a timeout.</param>
     internal VaultException? TranslateFailure(Exception error, string operation, CancellationToken callerToken)
     {
         var node = _nodes.Current;
@@ -79,7 +82,7 @@ public sealed class VaultHttpHandler : DelegatingHandler
         return new SocketsHttpHandler
         {
             ConnectTimeout = options.Timeout,
-            // A redirect carries the token, so VaultNodes decides which ones to follow.
+            // A redirected request carries the token, so VaultNodes decides which redirects to follow.
             AllowAutoRedirect = false,
             UseProxy = false,
             PooledConnectionIdleTimeout = TimeSpan.FromSeconds(30),
@@ -119,7 +122,8 @@ public sealed class VaultHttpHandler : DelegatingHandler
         if (_options.Namespace is { } name) SetHeader(request, "X-Vault-Namespace", name);
     }
 
-    // Safe for every call: a node that cannot be connected to has not seen it, and a standby that redirects has not executed it.
+    // Resending is safe even for non-idempotent calls: an unreachable node never received the request, and a redirecting standby did not
+    // execute it.
     private async Task<HttpResponseMessage> SendToActiveNodeAsync(HttpRequestMessage request, string operation, CancellationToken cancellationToken)
     {
         var path = request.RequestUri!.PathAndQuery;

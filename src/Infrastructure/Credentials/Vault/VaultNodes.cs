@@ -1,14 +1,14 @@
 namespace Cavra.Actors.Credentials.Vault;
 
 /// <summary>
-/// Which node of a Vault cluster is asked. A standby that cannot forward a call names the active node (307); the token goes along, so it is followed
-/// only to an address or a host name of the settings, and never from https to http.
+/// Selects the Vault cluster node that receives requests. A standby that cannot forward a request redirects to the active node (307). The
+/// request carries the token, so a redirect is followed only to a configured host and never from HTTPS to HTTP.
 /// </summary>
 internal sealed class VaultNodes(ImmutableArray<Uri> configured)
 {
     private volatile Uri _current = configured[0];
 
-    /// <summary>The node that is asked now.</summary>
+    /// <summary>The node that currently receives requests.</summary>
     internal Uri Current => _current;
 
     /// <summary>Moves to the next configured node, unless a concurrent call has already left the node that failed.</summary>
@@ -19,7 +19,7 @@ internal sealed class VaultNodes(ImmutableArray<Uri> configured)
             _current = configured[(configured.IndexOf(current) + 1) % configured.Length];
     }
 
-    /// <summary>Goes to the node that a standby names; false when the settings do not know it.</summary>
+    /// <summary>Switches to the node that a standby redirected to. Returns false if that node is not configured.</summary>
     internal bool Follow(Uri? location)
     {
         if (location is not { IsAbsoluteUri: true, UserInfo.Length: 0 }) return false;
@@ -29,6 +29,6 @@ internal sealed class VaultNodes(ImmutableArray<Uri> configured)
         return true;
     }
 
-    /// <summary>An address for people, without what else stands in it.</summary>
+    /// <summary>Formats only a URL's scheme and authority, for use in messages.</summary>
     internal static string Shown(Uri? location) => location is { IsAbsoluteUri: true } ? $"{location.Scheme}://{location.Authority}" : "nothing";
 }

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Credentials.Vault;
 
-/// <summary>The login settings. A server's own login has the same names as a worker's, after <c>SERVER__</c>.</summary>
+/// <summary>The login settings. A server's login uses the same setting names as a worker's, prefixed with <c>SERVER__</c>.</summary>
 public sealed partial record VaultOptions
 {
     private const string ServerSection = "SERVER:";
@@ -10,7 +10,7 @@ public sealed partial record VaultOptions
     private static readonly string[] LoginSettings =
         ["AUTH", "AUTH_MOUNT", "ROLE_ID", "ROLE", "LOGIN_PATH", "CLIENT_CERT_FILE", .. SecretFileSettings];
 
-    /// <summary>Reads the settings of the server's own login. Returns null if there are none.</summary>
+    /// <summary>Reads the settings for the server's own login. Returns null if there are none.</summary>
     /// <param name="setting">Gets a setting by its configuration key after <c>VAULT:</c>.</param>
     /// <exception cref="VaultSettingException">A setting is missing or invalid.</exception>
     public static VaultOptions? ReadServerLogin(Func<string, string?> setting)
@@ -20,7 +20,7 @@ public sealed partial record VaultOptions
         return (options with { IsServer = true }).ReadLogin(setting);
     }
 
-    /// <summary>Lists the files with which anybody could log in to Vault. Steps must not see them.</summary>
+    /// <summary>Lists the files that would let anyone log in to Vault. They must be hidden from steps.</summary>
     /// <param name="setting">Gets a setting by its configuration key after <c>VAULT:</c>.</param>
     /// <param name="environment">Gets an environment variable.</param>
     public static IEnumerable<string> ListSecretFiles(Func<string, string?> setting, Func<string, string?> environment)
@@ -31,7 +31,7 @@ public sealed partial record VaultOptions
         return names.Select(name => Text(setting, name)).Concat(variables.Select(name => Text(environment, name))).OfType<string>();
     }
 
-    /// <summary>Gets the environment variable of a login setting, for messages.</summary>
+    /// <summary>Returns the environment variable name of a login setting, for use in messages.</summary>
     public string GetLoginVariable(string name) => "CAVRA_VAULT__" + Qualify(name);
 
     private string Qualify(string name) => IsServer ? "SERVER__" + name : name;

@@ -1,15 +1,18 @@
 namespace Cavra.Actors.Credentials.Vault;
 
-/// <summary>How this process logs in at Vault.</summary>
+/// <summary>The auth method that this process uses to log in to Vault.</summary>
 public enum VaultLogin
 {
-    /// <summary><c>auth/approle/login</c> with a role id and a secret id from a file.</summary>
+    /// <summary>AppRole auth (<c>auth/approle/login</c>), with a role ID and a secret ID read from a file.</summary>
     AppRole,
 
-    /// <summary><c>auth/jwt/login</c> with a role and a token from a file.</summary>
+    /// <summary>JWT auth (<c>auth/jwt/login</c>), with a role and a token read from a file.</summary>
     Jwt,
 
-    /// <summary>Any login endpoint of Vault's, with a body from a file: for example Azure or GCP, where another program writes the file.</summary>
+    /// <summary>
+    /// Any Vault login endpoint, with the request body read from a file. Use it for methods such as Azure or GCP, where another program
+    /// writes the file.
+    /// </summary>
     Endpoint,
 
     /// <summary>Kubernetes auth, with the pod's service account token.</summary>
@@ -21,35 +24,34 @@ public enum VaultLogin
     /// <summary>AWS IAM auth, with a signed STS request.</summary>
     Aws,
 
-    /// <summary>Servers only: a token from a file, without a login.</summary>
+    /// <summary>A token read from a file, without a login. Only servers can use it.</summary>
     Token,
 }
 
-/// <summary>One Vault and how to log in to it (settings <c>CAVRA_VAULT__...</c>, docs/guides/vault.md).</summary>
+/// <summary>The connection and login settings for one Vault cluster (<c>CAVRA_VAULT__...</c>, see <c>docs/guides/vault.md</c>).</summary>
 public sealed partial record VaultOptions
 {
-    /// <summary>The cluster's nodes, or the one address of what stands before them. Tokens go to these hosts only.</summary>
+    /// <summary>The URLs of the cluster's nodes, or of a load balancer in front of them. Tokens are sent only to these hosts.</summary>
     public required ImmutableArray<Uri> Addresses { get; init; }
 
-    /// <summary>Name for metrics and ledger.</summary>
+    /// <summary>The Vault cluster name used in metrics and the lease ledger.</summary>
     public required string Cluster { get; init; }
 
-    /// <summary>Namespace (Vault Enterprise), or null.</summary>
+    /// <summary>The Vault Enterprise namespace, or null.</summary>
     public string? Namespace { get; init; }
 
-    /// <summary>The CA that signs Vault's certificate; null trusts the machine's.</summary>
+    /// <summary>The PEM file of the CA that signs Vault's certificate, or null to use the system trust store.</summary>
     public string? CaFile { get; init; }
 
-    /// <summary>How to log in.</summary>
     public VaultLogin Login { get; init; } = VaultLogin.AppRole;
 
-    /// <summary>Path below <c>v1/</c> to log in at.</summary>
+    /// <summary>The login endpoint's path, relative to <c>v1/</c>.</summary>
     public string LoginPath { get; init; } = "";
 
-    /// <summary>The mount of the auth method.</summary>
+    /// <summary>The mount path of the auth method.</summary>
     public string AuthMount { get; init; } = "";
 
-    /// <summary>Whether this is the server's own login, and not a worker's.</summary>
+    /// <summary>Whether these options are for a server's own login instead of a worker's.</summary>
     public bool IsServer { get; init; }
 
     /// <summary>The PEM file of the client certificate and its chain. Its key is in <see cref="SecretFile"/>.</summary>
@@ -58,19 +60,19 @@ public sealed partial record VaultOptions
     /// <summary>The settings of the AWS login, or null for another method.</summary>
     public AwsLoginOptions? Aws { get; init; }
 
-    /// <summary>AppRole: the role id. Other methods: the role's name.</summary>
+    /// <summary>The role ID for AppRole, or the role name for other auth methods.</summary>
     public string Role { get; init; } = "";
 
-    /// <summary>File of the secret id, of the token, of the private key, or of the whole login body.</summary>
+    /// <summary>The file that contains the secret ID, token, private key or complete login body, depending on the auth method.</summary>
     public string SecretFile { get; init; } = "";
 
-    /// <summary>Bound of one call.</summary>
+    /// <summary>The timeout for a single call.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Reads the settings; null when there is no address.</summary>
-    /// <param name="setting">Answers a setting by its name after <c>CAVRA_VAULT__</c>.</param>
-    /// <param name="needsLogin">False for a process that only needs the address, e.g. to revoke with a token of its own.</param>
-    /// <exception cref="VaultSettingException">A setting is missing or wrong; the message names it.</exception>
+    /// <summary>Reads the options from settings. Returns null if no Vault address is configured.</summary>
+    /// <param name="setting">Gets a setting by its name after <c>CAVRA_VAULT__</c>.</param>
+    /// <param name="needsLogin">False if the process needs only the address, for example to revoke leases with a separate token.</param>
+    /// <exception cref="VaultSettingException">A setting is missing or invalid. The message names the setting.</exception>
     public static VaultOptions? Read(Func<string, string?> setting, bool needsLogin = true)
     {
         if (Text(setting, "ADDRESS") is not { } address)
@@ -86,7 +88,7 @@ public sealed partial record VaultOptions
         return needsLogin ? options.ReadLogin(setting) : options;
     }
 
-    /// <summary>Says where, never with what.</summary>
+    /// <summary>Returns the cluster, addresses and auth method, never any credentials.</summary>
     public override string ToString() => $"{nameof(VaultOptions)} {{ {Cluster} at {string.Join(", ", Addresses)} by {Login} }}";
 
     private static ImmutableArray<Uri> ReadAddresses(string text)
@@ -100,7 +102,7 @@ public sealed partial record VaultOptions
     {
         if (!Uri.TryCreate(text, UriKind.Absolute, out var address) || address.Scheme is not ("https" or "http") || address.UserInfo.Length > 0)
             throw new VaultSettingException("ADDRESS", "must be an https URL such as https://vault.example:8200, or a comma-separated list of them");
-        // Values and tokens in clear on a network are no better than none.
+        // Plain HTTP would expose secrets and tokens on the network, so allow it only on loopback.
         return address.Scheme == "https" || address.IsLoopback
             ? address
             : throw new VaultSettingException("ADDRESS", "must be https; http is allowed only for a Vault on a loopback address");
@@ -120,5 +122,5 @@ public sealed partial record VaultOptions
         setting(name) is { } text && !string.IsNullOrWhiteSpace(text) ? text.Trim() : null;
 }
 
-/// <summary>A Vault setting that a process cannot start with.</summary>
+/// <summary>Thrown when a missing or invalid Vault setting prevents the process from starting.</summary>
 public sealed class VaultSettingException(string name, string problem) : Exception($"CAVRA_VAULT__{name} {problem}");

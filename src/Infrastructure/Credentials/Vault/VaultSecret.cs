@@ -2,33 +2,34 @@ using Cavra.Actors.Credentials.Memory;
 
 namespace Cavra.Actors.Credentials.Vault;
 
-/// <summary>A token of Vault's. It is a string because HTTP headers are; bounded by its life and revoked when the step is over.</summary>
-/// <param name="Value">The token.</param>
-/// <param name="Accessor">Its name for those who may revoke it.</param>
-/// <param name="TtlS">Seconds.</param>
-/// <param name="RequestId">The login's id in Vault's audit log.</param>
+/// <summary>
+/// A Vault token. The value is a string because HTTP headers are strings. Its exposure is limited by its TTL and by revoking it when the
+/// step ends.
+/// </summary>
+/// <param name="Accessor">The accessor that identifies the token for revocation.</param>
+/// <param name="RequestId">The ID of the login request in Vault's audit log.</param>
 public sealed record VaultToken(string Value, string Accessor, int TtlS, string RequestId)
 {
-    /// <summary>Leaves the token out.</summary>
+    /// <summary>Returns only the accessor, never the token.</summary>
     public override string ToString() => $"{nameof(VaultToken)} {{ {Accessor} }}";
 }
 
-/// <summary>A value that was read; its receiver wipes it.</summary>
+/// <summary>A secret read from Vault. The receiver must wipe it.</summary>
 public sealed record VaultSecret(SecretBuffer Value, string RequestId)
 {
-    /// <summary>Database engine: the user.</summary>
+    /// <summary>The username, for a secret from the database engine.</summary>
     public SecretBuffer? User { get; init; }
 
-    /// <summary>Its lease; empty for a static secret.</summary>
+    /// <summary>The Vault lease ID, or empty for a static secret.</summary>
     public string LeaseId { get; init; } = "";
 
-    /// <summary>Seconds; 0 for a static secret.</summary>
+    /// <summary>The lease duration in seconds, or 0 for a static secret.</summary>
     public int LeaseS { get; init; }
 
-    /// <summary>Leaves the value out.</summary>
+    /// <summary>Returns only the lease ID, never the secret value.</summary>
     public override string ToString() => $"{nameof(VaultSecret)} {{ {LeaseId} }}";
 
-    /// <summary>Wipes what it holds.</summary>
+    /// <summary>Wipes the value and the username from memory.</summary>
     public void Wipe()
     {
         Value.Wipe();

@@ -5,8 +5,9 @@ using Microsoft.Win32.SafeHandles;
 namespace Cavra.Actors.Evidence.Anchors;
 
 /// <summary>
-/// The append-only file of checkpoints (<see cref="AnchorLine"/>), outside the database: who rewrites history there cannot rewrite it here. One
-/// process writes a file at a time; further processes on the same data directory write <c>anchor-2.log</c> and so on. Not safe for concurrent calls.
+/// An append-only file of checkpoints (<see cref="AnchorLine"/>). It is kept outside the database so that rewriting history there cannot
+/// also rewrite the checkpoints. Each file has one writer; additional processes in the same data directory write <c>anchor-2.log</c> and so
+/// on. Not thread-safe.
 /// </summary>
 public sealed class AnchorFile : IDisposable
 {
@@ -24,18 +25,17 @@ public sealed class AnchorFile : IDisposable
         (_number, _previous, Last) = (last?.Number ?? 0, last?.Hash ?? AnchorLine.Genesis, last?.At);
     }
 
-    /// <summary>Where it is.</summary>
     public string FilePath { get; }
 
-    /// <summary>When the last line of an earlier process was written; null in a new file.</summary>
+    /// <summary>The time of the last line written before this file was opened, or null for a new file.</summary>
     public DateTimeOffset? Last { get; }
 
-    /// <summary>The files of a data directory.</summary>
+    /// <summary>Returns the paths of all anchor files in a data directory.</summary>
     public static IEnumerable<string> All(DataDirectory data) => Enumerable.Range(1, FileLimit).Select(n => NameOf(data, n)).Where(File.Exists);
 
-    /// <summary>Opens the data directory's file (the first that no other process holds), ready to go on after its last line.</summary>
-    /// <exception cref="IOException">It cannot be opened.</exception>
-    /// <exception cref="InvalidDataException">It has content and no whole line at its end: it is not an anchor file.</exception>
+    /// <summary>Opens the first anchor file that no other process has locked, ready to append after its last line.</summary>
+    /// <exception cref="IOException">The file cannot be opened.</exception>
+    /// <exception cref="InvalidDataException">The file is not empty and does not end with a valid checkpoint.</exception>
     public static AnchorFile Open(DataDirectory data)
     {
         for (var number = 1; number <= FileLimit; number++)
@@ -60,9 +60,9 @@ public sealed class AnchorFile : IDisposable
         throw new IOException($"all {FileLimit} anchor files under {data.Root} are in use by other processes");
     }
 
-    /// <summary>Writes one line for each batch of heads, all of them in one go; they are on the disk when it returns.</summary>
-    /// <exception cref="IOException">The disk is full or broken. The file has to be opened anew.</exception>
-    /// <exception cref="EvidenceSigningException">A line was not signed. Nothing was written, and the file can still be used.</exception>
+    /// <summary>Appends one signed line for each batch of chain heads in a single write, and flushes the file to disk.</summary>
+    /// <exception cref="IOException">The disk is full or failing. The file must be reopened.</exception>
+    /// <exception cref="EvidenceSigningException">A line could not be signed. Nothing was written, and the file remains usable.</exception>
     public async Task<ImmutableArray<AnchorLine>> AppendAsync(
         ISigningKey key, IReadOnlyList<ImmutableArray<AnchoredHead>> batches, DateTimeOffset at, CancellationToken cancellationToken)
     {
@@ -104,7 +104,8 @@ public sealed class AnchorFile : IDisposable
         var tail = new byte[Math.Min(length, TailBytes)];
         var read = RandomAccess.Read(handle, tail, length - tail.Length);
 
-        // A line that a crash left torn was never told to anybody. It stays (nothing is ever removed), and is passed over.
+        // A line left incomplete by a crash was never acknowledged. Nothing is ever removed from the file, so terminate the line and skip
+        // it.
         if (tail[read - 1] != (byte)'\n') AppendOnly.Write(handle, "\n"u8, path);
         var last = Encoding.UTF8.GetString(tail, 0, read).Split('\n').Reverse().Select(AnchorLine.Parse).FirstOrDefault(l => l is not null);
         if (last is null && length > AnchorLine.LengthLimit)

@@ -8,15 +8,15 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Evidence.Anchors;
 
 /// <summary>
-/// A checkpoint: heads of chains, signed, as one line of the anchor file. It names the SHA-256 of the line before, so lines can be neither changed,
-/// removed, inserted nor reordered unseen. The signature covers the text before <c>,"sig":</c>.
+/// A checkpoint: a signed set of hash chain heads, stored as one line of the anchor file. Each line includes the SHA-256 of the previous
+/// line, so any change, removal, insertion or reordering is detectable. The signature covers the text before <c>,"sig":</c>.
 /// </summary>
 public sealed record AnchorLine
 {
-    /// <summary>Most heads in one line.</summary>
+    /// <summary>The maximum number of chain heads in one line.</summary>
     public const int HeadLimit = 1000;
 
-    /// <summary>Longest line that is read, in bytes.</summary>
+    /// <summary>The maximum length of a line that can be parsed, in bytes.</summary>
     public const int LengthLimit = 256 << 10;
 
     private const string Format = "cavra.anchor.v1";
@@ -24,31 +24,29 @@ public sealed record AnchorLine
 
     private AnchorLine(string text) => Text = text;
 
-    /// <summary>What the first line names as the one before.</summary>
+    /// <summary>The value that the first line of a file uses as its previous hash.</summary>
     public static string Genesis { get; } = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(Format)));
 
-    /// <summary>The line as it stands in the file, without its end.</summary>
+    /// <summary>The line exactly as stored in the file, without the line ending.</summary>
     public string Text { get; }
 
-    /// <summary>1, 2, 3, ... within a file.</summary>
+    /// <summary>The line's 1-based sequence number within its file.</summary>
     public long Number { get; private init; }
 
-    /// <summary>When it was written.</summary>
     public DateTimeOffset At { get; private init; }
 
-    /// <summary>SHA-256 (hex) of the line before; <see cref="Genesis"/> in the first.</summary>
+    /// <summary>The hex SHA-256 of the previous line, or <see cref="Genesis"/> for the first line.</summary>
     public string Previous { get; private init; } = "";
 
-    /// <summary>The heads.</summary>
     public ImmutableArray<AnchoredHead> Heads { get; private init; } = [];
 
-    /// <summary>The signing key's id.</summary>
+    /// <summary>The ID of the signing key.</summary>
     public string KeyId { get; private init; } = "";
 
-    /// <summary>SHA-256 (hex) of the line: what the next one names.</summary>
+    /// <summary>The hex SHA-256 of this line, which the next line references.</summary>
     public string Hash => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Text)));
 
-    /// <summary>Writes and signs a line.</summary>
+    /// <summary>Creates a checkpoint line and signs it.</summary>
     public static async Task<AnchorLine> SignAsync(
         ISigningKey key, long number, DateTimeOffset at, string previous, ImmutableArray<AnchoredHead> heads, CancellationToken cancellationToken)
     {
@@ -86,7 +84,7 @@ public sealed record AnchorLine
         return buffer.WrittenMemory[..^1];
     }
 
-    /// <summary>Reads a line; null when it is not a whole one. Says nothing of who signed it.</summary>
+    /// <summary>Parses a line without verifying its signature. Returns null if the line is incomplete or malformed.</summary>
     public static AnchorLine? Parse(string text)
     {
         if (text.Length > LengthLimit || text.LastIndexOf(SignatureMark, StringComparison.Ordinal) < 0) return null;
@@ -127,7 +125,7 @@ public sealed record AnchorLine
         }
     }
 
-    /// <summary>Whether the line carries a signature of this key.</summary>
+    /// <summary>Returns whether the line has a valid signature from the key.</summary>
     public bool IsSignedBy(EvidencePublicKey key)
     {
         var at = Text.LastIndexOf(SignatureMark, StringComparison.Ordinal);

@@ -5,7 +5,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Cavra.Actors.Evidence.Anchors;
 
 /// <summary>
-/// A file opened with O_APPEND, which .NET's own streams do not offer: the kernel puts every write at the end, those of other processes too.
+/// Opens and writes files with <c>O_APPEND</c>, which .NET streams do not support. The kernel appends every write at the end of the file,
+/// even when other processes also write to it.
 /// </summary>
 public static partial class AppendOnly
 {
@@ -17,8 +18,8 @@ public static partial class AppendOnly
     private const int WouldBlock = 11;
     private const int Interrupted = 4;
 
-    /// <summary>Opens (makes) a file, mode 0600.</summary>
-    /// <exception cref="IOException">It cannot be opened.</exception>
+    /// <summary>Opens a file for appending, creating it with mode 0600 if needed.</summary>
+    /// <exception cref="IOException">The file cannot be opened.</exception>
     internal static SafeFileHandle Open(string path)
     {
         var descriptor = Open(path, ReadWrite | Create | Append | CloseOnExec, 0x180);
@@ -26,9 +27,10 @@ public static partial class AppendOnly
     }
 
     /// <summary>
-    /// Locks a file for this process (it stands for another one: .NET's own readers would fail on a locked file); null when another holds it.
+    /// Takes an exclusive lock on a file, or returns null if another process holds it. Use a separate lock file, because .NET readers fail
+    /// on a locked file.
     /// </summary>
-    /// <exception cref="IOException">It cannot be opened.</exception>
+    /// <exception cref="IOException">The file cannot be opened.</exception>
     internal static SafeFileHandle? Lock(string path)
     {
         var handle = Open(path);
@@ -38,8 +40,8 @@ public static partial class AppendOnly
         return error == WouldBlock ? null : throw Failed("lock", path, error);
     }
 
-    /// <summary>Writes all of it and waits until it is on the disk.</summary>
-    /// <exception cref="IOException">It could not be written whole; a part may be.</exception>
+    /// <summary>Writes all the bytes and flushes them to disk.</summary>
+    /// <exception cref="IOException">The write failed. Some bytes may have been written.</exception>
     internal static void Write(SafeFileHandle handle, ReadOnlySpan<byte> bytes, string path)
     {
         while (!bytes.IsEmpty)
@@ -53,8 +55,8 @@ public static partial class AppendOnly
         RandomAccess.FlushToDisk(handle);
     }
 
-    /// <summary>Makes a new file's name durable.</summary>
-    /// <exception cref="IOException">It may be lost when the machine stops.</exception>
+    /// <summary>Flushes a directory to disk so that a newly created file's entry is durable.</summary>
+    /// <exception cref="IOException">The flush failed, so the entry may be lost in a crash.</exception>
     public static void SyncFolder(string folder)
     {
         var descriptor = Open(folder, CloseOnExec, 0);

@@ -1,13 +1,14 @@
 namespace Cavra.Actors.Evidence.Anchors;
 
-/// <summary>Signs heads of chains and anchors them in the append-only file.</summary>
+/// <summary>Signs hash chain heads and appends them to the anchor file.</summary>
 public interface ICheckpoints
 {
-    /// <summary>Name of the file that this process writes.</summary>
+    /// <summary>The name of the anchor file that this process writes.</summary>
     string FileName { get; }
 
     /// <summary>
-    /// A checkpoint of one session's head, on the disk when the task ends; in a line of its own, so that it can be shown to the session's tenant.
+    /// Writes a checkpoint for one session's chain head and completes when it is on disk. The checkpoint gets a separate line so that it
+    /// can be shown to the session's tenant.
     /// </summary>
     /// <exception cref="IOException">The anchor file cannot be written.</exception>
     /// <exception cref="Signing.EvidenceSigningException">Vault did not sign the checkpoint.</exception>

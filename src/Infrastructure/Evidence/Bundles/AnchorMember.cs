@@ -3,13 +3,16 @@ using Cavra.Actors.Evidence.Anchors;
 
 namespace Cavra.Actors.Evidence.Bundles;
 
-/// <summary>The member <c>anchor.json</c>: the checkpoint of the bundle's head, word for word as it stands in the anchor file.</summary>
+/// <summary>
+/// The <c>anchor.json</c> file in an evidence bundle. It contains the checkpoint of the bundle's chain head, copied verbatim from the
+/// anchor file.
+/// </summary>
 public sealed record AnchorMember(string File, string Line)
 {
-    /// <summary>The member's bytes.</summary>
+    /// <summary>Serializes this member to UTF-8 JSON.</summary>
     public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, AnchorMemberJson.Default.AnchorMember);
 
-    /// <summary>The checkpoint in a member's text; null when there is none.</summary>
+    /// <summary>Returns the checkpoint in an <c>anchor.json</c> file, or null if the file has no valid checkpoint.</summary>
     public static AnchorLine? Read(ReadOnlySpan<byte> json)
     {
         try

@@ -6,52 +6,54 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Evidence.Bundles;
 
-/// <summary>What is signed of an archive: which runs belong to its time, and every member by its hash.</summary>
+/// <summary>
+/// The signed manifest of an evidence archive. It lists the runs in the archive's time range and the hash of every member file.
+/// </summary>
 public sealed record ArchiveManifest
 {
-    /// <summary>The format that this version writes and reads.</summary>
+    /// <summary>The format identifier that this version reads and writes.</summary>
     public const string CurrentFormat = "cavra.evidence-archive.v1";
 
-    /// <summary><see cref="CurrentFormat"/>.</summary>
+    /// <summary>The format identifier, which must equal <see cref="CurrentFormat"/>.</summary>
     public required string Format { get; init; }
 
-    /// <summary>Whose runs they are.</summary>
+    /// <summary>The tenant that owns the runs.</summary>
     public required string TenantId { get; init; }
 
-    /// <summary>When the archive was made.</summary>
+    /// <summary>When the archive was created.</summary>
     public required DateTimeOffset CreatedAt { get; init; }
 
-    /// <summary>Who asked for it.</summary>
+    /// <summary>The user who requested the archive.</summary>
     public required string CreatedBy { get; init; }
 
-    /// <summary>The signing key's id (<c>GET /api/v1/keys</c>).</summary>
+    /// <summary>The ID of the signing key (see <c>GET /api/v1/keys</c>).</summary>
     public required string Kid { get; init; }
 
-    /// <summary>It has the runs requested not earlier than this, ...</summary>
+    /// <summary>The inclusive start of the time range in which the runs were requested.</summary>
     public required DateTimeOffset Since { get; init; }
 
-    /// <summary>... earlier than this, ...</summary>
+    /// <summary>The exclusive end of the time range in which the runs were requested.</summary>
     public required DateTimeOffset Until { get; init; }
 
-    /// <summary>... in this environment; null for all.</summary>
+    /// <summary>The environment of the runs, or null for all environments.</summary>
     public string? Environment { get; init; }
 
-    /// <summary>The investigation to which all of them belong; null for an archive of a time.</summary>
+    /// <summary>The investigation that all the runs belong to, or null if the archive covers a time range.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public Investigation? Investigation { get; init; }
 
-    /// <summary>What people wrote in it.</summary>
+    /// <summary>The comments posted in the investigation.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public IReadOnlyList<RunComment>? Comments { get; init; }
 
-    /// <summary>All runs that belong, newest first.</summary>
+    /// <summary>All runs that the archive covers, newest first.</summary>
     public required ImmutableArray<ArchivedRun> Runs { get; init; }
 
-    /// <summary>All members but the manifest and its signature.</summary>
+    /// <summary>All member files except the manifest and its signature.</summary>
     public required ImmutableArray<ManifestMember> Members { get; init; }
 
-    /// <summary>The manifest's bytes: what is signed.</summary>
+    /// <summary>Serializes the manifest to the UTF-8 JSON bytes that are signed.</summary>
     public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, ArchiveManifestJson.Default.ArchiveManifest);
 
-    /// <summary>What an archive says of itself, whoever signed it; null when the file has no manifest of this format.</summary>
+    /// <summary>Reads an archive's manifest without verifying its signature. Returns null if the file has no manifest in this format.</summary>
     public static ArchiveManifest? Of(string path)
     {
         using var zip = ZipFile.OpenRead(path);
@@ -62,7 +64,7 @@ public sealed record ArchiveManifest
         return Read(bytes.ToArray());
     }
 
-    /// <summary>Reads one; null when it is none of this format.</summary>
+    /// <summary>Parses a manifest. Returns null if the JSON is not a manifest in this format.</summary>
     public static ArchiveManifest? Read(ReadOnlySpan<byte> json)
     {
         try
@@ -77,7 +79,10 @@ public sealed record ArchiveManifest
     }
 }
 
-/// <summary>A run; <paramref name="File"/> is its bundle's member, or the place where an archived bundle lies that could not be added.</summary>
+/// <summary>
+/// A run in an evidence archive. <paramref name="File"/> is the member name of the run's bundle, or the storage location of an archived
+/// bundle that could not be included.
+/// </summary>
 public sealed record ArchivedRun(long SessionId, string File);
 
 [JsonSourceGenerationOptions(

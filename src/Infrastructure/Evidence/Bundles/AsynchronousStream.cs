@@ -1,8 +1,8 @@
 namespace Cavra.Actors.Evidence.Bundles;
 
 /// <summary>
-/// Lets <see cref="System.IO.Compression.ZipArchive"/> write to a stream that takes asynchronous writes only (a response): the headers that it writes
-/// synchronously wait here, and go with the next asynchronous write.
+/// Lets <see cref="System.IO.Compression.ZipArchive"/> write to a stream that allows only asynchronous writes, such as an HTTP response.
+/// Headers written synchronously are buffered and sent with the next asynchronous write.
 /// </summary>
 internal sealed class AsynchronousStream(Stream to) : WritingStream
 {

@@ -7,13 +7,16 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Evidence.Bundles;
 
-/// <summary>A line of <c>events.ndjson</c>: the API's envelope with the event's hash. The payload is the exact text that was hashed.</summary>
+/// <summary>
+/// Serializes lines of <c>events.ndjson</c>. Each line is the API's event envelope plus the event's hash. The payload is the exact text
+/// that was hashed.
+/// </summary>
 public static class EventLine
 {
     private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
     private static readonly InstantJsonConverter Instants = new();
 
-    /// <summary>Writes a line with its end.</summary>
+    /// <summary>Writes an event as one line, including the line ending.</summary>
     public static void Write(IBufferWriter<byte> to, StoredEvent stored, TenantId tenant, string environment, string sandboxProfile)
     {
         using (var json = new Utf8JsonWriter(to, Options))
@@ -43,7 +46,7 @@ public static class EventLine
         to.Write("\n"u8);
     }
 
-    /// <summary>Reads a line; null when it is not one.</summary>
+    /// <summary>Parses a line. Returns null if it is not a valid event.</summary>
     public static StoredEvent? Read(string line)
     {
         try

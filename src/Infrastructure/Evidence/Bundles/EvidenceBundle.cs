@@ -15,7 +15,8 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Evidence.Bundles;
 
 /// <summary>
-/// Gathers a session's evidence as of its head and writes it in one pass: events are read once, outputs in slices, nothing is held whole.
+/// Writes a session's evidence bundle, up to its chain head, in a single pass. Events are read once and outputs are streamed, so neither is
+/// held in memory in full.
 /// </summary>
 public sealed class EvidenceBundle(
     IEvidenceReader evidence,
@@ -31,7 +32,10 @@ public sealed class EvidenceBundle(
 {
     private const int PageEvents = 1000;
 
-    /// <summary>Writes the zip; answers where the chain of events breaks, which is looked at on the way.</summary>
+    /// <summary>
+    /// Writes the bundle as a ZIP file and verifies the event hash chain while doing so. Returns the first break in the chain, or null if
+    /// it is intact.
+    /// </summary>
     public async Task<ChainBreak?> Write(Stream to, EvidenceHead head, AnchorLine anchor, string createdBy, CancellationToken cancellationToken)
     {
         var (tenant, session, upTo) = (head.Session.TenantId, head.Session.SessionId, head.Session.LastEventSeq);
@@ -68,14 +72,14 @@ public sealed class EvidenceBundle(
     }
 
     /// <summary>
-    /// The session, with what people wrote about it. Not a file of its own: verifiers of earlier releases take a file that they do not know for one
-    /// that somebody slipped in.
+    /// Serializes the session with its comments and break-glass review. These are not separate files, because verifiers from earlier
+    /// releases treat an unknown file as tampering.
     /// </summary>
     private async Task<byte[]> Session(SessionView view, CancellationToken cancellationToken)
     {
         var session = await sessions.WithOutputs(view, cancellationToken);
         var said = await comments.List(view.TenantId, view.SessionId, RunComment.MaxOfRun, null, cancellationToken);
-        // Its review comes when the run has ended, and ended runs have no further events.
+        // Load the break-glass review separately: it happens after the session ends, when no more events can be recorded.
         var glass = view.BreakGlass is { } id ? await glasses.Find(view.TenantId, id, cancellationToken) : null;
         if (said.Items.IsEmpty && glass is null) return Bytes(session);
         var whole = JsonSerializer.SerializeToNode(session, WireJson.Options)!.AsObject();
@@ -117,7 +121,7 @@ public sealed class EvidenceBundle(
         }
     }
 
-    /// <summary>The lease ledger: which run held which credential when; ids and times, never a value.</summary>
+    /// <summary>Writes the session's entries from the credential lease ledger. They contain IDs and timestamps, never secret values.</summary>
     private async Task Leases(
         TenantId tenant,
         SessionId session,
@@ -164,7 +168,9 @@ public sealed class EvidenceBundle(
             json.WriteEndArray();
         });
 
-    /// <summary>What was decided before the start (the plan with each step's decision and digest) and just before each command.</summary>
+    /// <summary>
+    /// Serializes the policy decisions: the plan with each step's decision and digest, and the decision made just before each command.
+    /// </summary>
     private static ReadOnlyMemory<byte> Policy(EvidenceHead head, SessionView view, Seen seen) =>
         Json(json =>
         {
@@ -202,7 +208,9 @@ public sealed class EvidenceBundle(
         return buffer.WrittenMemory;
     }
 
-    /// <summary>What the pass over the events told: policy's decisions, and which steps wrote something.</summary>
+    /// <summary>
+    /// Data collected while the events are written: the hash chain state, the policy decisions and the steps that produced output.
+    /// </summary>
     private sealed class Seen(ChainWalk chain)
     {
         public ChainWalk Chain { get; } = chain;

@@ -2,12 +2,12 @@ using System.Security.Cryptography;
 
 namespace Cavra.Actors.Evidence.Bundles;
 
-/// <summary>Hashes and counts what is written through it.</summary>
+/// <summary>A write-only stream that computes the SHA-256 and length of the data passing through it.</summary>
 internal sealed class HashedStream(Stream to) : WritingStream
 {
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
 
-    /// <summary>What was written, as a member of this name.</summary>
+    /// <summary>Returns a manifest entry with the hash and length of the data written so far.</summary>
     public ManifestMember Member(string name) => new(name, Convert.ToHexStringLower(_hash.GetCurrentHash()), Written);
 
     public override void Write(ReadOnlySpan<byte> buffer)

@@ -3,49 +3,48 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Evidence.Bundles;
 
-/// <summary>What is signed: every member by its hash, and the head of the chain.</summary>
+/// <summary>The signed manifest of an evidence bundle. It lists the hash of every member file and the head of the event hash chain.</summary>
 public sealed record Manifest
 {
-    /// <summary>The format that this version writes and reads.</summary>
+    /// <summary>The format identifier that this version reads and writes.</summary>
     public const string CurrentFormat = "cavra.evidence.v1";
 
-    /// <summary><see cref="CurrentFormat"/>.</summary>
+    /// <summary>The format identifier, which must equal <see cref="CurrentFormat"/>.</summary>
     public required string Format { get; init; }
 
-    /// <summary>The session.</summary>
     public required long SessionId { get; init; }
 
-    /// <summary>Its tenant; stands at the chain's begin.</summary>
+    /// <summary>The session's tenant. The tenant ID is part of the hash chain's initial value.</summary>
     public required string TenantId { get; init; }
 
-    /// <summary>When the bundle was made.</summary>
+    /// <summary>When the bundle was created.</summary>
     public required DateTimeOffset CreatedAt { get; init; }
 
-    /// <summary>Who asked for it.</summary>
+    /// <summary>The user who requested the bundle.</summary>
     public required string CreatedBy { get; init; }
 
-    /// <summary>The session's state at the head.</summary>
+    /// <summary>The session's state at the chain head.</summary>
     public required string State { get; init; }
 
-    /// <summary>Whether the session had ended: no event can follow the head.</summary>
+    /// <summary>Whether the session had ended, in which case no event can follow the chain head.</summary>
     public required bool Ended { get; init; }
 
-    /// <summary>The signing key's id (<c>GET /api/v1/keys</c>).</summary>
+    /// <summary>The ID of the signing key (see <c>GET /api/v1/keys</c>).</summary>
     public required string Kid { get; init; }
 
-    /// <summary>The last event and its hash, which covers all before it.</summary>
+    /// <summary>The last event and its hash, which also covers all earlier events.</summary>
     public required ManifestHead Head { get; init; }
 
-    /// <summary>Where the head is anchored.</summary>
+    /// <summary>The location of the checkpoint that anchors the chain head.</summary>
     public required ManifestAnchor Anchor { get; init; }
 
-    /// <summary>All members but the manifest and its signature.</summary>
+    /// <summary>All member files except the manifest and its signature.</summary>
     public required ImmutableArray<ManifestMember> Members { get; init; }
 
-    /// <summary>The manifest's bytes: what is signed.</summary>
+    /// <summary>Serializes the manifest to the UTF-8 JSON bytes that are signed.</summary>
     public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, ManifestJson.Default.Manifest);
 
-    /// <summary>Reads one; null when it is none of this format.</summary>
+    /// <summary>Parses a manifest. Returns null if the JSON is not a manifest in this format.</summary>
     public static Manifest? Read(ReadOnlySpan<byte> json)
     {
         try
@@ -60,13 +59,13 @@ public sealed record Manifest
     }
 }
 
-/// <summary>The chain's head; <paramref name="Hash"/> in hex.</summary>
+/// <summary>The head of a session's hash chain. <paramref name="Hash"/> is hex-encoded.</summary>
 public sealed record ManifestHead(long EventId, string Hash);
 
-/// <summary>File and line of the checkpoint that anchors the head.</summary>
+/// <summary>The anchor file and line number of the checkpoint that anchors the chain head.</summary>
 public sealed record ManifestAnchor(string File, long N);
 
-/// <summary>A member; <paramref name="Sha256"/> in hex.</summary>
+/// <summary>A file in an evidence bundle or archive. <paramref name="Sha256"/> is hex-encoded.</summary>
 public sealed record ManifestMember(string Name, string Sha256, long Bytes);
 
 [JsonSourceGenerationOptions(

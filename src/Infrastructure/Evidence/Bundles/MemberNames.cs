@@ -1,9 +1,8 @@
 namespace Cavra.Actors.Evidence.Bundles;
 
-/// <summary>Names of a bundle's members.</summary>
+/// <summary>The names of the files in evidence bundles and archives.</summary>
 public static class MemberNames
 {
-#pragma warning disable CS1591 // Each name says itself.
     public const string Manifest = "manifest.json";
     public const string Signature = "manifest.sig";
     public const string Session = "session.json";
@@ -16,15 +15,14 @@ public static class MemberNames
     public const string Runs = "runs.csv";
     public const string BreakGlasses = "break-glass.json";
     public const string Policies = "policy-changes.json";
-#pragma warning restore CS1591
 
-    /// <summary>The members that every bundle has besides manifest and signature.</summary>
+    /// <summary>The files that every bundle contains in addition to the manifest and its signature.</summary>
     public static IReadOnlyList<string> Always { get; } = [Session, Events, Approvals, Policy, Credentials, Anchor];
 
-    /// <summary>The member of an archive with a run's bundle.</summary>
+    /// <summary>Returns the name of a session's bundle within an archive.</summary>
     public static string Bundle(long session) => string.Create(CultureInfo.InvariantCulture, $"evidence-{session}.zip");
 
-    /// <summary>The run whose bundle a member is; null for any other name.</summary>
+    /// <summary>Returns the session ID in a bundle's file name, or null if the name is not a bundle name.</summary>
     public static long? ReadBundle(string name) =>
         name.StartsWith("evidence-", StringComparison.Ordinal) && name.EndsWith(".zip", StringComparison.Ordinal)
         && long.TryParse(name.AsSpan("evidence-".Length..^".zip".Length), NumberStyles.None, CultureInfo.InvariantCulture, out var session)
@@ -32,10 +30,10 @@ public static class MemberNames
             ? session
             : null;
 
-    /// <summary>The member with a step's output; <paramref name="stream"/> is stdout or stderr.</summary>
+    /// <summary>Returns the name of the file that holds a step's output. <paramref name="stream"/> is <c>stdout</c> or <c>stderr</c>.</summary>
     public static string Output(int step, string stream) => string.Create(CultureInfo.InvariantCulture, $"{Outputs}{step}.{stream}");
 
-    /// <summary>Step and stream of an output member; null for any other name.</summary>
+    /// <summary>Returns the step number and stream in an output file's name, or null for any other name.</summary>
     public static (int Step, string Stream)? ReadOutput(string name)
     {
         if (!name.StartsWith(Outputs, StringComparison.Ordinal)) return null;
@@ -48,7 +46,10 @@ public static class MemberNames
             : null;
     }
 
-    /// <summary>Whether a bundle may have a member of this name. Nothing is ever unpacked by it, and still no other name is let in.</summary>
+    /// <summary>
+    /// Returns whether a bundle may contain a file with this name. Names are never used as extraction paths, but unknown names are still
+    /// rejected.
+    /// </summary>
     public static bool IsKnown(string name) =>
         name is Manifest or Signature || Always.Contains(name, StringComparer.Ordinal) || ReadOutput(name) is not null;
 }

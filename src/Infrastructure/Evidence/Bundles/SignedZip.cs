@@ -4,8 +4,8 @@ using Cavra.Actors.Evidence.Signing;
 namespace Cavra.Actors.Evidence.Bundles;
 
 /// <summary>
-/// Writes evidence member by member into a stream that need not seek; the signed manifest comes last, when all hashes are known. The bundle of a run
-/// is such a file, and so is an archive of several bundles.
+/// Writes a session bundle or an archive of bundles as a ZIP file, one member at a time, to a stream that does not need to be seekable. The
+/// signed manifest is written last, when all hashes are known.
 /// </summary>
 public sealed class SignedZip : IAsyncDisposable
 {
@@ -18,10 +18,10 @@ public sealed class SignedZip : IAsyncDisposable
     private SignedZip(AsynchronousStream to, ZipArchive zip, DateTimeOffset at, CompressionLevel level) =>
         (_to, _zip, _at, _level) = (to, zip, at, level);
 
-    /// <summary>Begins a file.</summary>
-    /// <param name="to">Where it goes; left open.</param>
-    /// <param name="at">The time that its members carry.</param>
-    /// <param name="isOfBundles">Whether its members are compressed already.</param>
+    /// <summary>Starts a ZIP file.</summary>
+    /// <param name="to">The destination stream, which is left open.</param>
+    /// <param name="at">The last-write time of every member.</param>
+    /// <param name="isOfBundles">Whether the members are already compressed.</param>
     public static async Task<SignedZip> Begin(Stream to, DateTimeOffset at, CancellationToken cancellationToken, bool isOfBundles = false)
     {
 #pragma warning disable CA2000 // Holds a few bytes of memory; what lies behind it is the caller's.
@@ -31,11 +31,11 @@ public sealed class SignedZip : IAsyncDisposable
         return new(stream, zip, at, isOfBundles ? CompressionLevel.NoCompression : CompressionLevel.Fastest);
     }
 
-    /// <summary>Adds a whole member.</summary>
+    /// <summary>Adds a member with the given content.</summary>
     public Task Add(string name, ReadOnlyMemory<byte> content, CancellationToken cancellationToken) =>
         Add(name, (to, token) => to.WriteAsync(content, token).AsTask(), cancellationToken);
 
-    /// <summary>Adds a member, which is written into the stream that it is given.</summary>
+    /// <summary>Adds a member whose content the callback writes to a stream.</summary>
     public async Task Add(string name, Func<Stream, CancellationToken, Task> write, CancellationToken cancellationToken)
     {
         await using var entry = await Entry(name, cancellationToken);
@@ -44,8 +44,8 @@ public sealed class SignedZip : IAsyncDisposable
         _members.Add(content.Member(name));
     }
 
-    /// <summary>Signs what was added and ends the file.</summary>
-    /// <param name="manifest">Makes the manifest's bytes from its members.</param>
+    /// <summary>Writes the manifest and its signature as the last members.</summary>
+    /// <param name="manifest">Serializes the manifest for the members that were added.</param>
     public async Task Seal(Func<ImmutableArray<ManifestMember>, byte[]> manifest, ISigningKey key, CancellationToken cancellationToken)
     {
         var bytes = manifest(_members.ToImmutable());

@@ -6,21 +6,22 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Evidence.Bundles;
 
 /// <summary>
-/// What is left of removed events: the head of the session's chain and where its evidence lies, in one line that the installation has signed.
+/// Signs and verifies the tombstone that replaces a session's deleted events. A tombstone is one signed line with the session's chain head
+/// and the location of its evidence.
 /// </summary>
 public static class Tombstone
 {
     private const string Format = "cavra.tombstone.v1";
     private const string SignatureMark = ",\"sig\":\"";
 
-    /// <summary>The signed line.</summary>
+    /// <summary>Returns the signed tombstone line for an archived session.</summary>
     public static async Task<string> SignAsync(SessionArchive archive, ISigningKey key, CancellationToken cancellationToken)
     {
         var body = Body(archive, key.PublicKey.KeyId);
         return Encoding.UTF8.GetString(body) + SignatureMark + Convert.ToBase64String(await key.SignAsync(body, cancellationToken)) + "\"}";
     }
 
-    /// <summary>Whether the line says the same as the archive's row, and this installation signed it.</summary>
+    /// <summary>Returns whether the tombstone matches the archive record and was signed with one of this installation's keys.</summary>
     public static bool IsGood(SessionArchive archive, EvidenceKeys keys) => keys.PublicKeys.Any(key => IsGood(archive, key));
 
     private static bool IsGood(SessionArchive archive, EvidencePublicKey key)

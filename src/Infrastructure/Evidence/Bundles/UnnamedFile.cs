@@ -1,10 +1,10 @@
 namespace Cavra.Actors.Evidence.Bundles;
 
-/// <summary>A temporary file without a name: it goes with this process, however that ends.</summary>
+/// <summary>Creates temporary files that are unlinked immediately, so they disappear with the process however it exits.</summary>
 public static class UnnamedFile
 {
-    /// <summary>Makes one, to write and to read.</summary>
-    /// <exception cref="IOException">The temporary folder takes none.</exception>
+    /// <summary>Creates a temporary file and opens it for reading and writing.</summary>
+    /// <exception cref="IOException">The file cannot be created in the temporary directory.</exception>
     public static FileStream Open()
     {
         var path = Path.Combine(Path.GetTempPath(), $"cavra-{Guid.NewGuid():N}");

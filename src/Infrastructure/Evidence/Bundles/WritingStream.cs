@@ -1,9 +1,8 @@
 namespace Cavra.Actors.Evidence.Bundles;
 
-/// <summary>A stream that is only written, from its begin to its end.</summary>
+/// <summary>The base class for write-only, forward-only streams.</summary>
 internal abstract class WritingStream : Stream
 {
-    /// <summary>Bytes so far.</summary>
     protected long Written { get; set; }
 
     public sealed override bool CanRead => false;

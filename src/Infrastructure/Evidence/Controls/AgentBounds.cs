@@ -1,6 +1,8 @@
 namespace Cavra.Actors.Evidence.Controls;
 
-/// <summary>AI agents started only the runbooks, and only in the environments, that their accounts were limited to at that moment.</summary>
+/// <summary>
+/// Checks that AI agents started only the runbooks, and used only the environments, that their service accounts allowed at the time.
+/// </summary>
 internal sealed class AgentBounds : Control
 {
     public override string Name => "agents";

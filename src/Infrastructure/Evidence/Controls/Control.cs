@@ -3,43 +3,46 @@ using Cavra.Actors.Evidence.Verification;
 
 namespace Cavra.Actors.Evidence.Controls;
 
-/// <summary>A question of an auditor, answered from evidence alone. Runs are given one by one, and only those whose bundle is intact.</summary>
+/// <summary>
+/// An audit control: an auditor's question that is answered from evidence alone. Sessions are evaluated one at a time, and only if their
+/// bundle is intact.
+/// </summary>
 public abstract class Control
 {
     private readonly List<ControlAnswer> _answers = [];
     private readonly List<string> _unread = [];
 
-    /// <summary>Its name on the command line.</summary>
+    /// <summary>The control's name on the command line.</summary>
     public abstract string Name { get; }
 
-    /// <summary>The question.</summary>
+    /// <summary>The audit question that the control answers.</summary>
     public abstract string Question { get; }
 
-    /// <summary>What was found, of runs and emergencies that it concerns.</summary>
+    /// <summary>The findings for the sessions, emergencies and other items that the control applies to.</summary>
     public IReadOnlyList<ControlAnswer> Answers => _answers;
 
-    /// <summary>Runs that were looked at, also those that it does not concern.</summary>
+    /// <summary>The number of sessions examined, including those that the control does not apply to.</summary>
     public int Runs { get; private set; }
 
-    /// <summary>What the answers are about, in words.</summary>
+    /// <summary>A plural phrase for the items that the control checks, such as "changes" or "logins".</summary>
     public virtual string Things => "changes";
 
-    /// <summary>Whether it can be asked of the runs in one environment.</summary>
+    /// <summary>Whether the control can be restricted to the sessions of one environment.</summary>
     public virtual bool IsOfRuns => true;
 
-    /// <summary>What the answer cannot take into account, in words.</summary>
+    /// <summary>Descriptions of what the control cannot check.</summary>
     public virtual IReadOnlyCollection<string> Limits => [];
 
-    /// <summary>Only runs in this environment; null for all.</summary>
+    /// <summary>The environment to restrict the control to, or null for all environments.</summary>
     public string? Environment { get; init; }
 
-    /// <summary>Evidence that could not be read, each with its place and the reason. It may hide exceptions.</summary>
+    /// <summary>The location of each piece of evidence that could not be read, with the reason. Such evidence may hide violations.</summary>
     public IReadOnlyList<string> Unread => _unread;
 
-    /// <summary>Whether all evidence was read and shows no exception.</summary>
+    /// <summary>Whether all evidence was read and every finding shows that the control held.</summary>
     public bool Holds => _unread.Count == 0 && _answers.TrueForAll(a => a.Result == ControlResult.Held);
 
-    /// <summary>The controls.</summary>
+    /// <summary>Factories for the controls that need no external logs. Each takes an optional environment filter.</summary>
     public static ImmutableArray<Func<string?, Control>> All { get; } =
     [
         e => new TwoPeople { Environment = e },
@@ -49,7 +52,7 @@ public abstract class Control
         e => new PolicyChanges { Environment = e },
     ];
 
-    /// <summary>Takes a run.</summary>
+    /// <summary>Evaluates the control for a session, unless the environment filter excludes it.</summary>
     public void Take(RunRecord run)
     {
         var story = new RunStory(run);
@@ -58,7 +61,7 @@ public abstract class Control
         Judge(story);
     }
 
-    /// <summary>Answers what can be known only when all runs were seen.</summary>
+    /// <summary>Completes the evaluation after the last session, adding the findings that depend on the whole archive.</summary>
     public virtual void End(CheckResult archive)
     {
         if (archive.Archive is not { } manifest) return;

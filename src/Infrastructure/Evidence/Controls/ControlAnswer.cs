@@ -1,52 +1,51 @@
 namespace Cavra.Actors.Evidence.Controls;
 
-/// <summary>Whether a control held.</summary>
+/// <summary>The outcome of an audit control for one item.</summary>
 public enum ControlResult
 {
-    /// <summary>It held.</summary>
+    /// <summary>The control was satisfied.</summary>
     Held,
 
-    /// <summary>It did not.</summary>
+    /// <summary>The control was violated.</summary>
     Exception,
 
-    /// <summary>The evidence does not say.</summary>
+    /// <summary>The evidence is insufficient to decide.</summary>
     Unknown,
 }
 
-/// <summary>What a control found of one run, or of one emergency.</summary>
+/// <summary>An audit control's finding for one session, emergency or other item.</summary>
 public sealed record ControlAnswer
 {
-    /// <summary>Whether it held.</summary>
+    /// <summary>Whether the control was satisfied for this item.</summary>
     public required ControlResult Result { get; init; }
 
-    /// <summary>Why, in words.</summary>
+    /// <summary>A human-readable explanation of the result.</summary>
     public required string Why { get; init; }
 
-    /// <summary>The run; null for an emergency without one.</summary>
+    /// <summary>The session's ID, or null if the item has no session.</summary>
     public long? SessionId { get; init; }
 
-    /// <summary>Where it was, for what belongs to no run; empty otherwise.</summary>
+    /// <summary>The host or Vault path that the item concerns, or empty if there is none.</summary>
     public string Place { get; init; } = "";
 
-    /// <summary>The ticket.</summary>
     public required string TicketId { get; init; }
 
-    /// <summary>The runbook; empty without a run.</summary>
+    /// <summary>The runbook's ID, or empty if the item has no session.</summary>
     public string RunbookId { get; init; } = "";
 
-    /// <summary>Who asked.</summary>
+    /// <summary>The user or account that initiated the action.</summary>
     public required string RequestedBy { get; init; }
 
-    /// <summary>When.</summary>
+    /// <summary>When the action occurred.</summary>
     public required DateTimeOffset At { get; init; }
 
-    /// <summary>What shows it.</summary>
+    /// <summary>The signed evidence that supports the finding.</summary>
     public ImmutableArray<Proof> Proofs { get; init; } = [];
 }
 
-/// <summary>A signed piece of evidence.</summary>
-/// <param name="Source">The event's type, or the member of the archive.</param>
-/// <param name="EventId">The event's number; null for a member.</param>
-/// <param name="Hash">The event's hash in the chain, or the member's SHA-256; in hex.</param>
-/// <param name="What">What it says.</param>
+/// <summary>A reference to signed evidence that supports a finding.</summary>
+/// <param name="Source">The event type, or the name of the archive member.</param>
+/// <param name="EventId">The event's ID, or null for an archive member.</param>
+/// <param name="Hash">The event's chain hash or the member's SHA-256, in hex.</param>
+/// <param name="What">A summary of what the evidence shows.</param>
 public sealed record Proof(string Source, long? EventId, string Hash, string What);

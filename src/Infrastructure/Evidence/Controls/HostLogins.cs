@@ -6,15 +6,15 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Evidence.Controls;
 
 /// <summary>
-/// Every login that hosts tell of was one of a run. A certificate names its run; other logins are a run's when it was acting on the host as that
-/// account at that moment. The hosts' logs come from files, and from runs that read them.
+/// Checks that every login in the hosts' logs came from a session. A certificate identifies its session. Any other login matches a session
+/// that was running a step on that host, as that user, at that time. The logs come from files and from sessions that collect them.
 /// </summary>
 public sealed class HostLogins : Control, ILogConsumer
 {
-    /// <summary>The runbook whose runs read the logs of hosts.</summary>
+    /// <summary>The ID of the runbook that collects logs from hosts.</summary>
     public const string ReadingRunbook = "rb-host-logins";
 
-    // Between what the run notes and what the host notes of the same login lie the way and two clocks.
+    // Allows for network latency and clock skew between the session's and the host's records of the same login.
     private static readonly TimeSpan Slack = TimeSpan.FromSeconds(10);
 
     private readonly LoginLog _log;
@@ -25,16 +25,18 @@ public sealed class HostLogins : Control, ILogConsumer
     private int _byTime;
     private bool _isIndexed;
 
-    /// <summary>Begins with no logs.</summary>
-    /// <param name="now">The end of the logs: lines without a year are of the last year before.</param>
-    /// <param name="zone">The zone of lines that name none.</param>
+    /// <summary>Creates the control with no logs.</summary>
+    /// <param name="now">The end of the logs. A timestamp without a year is placed in the year before this time.</param>
+    /// <param name="zone">The time zone for timestamps that do not specify one.</param>
     public HostLogins(DateTimeOffset now, TimeZoneInfo zone)
     {
         _log = new(now, zone);
         _runLogs = new(_log, Slack);
     }
 
-    /// <summary>When the logs were read. A later login has a wrong time, and is reported because it may belong to the audited period.</summary>
+    /// <summary>
+    /// When the logs were read. A login dated later has a wrong timestamp and is reported, because it may belong to the audited period.
+    /// </summary>
     public DateTimeOffset? ReadAt { get; init; }
 
     /// <inheritdoc/>
@@ -46,7 +48,7 @@ public sealed class HostLogins : Control, ILogConsumer
     /// <inheritdoc/>
     public override string Things => "logins";
 
-    // A host may be acted on from any environment.
+    // A session in any environment can log in to a host, so filtering by environment is not possible.
     /// <inheritdoc/>
     public override bool IsOfRuns => false;
 
@@ -56,10 +58,9 @@ public sealed class HostLogins : Control, ILogConsumer
     /// <inheritdoc/>
     public int MaxLineLength => 256 << 10;
 
-    /// <summary>Whether there was any log, even an unreadable one.</summary>
+    /// <summary>Whether any log was provided, even an unreadable one.</summary>
     public bool HasLogs => _log.Hosts.Count > 0 || _log.Problems.Any() || _runLogs.FailedHosts.Any();
 
-    /// <summary>Reads a single log line.</summary>
     public void Read(string line) => _log.Read("log", [line]);
 
     /// <inheritdoc/>
@@ -68,7 +69,7 @@ public sealed class HostLogins : Control, ILogConsumer
     /// <inheritdoc/>
     public void ReportUnreadable(string name, string reason) => _log.Report($"{name}: {reason}");
 
-    /// <summary>Reads the logs that a run of <see cref="ReadingRunbook"/> printed.</summary>
+    /// <summary>Reads the host logs in the output of a <see cref="ReadingRunbook"/> session.</summary>
     public void Read(RunRecord run) => _runLogs.Read(run);
 
     /// <inheritdoc/>
@@ -137,7 +138,7 @@ public sealed class HostLogins : Control, ILogConsumer
     private static string Describe(HostLog host, DateTimeOffset at, LoginMessage login) =>
         $"{host.Name}: login by {login.Account} at {at:yyyy-MM-dd HH:mm:ss} UTC";
 
-    // If the log lacks the end of a run's login, that login must not explain every later sudo command of the same account.
+    // If the log has no logout for a session's login, do not attribute every later sudo command by that user to the login.
     private static IEnumerable<HostLogin> SplitOffLaterCommands(HostLogin login)
     {
         if (login is not { End: null, Cause.Run: { } run }) return [login];
@@ -167,7 +168,7 @@ public sealed class HostLogins : Control, ILogConsumer
         var (name, account) = (RunStory.Text(host, "name"), RunStory.Text(host, "user"));
         var logs = _log.FindHosts(name, RunStory.Text(host, "address")).ToList();
         if (logs.Count == 0) _withoutLog.Add(name);
-        // Where runs log in by certificate, no other login is one of theirs.
+        // On a host where sessions log in with certificates, a login without one cannot come from a session.
         if (RunStory.Member(host, "certificate").ValueKind == JsonValueKind.True) return;
         foreach (var login in logs.SelectMany(l => l.FindLogins(command.Event.CreatedAt - Slack, until + Slack)))
         {

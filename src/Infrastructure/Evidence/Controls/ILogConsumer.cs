@@ -1,14 +1,14 @@
 namespace Cavra.Actors.Evidence.Controls;
 
-/// <summary>A control that compares runs with the log files of another system.</summary>
+/// <summary>An audit control that compares sessions with another system's log files.</summary>
 public interface ILogConsumer
 {
-    /// <summary>The longest line that it reads, in characters.</summary>
+    /// <summary>The maximum length of a log line, in characters.</summary>
     int MaxLineLength { get; }
 
-    /// <summary>Reads a log file. A null line stands for one that is too long.</summary>
+    /// <summary>Reads a log file. A null entry represents a line that is too long.</summary>
     void ReadFile(string name, IEnumerable<string?> lines);
 
-    /// <summary>Records a file that could not be read to its end.</summary>
+    /// <summary>Records that a file could not be read completely.</summary>
     void ReportUnreadable(string name, string reason);
 }

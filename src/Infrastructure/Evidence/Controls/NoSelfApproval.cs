@@ -2,7 +2,7 @@ using Cavra.Actors.Accounts;
 
 namespace Cavra.Actors.Evidence.Controls;
 
-/// <summary>Nobody voted on a run that he had asked for, by himself or through a program.</summary>
+/// <summary>Checks that no one approved a run that they requested, either directly or through a service account.</summary>
 internal sealed class NoSelfApproval : Control
 {
     public override string Name => "no-self-approval";

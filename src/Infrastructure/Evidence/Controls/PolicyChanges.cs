@@ -4,7 +4,7 @@ using Cavra.Actors.Policy;
 
 namespace Cavra.Actors.Evidence.Controls;
 
-/// <summary>Every change of policy was accepted by somebody else than the person who proposed it.</summary>
+/// <summary>Checks that every policy change was accepted by someone other than its proposer.</summary>
 internal sealed class PolicyChanges : Control
 {
     public override string Name => "policy-changes";
@@ -76,6 +76,6 @@ internal sealed class PolicyChanges : Control
 
     private protected override void Judge(RunStory run)
     {
-        // It is about no run.
+        // This control does not examine individual sessions.
     }
 }

@@ -4,10 +4,12 @@ using Cavra.Actors.Evidence.Verification;
 
 namespace Cavra.Actors.Evidence.Controls;
 
-/// <summary>Every break-glass that came into force was reviewed in time, by somebody who had neither asked for it nor confirmed it.</summary>
+/// <summary>
+/// Checks that every break-glass grant that took effect was reviewed on time by someone who neither requested nor confirmed it.
+/// </summary>
 internal sealed class ReviewedEmergencies : Control
 {
-    // Who closes an emergency whose run did not start.
+    // The reviewer recorded when an emergency is closed because its session never started.
     private const string Withdrawn = "system";
 
     private readonly Dictionary<string, List<(RunStory Run, Proof Proof)>> _used = new(StringComparer.Ordinal);
@@ -19,7 +21,7 @@ internal sealed class ReviewedEmergencies : Control
     /// <inheritdoc/>
     public override string Things => "emergencies";
 
-    // A break-glass is for a ticket, wherever that leads.
+    // A break-glass grant applies to a ticket in any environment, so filtering by environment is not possible.
     /// <inheritdoc/>
     public override bool IsOfRuns => false;
 

@@ -4,12 +4,12 @@ using Cavra.Actors.Journal;
 
 namespace Cavra.Actors.Evidence.Controls;
 
-/// <summary>A run as its bundle tells of it, once the bundle was found to be intact.</summary>
-/// <param name="Manifest">What was signed.</param>
-/// <param name="Events">Its events, less what steps printed.</param>
-/// <param name="Policy">The member <c>policy.json</c>, with the plan; to be read while the run is looked at.</param>
+/// <summary>A session's data, read from an evidence bundle that has been verified.</summary>
+/// <param name="Manifest">The bundle's signed manifest.</param>
+/// <param name="Events">The session's events, excluding step output.</param>
+/// <param name="Policy">The contents of <c>policy.json</c>, including the plan. Valid only while the session is being evaluated.</param>
 public sealed record RunRecord(Manifest Manifest, IReadOnlyList<StoredEvent> Events, JsonElement Policy)
 {
-    /// <summary>The member <c>credentials.json</c>.</summary>
+    /// <summary>The credential leases from <c>credentials.json</c>.</summary>
     public ImmutableArray<CredentialLease> Leases { get; init; } = [];
 }

@@ -5,23 +5,24 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Evidence.Controls;
 
-/// <summary>A command that went to a worker. One that <paramref name="Reads"/> was proven to change nothing.</summary>
+/// <summary>A command that was sent to a worker. If <paramref name="Reads"/> is true, the command was proven to be read-only.</summary>
 internal sealed record SentCommand(StoredEvent Event, int Step, bool IsRollback, bool Reads, ImmutableArray<string> Approvals)
 {
-    /// <summary>Whether it is a preview that needed no approval because its commit was signed. It is not proven to be read-only.</summary>
+    /// <summary>
+    /// Whether the command is a preview that needed no approval because its commit was signed. Such a command is not proven to be
+    /// read-only.
+    /// </summary>
     public bool IsSignedPreview { get; init; }
 }
 
-/// <summary>
-/// A vote. <paramref name="Person"/> is who stands behind a program's vote, <paramref name="Right"/> what to say behind the name when the vote was no
-/// usual one.
-/// </summary>
+/// <summary>An approval vote.</summary>
+/// <param name="Person">The voter, or the owner of the service account that voted.</param>
+/// <param name="Right">A suffix shown after the voter's name if the vote was cast under special authority.</param>
 internal sealed record CastVote(StoredEvent Event, string Approval, string By, string Person, bool Approved, string Right);
 
-/// <summary>What the events of a run say of who asked for it, what was carried out and who agreed.</summary>
+/// <summary>Summarizes a session's events for audit controls: who requested it, which commands ran and who approved them.</summary>
 internal sealed class RunStory
 {
-    /// <summary>Reads the events.</summary>
     public RunStory(RunRecord run)
     {
         Record = run;
@@ -44,15 +45,15 @@ internal sealed class RunStory
 
     public string RequestedBy { get; private set; } = "";
 
-    /// <summary>The person behind the request.</summary>
+    /// <summary>The requester, or the owner of the service account that made the request.</summary>
     public string Person { get; private set; } = "";
 
     public DateTimeOffset At { get; private set; }
 
-    /// <summary>The facts of the start; undefined in runs of earlier releases.</summary>
+    /// <summary>The facts recorded when the session started. Undefined for sessions from earlier releases.</summary>
     public JsonElement Facts { get; private set; }
 
-    /// <summary>What asked: person, account, agent, schedule or hook.</summary>
+    /// <summary>What triggered the session: <c>person</c>, <c>account</c>, <c>agent</c>, <c>schedule</c> or <c>hook</c>.</summary>
     public string Source { get; private set; } = "person";
 
     public StoredEvent? Created { get; private set; }
@@ -61,17 +62,17 @@ internal sealed class RunStory
 
     public List<CastVote> Votes { get; } = [];
 
-    /// <summary>The break-glasses by which it was started or decided, with the events that say so.</summary>
+    /// <summary>The break-glass grants used to start or approve the session, each with the event that records its use.</summary>
     public List<(string Id, StoredEvent Event)> BreakGlasses { get; } = [];
 
-    /// <summary>The approvals that cover a command: those of the step cover its way back.</summary>
+    /// <summary>Returns the IDs of the approvals that cover a command. A step's approvals also cover its rollback.</summary>
     public IEnumerable<string> Covering(SentCommand command) => !command.IsRollback || !command.Approvals.IsEmpty ? command.Approvals
         : Commands.Where(c => c.Step == command.Step && !c.IsRollback).SelectMany(c => c.Approvals);
 
-    /// <summary>Whether the person who asked for the run cast a vote, himself or through a program.</summary>
+    /// <summary>Returns whether the session's requester cast the vote, either directly or through a service account.</summary>
     public bool IsOwn(CastVote vote) => vote.Person == Person || vote.By == RequestedBy;
 
-    /// <summary>An answer about this run.</summary>
+    /// <summary>Creates a finding about this session.</summary>
     public ControlAnswer Answer(ControlResult result, string why, params IEnumerable<Proof> proofs) => new()
     {
         Result = result,
@@ -84,11 +85,11 @@ internal sealed class RunStory
         Proofs = [.. proofs.DistinctBy(p => p.EventId)],
     };
 
-    /// <summary>An event as proof.</summary>
+    /// <summary>Creates a proof that references an event.</summary>
     public static Proof Proof(StoredEvent stored, string what) =>
         new(stored.EventType, stored.EventId, Convert.ToHexStringLower(stored.Hash.AsSpan()), what);
 
-    /// <summary>A vote as proof.</summary>
+    /// <summary>Creates a proof that references a vote's event.</summary>
     public static Proof Proof(CastVote vote) => Proof(vote.Event, $"{vote.By} {(vote.Approved ? "agreed" : "refused")}{vote.Right}");
 
     private void Take(StoredEvent stored, JsonElement payload)
@@ -126,7 +127,7 @@ internal sealed class RunStory
         if (Member(payload, "facts") is { ValueKind: JsonValueKind.Object } facts) Facts = facts.Clone();
     }
 
-    /// <summary>A member; undefined when it is absent.</summary>
+    /// <summary>Returns a JSON property, or an undefined element if the property is missing.</summary>
     internal static JsonElement Member(JsonElement of, string name) =>
         of.ValueKind == JsonValueKind.Object && of.TryGetProperty(name, out var value) ? value : default;
 

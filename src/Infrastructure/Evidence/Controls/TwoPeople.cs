@@ -2,7 +2,7 @@ using Cavra.Actors.Approvals;
 
 namespace Cavra.Actors.Evidence.Controls;
 
-/// <summary>Every command that changes something was approved by a person who had not asked for it.</summary>
+/// <summary>Checks that every mutating command was approved by someone other than the requester.</summary>
 internal sealed class TwoPeople : Control
 {
     public override string Name => "two-people";
@@ -26,7 +26,7 @@ internal sealed class TwoPeople : Control
             proofs.Add(RunStory.Proof(command.Event, $"step {command.Step} started without a second person's approval"));
         }
 
-        // A run that only read, or in which nothing was carried out, is no change.
+        // A session that ran no commands, or only read-only commands, is not a change.
         if (!isChange) return;
         var steps = alone.Distinct(StringComparer.Ordinal).ToList();
         Add(steps.Count == 0

@@ -7,11 +7,11 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Evidence.Controls;
 
 /// <summary>
-/// Checks that every secret read in Vault's audit log belongs to a run. A read belongs to a run only if the run's signed evidence has the request id
-/// that Vault generated. Any client can send any correlation id, so that id never explains a successful read.
+/// Checks that every secret read in Vault's audit log belongs to a run. A read belongs to a run only if the run's signed evidence contains
+/// the request ID that Vault generated. Any client can send any correlation ID, so that ID alone never accounts for a successful read.
 /// </summary>
 /// <param name="pathPrefixes">Limits the check to reads under these Vault paths. If empty, all paths are checked.</param>
-/// <param name="readLogs">Passes the log files to the control, after the archive has been verified.</param>
+/// <param name="readLogs">Passes the log files to the control after the archive has been verified.</param>
 public sealed class VaultReads(IReadOnlyList<string> pathPrefixes, Action<ILogConsumer> readLogs) : Control, ILogConsumer
 {
     private const int MaxListedProblems = 20;
@@ -25,7 +25,7 @@ public sealed class VaultReads(IReadOnlyList<string> pathPrefixes, Action<ILogCo
     private ArchiveManifest? _archive;
     private VaultAuditLog? _log;
 
-    /// <summary>The most reads that are kept. More make the answer no.</summary>
+    /// <summary>The maximum number of reads to retain. The control fails if the logs contain more.</summary>
     public int MaxReads { get; init; } = 200_000;
 
     /// <inheritdoc/>
@@ -97,7 +97,7 @@ public sealed class VaultReads(IReadOnlyList<string> pathPrefixes, Action<ILogCo
         }
     }
 
-    /// <summary>A field of a correlation id such as <c>cavra run=42 step=1</c>, or null.</summary>
+    /// <summary>Returns a field of a correlation ID such as <c>cavra run=42 step=1</c>, or null if the field is absent.</summary>
     private static string? GetCorrelationField(VaultAuditEntry read, string name) => read.CorrelationId.Split(' ') is ["cavra", .. var fields]
         ? fields.FirstOrDefault(field => field.StartsWith(name + "=", StringComparison.Ordinal))?[(name.Length + 1)..]
         : null;
@@ -136,10 +136,11 @@ public sealed class VaultReads(IReadOnlyList<string> pathPrefixes, Action<ILogCo
 
     private RecordedRequest? FindRequest(VaultAuditEntry read)
     {
-        // Workers of earlier releases send no correlation id.
+        // Workers from earlier releases send no correlation ID, so reject the match only if the ID names a different run.
         if (_byRequestId.TryGetValue(read.RequestId, out var request))
             return GetCorrelationField(read, "run") is { } run && run != request.RunId.ToString(CultureInfo.InvariantCulture) ? null : request;
-        // Vault does not tell a client the id of a refused request. Such a request returned no secret, so its correlation id is enough.
+        // Vault does not return a request ID for a rejected request. Such a request exposed no secret, so matching by correlation ID is
+        // sufficient.
         return read.HasFailed && GetCorrelationField(read, "lease") is { } lease ? _failedByLeaseId.GetValueOrDefault(lease) : null;
     }
 
@@ -175,6 +176,6 @@ public sealed class VaultReads(IReadOnlyList<string> pathPrefixes, Action<ILogCo
 
     private bool IsSelected(string path) => pathPrefixes.Count == 0 || pathPrefixes.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal));
 
-    /// <summary>A Vault request as a run's evidence records it.</summary>
+    /// <summary>A Vault request as recorded in a session's evidence.</summary>
     private sealed record RecordedRequest(long RunId, string RunbookId, string TicketId, int Step, DateTimeOffset At, Proof Proof);
 }

@@ -1,37 +1,35 @@
 namespace Cavra.Actors.Evidence.Logins;
 
-/// <summary>The log of one host. Lines can arrive twice and in any order, because logs are rotated and read again every day.</summary>
+/// <summary>The log of one host. Lines can arrive twice and in any order, because logs are rotated and reread every day.</summary>
 internal sealed class HostLog(string name)
 {
     private readonly Dictionary<(long Second, LoginMessage Message), Entry> _events = [];
     private LoginSessions? _sessions;
 
-    /// <summary>The name that the host uses for itself.</summary>
+    /// <summary>The host name that appears in the log.</summary>
     public string Name { get; } = name;
 
-    /// <summary>The time of its first line.</summary>
     public DateTimeOffset First { get; private set; } = DateTimeOffset.MaxValue;
 
-    /// <summary>The time of its last line.</summary>
     public DateTimeOffset Last { get; private set; } = DateTimeOffset.MinValue;
 
-    /// <summary>By how much its clock is ahead of the runs'; null when nothing shows it.</summary>
+    /// <summary>How far the host's clock is ahead of Cavra's, or null if unknown.</summary>
     public TimeSpan? Ahead { get; set; }
 
-    /// <summary>Its sessions. Use this only after all lines were added.</summary>
+    /// <summary>The login sessions reconstructed from the log. Read this property only after all lines have been added.</summary>
     public LoginSessions Sessions => _sessions ??= new(SortEvents());
 
-    /// <summary>Adds an event; returns false for a duplicate. Formats differ in precision, so times are compared by the second.</summary>
-    /// <param name="at">The time of the line.</param>
-    /// <param name="message">What the line records.</param>
-    /// <param name="source">The file or output that has the line.</param>
+    /// <summary>
+    /// Adds an event, or returns false if it is a duplicate. Log formats differ in precision, so times are compared in whole seconds.
+    /// </summary>
+    /// <param name="source">The file or step output that contains the line.</param>
     public bool TryAdd(DateTimeOffset at, LoginMessage message, string source) =>
         _events.TryAdd((at.ToUnixTimeSeconds(), message), new Entry(new LoginEvent(at, message), source, _events.Count));
 
-    /// <summary>Extends the period that the log covers.</summary>
+    /// <summary>Extends the period that the log covers to include the given time.</summary>
     public void ExtendTo(DateTimeOffset at) => (First, Last) = (at < First ? at : First, at > Last ? at : Last);
 
-    /// <summary>Finds the logins in a period by binary search: there can be many logins and many steps.</summary>
+    /// <summary>Returns the logins in a time range. Uses binary search because there can be many logins and many steps.</summary>
     public IEnumerable<HostLogin> FindLogins(DateTimeOffset from, DateTimeOffset until)
     {
         var logins = Sessions.Logins;
@@ -46,7 +44,7 @@ internal sealed class HostLog(string name)
         for (var index = low; index < logins.Count && logins[index].At <= until; index++) yield return logins[index];
     }
 
-    // Within one second, only the order of a file's lines shows which login ran a sudo command. Between files, logins come first.
+    // Within one second, only a file's line order shows which login ran a sudo command. Across files, logins sort first.
     private IEnumerable<LoginEvent> SortEvents() => _events
         .GroupBy(e => (e.Key.Second, e.Value.Source), e => e.Value)
         .OrderBy(lines => lines.Key.Second)

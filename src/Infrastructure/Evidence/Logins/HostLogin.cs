@@ -2,25 +2,25 @@ using Cavra.Actors.Evidence.Controls;
 
 namespace Cavra.Actors.Evidence.Logins;
 
-/// <summary>A message and its time, by the host's clock.</summary>
+/// <summary>A parsed log message and its time according to the host's clock.</summary>
 internal readonly record struct LoginEvent(DateTimeOffset At, LoginMessage Message);
 
-/// <summary>A login that a host's log records.</summary>
+/// <summary>A login recorded in a host's log.</summary>
 internal sealed class HostLogin(DateTimeOffset at, LoginMessage message)
 {
-    /// <summary>When it began, by the host's clock.</summary>
+    /// <summary>When the login started, according to the host's clock.</summary>
     public DateTimeOffset At { get; } = at;
 
-    /// <summary>Who logged in, from where and how.</summary>
+    /// <summary>The log message that records the user, source address and authentication method.</summary>
     public LoginMessage Message { get; } = message;
 
-    /// <summary>When it ended; null when the log does not say.</summary>
+    /// <summary>When the login ended, or null if the log has no logout.</summary>
     public DateTimeOffset? End { get; set; }
 
-    /// <summary>Its sudo commands, oldest first.</summary>
+    /// <summary>The sudo commands run during the login, oldest first.</summary>
     public List<LoginEvent> Commands { get; } = [];
 
-    /// <summary>The run that explains it, and what shows that; null when none does.</summary>
+    /// <summary>The session that made the login and the supporting proof, or null if no session matches.</summary>
     public (RunStory Run, Proof Proof)? Cause { get; set; }
 
     /// <summary>Creates a placeholder for a sudo command whose login is not in the log.</summary>

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Evidence.Logins;
 
-/// <summary>A line of a system log, in one of the formats that syslog daemons and <c>journalctl</c> write.</summary>
+/// <summary>A system log line in one of the formats that syslog daemons and <c>journalctl</c> write.</summary>
 internal readonly partial record struct LogLine(DateTimeOffset At, bool HasZone, string Host, string Program, string Process, string Text)
 {
     private const string UnnamedHost = "(unnamed)";
@@ -13,13 +13,12 @@ internal readonly partial record struct LogLine(DateTimeOffset At, bool HasZone,
 
     private const string Tag = @"(?<program>[^\s:\[]{1,128})(?:\[(?<pid>[0-9]+)\])?:";
 
-    // NUL bytes remain after a crash, byte order marks after files are joined, and record separators come from json-seq.
+    // NUL bytes are left by crashes, byte order marks by concatenated files, and record separators by the `json-seq` format.
     private static readonly char[] Padding = [' ', '\t', '\r', '\0', '\u001e', '\ufeff'];
 
-    /// <summary>Parses a line; returns null if its format is unknown.</summary>
-    /// <param name="line">The line.</param>
-    /// <param name="before">A timestamp without a year is placed in the last year before this time.</param>
-    /// <param name="zone">The zone of timestamps that state none.</param>
+    /// <summary>Parses a line. Returns null if its format is unknown.</summary>
+    /// <param name="before">A timestamp without a year is placed in the year before this time.</param>
+    /// <param name="zone">The time zone for timestamps that do not specify one.</param>
     public static LogLine? Parse(string line, DateTimeOffset before, TimeZoneInfo zone)
     {
         line = line.Trim(Padding);
@@ -29,7 +28,7 @@ internal readonly partial record struct LogLine(DateTimeOffset At, bool HasZone,
         return Create(time.At, time.HasZone, groups["host"].Value, groups["program"].Value, groups["pid"].Value, text);
     }
 
-    /// <summary>Whether a line is blank or a remark by <c>journalctl</c>, such as <c>-- No entries --</c>.</summary>
+    /// <summary>Returns whether a line is blank or is a <c>journalctl</c> notice such as <c>-- No entries --</c>.</summary>
     public static bool IsFiller(string line) => line.AsSpan().Trim(Padding) is [] or ['-', '-', ' ', .., ' ', '-', '-'];
 
     private static LogLine Create(DateTimeOffset at, bool hasZone, string host, string program, string process, string text)

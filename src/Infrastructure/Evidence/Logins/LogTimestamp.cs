@@ -4,23 +4,22 @@ namespace Cavra.Actors.Evidence.Logins;
 
 /// <summary>The timestamp at the start of a syslog or <c>journalctl</c> line.</summary>
 /// <param name="At">The time in UTC.</param>
-/// <param name="HasZone">Whether the line states its time zone.</param>
-/// <param name="Length">The number of characters up to the next field.</param>
+/// <param name="HasZone">Whether the line specifies its time zone.</param>
+/// <param name="Length">The number of characters before the next field.</param>
 internal readonly partial record struct LogTimestamp(DateTimeOffset At, bool HasZone, int Length)
 {
     private static readonly string[] Formats = ["yyyy-MM-dd HH:mm:ss", "yyyy MMM d HH:mm:ss"];
 
-    // Abbreviations with several meanings (CST, IST, BST, PST) are left out: they need an explicit zone.
+    // Ambiguous abbreviations (CST, IST, BST, PST) are omitted, so they require an explicit time zone.
     private static readonly Dictionary<string, int> HoursByAbbreviation = new (int Hours, string Names)[]
     {
         (0, "Z UTC GMT WET"), (1, "CET WEST WAT"), (2, "CEST EET SAST CAT"), (3, "EEST MSK EAT"), (8, "HKT AWST"), (9, "JST KST"),
         (10, "AEST"), (11, "AEDT"), (12, "NZST"), (13, "NZDT"), (-4, "EDT"), (-5, "EST"), (-6, "MDT"), (-7, "MST PDT"),
     }.SelectMany(z => z.Names.Split(' '), (z, name) => (name, z.Hours)).ToDictionary(z => z.name, z => z.Hours, StringComparer.Ordinal);
 
-    /// <summary>Parses the start of a line; returns null if it has no valid timestamp.</summary>
-    /// <param name="line">The line.</param>
-    /// <param name="before">A timestamp without a year is placed in the last year before this time.</param>
-    /// <param name="zone">The zone of timestamps that state none.</param>
+    /// <summary>Parses the timestamp at the start of a line. Returns null if there is no valid timestamp.</summary>
+    /// <param name="before">A timestamp without a year is placed in the year before this time.</param>
+    /// <param name="zone">The time zone for timestamps that do not specify one.</param>
     public static LogTimestamp? Parse(string line, DateTimeOffset before, TimeZoneInfo zone)
     {
         if (Pattern().Match(line) is not { Success: true } match) return null;

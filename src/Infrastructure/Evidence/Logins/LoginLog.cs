@@ -2,12 +2,12 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Evidence.Logins;
 
-/// <summary>A part of a log that could not be read.</summary>
-/// <param name="Text">The place, the reason and the fix.</param>
-/// <param name="At">The time of the line; null if it is unknown.</param>
+/// <summary>Describes a part of a log that could not be read.</summary>
+/// <param name="Text">The location, the reason and the fix.</param>
+/// <param name="At">The time of the line, or null if unknown.</param>
 internal sealed record LogProblem(string Text, DateTimeOffset? At);
 
-/// <summary>Collects logins and sudo commands from system logs, and everything that it could not read.</summary>
+/// <summary>Collects logins and sudo commands from system logs, and records any input that cannot be parsed.</summary>
 internal sealed class LoginLog(DateTimeOffset before, TimeZoneInfo zone)
 {
     private const int MaxEvents = 2_000_000;
@@ -19,22 +19,24 @@ internal sealed class LoginLog(DateTimeOffset before, TimeZoneInfo zone)
     private int _eventCount;
     private long _unlistedProblems;
 
-    /// <summary>The hosts that wrote something.</summary>
+    /// <summary>The log of each host that has at least one line.</summary>
     public IReadOnlyCollection<HostLog> Hosts => _hosts.Values;
 
-    /// <summary>Whether times without a zone were read.</summary>
+    /// <summary>Whether any timestamp had no time zone.</summary>
     public bool HasLocalTimes { get; private set; }
 
-    /// <summary>What could not be read.</summary>
+    /// <summary>The lines and files that could not be read.</summary>
     public IEnumerable<LogProblem> Problems => _unlistedProblems == 0
         ? _problems
         : _problems.Append(new($"{_unlistedProblems:N0} more lines or files could not be read (only the first {MaxProblems:N0} are listed)", null));
 
-    /// <summary>Reads one file, or the output of one host.</summary>
-    /// <param name="source">Its name in messages.</param>
-    /// <param name="lines">Its lines; null for a line that is too long.</param>
-    /// <param name="host">The host that it belongs to, if that is known from elsewhere.</param>
-    /// <param name="onLine">Called with the index, host and time of each log line. Returns the time up to which that line proves coverage.</param>
+    /// <summary>Reads one log file or one host's step output.</summary>
+    /// <param name="source">The name of the file or output, used in messages.</param>
+    /// <param name="lines">The lines to read. A null entry represents a line that is too long.</param>
+    /// <param name="host">The host that the lines belong to, if already known.</param>
+    /// <param name="onLine">
+    /// Called with the index, host and time of each log line. Returns the time up to which that line proves coverage.
+    /// </param>
     public void Read(
         string source, IEnumerable<string?> lines, string? host = null, Func<int, HostLog, DateTimeOffset, DateTimeOffset>? onLine = null)
     {
@@ -44,7 +46,7 @@ internal sealed class LoginLog(DateTimeOffset before, TimeZoneInfo zone)
             if (text is null) Report($"{source}:{index + 1}: the line is too long to read");
             if (text is null || LogLine.IsFiller(text)) continue;
             hasText = true;
-            // A lone carriage return also ends a line.
+            // A carriage return without a line feed also ends a line.
             foreach (var part in text.Split('\r', StringSplitOptions.RemoveEmptyEntries))
             {
                 if (ReadLine(source, index + 1, part, host) is not var (log, at)) continue;
@@ -57,18 +59,18 @@ internal sealed class LoginLog(DateTimeOffset before, TimeZoneInfo zone)
             Report($"{source}: no line is in a known log format. Use syslog files or the output of `journalctl -o short-iso`, plain or gzip.");
     }
 
-    /// <summary>Records something that could not be read.</summary>
+    /// <summary>Records a line or file that could not be read.</summary>
     public void Report(string problem, DateTimeOffset? at = null)
     {
         if (_problems.Count < MaxProblems) _problems.Add(new(problem, at));
         else _unlistedProblems++;
     }
 
-    /// <summary>Finds the logs of an inventory host by its name or address.</summary>
+    /// <summary>Returns the logs for an inventory host, matched by name or address.</summary>
     public IEnumerable<HostLog> FindHosts(string name, string address)
     {
         if (_hosts.TryGetValue(name, out var log) || _hosts.TryGetValue(address, out log)) return [log];
-        // A host calls itself web-1 or web-1.example.com, the inventory perhaps the other way.
+        // Fall back to short names, because the log may say `web-1` where the inventory says `web-1.example.com`, or vice versa.
         return _hosts.Values.Where(h => GetShortName(h.Name).Equals(GetShortName(name), StringComparison.OrdinalIgnoreCase));
     }
 

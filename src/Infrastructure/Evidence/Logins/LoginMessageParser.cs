@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Evidence.Logins;
 
-/// <summary>Parses the messages of OpenSSH, Dropbear, PAM, sudo and sudo-rs.</summary>
+/// <summary>Parses log messages from OpenSSH, Dropbear, PAM, sudo and sudo-rs.</summary>
 internal static partial class LoginMessageParser
 {
     private const int MaxCommandLength = 200;
@@ -10,7 +10,7 @@ internal static partial class LoginMessageParser
 
     private static readonly LoginMessage Unparsed = new(LoginMessageKind.Unparsed);
 
-    // Their sessions belong to a login that has its own line, or to no person.
+    // PAM sessions of these services either belong to a login that is logged separately or are not started by a person.
     private static readonly string[] IgnoredServices = ["su", "cron", "atd", "systemd", "runuser", "polkit", "chfn", "chsh", "ftp", "samba"];
 
     /// <summary>Parses a message; returns null if it is irrelevant to the audit.</summary>
@@ -23,10 +23,10 @@ internal static partial class LoginMessageParser
             : message;
     }
 
-    /// <summary>Whether a line in an unknown format may record a login or a sudo command.</summary>
+    /// <summary>Returns whether a line in an unknown format might record a login or a sudo command.</summary>
     public static bool MayBeRelevant(string line) => RelevantLine().IsMatch(line);
 
-    // Containers and relays change the program's name, so the text decides what a message is.
+    // Classify by the message text, because containers and log relays can change the program name.
     private static LoginMessage? ParseSingle(LogLine line)
     {
         if (PamSession().Match(line.Text) is { Success: true } session) return ParseSession(session, line.Process);
@@ -116,7 +116,7 @@ internal static partial class LoginMessageParser
         1000)]
     private static partial Regex SudoCommand();
 
-    // Messages that are known to record no command. Every other sudo message is reported.
+    // Matches sudo messages that are known not to record a command. Every other unparsed sudo message is reported.
     [GeneratedRegex(
         @"^(?:pam_\w+[(:]|PAM |[^:]+ : \(command continued\) |(?:[^:]+ : )?(?:unable to (?:resolve host|send audit message|dlopen)"
             + @"|pam_\w+[(:]|problem with defaults entries|unknown defaults entry|account validation failure)|ldap_\w+|nss_ldap:|warning: "
@@ -125,7 +125,7 @@ internal static partial class LoginMessageParser
         1000)]
     private static partial Regex SudoDiagnostic();
 
-    // Key lookups at LogLevel VERBOSE, and failed attempts, whose account name anyone on the network can choose.
+    // Matches key lookups at `LogLevel VERBOSE`, and failed attempts, where any remote client can choose the username.
     [GeneratedRegex(
         @"^(?:Accepted (?:key \S+ \S+ found at |certificate ID ""|\S+ public key \S+ from )|debug[0-9]: |[Ii]nvalid user |Failed |Postponed |Partial "
             + @"|Disconnect|Connection |Bad protocol |Starting session: |input_userauth_request: |error: |pam_\w+\(sshd:auth\))",

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Evidence.Logins;
 
-/// <summary>Combines the events of one host into logins, each with its sudo commands and its end.</summary>
+/// <summary>Combines one host's log events into logins, each with its sudo commands and logout time.</summary>
 internal sealed class LoginSessions
 {
     private static readonly TimeSpan MaxSessionDelay = TimeSpan.FromMinutes(1);
@@ -12,7 +12,7 @@ internal sealed class LoginSessions
     private readonly Dictionary<string, HostLogin> _newestByAccount = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Stack<HostLogin>> _openByAccount = new(StringComparer.Ordinal);
 
-    /// <summary>Combines events that are sorted by time.</summary>
+    /// <summary>Builds the logins from events that are sorted by time.</summary>
     public LoginSessions(IEnumerable<LoginEvent> events)
     {
         foreach (var item in events)
@@ -54,7 +54,7 @@ internal sealed class LoginSessions
             return;
         }
 
-        // The login may be in a log that was removed.
+        // No login is open for this user. It may be in a deleted log file, so create a placeholder.
         open.Push(HostLogin.CreateForCommand(command));
         _logins.Add(open.Peek());
     }
@@ -69,7 +69,8 @@ internal sealed class LoginSessions
             login.End = logout.At > login.At ? logout.At : login.At;
     }
 
-    // PAM can use another form of the account's name, and a relay can drop the process ID, so either one is enough.
+    // Match on either the process ID or the username: PAM may use a different form of the username, and a log relay may drop the process
+    // ID.
     private bool HasLogin(LoginEvent session) =>
         session.At - _byProcess.GetValueOrDefault(GetProcessKey(session.Message))?.At < MaxSessionDelay
         || session.At - _newestByAccount.GetValueOrDefault(session.Message.Account)?.At < MaxSessionDelay;

@@ -4,7 +4,9 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Evidence.Logins;
 
-/// <summary>Reads the logs that runs of <c>rb-host-logins</c> printed, and reports the hosts that they could not read completely.</summary>
+/// <summary>
+/// Reads host logs from the output of <c>rb-host-logins</c> runs, and reports the hosts whose logs were not collected completely.
+/// </summary>
 internal sealed class RunLogReader(LoginLog log, TimeSpan clockTolerance)
 {
     private const string UnreadableMarker = "unreadable log file: ";
@@ -12,11 +14,11 @@ internal sealed class RunLogReader(LoginLog log, TimeSpan clockTolerance)
 
     private readonly Dictionary<string, (long Run, bool HasFailed)> _lastAttempts = new(StringComparer.Ordinal);
 
-    /// <summary>Hosts whose latest read failed without any output.</summary>
+    /// <summary>An error message for each host whose latest log collection failed without any output.</summary>
     public IEnumerable<string> FailedHosts => _lastAttempts.Where(a => a.Value.HasFailed).OrderBy(a => a.Key, StringComparer.Ordinal)
         .Select(a => $"run {a.Value.Run} could not read the log of {a.Key}. Fix the cause and run {HostLogins.ReadingRunbook} again.");
 
-    /// <summary>Reads one run.</summary>
+    /// <summary>Reads the host logs in one session's output.</summary>
     public void Read(RunRecord run)
     {
         var id = run.Manifest.SessionId;
@@ -66,9 +68,10 @@ internal sealed class RunLogReader(LoginLog log, TimeSpan clockTolerance)
             log.Report($"{source}: {line}. Give the SSH user permission to read the log.");
         log.Read(source, lines, host.Length > 0 ? host : null, (index, hostLog, at) =>
         {
-            // A line cannot be newer than the event that printed it.
+            // A line cannot be newer than the event that contains it, so a later timestamp means that the host's clock is ahead.
             if (at > output.PrintedAt + clockTolerance) hostLog.Ahead = at - output.PrintedAt;
-            // The runbook prints the journal's oldest line first, but then only the requested days.
+            // The runbook prints the journal's oldest line followed by only the requested days, so that first line does not prove earlier
+            // coverage.
             return index == 0 && at < since ? since : at;
         });
     }

@@ -4,12 +4,12 @@ using Cavra.Actors.Installation.Files;
 namespace Cavra.Actors.Evidence.Signing;
 
 /// <summary>
-/// A key with which an installation signs checkpoints and evidence: EC P-256, made once and never replaced by itself. Its id is the RFC 7638
-/// thumbprint of its public half.
+/// An EC P-256 key that signs an installation's checkpoints and evidence. It is created once and never rotated automatically. Its ID is the
+/// RFC 7638 thumbprint of the public key.
 /// </summary>
 public sealed class EvidenceKey : ISigningKey, IDisposable
 {
-    /// <summary>Most bytes of an exported key.</summary>
+    /// <summary>The maximum size of an exported private key, in bytes.</summary>
     public const int ExportLimit = 512;
 
     private readonly ECDsa _key;
@@ -21,17 +21,15 @@ public sealed class EvidenceKey : ISigningKey, IDisposable
         PublicKey = EvidencePublicKey.Of(key);
     }
 
-    /// <summary>The public half.</summary>
     public EvidencePublicKey PublicKey { get; }
 
-    /// <summary>The key's id.</summary>
     public string KeyId => PublicKey.KeyId;
 
-    /// <summary>Makes a key.</summary>
+    /// <summary>Generates a new EC P-256 key.</summary>
     public static EvidenceKey Create() => new(ECDsa.Create(ECCurve.NamedCurves.nistP256));
 
-    /// <summary>Reads what <see cref="Export"/> wrote.</summary>
-    /// <exception cref="CryptographicException">It is no EC P-256 private key.</exception>
+    /// <summary>Creates a key from the bytes written by <see cref="Export"/>.</summary>
+    /// <exception cref="CryptographicException">The data is not an EC P-256 private key.</exception>
     public static EvidenceKey Import(ReadOnlySpan<byte> exported)
     {
         var key = ECDsa.Create();
@@ -47,22 +45,22 @@ public sealed class EvidenceKey : ISigningKey, IDisposable
         }
     }
 
-    /// <summary>Reads the key that an earlier release kept in the data directory; null when there is none.</summary>
-    /// <exception cref="CryptographicException">The file holds no EC P-256 private key.</exception>
+    /// <summary>Loads the key that earlier releases stored in the data directory. Returns null if there is none.</summary>
+    /// <exception cref="CryptographicException">The file does not contain an EC P-256 private key.</exception>
     public static EvidenceKey? Load(DataDirectory data) => File.Exists(data.EvidenceKey) ? Read(data.EvidenceKey) : null;
 
-    /// <summary>Reads a key of one's own, the same for every host of an installation.</summary>
-    /// <exception cref="CryptographicException">The file holds no EC P-256 private key.</exception>
+    /// <summary>Loads an operator-supplied key from a PEM file. Every server of the installation must use the same key.</summary>
+    /// <exception cref="CryptographicException">The file does not contain an EC P-256 private key.</exception>
     public static EvidenceKey Read(string path) => From(File.ReadAllText(path), path);
 
-    /// <summary>Writes the private key (PKCS#8) into memory of the caller, which is to be sealed or wiped.</summary>
-    /// <returns>Its length, at most <see cref="ExportLimit"/>.</returns>
+    /// <summary>Writes the private key in PKCS #8 format to a buffer, which the caller must encrypt or wipe.</summary>
+    /// <returns>The number of bytes written, at most <see cref="ExportLimit"/>.</returns>
     public int Export(Span<byte> target)
     {
         lock (_gate) return _key.TryExportPkcs8PrivateKey(target, out var length) ? length : throw new ArgumentException("too short", nameof(target));
     }
 
-    /// <summary>An ECDSA signature with SHA-256, in DER: what <c>openssl dgst -sha256 -verify</c> takes.</summary>
+    /// <summary>Returns a DER-encoded ECDSA SHA-256 signature, the format that <c>openssl dgst -sha256 -verify</c> accepts.</summary>
     public byte[] Sign(ReadOnlySpan<byte> data)
     {
         lock (_gate) return _key.SignData(data, HashAlgorithmName.SHA256, DSASignatureFormat.Rfc3279DerSequence);
@@ -72,8 +70,8 @@ public sealed class EvidenceKey : ISigningKey, IDisposable
     public ValueTask<byte[]> SignAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken) => new(Sign(data.Span));
 
     /// <summary>
-    /// A symmetric key for another purpose, the same at every host of the installation. Nothing about the signing key can be learned from it
-    /// (HKDF, RFC 5869).
+    /// Derives a symmetric key for another purpose with HKDF (RFC 5869). Every server derives the same key, and it reveals nothing about
+    /// the signing key.
     /// </summary>
     internal byte[] Derive(string purpose, int length)
     {

@@ -3,8 +3,8 @@ using System.Security.Cryptography;
 namespace Cavra.Actors.Evidence.Signing;
 
 /// <summary>
-/// The keys of an installation: the first one signs, and what any of them has signed or sealed counts. There are several where hosts had keys of
-/// their own before they became one installation.
+/// An installation's evidence keys. The first key signs, and signatures and ciphertexts from any of the keys are accepted. There are
+/// several keys when servers that had separate keys were merged into one installation.
 /// </summary>
 public sealed class EvidenceKeys : IDisposable
 {
@@ -16,26 +16,28 @@ public sealed class EvidenceKeys : IDisposable
     private ImmutableArray<EvidencePublicKey> _transit = [];
     private EvidencePublicKey? _signingInVault;
 
-    /// <summary>Takes them over.</summary>
-    /// <param name="all">The one that signs first.</param>
+    /// <summary>Creates a key ring that takes ownership of the keys.</summary>
+    /// <param name="all">The local keys, with the signing key first.</param>
     public EvidenceKeys(IEnumerable<EvidenceKey> all) => _all = [.. all];
 
-    /// <summary>The local key that seals. It also signs, unless Vault does: to sign evidence, use <see cref="IEvidenceSigner"/>.</summary>
+    /// <summary>
+    /// The local key that encrypts. It also signs unless Vault is configured to, so use <see cref="IEvidenceSigner"/> to sign evidence.
+    /// </summary>
     public EvidenceKey Signing => _all[0];
 
-    /// <summary>All of them, the one that signs first.</summary>
+    /// <summary>All local keys, with the primary key first.</summary>
     public ImmutableArray<EvidenceKey> All => _all;
 
-    /// <summary>The public keys of the local keys and of Vault's transit keys, starting with the one that signs.</summary>
+    /// <summary>The public keys of the local keys and the Vault transit keys, with the current signing key first.</summary>
     public ImmutableArray<EvidencePublicKey> PublicKeys =>
         [.. _all.Select(key => key.PublicKey).Concat(_transit).Prepend(_signingInVault ?? Signing.PublicKey).Distinct()];
 
-    /// <summary>Finds a public key whose private key is in Vault.</summary>
+    /// <summary>Returns the public key of the Vault transit key with this ID, or null if it is unknown.</summary>
     public EvidencePublicKey? FindTransitKey(string keyId) => _transit.FirstOrDefault(key => key.KeyId == keyId);
 
-    /// <summary>Trusts a public key whose private key is in Vault.</summary>
-    /// <returns>The key, which this object owns.</returns>
-    /// <exception cref="CryptographicException">It is not an EC P-256 key.</exception>
+    /// <summary>Adds the public key of a Vault transit key to the trusted keys.</summary>
+    /// <returns>The key, which the key ring owns.</returns>
+    /// <exception cref="CryptographicException">The key is not an EC P-256 key.</exception>
     public EvidencePublicKey AddTransitKey(string pem)
     {
         var key = EvidencePublicKey.FromPem(pem);
@@ -52,11 +54,11 @@ public sealed class EvidenceKeys : IDisposable
         }
     }
 
-    /// <summary>Lists a transit key first in <see cref="PublicKeys"/>.</summary>
-    /// <returns>Whether another key was first before.</returns>
+    /// <summary>Marks a transit key as the current signing key, so that it is listed first in <see cref="PublicKeys"/>.</summary>
+    /// <returns>Whether the signing key changed.</returns>
     public bool MarkAsSigning(EvidencePublicKey transitKey) => Interlocked.Exchange(ref _signingInVault, transitKey) != transitKey;
 
-    /// <summary>Takes over a key; one that is known already is disposed of.</summary>
+    /// <summary>Adds a local key and takes ownership of it. A duplicate key is disposed.</summary>
     public void Add(EvidenceKey key)
     {
         if (_all.Any(k => k.KeyId == key.KeyId)) key.Dispose();
@@ -64,12 +66,11 @@ public sealed class EvidenceKeys : IDisposable
     }
 
     /// <summary>
-    /// Seals something for another purpose than evidence (AES-256-GCM), so that every host of the installation can open it and a copy of the database
+    /// Encrypts non-evidence data with AES-256-GCM. Every server of the installation can decrypt it, but a copy of the database alone
     /// cannot.
     /// </summary>
-    /// <param name="purpose">Gives each use a key of its own; the same when it is opened.</param>
-    /// <param name="plain">What to seal.</param>
-    /// <param name="associated">What it is bound to.</param>
+    /// <param name="purpose">Selects a separate derived key for each use. Decryption requires the same value.</param>
+    /// <param name="associated">The associated data that the ciphertext is bound to.</param>
     public byte[] Seal(string purpose, ReadOnlySpan<byte> plain, ReadOnlySpan<byte> associated = default)
     {
         var whole = new byte[NonceBytes + TagBytes + plain.Length];
@@ -79,8 +80,8 @@ public sealed class EvidenceKeys : IDisposable
         return whole;
     }
 
-    /// <summary>Opens what any of the keys sealed.</summary>
-    /// <exception cref="CryptographicException">Another installation's key sealed it, or it was changed.</exception>
+    /// <summary>Decrypts data that was encrypted with any local key.</summary>
+    /// <exception cref="CryptographicException">The data was modified or was encrypted by another installation.</exception>
     public byte[] Open(string purpose, ReadOnlySpan<byte> whole, ReadOnlySpan<byte> associated = default)
     {
         if (whole.Length < NonceBytes + TagBytes) throw new CryptographicException("the encrypted value is too short");
@@ -95,7 +96,7 @@ public sealed class EvidenceKeys : IDisposable
             }
             catch (AuthenticationTagMismatchException)
             {
-                // Another one of them, perhaps.
+                // The data was not encrypted with this key, so try the next one.
             }
         }
 

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 
 namespace Cavra.Actors.Evidence.Signing;
 
-/// <summary>A key that evidence can be checked with.</summary>
+/// <summary>A public key that verifies evidence signatures.</summary>
 public sealed class EvidencePublicKey : IDisposable
 {
     private const string P256 = "1.2.840.10045.3.1.7";
@@ -19,14 +19,14 @@ public sealed class EvidencePublicKey : IDisposable
         _key = key;
     }
 
-    /// <summary>RFC 7638 thumbprint.</summary>
+    /// <summary>The key's ID, which is its RFC 7638 thumbprint.</summary>
     public string KeyId { get; }
 
-    /// <summary>SubjectPublicKeyInfo in PEM.</summary>
+    /// <summary>The key as a PEM-encoded <c>SubjectPublicKeyInfo</c>.</summary>
     public string Pem { get; }
 
-    /// <summary>Reads a PEM text: a public key, or a private key of which only the public half is kept.</summary>
-    /// <exception cref="CryptographicException">It is not an EC P-256 key.</exception>
+    /// <summary>Parses a PEM-encoded public or private key. Only the public key is retained.</summary>
+    /// <exception cref="CryptographicException">The key is not an EC P-256 key.</exception>
     public static EvidencePublicKey FromPem(string pem)
     {
         using var given = ECDsa.Create();
@@ -42,18 +42,18 @@ public sealed class EvidencePublicKey : IDisposable
         return Of(given);
     }
 
-    /// <summary>Reads a file with one key or several.</summary>
-    /// <exception cref="CryptographicException">There is none, or one is not an EC P-256 key.</exception>
+    /// <summary>Parses all the keys in a PEM file.</summary>
+    /// <exception cref="CryptographicException">The file has no keys, or a key is not an EC P-256 key.</exception>
     public static IReadOnlyList<EvidencePublicKey> ReadAll(string pem)
     {
         List<EvidencePublicKey> keys = [];
         for (var rest = pem.AsSpan(); PemEncoding.TryFind(rest, out var found); rest = rest[found.Location.End..])
-            // Some tools write the curve in front.
+            // Skip other PEM blocks: some tools write the curve parameters before the key.
             if (rest[found.Label].EndsWith("KEY", StringComparison.Ordinal)) keys.Add(FromPem(rest[found.Location].ToString()));
         return keys.Count > 0 ? keys : throw new CryptographicException("no PEM-encoded key found");
     }
 
-    /// <summary>Whether a DER signature with SHA-256 is this key's.</summary>
+    /// <summary>Returns whether a DER-encoded ECDSA SHA-256 signature is valid for this key.</summary>
     public bool Verify(ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature) =>
         _key.VerifyData(data, signature, HashAlgorithmName.SHA256, DSASignatureFormat.Rfc3279DerSequence);
 

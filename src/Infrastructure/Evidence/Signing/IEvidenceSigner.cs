@@ -4,8 +4,8 @@ namespace Cavra.Actors.Evidence.Signing;
 public interface IEvidenceSigner
 {
     /// <summary>
-    /// Gets the current key. A signed document contains its key's id, so use one result for both the id and the signature: the key can be rotated
-    /// between two calls.
+    /// Returns the current signing key. A signed document contains its key's ID, so use one result for both the ID and the signature: the
+    /// key can be rotated between two calls.
     /// </summary>
     /// <exception cref="EvidenceSigningException">The key is in Vault and is unavailable.</exception>
     ValueTask<ISigningKey> GetCurrentKeyAsync(CancellationToken cancellationToken);

@@ -1,8 +1,8 @@
 namespace Cavra.Actors.Evidence.Vault;
 
-/// <summary>The secret reads in Vault audit log files. Files may overlap and come in any order. Memory use is bounded.</summary>
-/// <param name="includes">Selects the reads to keep.</param>
-/// <param name="onEntry">Is called for every entry.</param>
+/// <summary>Collects the secret reads in Vault audit log files. Files may overlap and arrive in any order. Memory use is bounded.</summary>
+/// <param name="includes">Selects the reads to retain.</param>
+/// <param name="onEntry">Called for every entry.</param>
 internal sealed class VaultAuditLog(Func<VaultAuditEntry, bool> includes, Action<VaultAuditEntry> onEntry, int maxReads)
 {
     private const int MaxProblemsPerFile = 5;
@@ -13,10 +13,10 @@ internal sealed class VaultAuditLog(Func<VaultAuditEntry, bool> includes, Action
     /// <summary>One entry per read: its response, or its request if the log has no response.</summary>
     internal IEnumerable<VaultAuditEntry> Reads => _reads.Values;
 
-    /// <summary>What could not be read.</summary>
+    /// <summary>Error messages for the lines and files that could not be read.</summary>
     internal IReadOnlyList<string> Problems => _problems;
 
-    /// <summary>The times of the first and the last entry, or null without entries.</summary>
+    /// <summary>The times of the earliest and latest entries, or null if there are no entries.</summary>
     internal (DateTimeOffset First, DateTimeOffset Last)? Period { get; private set; }
 
     internal void Report(string problem) => _problems.Add(problem);
@@ -40,7 +40,7 @@ internal sealed class VaultAuditLog(Func<VaultAuditEntry, bool> includes, Action
                 problem = $"the JSON is pretty-printed, but each entry must be on one line. Convert it with jq -c {jqFilter} FILE";
             // The remaining lines of pretty-printed JSON fail for the same reason, so they are only counted.
             listable = jqFilter is null ? listable - 1 : 0;
-            // The line is not quoted: a device with log_raw writes secrets.
+            // Do not quote the line in the error, because a device with `log_raw` logs secrets.
             Report($"{file}:{number}: {problem}.");
         }
 

@@ -6,8 +6,9 @@ using Cavra.Actors.Identity;
 namespace Cavra.Actors.Evidence.Verification;
 
 /// <summary>
-/// Checks chains against an anchor file: that the file itself was not rewritten, and that every head which it has of their runs is an event of the
-/// chain. A head beyond a bundle's end, anchored before the bundle was made, shows that a tail was cut off in the database.
+/// Verifies event chains against an anchor file. The file must be unmodified, and each head that it records for these sessions must be an
+/// event in the chain. A head that is past a bundle's end but was anchored before the bundle was created shows that events were truncated
+/// in the database.
 /// </summary>
 internal sealed class AnchorCheck(IReadOnlyCollection<AnchoredChain> chains, IReadOnlyCollection<EvidencePublicKey> trusted)
 {
@@ -17,7 +18,7 @@ internal sealed class AnchorCheck(IReadOnlyCollection<AnchoredChain> chains, IRe
     private string _previous = AnchorLine.Genesis;
     private long _number;
 
-    /// <summary>Checks a file of lines, or an <c>anchor.json</c> that was kept.</summary>
+    /// <summary>Verifies an anchor file, or an <c>anchor.json</c> saved from an earlier bundle, and returns the problems found.</summary>
     public ImmutableArray<Finding> Run(string path)
     {
         foreach (var chain in chains) chain.HasSeenOwn = false;
@@ -37,7 +38,7 @@ internal sealed class AnchorCheck(IReadOnlyCollection<AnchoredChain> chains, IRe
         foreach (var text in BoundedLines.Of(reader, AnchorLine.LengthLimit))
         {
             line++;
-            // What a crash left torn was never signed and says nothing.
+            // Skip lines left incomplete by a crash. They have no valid signature.
             if (text is null || AnchorLine.Parse(text) is not { } anchor) continue;
             Line(anchor, $"{path}, line {line}", chained: true);
             if (_findings.Count > 0) return [.. _findings];
@@ -55,7 +56,7 @@ internal sealed class AnchorCheck(IReadOnlyCollection<AnchoredChain> chains, IRe
         return [.. _findings];
     }
 
-    // A running host goes on writing.
+    // Allow concurrent writers, because a running server keeps appending to the file.
     private static FileStream Opened(string path) => new(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
 
     private void Line(AnchorLine anchor, string where, bool chained)

@@ -7,10 +7,13 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Evidence.Verification;
 
-/// <summary>Checks an archive: that it has the bundles of all runs that belong to its time and no others, each bundle, and the table.</summary>
+/// <summary>
+/// Verifies an evidence archive: that it contains exactly the bundles in its signed list of runs, and that each bundle and <c>runs.csv</c>
+/// are intact.
+/// </summary>
 internal sealed class ArchiveCheck
 {
-    // So much of what was added to a bundle is read to say what it is.
+    // How many bytes to read past a bundle's signed length, so that the error can describe what was added.
     private const int Beyond = 1 << 20;
 
     private readonly IReadOnlyCollection<EvidencePublicKey> _trusted;
@@ -26,9 +29,9 @@ internal sealed class ArchiveCheck
     private ImmutableArray<PolicyProposal> _policyChanges = [];
     private bool _isTrusted = true;
 
-    /// <summary>Takes the files of an archive.</summary>
-    /// <param name="hashes">Keeps the chains for a comparison with anchor files; null when there are none.</param>
-    /// <param name="reading">Is told of the runs; null for nobody.</param>
+    /// <summary>Creates a verifier for the files of an archive.</summary>
+    /// <param name="hashes">Stores the chain hashes for comparison with anchor files. Null if there are no anchor files.</param>
+    /// <param name="reading">Receives each verified session. May be null.</param>
     public ArchiveCheck(
         List<(string Name, ZipArchiveEntry Entry)> files,
         IReadOnlyCollection<EvidencePublicKey> trusted,
@@ -41,14 +44,13 @@ internal sealed class ArchiveCheck
         _members = new(files, "an archive", IsKnown, _findings);
     }
 
-    /// <summary>The chains of its bundles, to be compared with anchor files.</summary>
+    /// <summary>The event chains of the archive's bundles, for comparison with anchor files.</summary>
     public IReadOnlyCollection<AnchoredChain> Chains => _chains;
 
-    /// <summary>Whether the files are those of an archive.</summary>
+    /// <summary>Returns whether the files form an archive instead of a single bundle.</summary>
     public static bool Is(List<(string Name, ZipArchiveEntry Entry)> files) =>
         files.Exists(f => f.Name == MemberNames.Runs || MemberNames.ReadBundle(f.Name) is not null);
 
-    /// <summary>Checks it.</summary>
     public CheckResult Run()
     {
         if (_findings.Count == 0 && !_members.Has(MemberNames.Manifest) && !_members.Has(MemberNames.Signature)) return Unlisted();
@@ -79,7 +81,7 @@ internal sealed class ArchiveCheck
 
     private Verdict Judge(Verdict otherwise) => _findings.Count == 0 ? otherwise : _isTrusted ? Verdict.Tampered : Verdict.NotTrusted;
 
-    /// <summary>Releases before this format signed each bundle, and nothing that says which runs belong.</summary>
+    /// <summary>Verifies an archive from an earlier release, which has signed bundles but no signed list of runs.</summary>
     private CheckResult Unlisted()
     {
         foreach (var name in _bundles)
@@ -105,7 +107,7 @@ internal sealed class ArchiveCheck
         if (SignedMembers.Difference(content, member) is { } difference) _findings.Add(new(member.Name, difference));
     }
 
-    /// <summary>A list, read only as far as it is what was signed.</summary>
+    /// <summary>Deserializes a JSON list. Returns an empty list if the content differs from what was signed.</summary>
     private static ImmutableArray<T> Items<T>(MemberStream content, ManifestMember member)
     {
         using var bytes = new MemoryStream();
@@ -116,10 +118,10 @@ internal sealed class ArchiveCheck
 
     private void Bundle(string name, MemberStream content, string? tenant, long most)
     {
-        // A zip is read from its end.
+        // Copy to a temporary file, because a ZIP file is read from its end and needs a seekable stream.
         using var file = UnnamedFile.Open();
         content.CopyTo(file);
-        // Much longer than what was signed, and read only in part.
+        // The bundle is much longer than its signed length and was only partly read, so it cannot be opened.
         if (content.Length >= most) return;
         file.Position = 0;
         try

@@ -1,9 +1,9 @@
 namespace Cavra.Actors.Evidence.Verification;
 
-/// <summary>Reads a text of any length by lines, none of which may fill the memory.</summary>
+/// <summary>Reads text line by line with a maximum line length, so that one line cannot exhaust memory.</summary>
 public static class BoundedLines
 {
-    /// <summary>The lines; null for each that is longer than the limit.</summary>
+    /// <summary>Returns the lines, with null in place of each line that exceeds the limit.</summary>
     public static IEnumerable<string?> Of(TextReader reader, int limit)
     {
         var line = new StringBuilder();

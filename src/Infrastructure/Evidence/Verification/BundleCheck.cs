@@ -9,8 +9,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Evidence.Verification;
 
 /// <summary>
-/// Checks the bundle of a run: by whom it is signed, every member against the manifest, the events along their chain, and what members say of each
-/// other.
+/// Verifies a session's bundle: the signature, each member against the manifest, the event hash chain and the consistency between members.
 /// </summary>
 internal sealed class BundleCheck
 {
@@ -25,9 +24,9 @@ internal sealed class BundleCheck
     private readonly RunReading? _reading;
     private ImmutableArray<CredentialLease> _leases = [];
 
-    /// <summary>Takes the files of a bundle.</summary>
-    /// <param name="hashes">Keeps the chain for a comparison with anchor files; null when there are none.</param>
-    /// <param name="reading">Is told of the run; null for nobody.</param>
+    /// <summary>Creates a verifier for the files of a bundle.</summary>
+    /// <param name="hashes">Stores the chain hashes for comparison with anchor files. Null if there are no anchor files.</param>
+    /// <param name="reading">Receives the session after it is verified. May be null.</param>
     public BundleCheck(
         List<(string Name, ZipArchiveEntry Entry)> files,
         IReadOnlyCollection<EvidencePublicKey> trusted,
@@ -39,10 +38,9 @@ internal sealed class BundleCheck
         _members = new(files, "a bundle", MemberNames.IsKnown, _findings);
     }
 
-    /// <summary>The chain, to be compared with anchor files; null when there are none, or the bundle is not intact.</summary>
+    /// <summary>The event chain for comparison with anchor files. Null if there are no anchor files or the bundle is not intact.</summary>
     public AnchoredChain? Chain { get; private set; }
 
-    /// <summary>Checks it.</summary>
     public CheckResult Run()
     {
         var (manifest, verdict) = _members.Manifest(b => Manifest.Read(b), m => m.Kid, _trusted);
@@ -78,7 +76,7 @@ internal sealed class BundleCheck
         }
         catch (JsonException)
         {
-            // It is signed, so a later release wrote it.
+            // The file's signature is valid, so the unknown format must come from a later release.
             _warnings.Add($"run {manifest.SessionId}: this release cannot read {MemberNames.Credentials}, so its leases were not checked");
         }
 
@@ -89,7 +87,7 @@ internal sealed class BundleCheck
 
     private void Member(ManifestMember member, Manifest manifest, EventWalk walk)
     {
-        // Of events that were added, enough is read to say so.
+        // Read past the signed length of the events file so that appended events can be reported.
         using var content = _members.Open(member, member.Name == MemberNames.Events ? 1 << 20 : 1);
         if (content is null) return;
         if (member.Name == MemberNames.Events) Walk(content, walk);

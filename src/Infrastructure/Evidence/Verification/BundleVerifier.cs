@@ -4,16 +4,16 @@ using Cavra.Actors.Evidence.Signing;
 namespace Cavra.Actors.Evidence.Verification;
 
 /// <summary>
-/// Checks evidence offline: the bundle of a run, or an archive of several. Trust comes from the caller's keys alone. How the zip is packed does not
-/// matter.
+/// Verifies a session bundle or an archive of bundles offline. Only the caller's keys are trusted. Repacking the ZIP file does not affect
+/// the result.
 /// </summary>
 public static class BundleVerifier
 {
-    /// <summary>Checks a file.</summary>
-    /// <param name="bundle">A stream that can seek.</param>
-    /// <param name="trusted">The keys by which it may be signed.</param>
-    /// <param name="anchorFiles">Anchor files, or kept <c>anchor.json</c> members, to compare with.</param>
-    /// <param name="reading">Is told of the runs; null for nobody.</param>
+    /// <summary>Verifies a bundle or an archive.</summary>
+    /// <param name="bundle">A seekable stream that contains the ZIP file.</param>
+    /// <param name="trusted">The keys whose signatures are accepted.</param>
+    /// <param name="anchorFiles">The anchor files, or saved <c>anchor.json</c> files, to compare the event chains with.</param>
+    /// <param name="reading">Receives each verified session. May be null.</param>
     public static CheckResult Verify(
         Stream bundle,
         IReadOnlyCollection<EvidencePublicKey> trusted,
@@ -28,7 +28,7 @@ public static class BundleVerifier
         }
         catch (InvalidDataException e)
         {
-            // The list of a zip's files is at its end: a download that was cut off has none. Nobody needs to have changed anything.
+            // A truncated download lacks the directory at the end of the ZIP file, so report it as unreadable instead of tampered.
             return new(Verdict.Unreadable, [Unreadable(e)]);
         }
 

@@ -3,12 +3,12 @@ using Cavra.Actors.Journal;
 
 namespace Cavra.Actors.Evidence.Verification;
 
-/// <summary>The hashes of all events of an archive, on the disk: there may be millions.</summary>
+/// <summary>Stores the event hashes of an archive in a temporary file, because there may be millions of them.</summary>
 internal sealed class ChainHashes : IDisposable
 {
     private readonly FileStream _file = UnnamedFile.Open();
 
-    /// <summary>Adds a chain; answers where it begins.</summary>
+    /// <summary>Appends a chain's hashes and returns the offset of the first one.</summary>
     public long Add(IEnumerable<ImmutableArray<byte>> hashes)
     {
         var start = _file.Seek(0, SeekOrigin.End);
@@ -16,7 +16,7 @@ internal sealed class ChainHashes : IDisposable
         return start;
     }
 
-    /// <summary>Whether an event, counted from 1, of the chain that begins somewhere has a hash.</summary>
+    /// <summary>Returns whether an event has the given hash. The event is identified by its chain's offset and its 1-based number.</summary>
     public bool Has(long start, long number, ReadOnlySpan<byte> hash)
     {
         Span<byte> known = stackalloc byte[EventChain.HashBytes];

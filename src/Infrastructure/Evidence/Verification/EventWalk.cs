@@ -7,12 +7,12 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Evidence.Verification;
 
 /// <summary>
-/// Walks the lines of <c>events.ndjson</c> along the hash chain. Says where it breaks first and, from the numbers of the rest, what was done: an
-/// edit, a deletion, an insertion, another order or a cut tail.
+/// Verifies the lines of <c>events.ndjson</c> against the hash chain. Reports the first break and uses the remaining event IDs to classify
+/// it as an edit, deletion, insertion, reordering or truncation.
 /// </summary>
 internal sealed class EventWalk(TenantId tenant, SessionId session, RunReading? reading)
 {
-    /// <summary>Longest line, in characters.</summary>
+    /// <summary>The maximum length of a line, in characters.</summary>
     public const int LineLimit = 8 << 20;
 
     private readonly List<long> _ids = [];
@@ -20,19 +20,19 @@ internal sealed class EventWalk(TenantId tenant, SessionId session, RunReading? 
     private ImmutableArray<byte> _previous = EventChain.Genesis(tenant, session);
     private Finding? _firstBreak;
 
-    /// <summary>Hashes of the chain by event, as far as it holds.</summary>
+    /// <summary>The hash of each event, up to the first break in the chain.</summary>
     public List<ImmutableArray<byte>> Hashes { get; } = [];
 
-    /// <summary>The events that are asked for.</summary>
+    /// <summary>The events retained for the observer.</summary>
     public List<StoredEvent> Kept { get; } = [];
 
-    /// <summary>Whether the run is asked for.</summary>
+    /// <summary>Whether the observer wants this session.</summary>
     public bool IsKept { get; private set; } = reading is not null;
 
-    /// <summary>The chain holds from the first line to the last that was taken.</summary>
+    /// <summary>Whether the chain is unbroken through the last line processed.</summary>
     public bool Holds => _firstBreak is null;
 
-    /// <summary>Takes the next line.</summary>
+    /// <summary>Verifies the next line against the chain.</summary>
     public void Take(string line)
     {
         var number = _ids.Count + 1;
@@ -50,7 +50,7 @@ internal sealed class EventWalk(TenantId tenant, SessionId session, RunReading? 
         else Follow(stored, number);
     }
 
-    /// <summary>What is wrong, measured against the signed head; null when nothing is.</summary>
+    /// <summary>Compares the chain with the signed head. Returns the first problem, or null if the chain is intact.</summary>
     public Finding? End(long headId, string headHash)
     {
         if (_firstBreak is not null) return Explain(_firstBreak);
@@ -69,14 +69,14 @@ internal sealed class EventWalk(TenantId tenant, SessionId session, RunReading? 
             );
     }
 
-    /// <summary>SHA-256 (hex) and length of what the events say that a step wrote to a stream.</summary>
+    /// <summary>Returns the hex SHA-256 of the output that the events record for a step's stream.</summary>
     public string OutputHash(int step, string stream)
     {
         if (_outputs.TryGetValue((step, stream), out var hash)) return Convert.ToHexStringLower(hash.GetCurrentHash());
         return Convert.ToHexStringLower(SHA256.HashData([]));
     }
 
-    /// <summary>Steps and streams to which the events say that something was written.</summary>
+    /// <summary>The steps and streams for which the events record output.</summary>
     public IEnumerable<(int Step, string Stream)> Outputs => _outputs.Keys;
 
     private void Follow(StoredEvent stored, int number)

@@ -3,17 +3,17 @@ using System.Security.Cryptography;
 
 namespace Cavra.Actors.Evidence.Verification;
 
-/// <summary>Reads a member's content, hashes it on the way, and stops soon after the length that was signed: a bomb is never unpacked.</summary>
+/// <summary>Reads and hashes a ZIP member. It stops shortly after the signed length, so a ZIP bomb is never fully decompressed.</summary>
 internal sealed class MemberStream(ZipArchiveEntry entry, long expected, int beyond = 1) : Stream
 {
     private readonly Stream _content = entry.Open();
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private long _read;
 
-    /// <summary>SHA-256 (hex) of what was read.</summary>
+    /// <summary>The hex SHA-256 of the bytes read so far.</summary>
     public string Hash => Convert.ToHexStringLower(_hash.GetCurrentHash());
 
-    /// <summary>Bytes read; more than expected when there are more.</summary>
+    /// <summary>The number of bytes read so far. It exceeds the expected length if the member is too long.</summary>
     public override long Length => _read;
 
     public override bool CanRead => true;
@@ -40,13 +40,13 @@ internal sealed class MemberStream(ZipArchiveEntry entry, long expected, int bey
 
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
-    /// <summary>Reads what is left.</summary>
+    /// <summary>Reads and discards the remaining content so that it is included in the hash.</summary>
     public void Drain()
     {
         Span<byte> buffer = stackalloc byte[16 << 10];
         while (Read(buffer) > 0)
         {
-            // Only to hash it.
+            // Discard the data. Reading it updates the hash.
         }
     }
 

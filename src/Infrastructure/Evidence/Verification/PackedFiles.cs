@@ -3,14 +3,14 @@ using System.IO.Compression;
 namespace Cavra.Actors.Evidence.Verification;
 
 /// <summary>
-/// The files of a zip by the names that they were given. People unpack evidence into a folder and pack that folder: its name then stands before each
-/// file's, some tools write backslashes, and file managers add notes of their own. None of that changes a byte of evidence.
+/// Lists a ZIP file's entries under their original names. Repacking extracted evidence can add a folder prefix, backslashes or file manager
+/// metadata. These are ignored because they do not alter the evidence.
 /// </summary>
 internal static class PackedFiles
 {
     private static readonly string[] Notes = [".DS_Store", "Thumbs.db", "desktop.ini"];
 
-    /// <summary>Reads the names. A file that is there twice is answered twice.</summary>
+    /// <summary>Returns the entries with normalized names. Duplicate entries are preserved.</summary>
     public static List<(string Name, ZipArchiveEntry Entry)> Of(ZipArchive zip)
     {
         var hasSlashes = zip.Entries.Any(e => e.FullName.Contains('/', StringComparison.Ordinal));

@@ -2,10 +2,12 @@ using Cavra.Actors.Evidence.Controls;
 
 namespace Cavra.Actors.Evidence.Verification;
 
-/// <summary>Who is told of the runs while evidence is checked. What it learns counts only when the result does.</summary>
-/// <param name="Take">Is given each run whose bundle is intact.</param>
+/// <summary>Receives sessions while evidence is being verified. Their data is trustworthy only if the overall verification succeeds.</summary>
+/// <param name="Take">Called for each session whose bundle is intact.</param>
 public sealed record RunReading(Action<RunRecord> Take)
 {
-    /// <summary>Only runs of this runbook, and those with what they printed; null for all runs, without.</summary>
+    /// <summary>
+    /// If set, only sessions of this runbook are passed, including their step output. If null, all sessions are passed, without output.
+    /// </summary>
     public string? OnlyOf { get; init; }
 }

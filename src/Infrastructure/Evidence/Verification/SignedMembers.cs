@@ -4,7 +4,9 @@ using Cavra.Actors.Evidence.Signing;
 
 namespace Cavra.Actors.Evidence.Verification;
 
-/// <summary>The members of a signed zip: nothing that it says counts before its manifest was found to be signed with a trusted key.</summary>
+/// <summary>
+/// Reads the members of a signed ZIP file. No content can be trusted until the manifest's signature has been verified with a trusted key.
+/// </summary>
 internal sealed class SignedMembers
 {
     private const int EntryLimit = 50_000;
@@ -14,7 +16,7 @@ internal sealed class SignedMembers
     private readonly List<Finding> _findings;
     private readonly Dictionary<string, ZipArchiveEntry> _entries = new(StringComparer.Ordinal);
 
-    /// <summary>Takes the files of a zip that may have such names.</summary>
+    /// <summary>Indexes the files of a ZIP file and records a finding for each unexpected or duplicate name.</summary>
     public SignedMembers(List<(string Name, ZipArchiveEntry Entry)> files, string kind, Func<string, bool> isKnown, List<Finding> findings)
     {
         _findings = findings;
@@ -31,10 +33,12 @@ internal sealed class SignedMembers
         }
     }
 
-    /// <summary>Whether there is such a member.</summary>
     public bool Has(string name) => _entries.ContainsKey(name);
 
-    /// <summary>The manifest, if it is signed with a trusted key; else the verdict, whose reasons are found.</summary>
+    /// <summary>
+    /// Reads the manifest and verifies its signature against the trusted keys. If verification fails, records a finding and returns the
+    /// corresponding verdict.
+    /// </summary>
     public (T? Manifest, Verdict Verdict) Manifest<T>(Func<byte[], T?> read, Func<T, string> keyId, IReadOnlyCollection<EvidencePublicKey> trusted)
         where T : class
     {
@@ -63,7 +67,7 @@ internal sealed class SignedMembers
         return (manifest, Verdict.Tampered);
     }
 
-    /// <summary>Finds members that the manifest does not list.</summary>
+    /// <summary>Records a finding for each member that the manifest does not list.</summary>
     public void Listed(IEnumerable<ManifestMember> members)
     {
         var listed = members.Select(m => m.Name).ToHashSet(StringComparer.Ordinal);
@@ -71,8 +75,8 @@ internal sealed class SignedMembers
             _findings.Add(new(name, "was added: the manifest does not list it"));
     }
 
-    /// <summary>Opens a member that the manifest lists; null when it is missing.</summary>
-    /// <param name="beyond">How much is read at the most of what was added to it.</param>
+    /// <summary>Opens a member that the manifest lists. Records a finding and returns null if it is missing.</summary>
+    /// <param name="beyond">The maximum number of bytes to read past the signed length.</param>
     public MemberStream? Open(ManifestMember member, int beyond = 1)
     {
         if (_entries.TryGetValue(member.Name, out var entry)) return new(entry, member.Bytes, beyond);
@@ -80,16 +84,16 @@ internal sealed class SignedMembers
         return null;
     }
 
-    /// <summary>Opens a member that nobody has signed for; it is not read much further than a compressed file grows.</summary>
+    /// <summary>Opens a member that has no signed length. Reading is limited to about twice its compressed size.</summary>
     public MemberStream Open(string name) => new(_entries[name], (2 * _entries[name].CompressedLength) + (1 << 20));
 
-    /// <summary>What is wrong with a member that was read to its end; null when it is what was signed.</summary>
+    /// <summary>Returns how a fully read member differs from its signed length or hash, or null if it matches.</summary>
     public static string? Difference(MemberStream content, ManifestMember member) =>
         content.Length != member.Bytes ? $"edited: {(content.Length > member.Bytes ? "longer" : "shorter")} than the {member.Bytes} bytes that were signed"
         : content.Hash != member.Sha256 ? "edited: its content does not match the signed checksum"
         : null;
 
-    /// <summary>A whole member; null when it is missing or too long.</summary>
+    /// <summary>Reads an entire member into memory. Records a finding and returns null if it is missing or too long.</summary>
     public byte[]? Small(string name, int limit)
     {
         if (!_entries.TryGetValue(name, out var entry))

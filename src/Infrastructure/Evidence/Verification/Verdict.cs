@@ -1,48 +1,48 @@
 namespace Cavra.Actors.Evidence.Verification;
 
-/// <summary>How a check of evidence ended.</summary>
+/// <summary>The outcome of verifying evidence.</summary>
 public enum Verdict
 {
-    /// <summary>Everything is as it was signed.</summary>
+    /// <summary>All content matches what was signed.</summary>
     Intact,
 
-    /// <summary>Something was changed.</summary>
+    /// <summary>The evidence was modified after it was signed.</summary>
     Tampered,
 
-    /// <summary>It is signed with a key that is not among the trusted ones; nothing that it says counts.</summary>
+    /// <summary>The evidence is signed with an untrusted key, so none of its content can be relied on.</summary>
     NotTrusted,
 
-    /// <summary>It is no whole bundle: another file, or a copy that was cut off.</summary>
+    /// <summary>The file is not a complete bundle. It may be a different kind of file or a truncated copy.</summary>
     Unreadable,
 
-    /// <summary>An archive whose bundles are all intact, without a signed list of the runs that belong: one may be missing.</summary>
+    /// <summary>All bundles in the archive are intact, but there is no signed list of runs, so a bundle may be missing.</summary>
     Unlisted,
 }
 
-/// <summary>One thing that is wrong; <paramref name="Where"/> is a member, or a member and an event.</summary>
+/// <summary>A problem found during verification. <paramref name="Where"/> names a member file and, optionally, an event in it.</summary>
 public sealed record Finding(string Where, string What);
 
-/// <summary>The result of a check.</summary>
+/// <summary>The result of verifying an evidence bundle or archive.</summary>
 public sealed record CheckResult(Verdict Verdict, ImmutableArray<Finding> Findings)
 {
-    /// <summary>What the manifest says of a run's bundle; null when it cannot be read.</summary>
+    /// <summary>The manifest of a single bundle, or null if it could not be read.</summary>
     public Bundles.Manifest? Manifest { get; init; }
 
-    /// <summary>What the manifest says of an archive; null when it has none, or is none.</summary>
+    /// <summary>The archive's manifest, or null if the file is not an archive or has no manifest.</summary>
     public Bundles.ArchiveManifest? Archive { get; init; }
 
-    /// <summary>The break-glasses of an archive's time; none for the bundle of a run.</summary>
+    /// <summary>The break-glass grants in the archive's time range. Empty for a single bundle.</summary>
     public ImmutableArray<BreakGlass.BreakGlassItem> BreakGlasses { get; init; } = [];
 
-    /// <summary>The changes of policy of an archive's time, and the one before; none for the bundle of a run.</summary>
+    /// <summary>The policy changes in the archive's time range, plus the last change before it. Empty for a single bundle.</summary>
     public ImmutableArray<Policy.PolicyProposal> PolicyChanges { get; init; } = [];
 
-    /// <summary>The key that the manifest is signed with.</summary>
+    /// <summary>The ID of the key that signed the manifest.</summary>
     public string? KeyId { get; init; }
 
-    /// <summary>Problems that intact evidence records, such as an unconfirmed revocation. They do not change the verdict.</summary>
+    /// <summary>Problems recorded in intact evidence, such as an unconfirmed revocation. They do not change the verdict.</summary>
     public ImmutableArray<string> Warnings { get; init; } = [];
 
-    /// <summary>What was looked at, for people.</summary>
+    /// <summary>Human-readable notes about what was verified.</summary>
     public ImmutableArray<string> Notes { get; init; } = [];
 }

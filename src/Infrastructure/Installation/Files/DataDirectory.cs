@@ -1,91 +1,102 @@
 namespace Cavra.Actors.Installation.Files;
 
 /// <summary>
-/// Where one installation keeps its files. Every process of it (supervisor, API host, workers, command line) takes the places from
-/// here, so that they agree.
+/// Defines the paths of an installation's files. The supervisor, servers, workers and CLI all use it so that they agree on locations.
 /// </summary>
-/// <param name="Root">Absolute path of the data directory (setting <c>CAVRA_DATA</c>, default <c>.cavra</c> in the current folder).</param>
+/// <param name="Root">
+/// The absolute path of the data directory, set by <c>CAVRA_DATA</c>. Defaults to <c>.cavra</c> in the current directory.
+/// </param>
 public sealed record DataDirectory(string Root)
 {
-    /// <summary>The folder's name when none is configured.</summary>
+    /// <summary>The default name of the data directory.</summary>
     public const string DefaultName = ".cavra";
 
-    /// <summary>The host's name when none is configured.</summary>
+    /// <summary>The default server name.</summary>
     public const string DefaultHost = "api";
 
-    /// <summary>What a client on this machine needs; written by the API host once it listens, mode 0600 (details: dev.json).</summary>
+    /// <summary>
+    /// The path of <c>dev.json</c>, which has the connection details for local clients. The API server writes it with mode 0600 once it is
+    /// listening.
+    /// </summary>
     public string DevFile => At("dev.json");
 
     /// <summary>
-    /// The same of one among several hosts that share the directory: <c>dev-NAME.json</c>, and <c>dev.json</c> of the one named <c>api</c>.
+    /// Returns the connection file of one of the servers that share the directory: <c>dev-NAME.json</c>, or <c>dev.json</c> for the server
+    /// named <c>api</c>.
     /// </summary>
     public string DevFileOf(string host) => host == DefaultHost ? DevFile : At($"dev-{host}.json");
 
-    /// <summary>The files of all API hosts that share the directory, <c>dev.json</c> first; any of them may be away.</summary>
+    /// <summary>
+    /// The connection files of all API servers that share the directory, with <c>dev.json</c> first. Any of these servers may be down.
+    /// </summary>
     public IReadOnlyList<string> DevFiles =>
         Directory.Exists(Root) ? [DevFile, .. Directory.GetFiles(Root, "dev-api-*.json").Order(StringComparer.Ordinal)] : [];
 
-    /// <summary>Process ids; written by the supervisor.</summary>
+    /// <summary>The file in which the supervisor records process IDs.</summary>
     public string PidsFile => At("pids.json");
 
-    /// <summary>Held open by the supervisor as long as it runs.</summary>
+    /// <summary>The lock file that the supervisor holds open while it runs.</summary>
     public string LockFile => At("up.lock");
 
-    /// <summary>Which text of each sample runbook was loaded last; written by the API host.</summary>
+    /// <summary>The location where the API server records the last loaded version of each sample runbook.</summary>
     public string Samples => At("samples");
 
-    /// <summary>Folder of the JSON logs: <c>api.log</c>, <c>worker-N.log</c>.</summary>
+    /// <summary>The directory of the JSON logs, such as <c>api.log</c> and <c>worker-N.log</c>.</summary>
     public string Logs => At("logs");
 
-    /// <summary>Folder of the private keys, mode 0700.</summary>
+    /// <summary>The directory of the private keys, with mode 0700.</summary>
     public string Keys => At("keys");
 
-    /// <summary>The development issuer's private key (EC P-256, PKCS#8 PEM).</summary>
+    /// <summary>The path of the development token issuer's private key (EC P-256, PKCS #8 PEM).</summary>
     public string IssuerKey => Path.Combine(Keys, "issuer.key");
 
-    /// <summary>The development issuer's public keys as a JWKS document.</summary>
+    /// <summary>The path of the JWKS document with the development token issuer's public keys.</summary>
     public string Jwks => Path.Combine(Keys, "jwks.json");
 
-    /// <summary>The worker CA's private key, where an earlier release kept it.</summary>
+    /// <summary>The path where earlier releases stored the worker CA's private key.</summary>
     public string WorkerAuthorityKey => Path.Combine(Keys, "worker-ca.key");
 
-    /// <summary>The worker CAs' certificates, by which workers trust the agent port; the first one signs the port's.</summary>
+    /// <summary>
+    /// The path of the worker CA certificates that workers use to trust the worker port. The first CA signs the port's certificate.
+    /// </summary>
     public string WorkerAuthorityCertificate => Path.Combine(Keys, "worker-ca.crt");
 
-    /// <summary>The worker CA as it is sealed in the database, for <c>cavra worker enroll</c>.</summary>
+    /// <summary>The path of a copy of the encrypted worker CA from the database, used by <c>cavra worker enroll</c>.</summary>
     public string SealedWorkerAuthority => Path.Combine(Keys, "worker-ca.sealed");
 
-    /// <summary>The key that signs evidence, where an earlier release kept it.</summary>
+    /// <summary>The path where earlier releases stored the evidence signing key.</summary>
     public string EvidenceKey => Path.Combine(Keys, "evidence.key");
 
-    /// <summary>The public keys by which the installation's evidence is checked.</summary>
+    /// <summary>The path of the public keys that verify the installation's evidence.</summary>
     public string EvidencePublicKeys => Path.Combine(Keys, "evidence.pub");
 
-    /// <summary>The key of all secrets in the database, mode 0600, unless <c>CAVRA_SECRETS__KEY_FILE</c> names another place.</summary>
+    /// <summary>
+    /// The default path of the key that encrypts all secrets in the database (mode 0600). <c>CAVRA_SECRETS__KEY_FILE</c> overrides it.
+    /// </summary>
     public string InstallationKey => Path.Combine(Keys, "installation.key");
 
-    /// <summary>The key of the credentials that earlier releases sealed here.</summary>
+    /// <summary>The path of the key with which earlier releases encrypted credential files.</summary>
     public string CredentialKey => Path.Combine(Keys, "credentials.key");
 
-    /// <summary>Folder of the credentials that earlier releases sealed here.</summary>
+    /// <summary>The directory where earlier releases stored encrypted credentials.</summary>
     public string Credentials => At("credentials");
 
-    /// <summary>Folder of the append-only files in which signed checkpoints are anchored (docs/guides/evidence.md).</summary>
+    /// <summary>The directory of the append-only files of signed checkpoints (see <c>docs/guides/evidence.md</c>).</summary>
     public string Anchors => At("anchors");
 
-    /// <summary>Folder of the private PostgreSQL's socket for runbook steps (one powerless role only).</summary>
+    /// <summary>The directory of the private PostgreSQL socket for runbook steps. The socket accepts only one unprivileged role.</summary>
     public string Triage => At("triage");
 
-    /// <summary>Folder of the demo hosts (<c>cavra demo hosts</c>).</summary>
+    /// <summary>The directory of the demo hosts (<c>cavra demo hosts</c>).</summary>
     public string Demo => At("demo");
 
-    /// <summary>Folder of a local cluster's Redis.</summary>
+    /// <summary>The directory of a local cluster's Redis server.</summary>
     public string Redis => At("redis");
 
-    /// <summary>Held while somebody changes the demo hosts.</summary>
+    /// <summary>The lock file that is held while the demo hosts are being changed.</summary>
     public string DemoLock => Demo + ".lock";
 
-    /// <summary>What the installation has made in the folder. Whatever else lies there is somebody else's.</summary>
+    /// <summary>The files and subdirectories that Cavra created in the data directory. Any other entries do not belong to Cavra.</summary>
     public IReadOnlyList<string> OwnEntries
     {
         get
@@ -100,26 +111,28 @@ public sealed record DataDirectory(string Root)
         }
     }
 
-    /// <summary>Files and folders of the installation's own that no runbook step may write, nor a folder that holds them.</summary>
+    /// <summary>The files and directories that runbook steps must not write to. The same applies to any directory that contains them.</summary>
     public IReadOnlyList<string> PrivatePaths =>
     [
         DevFile, PidsFile, LockFile, Samples, Logs, Keys, Credentials, Anchors, Demo, At("postgres"), At("workers"),
-        // Each further server of a local cluster has its own file, which contains the database password. A worker may lack access to the directory.
+        // Each additional server of a local cluster has a separate file that contains the database password. A worker may not have access
+        // to the directory.
         .. Directory.Exists(Root) ? Directory.GetFiles(Root, "dev-*.json", new EnumerationOptions { IgnoreInaccessible = true }) : [],
     ];
 
-    /// <summary>Folder of one local worker's <c>worker.key</c>, <c>worker.crt</c> and <c>ca.crt</c>.</summary>
+    /// <summary>Returns the directory that holds a local worker's <c>worker.key</c>, <c>worker.crt</c> and <c>ca.crt</c>.</summary>
     public string Worker(string workerId) => Path.Combine(Root, "workers", workerId);
 
-    /// <summary>The id of the n-th local worker (1, 2, ...), started by <c>up</c>.</summary>
+    /// <summary>Returns the ID of the nth local worker that <c>cavra up</c> starts, counting from 1.</summary>
     public static string LocalWorkerId(int number) => $"local-{number}";
 
-    /// <summary>The configured directory, or the default in the current folder, as an absolute path.</summary>
+    /// <summary>Returns the configured data directory, or the default one, with its path resolved against the current directory.</summary>
     public static DataDirectory From(string? configured, string currentDirectory) =>
         new(Path.GetFullPath(string.IsNullOrWhiteSpace(configured) ? DefaultName : configured, currentDirectory));
 
     /// <summary>
-    /// Makes the folder unless it is there. Others may pass through (PostgreSQL's user must), not look around; files here are 0600.
+    /// Creates the directory if it does not exist. Other users can traverse it, which PostgreSQL's user requires, but cannot list it. Files
+    /// in it have mode 0600.
     /// </summary>
     public void Create()
     {
@@ -131,7 +144,7 @@ public sealed record DataDirectory(string Root)
     private static bool IsDevFile(string path) =>
         Path.GetFileName(path) is var name && name.StartsWith("dev-", StringComparison.Ordinal) && name.EndsWith(".json", StringComparison.Ordinal);
 
-    // As PrivateFile names what it has not written completely.
+    // Matches the temporary names that PrivateFile uses for incomplete writes.
     private static bool IsDraftOf(string own, string path) =>
         Path.GetFileName(path).StartsWith($".{Path.GetFileName(own)}.", StringComparison.Ordinal);
 

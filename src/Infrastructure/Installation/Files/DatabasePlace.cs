@@ -1,40 +1,41 @@
 namespace Cavra.Actors.Installation.Files;
 
 /// <summary>
-/// Where the private PostgreSQL of a data directory has its files: in the directory, or elsewhere when the server's user cannot enter it. The
-/// directory notes the place, and so does each copy of the directory. So a place elsewhere names the directory that it belongs to.
+/// The location of a data directory's private PostgreSQL files: inside the data directory, or external if the PostgreSQL user cannot access
+/// it. Copies of a data directory record the same location, so an external location records which data directory owns it.
 /// </summary>
-/// <param name="Home">The folder; it may be gone.</param>
-/// <param name="Owner">The data directory that it belongs to when that is another one or cannot be told; null when it is this one's.</param>
+/// <param name="Home">The database directory, which may no longer exist.</param>
+/// <param name="Owner">The owning data directory if it is a different or unknown one, or null if this data directory is the owner.</param>
 public sealed record DatabasePlace(string Home, string? Owner)
 {
-    /// <summary>The file of a data directory that notes the place.</summary>
+    /// <summary>The name of the file in a data directory that records the database location.</summary>
     public const string NoteFile = "postgres.location";
 
-    /// <summary>The file of a place elsewhere that names its data directory. People may write it too.</summary>
+    /// <summary>The name of the file in an external location that identifies the owning data directory. Operators may also write it.</summary>
     public const string OwnerFile = "data-directory";
 
     private const string FolderName = "postgres";
 
-    // Releases that wrote no owner noted the place and made the database right afterwards.
+    // Releases that wrote no owner file created the database within this time after writing the location file.
     private static readonly TimeSpan CreationTime = TimeSpan.FromSeconds(10);
 
-    /// <summary>The place that a data directory notes; null when it has none.</summary>
+    /// <summary>Returns the database location recorded in a data directory, or null if none is recorded.</summary>
     public static DatabasePlace? Of(string dataDirectory)
     {
         var note = Path.Combine(dataDirectory, NoteFile);
         if (!File.Exists(note)) return null;
-        // The note of a directory that was moved or copied names the folder in the old one: what lies inside is what counts.
+        // In a moved or copied data directory, the location file still points into the old directory, so prefer a database directory inside
+        // this one.
         var inside = Path.Combine(dataDirectory, FolderName);
         var noted = File.ReadAllText(note).Trim();
         var isOldInside = Path.GetFileName(noted) == FolderName && !Directory.Exists(noted);
         return Directory.Exists(inside) || noted.Length == 0 || isOldInside ? new(inside, null) : new(noted, OtherOwner(dataDirectory, note, noted));
     }
 
-    /// <summary>Whether the files lie in the data directory itself.</summary>
+    /// <summary>Returns whether the database files are inside the data directory.</summary>
     public bool IsInside(string dataDirectory) => Home == Path.Combine(dataDirectory, FolderName);
 
-    /// <summary>Writes into a place elsewhere that it belongs to this data directory.</summary>
+    /// <summary>Records in an external location that the given data directory owns it.</summary>
     public static void Claim(string home, string dataDirectory)
     {
         var content = $"{dataDirectory}\n{Mark(Path.Combine(dataDirectory, NoteFile))}\n";
@@ -45,13 +46,14 @@ public sealed record DatabasePlace(string Home, string? Owner)
     private static string? OtherOwner(string dataDirectory, string note, string home)
     {
         if (!Directory.Exists(home)) return null;
-        // Another data directory's own folder.
+        // The location is the internal database directory of another data directory.
         if (Path.GetDirectoryName(home) is { } around && File.Exists(Path.Combine(around, NoteFile))) return around;
         var file = Path.Combine(home, OwnerFile);
         if (!File.Exists(file)) return IsNotedByACopy(home, note) ? "another data directory" : null;
         if (File.ReadAllLines(file) is not [{ Length: > 0 } owner, .. var marks]) return "another data directory";
         if (FileIdentity.AreSame(owner, dataDirectory)) return null;
-        // This directory was moved: the noting file is still the one that the owner had. A snapshot has it too, beside the owner.
+        // The directory was moved if it has the owner's original location file. A snapshot has that file too, so also require that the old
+        // owner no longer references the location.
         var isMoved = marks is [var mark, ..] && mark.Length > 0 && mark == Mark(note) && !Notes(owner, home);
         return isMoved ? null : owner;
     }
@@ -62,7 +64,7 @@ public sealed record DatabasePlace(string Home, string? Owner)
         return File.Exists(note) && File.ReadAllText(note).Trim() == home;
     }
 
-    // Nobody can give a copy the number and the birth of its original.
+    // A copy cannot have the same inode number and birth time as its original.
     private static string Mark(string note) =>
         FileIdentity.Of(note) is { Born: > 0 } found ? string.Create(CultureInfo.InvariantCulture, $"{found.Node} {found.Born}") : "";
 
@@ -75,8 +77,8 @@ public sealed record DatabasePlace(string Home, string? Owner)
     }
 
     /// <summary>
-    /// Whether the note of a database without an owner, which is an older release's, is a copy: it was made long after the database, and the
-    /// database was not copied itself.
+    /// Returns whether the location file of an ownerless database from an older release is a copy. It is a copy if it was created long
+    /// after the database and the database itself was not copied.
     /// </summary>
     internal static bool IsCopied(FileIdentity note, FileIdentity database, DateTime databaseWritten)
     {

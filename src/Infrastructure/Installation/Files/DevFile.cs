@@ -2,89 +2,93 @@ using System.Text.Json.Serialization;
 
 namespace Cavra.Actors.Installation.Files;
 
-/// <summary><c>dev.json</c>: what a client on this machine needs to use a running development installation.</summary>
+/// <summary>
+/// The contents of <c>dev.json</c>, which has the details that a local client needs to use a running development installation.
+/// </summary>
 public sealed record DevFile
 {
-    /// <summary>The API's base address.</summary>
+    /// <summary>The base URL of the API.</summary>
     public required string Api { get; init; }
 
-    /// <summary>The agent port's base address (https).</summary>
+    /// <summary>The HTTPS base URL of the worker port.</summary>
     public required string Agent { get; init; }
 
     /// <summary>
-    /// Names and addresses by which other machines reach the agent port, separated by commas; null when it listens on loopback only.
+    /// The comma-separated names and addresses that other machines use to reach the worker port, or null if it listens only on loopback.
     /// </summary>
     public string? AgentHosts { get; init; }
 
-    /// <summary>The console's address.</summary>
+    /// <summary>The URL of the web console.</summary>
     public required string Console { get; init; }
 
-    /// <summary>Path of the CA certificate by which a worker trusts the agent port.</summary>
+    /// <summary>The path of the CA certificate that workers use to trust the worker port.</summary>
     public required string AgentCa { get; init; }
 
-    /// <summary>Path of the issuer's public keys.</summary>
+    /// <summary>The path of the token issuer's public keys.</summary>
     public required string Jwks { get; init; }
 
-    /// <summary>The data directory.</summary>
+    /// <summary>The path of the data directory.</summary>
     public required string DataDir { get; init; }
 
     /// <summary>The database's connection string.</summary>
     public required string Database { get; init; }
 
-    /// <summary>Folder of the logs.</summary>
+    /// <summary>The path of the log directory.</summary>
     public required string Logs { get; init; }
 
     /// <summary>Path of <c>pids.json</c>.</summary>
     public required string Pids { get; init; }
 
-    /// <summary>Development tokens by name: viewer, operator, approver, ...</summary>
+    /// <summary>The development tokens by name, such as <c>viewer</c>, <c>operator</c> and <c>approver</c>.</summary>
     public required ImmutableSortedDictionary<string, string> Tokens { get; init; }
 
-    /// <summary>Reads the file; null when it is absent or not (yet) a whole document.</summary>
+    /// <summary>Reads the file. Returns null if it is missing or not yet completely written.</summary>
     public static DevFile? Read(string path) => InstallationJson.Read(path, InstallationJson.Default.DevFile);
 
     /// <summary>
-    /// Reads those of the API hosts that use a data directory. A copy of the directory has the files of its original: they name a directory that is
-    /// there and another one.
+    /// Reads the files of the API servers that use a data directory. Skips files that name a different existing directory, because they
+    /// were copied from that directory.
     /// </summary>
     public static IEnumerable<DevFile> ReadAll(DataDirectory data) =>
         data.DevFiles.Select(Read).OfType<DevFile>().Where(d => !Directory.Exists(d.DataDir) || FileIdentity.AreSame(d.DataDir, data.Root));
 
-    /// <summary>Writes the file, mode 0600.</summary>
+    /// <summary>Writes the file with mode 0600.</summary>
     public void Write(string path) => PrivateFile.Write(path, JsonSerializer.Serialize(this, InstallationJson.Default.DevFile) + "\n");
 
-    /// <summary>Leaves the tokens out.</summary>
+    /// <summary>Returns only the API URL and data directory, never the tokens.</summary>
     public override string ToString() => $"{nameof(DevFile)} {{ {Api}, {DataDir} }}";
 }
 
-/// <summary><c>pids.json</c>: the processes of a running installation.</summary>
+/// <summary>The contents of <c>pids.json</c>, which lists the process IDs of a running installation.</summary>
 public sealed record PidsFile
 {
-    /// <summary>The supervisor (<c>cavra up</c>).</summary>
+    /// <summary>The process ID of the supervisor (<c>cavra up</c>).</summary>
     public int Up { get; init; }
 
-    /// <summary>The API host.</summary>
+    /// <summary>The process ID of the API server.</summary>
     public int Api { get; init; }
 
-    /// <summary>The other hosts of a local cluster: its silos, further API hosts, the holder of its PostgreSQL, its engines.</summary>
+    /// <summary>
+    /// The process IDs of a local cluster's other servers: silos, additional API servers, the PostgreSQL supervisor and engines.
+    /// </summary>
     public ImmutableArray<int> Hosts { get; init => field = Whole(value); } = [];
 
-    /// <summary>A local cluster's Redis; 0 without.</summary>
+    /// <summary>The process ID of a local cluster's Redis server, or 0 if there is none.</summary>
     public int Redis { get; init; }
 
-    /// <summary>The local workers.</summary>
+    /// <summary>The process IDs of the local workers.</summary>
     public ImmutableArray<int> Workers { get; init => field = Whole(value); } = [];
 
-    /// <summary>The private PostgreSQL's postmaster; 0 with a database of one's own.</summary>
+    /// <summary>The process ID of the private PostgreSQL postmaster, or 0 when an external database is used.</summary>
     public int Postgres { get; init; }
 
-    /// <summary>Reads the file; null when it is absent or not (yet) a whole document.</summary>
+    /// <summary>Reads the file. Returns null if it is missing or not yet completely written.</summary>
     public static PidsFile? Read(string path) => InstallationJson.Read(path, InstallationJson.Default.PidsFile);
 
-    /// <summary>Writes the file, mode 0600.</summary>
+    /// <summary>Writes the file with mode 0600.</summary>
     public void Write(string path) => PrivateFile.Write(path, JsonSerializer.Serialize(this, InstallationJson.Default.PidsFile) + "\n");
 
-    // Generated code sets a member that an older release's file lacks, too.
+    // The generated deserializer assigns a default array when a file from an older release lacks the property.
     private static ImmutableArray<int> Whole(ImmutableArray<int> read) => read.IsDefault ? [] : read;
 }
 

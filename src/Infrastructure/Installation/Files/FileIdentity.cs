@@ -3,10 +3,10 @@ using System.Runtime.InteropServices;
 
 namespace Cavra.Actors.Installation.Files;
 
-/// <summary>Which file or folder a path leads to. It is the same under each of its names; a copy has another.</summary>
-/// <param name="Device">Number of its file system.</param>
-/// <param name="Node">Its number there.</param>
-/// <param name="Born">When it was made, in nanoseconds since 1970; 0 where the file system does not say.</param>
+/// <summary>Identifies a file or directory independently of its path. Hard links share an identity, but a copy has a different one.</summary>
+/// <param name="Device">The device number of the file system.</param>
+/// <param name="Node">The inode number.</param>
+/// <param name="Born">The creation time in nanoseconds since the Unix epoch, or 0 if the file system does not record it.</param>
 [StructLayout(LayoutKind.Auto)]
 public readonly partial record struct FileIdentity(ulong Device, ulong Node, long Born)
 {
@@ -15,7 +15,9 @@ public readonly partial record struct FileIdentity(ulong Device, ulong Node, lon
     private const uint BasicAndBirth = 0xfff;
     private const uint Birth = 0x800;
 
-    /// <summary>Reads it, links followed; null when there is nothing that this user can see.</summary>
+    /// <summary>
+    /// Returns the identity of the file at a path, following symbolic links. Returns null if the file is missing or inaccessible.
+    /// </summary>
     public static unsafe FileIdentity? Of(string path)
     {
         var stat = stackalloc byte[StatBytes];
@@ -27,7 +29,7 @@ public readonly partial record struct FileIdentity(ulong Device, ulong Node, lon
         return new FileIdentity(device, BinaryPrimitives.ReadUInt64LittleEndian(bytes[32..]), hasBirth ? born : 0);
     }
 
-    /// <summary>Whether both paths lead to the same file or folder.</summary>
+    /// <summary>Returns whether two paths refer to the same file or directory.</summary>
     public static bool AreSame(string one, string other) => Of(one) is { } identity && Of(other) == identity;
 
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Cavra.Actors.Installation.Files;
 
 /// <summary>
-/// Gives a finished file its name unless another file has it. <see cref="File.Move(string, string, bool)"/> looks first and renames then: of two
-/// processes that do so at the same time both succeed, and the second replaces what the first has already read.
+/// Atomically moves a file to a path unless that path exists. <see cref="File.Move(string, string, bool)"/> checks before it renames, so
+/// two racing processes can both succeed, and the second replaces a file that the first has already read.
 /// </summary>
 public static partial class NewName
 {
@@ -12,18 +12,18 @@ public static partial class NewName
     private const uint NoReplace = 1;
     private const int Exists = 17;
 
-    /// <summary>Whether the file got the name; if not, it is deleted.</summary>
-    /// <exception cref="IOException">The name cannot be given; the file is deleted too.</exception>
+    /// <summary>Moves the file and returns true, or deletes it and returns false if the destination exists.</summary>
+    /// <exception cref="IOException">The move failed. The source file is deleted in this case too.</exception>
     public static bool TryGive(string made, string path)
     {
         try
         {
             if (Link(made, path) == 0) return true;
             if (Marshal.GetLastPInvokeError() == Exists) return false;
-            // Some file systems have no hard links; most of those can rename without replacing.
+            // Some file systems do not support hard links, but most of those support a non-replacing rename.
             if (Rename(CurrentFolder, made, CurrentFolder, path, NoReplace) == 0) return true;
             if (Marshal.GetLastPInvokeError() == Exists) return false;
-            // Few can do neither; and whatever else is wrong, this says it.
+            // Fall back to a plain move if neither is supported. It also throws a descriptive exception for any other error.
             File.Move(made, path, overwrite: false);
             return true;
         }

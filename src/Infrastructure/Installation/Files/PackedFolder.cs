@@ -3,12 +3,12 @@ using System.Formats.Tar;
 namespace Cavra.Actors.Installation.Files;
 
 /// <summary>
-/// A folder as one archive that depends on nothing but names, contents, links and which files are programs: the same folder always has the same
-/// digest.
+/// Packs a directory into a reproducible tar archive. The result depends only on names, contents, symbolic links and executable bits, so
+/// the same directory always has the same digest.
 /// </summary>
 public static class PackedFolder
 {
-    /// <summary>Most files and folders in it.</summary>
+    /// <summary>The maximum number of files and directories in an archive.</summary>
     public const int MostEntries = 10_000;
 
     private const UnixFileMode Readable = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
@@ -16,10 +16,8 @@ public static class PackedFolder
 
     private static readonly string[] LeftOut = [".git", ".cavra", "__pycache__", ".DS_Store"];
 
-    /// <summary>Packs a folder.</summary>
-    /// <param name="folder">Where it lies.</param>
-    /// <param name="mostBytes">Largest archive.</param>
-    /// <exception cref="IOException">It cannot be packed; the message says why, for people.</exception>
+    /// <summary>Returns a directory's contents as a tar archive.</summary>
+    /// <exception cref="IOException">The directory cannot be packed. The message is suitable for users.</exception>
     public static byte[] Pack(string folder, long mostBytes)
     {
         var root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));
@@ -46,7 +44,7 @@ public static class PackedFolder
     private static IOException TooLarge(string folder, long mostBytes) =>
         new($"{folder} is larger than {mostBytes / (1024 * 1024)} MiB. Specify a smaller directory.");
 
-    /// <summary>Each folder before what it holds, all by name. Links are not followed.</summary>
+    /// <summary>Lists entries recursively in name order, with each directory before its contents. Symbolic links are not followed.</summary>
     private static IEnumerable<FileSystemInfo> Entries(string folder) => new DirectoryInfo(folder).EnumerateFileSystemInfos()
         .Where(entry => !LeftOut.Contains(entry.Name))
         .OrderBy(entry => entry.Name, StringComparer.Ordinal)

@@ -1,11 +1,13 @@
 namespace Cavra.Actors.Installation.Files;
 
-/// <summary>Files that only their owner may read, and that are never half written.</summary>
+/// <summary>Writes files atomically, with permissions that allow only the owner to read them.</summary>
 public static class PrivateFile
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
-    /// <summary>Writes a file with mode 0600 and puts it in place in one step: a reader sees the old content or the new.</summary>
+    /// <summary>
+    /// Writes a file with mode 0600 and replaces the existing one atomically, so readers see either the old or the new content.
+    /// </summary>
     public static void Write(string path, string content)
     {
         var folder = Path.GetDirectoryName(path)!;
@@ -17,7 +19,8 @@ public static class PrivateFile
     }
 
     /// <summary>
-    /// Makes a folder (mode 0700) unless it is there. Of a data directory's own folders, call <see cref="DataDirectory.Create"/> first.
+    /// Creates a directory with mode 0700 if it does not exist. For a subdirectory of a data directory, call
+    /// <see cref="DataDirectory.Create"/> first.
     /// </summary>
     public static void CreateFolder(string folder)
     {
@@ -25,7 +28,7 @@ public static class PrivateFile
     }
 
     /// <summary>
-    /// Reads a file, or makes it when it is absent. Of two processes that make it at the same time one wins and both get its content.
+    /// Reads a file, creating it first if it does not exist. If two processes race to create it, one wins and both return its content.
     /// </summary>
     public static string ReadOrCreate(string path, Func<string> create)
     {

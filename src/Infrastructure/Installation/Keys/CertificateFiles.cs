@@ -5,8 +5,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace Cavra.Actors.Installation.Keys;
 
 /// <summary>
-/// A certificate, its key and the CA that judges the other side. The files are read again every few seconds, for cert-manager and others renew them
-/// in place; what does not fit together yet, because one file was written and the next was not, leaves the old ones in force.
+/// Loads a certificate, its key and the CA that validates the peer. The files are polled every few seconds because tools such as
+/// cert-manager renew them in place. While a renewal is only partly written, the previous certificate stays active.
 /// </summary>
 public sealed class CertificateFiles : IDisposable
 {
@@ -22,14 +22,15 @@ public sealed class CertificateFiles : IDisposable
     private bool _isUnfit;
     private DateTimeOffset _reminded = DateTimeOffset.MinValue;
 
-    /// <param name="name">For logs and metrics: <c>agent_port</c>, <c>cluster</c>, <c>worker</c>.</param>
-    /// <param name="certificate">PEM of the certificate.</param>
-    /// <param name="key">PEM of its key.</param>
-    /// <param name="authority">PEM of the CA; of several while one replaces another.</param>
-    /// <param name="time">The machine's clock: TLS is judged by no other.</param>
-    /// <param name="judge">Why a loaded certificate must not be used; null when it may.</param>
-    /// <exception cref="CryptographicException">The files hold no such thing, or do not belong together.</exception>
-    /// <exception cref="IOException">One cannot be read.</exception>
+    /// <summary>Loads the certificate and starts polling its files.</summary>
+    /// <param name="name">The name used in logs and metrics: <c>agent_port</c>, <c>cluster</c> or <c>worker</c>.</param>
+    /// <param name="certificate">The path of the certificate's PEM file.</param>
+    /// <param name="key">The path of the private key's PEM file.</param>
+    /// <param name="authority">The path of the CA's PEM file, which may contain several CAs during a rotation.</param>
+    /// <param name="time">The system clock, because TLS validation always uses real time.</param>
+    /// <param name="judge">Returns the reason that a loaded certificate must not be used, or null if it is acceptable.</param>
+    /// <exception cref="CryptographicException">The files are invalid or do not match each other.</exception>
+    /// <exception cref="IOException">A file cannot be read.</exception>
     public CertificateFiles(string name, string certificate, string key, string authority, TimeProvider time, Func<LoadedCertificate, string?> judge)
     {
         (Name, _paths, _time, _judge) = (name, [certificate, key, authority], time, judge);
@@ -38,22 +39,22 @@ public sealed class CertificateFiles : IDisposable
         _timer = time.CreateTimer(_ => Look(), null, LookAgain, LookAgain);
     }
 
-    /// <summary>Whose it is.</summary>
+    /// <summary>The certificate's name in logs and metrics.</summary>
     public string Name { get; }
 
-    /// <summary>What is in force.</summary>
+    /// <summary>The certificate that is currently active.</summary>
     public LoadedCertificate Current => _current;
 
-    /// <summary>Called at renewals and for what will become a problem; set by the class that logs them.</summary>
+    /// <summary>Called when the certificate is renewed or needs attention. The class that logs these events sets it.</summary>
     public Action<CertificateNews> Tell { get; set; } = _ => { };
 
-    /// <summary>Looks whether the files have changed.</summary>
+    /// <summary>Reloads the files if they changed, and warns if the renewal is unusable or overdue.</summary>
     public void Look()
     {
         lock (_gate)
         {
             var problem = Renew();
-            // Twice the same: not the moment between two files any more.
+            // Warn only after two consecutive failures, because a single one may be caused by a partly written renewal.
             if (problem is not null && _isUnfit) Remind(
                 $"the renewed {Name} certificate cannot be used, and the previous one expires at {_current.Ends:u}: {problem}");
             else if (_current.IsNearItsEnd(_time.GetUtcNow())) Remind(
@@ -62,7 +63,7 @@ public sealed class CertificateFiles : IDisposable
         }
     }
 
-    /// <summary>TLS as a client that shows this certificate and trusts this CA alone.</summary>
+    /// <summary>Creates TLS client options that present this certificate and trust only this CA.</summary>
     public SslClientAuthenticationOptions ForClient() => new()
     {
         LocalCertificateSelectionCallback = (_, _, _, _, _) => _current.Own,
@@ -70,7 +71,7 @@ public sealed class CertificateFiles : IDisposable
             (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) == SslPolicyErrors.None && certificate is X509Certificate2 server
                 && _current.Signed(server, "1.3.6.1.5.5.7.3.1"),
         CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
-        // A resumed session would still stand for the certificate that it began with.
+        // Disable resumption, because a resumed TLS session would keep using the certificate that it started with.
         AllowTlsResume = false,
     };
 
@@ -114,7 +115,7 @@ public sealed class CertificateFiles : IDisposable
     }
 }
 
-/// <summary>Something that operators are to know of a certificate.</summary>
-/// <param name="IsWarning">Whether somebody has to do something.</param>
-/// <param name="Text">What; no secret.</param>
+/// <summary>A message for operators about a certificate.</summary>
+/// <param name="IsWarning">Whether an operator needs to act.</param>
+/// <param name="Text">The message, which contains no secrets.</param>
 public sealed record CertificateNews(bool IsWarning, string Text);

@@ -5,15 +5,15 @@ using Cavra.Actors.Installation.Files;
 namespace Cavra.Actors.Installation.Keys;
 
 /// <summary>
-/// The local token issuer of a development installation: one EC P-256 key in the data directory, made at first use, that signs JWTs
-/// with ES256. Used by the API host (for <c>dev.json</c>) and by <c>cavra dev token</c>; an installation with a real issuer has none.
+/// Issues ES256-signed JWTs for a development installation, using an EC P-256 key that is created in the data directory on first use. The
+/// API server (for <c>dev.json</c>) and <c>cavra dev token</c> use it. An installation with a real identity provider does not.
 /// </summary>
 public sealed class DevelopmentIssuer : IDisposable
 {
-    /// <summary>Claim <c>iss</c> unless <c>CAVRA_ISSUER</c> says otherwise.</summary>
+    /// <summary>The <c>iss</c> claim, unless <c>CAVRA_ISSUER</c> overrides it.</summary>
     public const string DefaultIssuer = "cavra-development";
 
-    /// <summary>Claim <c>aud</c> unless <c>CAVRA_AUDIENCE</c> says otherwise.</summary>
+    /// <summary>The <c>aud</c> claim, unless <c>CAVRA_AUDIENCE</c> overrides it.</summary>
     public const string DefaultAudience = "cavra";
 
     private readonly ECDsa _key;
@@ -24,11 +24,11 @@ public sealed class DevelopmentIssuer : IDisposable
         KeyId = Thumbprint();
     }
 
-    /// <summary>The key's id: its RFC 7638 thumbprint.</summary>
+    /// <summary>The key's ID, which is its RFC 7638 thumbprint.</summary>
     public string KeyId { get; }
 
-    /// <summary>Reads the data directory's key; makes it, and the JWKS file, when it is absent.</summary>
-    /// <exception cref="CryptographicException">The key file holds no private key.</exception>
+    /// <summary>Loads the key from the data directory, creating the key and the JWKS file if they are missing.</summary>
+    /// <exception cref="CryptographicException">The key file does not contain a private key.</exception>
     public static DevelopmentIssuer LoadOrCreate(DataDirectory data)
     {
         data.Create();
@@ -37,18 +37,18 @@ public sealed class DevelopmentIssuer : IDisposable
         return issuer;
     }
 
-    /// <summary>Reads the data directory's key; null when there is none.</summary>
+    /// <summary>Loads the key from the data directory. Returns null if there is no key.</summary>
     public static DevelopmentIssuer? Load(DataDirectory data) =>
         File.Exists(data.IssuerKey) ? From(File.ReadAllText(data.IssuerKey)) : null;
 
-    /// <summary>The public key as a JWKS document.</summary>
+    /// <summary>Returns the public key as a JWKS document.</summary>
     public string Jwks()
     {
         var (x, y) = Point();
         return $$"""{"keys":[{"kty":"EC","crv":"P-256","use":"sig","alg":"ES256","kid":"{{KeyId}}","x":"{{x}}","y":"{{y}}"}]}""" + "\n";
     }
 
-    /// <summary>Signs a token.</summary>
+    /// <summary>Creates a signed JWT with the requested claims.</summary>
     public string Mint(TokenRequest request, TimeProvider time)
     {
         var now = time.GetUtcNow();

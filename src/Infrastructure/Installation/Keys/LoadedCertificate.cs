@@ -4,52 +4,51 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Cavra.Actors.Installation.Keys;
 
-/// <summary>A certificate with its key, and the CA's certificates by which the other side is judged.</summary>
+/// <summary>A certificate with its private key, and the CA certificates that validate the peer.</summary>
 public sealed record LoadedCertificate(X509Certificate2 Own, X509Certificate2Collection Authorities)
 {
-    // cert-manager renews when a third is left.
+    // cert-manager renews when a third of the lifetime remains, so less than this fraction means that renewal failed.
     private const double NearTheEnd = 0.2;
 
-    /// <summary>When it ends.</summary>
     public DateTimeOffset Ends => new(Own.NotAfter);
 
-    /// <summary>How long it is good in all.</summary>
+    /// <summary>The total length of the certificate's validity period.</summary>
     public TimeSpan Lifetime => Own.NotAfter - Own.NotBefore;
 
-    /// <summary>The names and addresses that a server's certificate is for, less those of a machine's own loopback.</summary>
+    /// <summary>The DNS names and IP addresses in a server certificate, excluding localhost and loopback addresses.</summary>
     public IEnumerable<string> Hosts => Own.Extensions.OfType<X509SubjectAlternativeNameExtension>()
         .SelectMany(names => names.EnumerateDnsNames().Where(n => n != "localhost").Concat(
             names.EnumerateIPAddresses().Where(a => !IPAddress.IsLoopback(a)).Select(a => a.ToString())));
 
-    /// <summary>Reads PEM texts.</summary>
-    /// <exception cref="CryptographicException">They hold no such thing, or do not belong together.</exception>
+    /// <summary>Loads a certificate, its key and the CA certificates from PEM text.</summary>
+    /// <exception cref="CryptographicException">The PEM data is invalid, or the key does not match the certificate.</exception>
     public static LoadedCertificate From(string certificate, string key, string authority)
     {
         var authorities = new X509Certificate2Collection();
         authorities.ImportFromPem(authority);
         if (authorities.Count == 0) throw new CryptographicException("the CA file does not contain a certificate");
         using var pem = X509Certificate2.CreateFromPem(certificate, key);
-        // A key that comes from PEM is not usable for TLS on every platform until it went through PKCS#12.
+        // On some platforms, a key loaded from PEM works for TLS only after a round trip through PKCS #12.
         return new LoadedCertificate(X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), password: null), authorities);
     }
 
-    /// <summary>Whether so little of its life is left that its renewal must have failed.</summary>
+    /// <summary>Returns whether the certificate is so close to expiry that its renewal must have failed.</summary>
     public bool IsNearItsEnd(DateTimeOffset now) => Ends - now < Lifetime * NearTheEnd;
 
-    /// <summary>Whether one of the CAs signed another's certificate and it is good now.</summary>
-    /// <param name="usage">The use that it must be for, e.g. 1.3.6.1.5.5.7.3.2 for clients; null for any.</param>
+    /// <summary>Returns whether a peer's certificate is currently valid and signed by one of the CAs.</summary>
+    /// <param name="usage">The required extended key usage, such as <c>1.3.6.1.5.5.7.3.2</c> for clients, or null for any.</param>
     public bool Signed(X509Certificate2 other, string? usage)
     {
         using var chain = new X509Chain();
         chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         chain.ChainPolicy.CustomTrustStore.AddRange(Authorities);
-        // An own CA publishes no list: its certificates are short-lived instead.
+        // A private CA publishes no revocation list and relies on short-lived certificates instead.
         chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
         chain.ChainPolicy.DisableCertificateDownloads = true;
         if (usage is not null) chain.ChainPolicy.ApplicationPolicy.Add(new Oid(usage));
         return chain.Build(other);
     }
 
-    /// <summary>Names the certificate, never the key.</summary>
+    /// <summary>Returns the subject and expiry time, never the key.</summary>
     public override string ToString() => $"{Own.Subject} until {Ends:u}";
 }

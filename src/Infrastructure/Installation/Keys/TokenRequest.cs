@@ -1,32 +1,32 @@
 namespace Cavra.Actors.Installation.Keys;
 
-/// <summary>What a development token is to say.</summary>
+/// <summary>The claims for a development token.</summary>
 public sealed record TokenRequest
 {
-    /// <summary>Claim <c>sub</c>.</summary>
+    /// <summary>The <c>sub</c> claim.</summary>
     public required string Subject { get; init; }
 
-    /// <summary>Claim <c>tenant</c>.</summary>
+    /// <summary>The <c>tenant</c> claim.</summary>
     public required string Tenant { get; init; }
 
-    /// <summary>Claim <c>roles</c>: roles and groups together.</summary>
+    /// <summary>The <c>roles</c> claim, which contains both roles and groups.</summary>
     public ImmutableArray<string> Roles { get; init; } = [];
 
-    /// <summary>Claim <c>owner</c>: the person behind a service account; null for a person.</summary>
+    /// <summary>The <c>owner</c> claim: the person responsible for a service account, or null for a person's token.</summary>
     public string? Owner { get; init; }
 
-    /// <summary>Claim <c>exp</c>, from now; negative for a token that has expired.</summary>
+    /// <summary>The offset of the <c>exp</c> claim from now. A negative value creates an expired token.</summary>
     public TimeSpan ExpiresIn { get; init; } = TimeSpan.FromHours(24);
 
-    /// <summary>Claim <c>nbf</c>, from now.</summary>
+    /// <summary>The offset of the <c>nbf</c> claim from now.</summary>
     public TimeSpan NotBefore { get; init; }
 
-    /// <summary>Claim <c>aud</c>.</summary>
+    /// <summary>The <c>aud</c> claim.</summary>
     public string Audience { get; init; } = DevelopmentIssuer.DefaultAudience;
 
-    /// <summary>Claim <c>iss</c>.</summary>
+    /// <summary>The <c>iss</c> claim.</summary>
     public string Issuer { get; init; } = DevelopmentIssuer.DefaultIssuer;
 
-    /// <summary>Header <c>kid</c>; null for the signing key's own.</summary>
+    /// <summary>The <c>kid</c> header, or null to use the signing key's ID.</summary>
     public string? KeyId { get; init; }
 }

@@ -7,34 +7,34 @@ using Cavra.Actors.Installation.Files;
 namespace Cavra.Actors.Installation.Keys;
 
 /// <summary>
-/// A worker CA that Cavra made. It signs the workers' client certificates (subject CN = worker id, O = the tenant that the worker serves) and the
-/// agent port's server certificate. An installation with a CA of its own has none.
+/// A Cavra-generated CA that signs worker client certificates and the worker port's server certificate. A worker's subject has its ID as CN
+/// and its tenant as O. It is not used when the installation supplies its own CA.
 /// </summary>
 public sealed class WorkerAuthority : IDisposable
 {
-    /// <summary>O of a worker that serves every tenant: the local workers of <c>up</c>, in development only.</summary>
+    /// <summary>The subject O of a worker that serves all tenants. Only the local development workers of <c>cavra up</c> use it.</summary>
     public const string EveryTenant = "*";
 
-    /// <summary>The use of workers' certificates.</summary>
+    /// <summary>The extended key usage OID of worker certificates (TLS client authentication).</summary>
     public const string ClientUse = "1.3.6.1.5.5.7.3.2";
 
     private static readonly TimeSpan AuthorityLifetime = TimeSpan.FromDays(3650);
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(365);
 
-    // Machines' clocks differ a little: a certificate made now is good for a machine that is behind.
+    // Backdate certificates so that they are valid immediately on machines whose clocks are slightly behind.
     private static readonly TimeSpan Skew = TimeSpan.FromMinutes(10);
 
-    /// <summary>Most bytes of an exported CA.</summary>
+    /// <summary>The maximum size of an exported CA, in bytes.</summary>
     public const int ExportLimit = 4096;
 
     private readonly X509Certificate2 _authority;
 
     private WorkerAuthority(X509Certificate2 authority) => _authority = authority;
 
-    /// <summary>The CA's certificate as PEM.</summary>
+    /// <summary>The CA's certificate in PEM format.</summary>
     public string CertificatePem => _authority.ExportCertificatePem() + "\n";
 
-    /// <summary>Makes a CA.</summary>
+    /// <summary>Creates a self-signed CA with a new key.</summary>
     public static WorkerAuthority Create(DateTimeOffset now)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -45,14 +45,14 @@ public sealed class WorkerAuthority : IDisposable
         return new WorkerAuthority(request.CreateSelfSigned(now - Skew, now + AuthorityLifetime));
     }
 
-    /// <summary>Reads the CA that an earlier release kept in the data directory; null when there is none.</summary>
+    /// <summary>Loads the CA that earlier releases stored in the data directory. Returns null if there is none.</summary>
     public static WorkerAuthority? Load(DataDirectory data) =>
         File.Exists(data.WorkerAuthorityKey) && File.Exists(data.WorkerAuthorityCertificate)
             ? new WorkerAuthority(X509Certificate2.CreateFromPemFile(data.WorkerAuthorityCertificate, data.WorkerAuthorityKey))
             : null;
 
-    /// <summary>Reads what <see cref="Export"/> wrote.</summary>
-    /// <exception cref="CryptographicException">It is no certificate with its key.</exception>
+    /// <summary>Creates a CA from the bytes written by <see cref="Export"/>.</summary>
+    /// <exception cref="CryptographicException">The data is not a certificate with its private key.</exception>
     public static WorkerAuthority Import(ReadOnlySpan<byte> exported)
     {
         var length = BinaryPrimitives.ReadInt32BigEndian(exported);
@@ -62,8 +62,8 @@ public sealed class WorkerAuthority : IDisposable
         return new WorkerAuthority(certificate.CopyWithPrivateKey(key));
     }
 
-    /// <summary>Writes certificate and key into memory of the caller, which is to be sealed or wiped.</summary>
-    /// <returns>Its length, at most <see cref="ExportLimit"/>.</returns>
+    /// <summary>Writes the certificate and private key to a buffer, which the caller must encrypt or wipe.</summary>
+    /// <returns>The number of bytes written, at most <see cref="ExportLimit"/>.</returns>
     public int Export(Span<byte> target)
     {
         var certificate = _authority.RawDataMemory.Span;
@@ -76,15 +76,14 @@ public sealed class WorkerAuthority : IDisposable
             : throw new ArgumentException("too short", nameof(target));
     }
 
-    /// <summary>Signs a worker's client certificate.</summary>
-    /// <param name="workerId">Subject CN.</param>
-    /// <param name="tenant">The tenant that it serves, or <see cref="EveryTenant"/>.</param>
-    /// <param name="now">When it is signed; it is good for a year.</param>
-    /// <param name="keyPem">The worker's key; null makes one.</param>
+    /// <summary>Issues a worker's client certificate, valid for one year.</summary>
+    /// <param name="workerId">The subject CN.</param>
+    /// <param name="tenant">The tenant that the worker serves, or <see cref="EveryTenant"/>.</param>
+    /// <param name="keyPem">The worker's existing key, or null to generate one.</param>
     public IssuedCertificate IssueWorker(string workerId, string tenant, DateTimeOffset now, string? keyPem = null) =>
         Issue(Name(workerId, tenant), ClientUse, null, now, keyPem);
 
-    /// <summary>Signs a server certificate for the agent port: <c>localhost</c>, the loopback addresses and the names given.</summary>
+    /// <summary>Issues the worker port's server certificate for <c>localhost</c>, the loopback addresses and the given names.</summary>
     public IssuedCertificate IssueServer(IEnumerable<string> hosts, DateTimeOffset now)
     {
         var names = new SubjectAlternativeNameBuilder();
@@ -93,7 +92,7 @@ public sealed class WorkerAuthority : IDisposable
         names.AddIpAddress(IPAddress.IPv6Loopback);
         foreach (var host in hosts.Where(h => h != "localhost" && !string.IsNullOrWhiteSpace(h)).Distinct(StringComparer.OrdinalIgnoreCase))
         {
-            // A machine may have no name, or one that no client could ask for.
+            // Skip a machine name that is not a valid DNS name, because no client could connect to it.
             if (IPAddress.TryParse(host, out var address)) names.AddIpAddress(address);
             else if (Uri.CheckHostName(host) == UriHostNameType.Dns) names.AddDnsName(host);
         }
@@ -101,19 +100,16 @@ public sealed class WorkerAuthority : IDisposable
     }
 
     /// <summary>Writes <c>worker.key</c>, <c>worker.crt</c> and <c>ca.crt</c> for a new worker.</summary>
-    /// <param name="folder">Where to.</param>
-    /// <param name="workerId">The worker's id.</param>
-    /// <param name="tenant">The tenant that it serves, or <see cref="EveryTenant"/>.</param>
-    /// <param name="now">When its certificate is signed.</param>
-    /// <param name="trusted">PEM of the CAs of all agent ports; null for this one alone.</param>
-    /// <param name="keepsKey">Whether a key that is there is signed again: a worker's key is its identity.</param>
+    /// <param name="tenant">The tenant that the worker serves, or <see cref="EveryTenant"/>.</param>
+    /// <param name="trusted">The PEM certificates of the CAs of all worker ports, or null to trust only this CA.</param>
+    /// <param name="keepsKey">Whether to reuse an existing key. A worker's key is its identity.</param>
     public void Enroll(string folder, string workerId, string tenant, DateTimeOffset now, string? trusted = null, bool keepsKey = false)
     {
         var known = Path.Combine(folder, "worker.key");
         var issued = IssueWorker(workerId, tenant, now, keepsKey ? ReadKey(known) : null);
         PrivateFile.Write(Path.Combine(folder, "ca.crt"), trusted ?? CertificatePem);
         PrivateFile.Write(Path.Combine(folder, "worker.key"), issued.KeyPem);
-        // Last: a start that finds the certificate makes none of the files again.
+        // Write the certificate last: if it exists at startup, none of the files are regenerated.
         PrivateFile.Write(Path.Combine(folder, "worker.crt"), issued.CertificatePem);
     }
 
@@ -132,7 +128,7 @@ public sealed class WorkerAuthority : IDisposable
         }
         catch (Exception e) when (e is ArgumentException or CryptographicException)
         {
-            // Damaged: no worker can use it either.
+            // The key is damaged, so no worker can be using it.
             return null;
         }
     }
@@ -163,9 +159,9 @@ public sealed class WorkerAuthority : IDisposable
     }
 }
 
-/// <summary>A certificate and its private key, both PEM.</summary>
+/// <summary>A certificate and its private key, both in PEM format.</summary>
 public sealed record IssuedCertificate(string CertificatePem, string KeyPem)
 {
-    /// <summary>Leaves the key out.</summary>
+    /// <summary>Returns only the type name, never the key.</summary>
     public override string ToString() => nameof(IssuedCertificate);
 }

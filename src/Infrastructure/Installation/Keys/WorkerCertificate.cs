@@ -2,15 +2,17 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Cavra.Actors.Installation.Keys;
 
-/// <summary>Who a worker's certificate says that it is. The caller has checked the chain.</summary>
-/// <param name="WorkerId">Subject CN.</param>
-/// <param name="Tenant">Subject O: the tenant that the worker serves, or <see cref="WorkerAuthority.EveryTenant"/>.</param>
+/// <summary>The worker identity in a certificate's subject. The caller must have validated the certificate chain.</summary>
+/// <param name="WorkerId">The subject CN.</param>
+/// <param name="Tenant">The subject O: the tenant that the worker serves, or <see cref="WorkerAuthority.EveryTenant"/>.</param>
 public sealed record WorkerCertificate(string WorkerId, string Tenant)
 {
     private const string CommonName = "2.5.4.3";
     private const string Organization = "2.5.4.10";
 
-    /// <summary>Reads the subject; null when it has not exactly one CN and one O (two of one kind would leave open which one counts).</summary>
+    /// <summary>
+    /// Parses a certificate's subject. Returns null unless it has exactly one CN and one O, because duplicates would be ambiguous.
+    /// </summary>
     public static WorkerCertificate? Read(X509Certificate2 certificate)
     {
         string? worker = null, tenant = null;

@@ -3,8 +3,8 @@ using System.Net;
 namespace Cavra.Actors.Installation.Network;
 
 /// <summary>
-/// The environment's proxy (<c>http_proxy</c>, <c>no_proxy</c>) for every address but this machine's loopback: a proxy elsewhere would reach its own
-/// loopback, not ours.
+/// Uses the environment's proxy (<c>http_proxy</c>, <c>no_proxy</c>) for all addresses except loopback, because a remote proxy would
+/// connect to its own loopback instead of this machine's.
 /// </summary>
 public sealed class LoopbackBypass : IWebProxy
 {
@@ -19,9 +19,7 @@ public sealed class LoopbackBypass : IWebProxy
         set => _environment.Credentials = value;
     }
 
-    /// <summary>
-    /// Sets it for every HTTP client and WebSocket of this process that names no proxy of its own. Called once, before the first request.
-    /// </summary>
+    /// <summary>Sets the default proxy for all HTTP clients and WebSockets in this process. Call it once, before the first request.</summary>
     public static void Use() => HttpClient.DefaultProxy = new LoopbackBypass(HttpClient.DefaultProxy);
 
     /// <inheritdoc/>

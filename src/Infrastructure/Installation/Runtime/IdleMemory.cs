@@ -1,24 +1,24 @@
 namespace Cavra.Actors.Installation.Runtime;
 
 /// <summary>
-/// Gives memory back when a process has come to rest. The runtime collects only while a program allocates, so what the start or a busy hour left
-/// would be kept until the next one.
+/// Returns memory to the operating system when the process is idle. The garbage collector runs only during allocation, so memory from
+/// startup or a busy period would otherwise stay committed until the next busy period.
 /// </summary>
-/// <param name="allocated">Bytes that were allocated since the start.</param>
-/// <param name="giveBack">Collects.</param>
+/// <param name="allocated">Returns the total number of bytes allocated since startup.</param>
+/// <param name="giveBack">Runs a garbage collection.</param>
 public sealed class IdleMemory(Func<long> allocated, Action giveBack)
 {
     private const long Quiet = 4 << 20;
     private const long Worthwhile = 8 << 20;
 
-    // All threads stand still meanwhile, for about a second with so much.
+    // A blocking collection pauses all threads, for about one second at this heap size.
     private const long MostLive = 256 << 20;
 
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(15);
     private long _looked;
     private long _givenBack;
 
-    /// <summary>Looks after this process until the result is disposed of.</summary>
+    /// <summary>Starts monitoring this process until the returned object is disposed.</summary>
     public static IDisposable Start() =>
         new Timer(static self => ((IdleMemory)self!).Look(), new IdleMemory(static () => GC.GetTotalAllocatedBytes(), Collect), Period, Period);
 

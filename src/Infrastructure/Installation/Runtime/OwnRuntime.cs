@@ -3,23 +3,28 @@ using System.Runtime.InteropServices;
 namespace Cavra.Actors.Installation.Runtime;
 
 /// <summary>
-/// The .NET runtime of this process, with which it starts the other programs of the installation. The process' own file does not tell: that of an
-/// installed tool is a launcher of one program.
+/// Locates this process's .NET runtime, which is used to start the installation's other programs. The process path cannot be used, because
+/// an installed tool's executable launches only that one program.
 /// </summary>
 public static class OwnRuntime
 {
-    /// <summary>Folder of the <c>dotnet</c> program; null when the runtime lies among this program's own files (a self-contained build).</summary>
+    /// <summary>The directory of the <c>dotnet</c> executable, or null for a self-contained build.</summary>
     public static string? Folder { get; } = Find(RuntimeEnvironment.GetRuntimeDirectory(), AppContext.BaseDirectory);
 
-    /// <summary>The program and first arguments that start an assembly under this runtime.</summary>
-    /// <param name="assembly">Path of the program's <c>.dll</c>.</param>
+    /// <summary>Returns the executable and leading arguments that run an assembly on this runtime.</summary>
+    /// <param name="assembly">The path of the program's <c>.dll</c>.</param>
     public static ImmutableArray<string> Argv(string assembly) => Argv(Folder, assembly);
 
-    /// <summary>The same where the folders stand elsewhere, as in a sandbox.</summary>
+    /// <summary>
+    /// Returns the executable and leading arguments that run an assembly when the runtime is at a different path, as in a sandbox.
+    /// </summary>
     public static ImmutableArray<string> Argv(string? folder, string assembly) =>
         folder is null ? [Path.ChangeExtension(assembly, null)] : [Path.Combine(folder, "dotnet"), assembly];
 
-    /// <summary>A shared runtime lies in shared/NAME/VERSION below the folder of <c>dotnet</c>.</summary>
+    /// <summary>
+    /// Returns the <c>dotnet</c> directory, or null for a self-contained build. A shared runtime is in <c>shared/NAME/VERSION</c> under
+    /// that directory.
+    /// </summary>
     internal static string? Find(string runtime, string program) =>
         Path.TrimEndingDirectorySeparator(Path.GetFullPath(runtime)) == Path.TrimEndingDirectorySeparator(Path.GetFullPath(program))
             ? null

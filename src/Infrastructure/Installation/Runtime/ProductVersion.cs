@@ -3,20 +3,21 @@ using System.Reflection;
 namespace Cavra.Actors.Installation.Runtime;
 
 /// <summary>
-/// The version of this build, such as <c>0.1.0.659+fd20af03613d</c>: what the source tree sets, the commits since then, and the commit. It stands
-/// in a file beside the programs (deploy/packages/version): compiled in, it would compile every project again after each commit.
+/// The version of this build, such as <c>0.1.0.659+fd20af03613d</c>: the base version, the number of commits since it was set, and the
+/// commit hash. It is read from a file next to the binaries (<c>deploy/packages/version</c>), because compiling it in would rebuild every
+/// project after each commit.
 /// </summary>
 public static class ProductVersion
 {
     private const string FileName = "version";
 
-    /// <summary>The version with its commit, as far as they are known.</summary>
+    /// <summary>The full version, including the commit hash if it is known.</summary>
     public static string Text { get; } = Read(AppContext.BaseDirectory) ?? Compiled();
 
-    /// <summary>The version alone.</summary>
+    /// <summary>The version without the commit hash.</summary>
     public static string Number => Text.Split('+')[0];
 
-    /// <summary>The version of the programs in a folder; null when it has none.</summary>
+    /// <summary>Returns the version in a directory's version file, or null if there is none.</summary>
     internal static string? Read(string folder)
     {
         var file = Path.Combine(folder, FileName);

@@ -3,20 +3,20 @@ using System.Net.Sockets;
 
 namespace Cavra.Actors.Notifications.Egress;
 
-/// <summary>An address that a connector may not reach.</summary>
+/// <summary>Thrown when a notification endpoint resolves to an address that is not allowed.</summary>
 public sealed class EgressRefusedException(string message) : IOException(message);
 
 /// <summary>
-/// Decides at the moment of connecting: resolves the name itself, judges every address that it resolves to, and connects to one of those, so that no
-/// second lookup can say something else. Allowed besides public addresses: the <c>host:port</c> of <c>CAVRA_CONNECTORS__ALLOW_PRIVATE</c>, by name or
-/// by address.
+/// Restricts outbound notification connections. It resolves the name, validates every resulting address and connects to one of them, so a
+/// second DNS lookup cannot return a different address. It allows public addresses and the <c>host:port</c> entries, by name or address, in
+/// <c>CAVRA_CONNECTORS__ALLOW_PRIVATE</c>.
 /// </summary>
 public sealed class EgressGuard(ImmutableArray<string> allowPrivate, Func<string, CancellationToken, Task<IPAddress[]>>? resolve = null)
 {
     private readonly ImmutableHashSet<string> _allowed = [.. allowPrivate.Select(a => a.Trim().ToLowerInvariant())];
     private readonly Func<string, CancellationToken, Task<IPAddress[]>> _resolve = resolve ?? Dns.GetHostAddressesAsync;
 
-    /// <summary>Connects, or throws <see cref="EgressRefusedException"/>.</summary>
+    /// <summary>Connects to the target. Throws <see cref="EgressRefusedException"/> if any of its addresses is not allowed.</summary>
     public async ValueTask<Stream> Connect(DnsEndPoint target, CancellationToken cancellationToken)
     {
         var addresses = await Addresses(target, cancellationToken);
@@ -33,7 +33,10 @@ public sealed class EgressGuard(ImmutableArray<string> allowPrivate, Func<string
         }
     }
 
-    /// <summary>The addresses that may be connected to; throws when one of them may not: a name that mixes both is a trick.</summary>
+    /// <summary>
+    /// Resolves the target's addresses. Throws if any address is not allowed, because mixing public and private addresses is a way to
+    /// bypass the check.
+    /// </summary>
     public async Task<IPAddress[]> Addresses(DnsEndPoint target, CancellationToken cancellationToken)
     {
         var host = target.Host.Trim('[', ']').TrimEnd('.');
@@ -55,7 +58,7 @@ public sealed class EgressGuard(ImmutableArray<string> allowPrivate, Func<string
     {
         if (ReachableAddress.IsPublic(address)) return true;
         var inner = ReachableAddress.Inner(address);
-        // An allowance is taken as it is written: that of 127.0.0.1 is none of ::ffff:127.0.0.1.
+        // Allowlist entries match literally: allowing `127.0.0.1` does not allow `::ffff:127.0.0.1`.
         if (_allowed.Contains($"{Text(address)}:{port}"))
             return true;
         return !ReachableAddress.IsMetadata(inner)

@@ -5,15 +5,15 @@ using System.Net.Sockets;
 namespace Cavra.Actors.Notifications.Egress;
 
 /// <summary>
-/// Where a connector may connect to: public unicast addresses only. Everything that leads back to this machine, its link, an inner network or a
-/// cloud's metadata service is refused, also inside another address (IPv4-mapped, NAT64, 6to4, Teredo).
+/// Classifies the addresses that notifications may connect to, which are public unicast addresses only. Loopback, link-local, private and
+/// cloud metadata addresses are rejected, even when embedded in an IPv6 address (IPv4-mapped, NAT64, 6to4, Teredo).
 /// </summary>
 public static class ReachableAddress
 {
     private static readonly IPNetwork[] Refused =
     [
-        // IPv4: this network, private, shared, loopback, link-local, protocol assignments, 6to4 relays, private, benchmarks, documentation,
-        // multicast, reserved.
+        // IPv4: "this network", private, shared, loopback, link-local, protocol assignment, 6to4 relay, benchmarking, documentation,
+        // multicast and reserved ranges.
         IPNetwork.Parse("0.0.0.0/8"),
         IPNetwork.Parse("10.0.0.0/8"),
         IPNetwork.Parse("100.64.0.0/10"),
@@ -29,7 +29,7 @@ public static class ReachableAddress
         IPNetwork.Parse("203.0.113.0/24"),
         IPNetwork.Parse("224.0.0.0/4"),
         IPNetwork.Parse("240.0.0.0/4"),
-        // IPv6: all that is not global unicast, and within it documentation.
+        // IPv6: everything outside global unicast, plus the documentation and protocol assignment ranges inside it.
         IPNetwork.Parse("::/3"),
         IPNetwork.Parse("2001:db8::/32"),
         IPNetwork.Parse("2001::/23"),
@@ -38,7 +38,7 @@ public static class ReachableAddress
         IPNetwork.Parse("8000::/1"),
     ];
 
-    // Public by their numbers, inner by what answers there.
+    // Cloud metadata services are internal, even when their address is in a public range.
     private static readonly IPAddress[] MetadataServices =
     [
         IPAddress.Parse("169.254.169.254"),
@@ -49,24 +49,26 @@ public static class ReachableAddress
         IPAddress.Parse("fd00:ec2::254"),
     ];
 
-    /// <summary>Whether a connector may connect there without being allowed to by name.</summary>
+    /// <summary>Returns whether the address is public and therefore needs no allowlist entry.</summary>
     public static bool IsPublic(IPAddress address)
     {
         var inner = Inner(address);
         return !IsMetadata(inner) && !Array.Exists(Refused, network => network.Contains(inner));
     }
 
-    /// <summary>Whether a cloud's metadata service answers there: only an allowance of exactly this address reaches it.</summary>
+    /// <summary>
+    /// Returns whether the address is a cloud metadata service, which is reachable only if that exact address is allowlisted.
+    /// </summary>
     public static bool IsMetadata(IPAddress address) => Array.IndexOf(MetadataServices, Inner(address)) >= 0;
 
-    /// <summary>The IPv4 address that an IPv6 one stands for, where it does.</summary>
+    /// <summary>Returns the IPv4 address embedded in an IPv6 address, or the address itself if none is embedded.</summary>
     public static IPAddress Inner(IPAddress address)
     {
         if (address.AddressFamily != AddressFamily.InterNetworkV6) return address;
         if (address.IsIPv4MappedToIPv6) return address.MapToIPv4();
         Span<byte> bytes = stackalloc byte[16];
         address.TryWriteBytes(bytes, out _);
-        // ::a.b.c.d, but not :: and ::1.
+        // Unwrap IPv4-compatible addresses (`::a.b.c.d`), excluding `::` and `::1`.
         if (!bytes[..12].ContainsAnyExcept((byte)0) && BinaryPrimitives.ReadUInt32BigEndian(bytes[12..]) > 1) return new IPAddress(bytes[12..]);
         ReadOnlySpan<byte> nat64 = [0x00, 0x64, 0xff, 0x9b, 0, 0, 0, 0, 0, 0, 0, 0];
         if (bytes.StartsWith(nat64)) return new IPAddress(bytes[12..]);

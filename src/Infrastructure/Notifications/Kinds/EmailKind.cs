@@ -4,7 +4,9 @@ using MimeKit;
 
 namespace Cavra.Actors.Notifications.Kinds;
 
-/// <summary>A plain-text mail. The library encodes what others wrote, so nothing in it can add a header or a recipient.</summary>
+/// <summary>
+/// Sends notifications as plain-text email. The MIME library encodes user-supplied text, so that text cannot inject headers or recipients.
+/// </summary>
 public sealed class EmailKind : IConnectorKind
 {
     /// <inheritdoc/>
@@ -28,8 +30,8 @@ public sealed class EmailKind : IConnectorKind
         return new(bytes.ToArray(), []);
     }
 
-    // The same in each attempt, so that stores of mail drop repeats; and nobody else's, or they would drop another installation's alerts. Numbers
-    // begin at 1 in each of them.
+    // The ID is the same for every attempt, so mail servers drop duplicates. It includes a content hash because notification numbers start
+    // at 1 in every installation, and a collision would drop another installation's alerts.
     private static string MessageId(MailSettings mail, Notice notice)
     {
         var content = SHA256.HashData(Encoding.UTF8.GetBytes($"{notice.Link}\n{notice.Payload.GetRawText()}"));

@@ -4,15 +4,15 @@ using Cavra.Actors.Notifications.Settings;
 namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>
-/// An incoming webhook of a Google Chat space: a card. Its paragraphs read a little HTML, so what others wrote is escaped; and there is no message
-/// text, in which names could mention people.
+/// Sends notifications as cards to a Google Chat incoming webhook. Card paragraphs interpret some HTML, so user-supplied text is escaped.
+/// No message text is sent, because it could contain mentions.
 /// </summary>
 public sealed class GoogleChatKind : IConnectorKind
 {
     /// <inheritdoc/>
     public string Type => "google_chat";
 
-    /// <summary>A space takes a message a second, from all of its webhooks together.</summary>
+    /// <summary>A Google Chat space accepts one message per second across all its webhooks.</summary>
     public TimeSpan Interval => TimeSpan.FromSeconds(1);
 
     /// <inheritdoc/>

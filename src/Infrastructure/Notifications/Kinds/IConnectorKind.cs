@@ -3,44 +3,47 @@ using Cavra.Actors.Notifications.Settings;
 
 namespace Cavra.Actors.Notifications.Kinds;
 
-/// <summary>What one type of connector makes of a notice. A new type is one class and one line in <see cref="ConnectorKinds"/>.</summary>
+/// <summary>
+/// Converts notifications to requests for one type of external service. To add a type, implement this interface and register it in
+/// <see cref="ConnectorKinds"/>.
+/// </summary>
 public interface IConnectorKind
 {
-    /// <summary>Its name in the configuration.</summary>
+    /// <summary>The provider's type name in the configuration.</summary>
     string Type { get; }
 
-    /// <summary>The address when none is configured; null when one must be.</summary>
+    /// <summary>The URL to use when none is configured, or null if a URL is required.</summary>
     string? DefaultUrl => null;
 
-    /// <summary>How a token stands in the header <c>Authorization</c>; null when it does not.</summary>
+    /// <summary>The scheme of the <c>Authorization</c> header, or null if the token is not sent in that header.</summary>
     string? TokenScheme => "Bearer";
 
-    /// <summary>The whole header of a token; null when tokens do not stand there.</summary>
+    /// <summary>Returns the <c>Authorization</c> header value for a token, or null if the token is not sent in that header.</summary>
     string? Authorization(string token) => TokenScheme is { } scheme ? $"{scheme} {token}" : null;
 
-    /// <summary>The events that it is told of when its settings name none; null for all.</summary>
+    /// <summary>The event types to send when the settings list none, or null for all events.</summary>
     IReadOnlyList<string>? Events => null;
 
-    /// <summary>The header of an API key when none is configured.</summary>
+    /// <summary>The header that carries the API key when the settings name none.</summary>
     string ApiKeyHeader => "X-Api-Key";
 
-    /// <summary>What a token is asked for when the connector gets tokens by itself and names no scope; null when it must.</summary>
+    /// <summary>The OAuth scope to request when the settings specify none, or null if a scope is required.</summary>
     string? DefaultScope => null;
 
-    /// <summary>Whether the path of its address is a secret: who knows it may write there.</summary>
+    /// <summary>Whether the URL's path is a secret, because anyone who knows it can post messages.</summary>
     bool HasSecretPath => false;
 
-    /// <summary>Least time between two sendings that the endpoint allows; zero for none.</summary>
+    /// <summary>The minimum time that the endpoint requires between two requests, or zero for no limit.</summary>
     TimeSpan Interval => TimeSpan.Zero;
 
-    /// <summary>The field without which it cannot work; null when nothing is missing.</summary>
+    /// <summary>Returns the name of a required setting that is missing, or null if the settings are complete.</summary>
     string? Missing(ConnectorSettings connector) => null;
 
-    /// <summary>The request; null when there is nothing to say to this type about it.</summary>
+    /// <summary>Builds the request for a notification, or returns null if this provider has nothing to send for it.</summary>
     ConnectorRequest? Render(ConnectorSettings connector, Notice notice);
 }
 
-/// <summary>The types that notices can be pushed to, in the API's order.</summary>
+/// <summary>The registry of notification providers, in the order that the API lists them.</summary>
 public static class ConnectorKinds
 {
     private static readonly IConnectorKind[] All =
@@ -60,33 +63,33 @@ public static class ConnectorKinds
 
     private static readonly IConnectorKind[] Replying = [new JiraComment(), new ServiceNowNote(), new PagerDutyNote()];
 
-    /// <summary>Their names.</summary>
+    /// <summary>The type names of all providers.</summary>
     public static IEnumerable<string> Types => All.Select(k => k.Type);
 
-    /// <summary>The kind of a type; null when notices cannot be pushed to it.</summary>
-    /// <param name="replies">Whether it is to write under the tickets of runs instead of making new ones.</param>
+    /// <summary>Returns the provider for a type name, or null if the type does not support push notifications.</summary>
+    /// <param name="replies">Whether to return the provider that comments on a run's existing ticket instead of creating a new one.</param>
     public static IConnectorKind? Find(string type, bool replies = false) => Array.Find(replies ? Replying : All, k => k.Type == type);
 }
 
-/// <summary>A request to a connector's endpoint. The timestamp of a signature is the sender's: it is made anew for each attempt.</summary>
-/// <param name="Body">JSON; for email the message.</param>
-/// <param name="Headers">Besides those that the connector's settings give.</param>
-/// <param name="Signed">Whether the body is signed with the connector's secret.</param>
+/// <summary>A request to a notification endpoint. The sender adds the signature timestamp, which is regenerated for each attempt.</summary>
+/// <param name="Body">The JSON body, or the MIME message for email.</param>
+/// <param name="Headers">Headers to send in addition to those in the settings.</param>
+/// <param name="Signed">Whether to sign the body with the configured secret.</param>
 public sealed record ConnectorRequest(byte[] Body, ImmutableArray<KeyValuePair<string, string>> Headers, bool Signed = false)
 {
-    /// <summary>The method; null for that of the settings.</summary>
+    /// <summary>The HTTP method, or null to use the one in the settings.</summary>
     public string? Method { get; init; }
 
-    /// <summary>The address; null for that of the settings.</summary>
+    /// <summary>The request URL, or null to use the one in the settings.</summary>
     public Uri? Url { get; init; }
 
-    /// <summary>How the record is found that the address names; null when it is known.</summary>
+    /// <summary>The search that finds the record ID needed in the URL, or null if the URL is complete.</summary>
     public RecordSearch? Search { get; init; }
 
-    /// <summary>For systems that drop no repeats: where an earlier attempt is seen.</summary>
+    /// <summary>How to detect that an earlier attempt succeeded, for systems that do not deduplicate requests.</summary>
     public WrittenMark? Written { get; init; }
 
-    /// <summary>The request once its record is found.</summary>
+    /// <summary>Returns a copy of the request with the record ID substituted into its URLs.</summary>
     internal ConnectorRequest For(string record)
     {
         Uri At(Uri url) => new(url.AbsoluteUri.Replace(RecordSearch.Place, record, StringComparison.Ordinal));

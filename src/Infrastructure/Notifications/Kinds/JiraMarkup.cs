@@ -1,10 +1,11 @@
 namespace Cavra.Actors.Notifications.Kinds;
 
-/// <summary>Text in Jira's markup.</summary>
+/// <summary>Formats text as Jira wiki markup.</summary>
 internal static class JiraMarkup
 {
     /// <summary>
-    /// A block that is shown as it is. What would end the block gets a space: removed, it could leave another end behind.
+    /// Wraps text in a <c>noformat</c> block. An embedded terminator is broken with a space, because removing it could form another
+    /// terminator.
     /// </summary>
     public static string Literal(string text) =>
         "{noformat}\n" + text.Replace("{noformat", "{ noformat", StringComparison.OrdinalIgnoreCase) + "\n{noformat}";

@@ -2,11 +2,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Notifications.Kinds;
 
-/// <summary>What is to be told: ids, titles and a link; commands and output only in <see cref="Details"/>.</summary>
-/// <param name="Id">The same for every attempt; receivers drop repeats by it.</param>
-/// <param name="EventType">The event's name.</param>
-/// <param name="Payload">The fields of the event, a JSON object.</param>
-/// <param name="Link">Where a person sees more; absolute.</param>
+/// <summary>A notification to send. It contains IDs, titles and a link. Commands and output appear only in <see cref="Details"/>.</summary>
+/// <param name="Id">The delivery ID. It is the same for every attempt, so receivers can drop duplicates.</param>
+/// <param name="Payload">The event's fields as a JSON object.</param>
+/// <param name="Link">The absolute URL of a page with more information.</param>
 public sealed record Notice(string Id, string EventType, JsonElement Payload, string Link)
 {
     private const int MaxText = 200;
@@ -14,14 +13,18 @@ public sealed record Notice(string Id, string EventType, JsonElement Payload, st
     private const int MaxSteps = 5;
 
     /// <summary>
-    /// The installation that tells it, by a name that all its hosts have. Two installations may count the same sessions of tenants of the same name.
+    /// The name of the sending installation, shared by all its servers. It distinguishes installations that have the same tenant names and
+    /// session IDs.
     /// </summary>
     public required string Installation { get; init; }
 
-    /// <summary>For an approval that waits: what it would let run. Null for connectors that are told ids, titles and links only.</summary>
+    /// <summary>For a pending approval, the steps that it would allow. Null for destinations that receive only IDs, titles and links.</summary>
     public NoticeDetails? Details { get; init; }
 
-    /// <summary>A field as text; empty when absent. Cut to 200 characters, control characters replaced.</summary>
+    /// <summary>
+    /// Returns a payload field as text, or an empty string if it is missing. The text is truncated to 200 characters and control characters
+    /// are replaced.
+    /// </summary>
     public string Text(string name)
     {
         if (!Payload.TryGetProperty(name, out var value)) return "";
@@ -36,7 +39,7 @@ public sealed record Notice(string Id, string EventType, JsonElement Payload, st
         return Clean(text, MaxText);
     }
 
-    /// <summary>One line for people.</summary>
+    /// <summary>A one-line, human-readable summary of the event.</summary>
     public string Headline
     {
         get
@@ -76,10 +79,10 @@ public sealed record Notice(string Id, string EventType, JsonElement Payload, st
 
     private string For => Text("answered_by") is { Length: > 0 } by ? $" for {by}" : "";
 
-    /// <summary>What it is about, beyond the headline: its title or, where that is the headline, what is wrong.</summary>
+    /// <summary>A description that supplements the headline: the title, or the alert messages if the title is the headline.</summary>
     public string About => Text("title") is { Length: > 0 } title && title != Headline ? title : string.Join(" ", Alerts());
 
-    /// <summary>When it happened, as far as its fields say.</summary>
+    /// <summary>When the event occurred, or null if the payload has no timestamp.</summary>
     public DateTimeOffset? At
     {
         get
@@ -94,7 +97,7 @@ public sealed record Notice(string Id, string EventType, JsonElement Payload, st
         }
     }
 
-    /// <summary>How bad it is: critical, warning or info.</summary>
+    /// <summary>The event's severity: <c>critical</c>, <c>warning</c> or <c>info</c>.</summary>
     public string Severity => Text("alert_level") switch
     {
         "critical" => "critical",
@@ -109,7 +112,7 @@ public sealed record Notice(string Id, string EventType, JsonElement Payload, st
         },
     };
 
-    /// <summary>Its plain fields by name, for people: those of <c>summary</c> too, at most 30.</summary>
+    /// <summary>Returns up to 30 scalar fields, including those under <c>summary</c>, as display names and values.</summary>
     public IEnumerable<KeyValuePair<string, string>> Facts()
     {
         IEnumerable<JsonProperty> fields = Payload.EnumerateObject();
@@ -123,8 +126,8 @@ public sealed record Notice(string Id, string EventType, JsonElement Payload, st
     }
 
     /// <summary>
-    /// For a run that ended: which steps failed and which were rolled back, a line for each of the two. For an alert of the assurance part: what is
-    /// wrong.
+    /// Returns the messages of an assurance alert or, for a finished run, one line each for the steps that failed, were rolled back or
+    /// failed to roll back.
     /// </summary>
     public IEnumerable<string> Outcome()
     {
@@ -145,7 +148,7 @@ public sealed record Notice(string Id, string EventType, JsonElement Payload, st
         }
     }
 
-    /// <summary>The same as lines, with the link at their end.</summary>
+    /// <summary>Returns the display fields, the outcome and the link as plain text, one item per line.</summary>
     public string Lines() => string.Join('\n', Facts().Select(f => $"{f.Key}: {f.Value}").Concat(Outcome()).Append(Link));
 
     private IEnumerable<string> Alerts()
@@ -165,7 +168,7 @@ public sealed record Notice(string Id, string EventType, JsonElement Payload, st
         return Clean($"step {Of("step_number")}, {Of("name")}{why}", MaxText);
     }
 
-    /// <summary>Text of a bounded length without control characters.</summary>
+    /// <summary>Truncates text to a maximum length and replaces control characters with spaces.</summary>
     public static string Clean(string text, int max)
     {
         var cut = text.Length <= max ? text : string.Concat(text.AsSpan(0, char.IsHighSurrogate(text[max - 2]) ? max - 2 : max - 1), "\u2026");

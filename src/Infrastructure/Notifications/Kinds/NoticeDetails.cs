@@ -1,34 +1,32 @@
 namespace Cavra.Actors.Notifications.Kinds;
 
-/// <summary>What an approval would let run; only for connectors whose setting <c>details</c> asks for it.</summary>
-/// <param name="AskedBy">Who or what asked, and through what.</param>
-/// <param name="Reason">Why, in the asker's words; empty when none was given.</param>
-/// <param name="ExpiresAt">Until when it can be decided.</param>
-/// <param name="Steps">The steps covered.</param>
+/// <summary>Describes what an approval would allow to run. It is sent only to destinations that enable the <c>details</c> setting.</summary>
+/// <param name="AskedBy">The requester and the channel of the request.</param>
+/// <param name="Reason">The requester's reason, or empty if none was given.</param>
+/// <param name="ExpiresAt">The deadline for the decision.</param>
+/// <param name="Steps">The steps that the approval covers.</param>
 public sealed record NoticeDetails(string AskedBy, string Reason, DateTimeOffset ExpiresAt, ImmutableArray<NoticeStep> Steps)
 {
-    /// <summary>Most steps that a message shows; the others are counted.</summary>
+    /// <summary>The maximum number of steps that a message lists. Additional steps are only counted.</summary>
     public const int MostSteps = 8;
 
-    /// <summary>What the last steps before it printed: data for approvers, which the approval does not cover.</summary>
+    /// <summary>The output of the preceding steps. It is context for approvers and is not covered by the approval.</summary>
     public ImmutableArray<NoticeFinding> Findings { get; init; } = [];
 }
 
-/// <summary>What a step before the approval found.</summary>
-/// <param name="About">Which step, and how and when it ended.</param>
-/// <param name="Output">Its last lines, secrets masked.</param>
+/// <summary>The output of a step that ran before the approval was requested.</summary>
+/// <param name="About">Identifies the step, and how and when it ended.</param>
+/// <param name="Output">The last lines of output, with secrets redacted.</param>
 public sealed record NoticeFinding(string About, string Output);
 
-/// <summary>A step of an approval.</summary>
-/// <param name="Number">Its number in the run.</param>
-/// <param name="Name">Its name.</param>
-/// <param name="Command">Exactly what runs, as text for people.</param>
-/// <param name="Hosts">The hosts on which it runs.</param>
+/// <summary>A step listed in an approval notification.</summary>
+/// <param name="Number">The step's number in the run.</param>
+/// <param name="Command">The exact command, formatted for display.</param>
 public sealed record NoticeStep(int Number, string Name, string Command, ImmutableArray<string> Hosts)
 {
     private const int MostHosts = 10;
 
-    /// <summary>One line: which step, and where.</summary>
+    /// <summary>A one-line summary with the step's number, name and hosts.</summary>
     public string Place
     {
         get

@@ -2,7 +2,7 @@ using System.Text.Encodings.Web;
 
 namespace Cavra.Actors.Notifications.Kinds;
 
-/// <summary>Writes bodies.</summary>
+/// <summary>Builds the JSON bodies of notification requests.</summary>
 internal static class NoticeJson
 {
     private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
@@ -14,7 +14,7 @@ internal static class NoticeJson
         json.WriteEndObject();
     });
 
-    /// <summary>Any value, not only an object.</summary>
+    /// <summary>Returns the UTF-8 bytes of any JSON value that the callback writes.</summary>
     public static byte[] Whole(Action<Utf8JsonWriter> value)
     {
         using var buffer = new MemoryStream();
@@ -22,7 +22,7 @@ internal static class NoticeJson
         return buffer.ToArray();
     }
 
-    /// <summary>An object of texts.</summary>
+    /// <summary>Writes a property whose value is an object with string members.</summary>
     public static void Texts(this Utf8JsonWriter json, string name, params ReadOnlySpan<(string Name, string Text)> texts)
     {
         json.WriteStartObject(name);

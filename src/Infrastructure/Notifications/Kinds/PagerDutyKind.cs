@@ -3,9 +3,8 @@ using Cavra.Actors.Notifications.Settings;
 namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>
-/// PagerDuty Events API v2. One incident per session (<c>dedup_key</c>): trouble triggers it, a session that completed or was cancelled resolves it.
-/// The routing key comes from
-/// <c>token_env</c> or <c>api_key_env</c>.
+/// Sends notifications to the PagerDuty Events API v2, with one incident per session (<c>dedup_key</c>). A problem triggers the incident,
+/// and a completed or cancelled session resolves it. The routing key comes from <c>token_env</c> or <c>api_key_env</c>.
 /// </summary>
 public sealed class PagerDutyKind : IConnectorKind
 {

@@ -3,7 +3,9 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Notifications.Kinds;
 
-/// <summary>Splunk's HTTP Event Collector (<c>/services/collector/event</c>). Its token comes from <c>token_env</c>.</summary>
+/// <summary>
+/// Sends notifications to the Splunk HTTP Event Collector (<c>/services/collector/event</c>). The token comes from <c>token_env</c>.
+/// </summary>
 public sealed class SplunkKind : IConnectorKind
 {
     /// <inheritdoc/>
@@ -27,8 +29,8 @@ public sealed class SplunkKind : IConnectorKind
 }
 
 /// <summary>
-/// Microsoft Sentinel through the Logs Ingestion API: the URL names the data collection rule and its stream. Entra's tokens end after about an hour,
-/// so the connector gets them by itself (<c>token_url</c>, <c>client_id</c>, <c>client_secret_env</c>).
+/// Sends notifications to Microsoft Sentinel through the Logs Ingestion API. The URL identifies the data collection rule and stream. Entra
+/// tokens expire after about an hour, so Cavra requests them automatically (<c>token_url</c>, <c>client_id</c>, <c>client_secret_env</c>).
 /// </summary>
 public sealed class SentinelKind : IConnectorKind
 {
@@ -57,7 +59,7 @@ public sealed class SentinelKind : IConnectorKind
         []);
 }
 
-/// <summary>Datadog's events API. The key comes from <c>api_key_env</c>.</summary>
+/// <summary>Sends notifications to the Datadog Events API. The key comes from <c>api_key_env</c>.</summary>
 public sealed class DatadogKind : IConnectorKind
 {
     private const int MaxTitle = 100;
@@ -88,7 +90,7 @@ public sealed class DatadogKind : IConnectorKind
         []);
 }
 
-/// <summary>What stores of events get: the fields as they are.</summary>
+/// <summary>Writes an event's fields unchanged for SIEM providers.</summary>
 internal static class Siem
 {
     public static void Members(Utf8JsonWriter json, Notice notice)

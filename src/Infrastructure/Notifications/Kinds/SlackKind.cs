@@ -3,7 +3,8 @@ using Cavra.Actors.Notifications.Settings;
 namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>
-/// A Slack incoming webhook: <c>text</c> for the notification, blocks for the message. What others wrote cannot mention or format anything.
+/// Sends notifications to a Slack incoming webhook, using <c>text</c> for the preview and blocks for the message. User-supplied text cannot
+/// trigger mentions or formatting.
 /// </summary>
 public sealed class SlackKind : IConnectorKind
 {
@@ -16,7 +17,7 @@ public sealed class SlackKind : IConnectorKind
     /// <inheritdoc/>
     public bool HasSecretPath => true;
 
-    /// <summary>Slack takes a message a second for each webhook, which is one of a channel.</summary>
+    /// <summary>Slack accepts one message per second for each webhook, and each webhook posts to one channel.</summary>
     public TimeSpan Interval => TimeSpan.FromSeconds(1);
 
     /// <inheritdoc/>
@@ -33,7 +34,7 @@ public sealed class SlackKind : IConnectorKind
             json.WriteStartObject("text");
             json.WriteString("type", "mrkdwn");
             json.WriteString("text", $"*{Plain(headline)}*{(title.Length > 0 ? "\n" : "")}{title}");
-            // Otherwise Slack makes links and mentions of names that look like them.
+            // Without `verbatim`, Slack automatically converts matching text to links and mentions.
             json.WriteBoolean("verbatim", true);
             json.WriteEndObject();
             json.WriteEndObject();
@@ -84,7 +85,7 @@ public sealed class SlackKind : IConnectorKind
         if (details.Steps.Length > NoticeDetails.MostSteps) Plain(json, $"and {details.Steps.Length - NoticeDetails.MostSteps} more steps");
         if (details.Findings.Length > 0) Plain(json, "Output of earlier steps (for context only, not covered by this approval):");
         foreach (var finding in details.Findings) Found(json, finding);
-        // Shown by Slack in each reader's own time zone.
+        // Slack displays this date in each reader's time zone.
         var until = details.ExpiresAt.UtcDateTime;
         json.WriteStartObject();
         json.WriteString("type", "section");
@@ -96,7 +97,7 @@ public sealed class SlackKind : IConnectorKind
         json.WriteEndObject();
     }
 
-    // Preformatted text runs keep the lines and, like all text runs, format nothing.
+    // A preformatted block preserves line breaks, and Slack does not interpret markup in its text elements.
     private static void Found(Utf8JsonWriter json, NoticeFinding finding)
     {
         Plain(json, Notice.Clean(finding.About, MaxReason));
@@ -117,7 +118,7 @@ public sealed class SlackKind : IConnectorKind
         json.WriteEndObject();
     }
 
-    // Text runs of Slack format nothing and mention nobody.
+    // Slack does not interpret formatting or mentions in `plain_text`.
     private static void Plain(Utf8JsonWriter json, string text)
     {
         json.WriteStartObject();
@@ -126,7 +127,7 @@ public sealed class SlackKind : IConnectorKind
         json.WriteEndObject();
     }
 
-    // Slack's three control characters.
+    // Escapes the three characters that Slack treats as control characters.
     private static string Escaped(string text) =>
         text.Replace("&", "&amp;", StringComparison.Ordinal)
             .Replace("<", "&lt;", StringComparison.Ordinal)

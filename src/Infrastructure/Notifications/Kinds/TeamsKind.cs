@@ -2,7 +2,10 @@ using Cavra.Actors.Notifications.Settings;
 
 namespace Cavra.Actors.Notifications.Kinds;
 
-/// <summary>A Microsoft Teams webhook (Workflows): a message with an adaptive card. Texts are text runs, which format nothing.</summary>
+/// <summary>
+/// Sends notifications as Adaptive Cards to a Microsoft Teams Workflows webhook. Text is sent in <c>TextRun</c> elements, which do not
+/// interpret markup.
+/// </summary>
 public sealed class TeamsKind : IConnectorKind
 {
     /// <inheritdoc/>

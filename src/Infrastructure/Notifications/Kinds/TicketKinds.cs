@@ -3,9 +3,9 @@ using Cavra.Actors.Notifications.Settings;
 namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>
-/// A Jira issue (<c>/rest/api/2/issue</c>) in <c>project</c>, of <c>issue_type</c>. What others wrote stands in a block that formats nothing. Jira
-/// Cloud takes the header of
-/// <c>authorization_env</c> (<c>Basic ...</c>), a data centre's token comes from <c>token_env</c>.
+/// Creates a Jira issue (<c>/rest/api/2/issue</c>) with the configured <c>project</c> and <c>issue_type</c>. User-supplied text is placed
+/// in a <c>noformat</c> block. Jira Cloud uses the <c>Basic</c> header from <c>authorization_env</c>, and Jira Data Center uses the token
+/// from <c>token_env</c>.
 /// </summary>
 public sealed class JiraKind : IConnectorKind
 {
@@ -32,7 +32,10 @@ public sealed class JiraKind : IConnectorKind
         []);
 }
 
-/// <summary>A ServiceNow incident (<c>/api/now/table/incident</c>); its <c>correlation_id</c> is that of what it tells of.</summary>
+/// <summary>
+/// Creates a ServiceNow incident (<c>/api/now/table/incident</c>). Its <c>correlation_id</c> is the session ID, or the notification ID if
+/// there is no session.
+/// </summary>
 public sealed class ServiceNowKind : IConnectorKind
 {
     private const int MaxShort = 160;

@@ -3,7 +3,8 @@ using Cavra.Actors.Notifications.Settings;
 namespace Cavra.Actors.Notifications.Kinds;
 
 /// <summary>
-/// Any endpoint: the event's fields as they are, with <c>delivery_id</c> and an absolute <c>link</c>; signed when a secret is configured.
+/// Sends an event's fields unchanged to any HTTP endpoint, adding <c>delivery_id</c> and an absolute <c>link</c>. The request is signed if
+/// a secret is configured.
 /// </summary>
 public sealed class WebhookKind : IConnectorKind
 {

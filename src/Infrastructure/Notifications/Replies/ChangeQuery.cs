@@ -3,10 +3,10 @@ using Cavra.Actors.Notifications.Settings;
 
 namespace Cavra.Actors.Notifications.Replies;
 
-/// <summary>How ServiceNow's Table API and Jira's REST API show a change record.</summary>
+/// <summary>Builds change record queries for the ServiceNow Table API and the Jira REST API, and parses their responses.</summary>
 internal static class ChangeQuery
 {
-    /// <summary>The address that shows the ticket's record; null when the ticket cannot be one of that system.</summary>
+    /// <summary>Returns the URL of a ticket's change record, or null if the ticket ID is not valid for that system.</summary>
     public static Uri? Of(ConnectorSettings connector, string ticket)
     {
         if (!ReplyText.IsId(ticket)) return null;
@@ -16,13 +16,13 @@ internal static class ChangeQuery
         return new Uri($"{connector.Url.GetLeftPart(UriPartial.Path)}?{query}");
     }
 
-    /// <summary>The ticket's record in an answer.</summary>
+    /// <summary>Parses a ticket's change record from a response.</summary>
     public static ChangeAnswer Read(ConnectorSettings connector, string ticket, JsonElement answer) =>
         connector.Type == "jira" ? new(ReadIssue(connector, ticket, answer), null) : ReadChangeRequest(connector, ticket, answer);
 
     private static ChangeRecord ReadIssue(ConnectorSettings connector, string ticket, JsonElement answer)
     {
-        // Jira also answers for an issue's numeric id, and for the former key of a moved issue.
+        // Require the key to match, because Jira also resolves an issue's numeric ID and the former key of a moved issue.
         if (GetText(answer, "key") is { } key && !key.Equals(ticket, StringComparison.OrdinalIgnoreCase)) return CreateMismatch(connector);
         var fields = answer.GetProperty("fields");
         var isResolved = fields.TryGetProperty("resolution", out var resolution) && resolution.ValueKind == JsonValueKind.Object
@@ -74,7 +74,7 @@ internal static class ChangeQuery
             ? new DateTimeOffset(day.AddDays(1), TimeOnly.MinValue, TimeSpan.Zero)
             : ParseInstant(text);
 
-    // ServiceNow's values are in UTC and do not say so.
+    // ServiceNow timestamps are in UTC but have no time zone suffix.
     private static DateTimeOffset? ParseInstant(string? text) =>
         DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at) ? at : null;
 }

@@ -1,26 +1,26 @@
 namespace Cavra.Actors.Notifications.Replies;
 
-/// <summary>Where a record's own id is found by something else, such as an incident's number.</summary>
-/// <param name="Url">The search.</param>
-/// <param name="Path">The id's place in the answer: names and indexes between slashes.</param>
-/// <param name="About">What is looked for, for an error.</param>
+/// <summary>A query that finds a record's internal ID from another identifier, such as an incident number.</summary>
+/// <param name="Url">The search URL.</param>
+/// <param name="Path">The location of the ID in the response, as property names and array indexes separated by slashes.</param>
+/// <param name="About">A description of the record, for error messages.</param>
 public sealed record RecordSearch(Uri Url, string Path, string About)
 {
-    /// <summary>Stands in the request's address for the id that is found.</summary>
+    /// <summary>The placeholder in a request URL that is replaced with the record ID.</summary>
     public const string Place = "~found~";
 }
 
-/// <summary>Where an attempt sees that the one before it arrived, although its answer was lost.</summary>
-/// <param name="Url">An address whose answer holds what was written last.</param>
-/// <param name="Mark">A text that only this request writes.</param>
+/// <summary>Lets a retry detect that the previous attempt succeeded even though its response was lost.</summary>
+/// <param name="Url">A URL that returns the most recently written content.</param>
+/// <param name="Mark">Text that only this request writes.</param>
 public sealed record WrittenMark(Uri Url, string Mark);
 
-/// <summary>Reads answers of systems that have no other way to write something once.</summary>
+/// <summary>Reads responses from ticket systems that do not support idempotent writes.</summary>
 internal static class RecordReader
 {
     private const int LargestAnswer = 1 << 20;
 
-    /// <summary>The id; null when there is no such record.</summary>
+    /// <summary>Returns the record ID at a path in the response, or null if there is no such record.</summary>
     public static async Task<string?> Find(HttpResponseMessage answer, string path, CancellationToken cancellationToken)
     {
         using var document = JsonDocument.Parse(await Read(answer, cancellationToken));
@@ -42,7 +42,7 @@ internal static class RecordReader
         return at.ValueKind == JsonValueKind.String && ReplyText.IsId(at.GetString()) ? at.GetString() : null;
     }
 
-    /// <summary>Whether the answer holds a mark. One that is too large is taken for one that does not.</summary>
+    /// <summary>Returns whether the response contains the marker. Returns false if the response is too large.</summary>
     public static async Task<bool> Holds(HttpResponseMessage answer, string mark, CancellationToken cancellationToken)
     {
         try
@@ -55,7 +55,7 @@ internal static class RecordReader
         }
     }
 
-    /// <summary>The whole answer, which has a bound.</summary>
+    /// <summary>Reads the entire response body, up to the size limit.</summary>
     public static async Task<byte[]> Read(HttpResponseMessage answer, CancellationToken cancellationToken)
     {
         await answer.Content.LoadIntoBufferAsync(LargestAnswer, cancellationToken);

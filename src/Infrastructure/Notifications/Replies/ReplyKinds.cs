@@ -4,8 +4,8 @@ using Cavra.Actors.Notifications.Settings;
 namespace Cavra.Actors.Notifications.Replies;
 
 /// <summary>
-/// Comments on the Jira issue of a run: the one whose webhook started it, else the one that its ticket names. The URL is that of issues
-/// (<c>/rest/api/2/issue</c>), as for new ones.
+/// Comments on a run's Jira issue: the issue whose webhook started the run, or else the issue named by the run's ticket ID. The configured
+/// URL is the issue collection (<c>/rest/api/2/issue</c>), the same URL that creates issues.
 /// </summary>
 internal sealed class JiraComment : IConnectorKind
 {
@@ -34,14 +34,14 @@ internal sealed class JiraComment : IConnectorKind
         json.WriteRawValue("""[{"key":"sd.public.comment","value":{"internal":true}}]""");
     }
 
-    // PROJECT-7
+    // Matches Jira issue keys such as `PROJECT-7`.
     private static bool IsKey(string ticket) => ReplyText.IsId(ticket) && ticket.Split('-') is [{ Length: > 1 } project, { Length: > 0 } number]
         && char.IsAsciiLetterUpper(project[0]) && !project.Any(char.IsAsciiLetterLower) && number.All(char.IsAsciiDigit);
 }
 
 /// <summary>
-/// Writes work notes on the ServiceNow incident of a run: the one that started it, else the one whose number its ticket names. Work notes are not
-/// shown to customers.
+/// Writes work notes on a run's ServiceNow incident: the incident that started the run, or else the incident whose number is the run's
+/// ticket ID. Customers cannot see work notes.
 /// </summary>
 internal sealed class ServiceNowNote : IConnectorKind
 {
@@ -54,7 +54,7 @@ internal sealed class ServiceNowNote : IConnectorKind
     public ConnectorRequest? Render(ConnectorSettings connector, Notice notice)
     {
         if (ReplyText.Of(notice) is not { } text) return null;
-        // A webhook may have brought the number only; the Table API knows records by their sys_id.
+        // The webhook may contain only the incident number, but the Table API addresses records by `sys_id`.
         var known = ReplyText.RecordOf(notice, Type);
         var (record, number) = (IsSysId(known) ? known : null, known ?? notice.Text("ticket_id"));
         if (known is null && !IsNumber(number)) return null;
@@ -72,14 +72,14 @@ internal sealed class ServiceNowNote : IConnectorKind
 
     private static bool IsSysId(string? id) => id is { Length: 32 } && id.All(char.IsAsciiHexDigit);
 
-    // INC0010001
+    // Matches ServiceNow record numbers such as `INC0010001`.
     private static bool IsNumber(string ticket) => ReplyText.IsId(ticket) && ticket.TrimEnd([.. "0123456789"]) is { Length: > 1 } prefix
         && prefix.All(char.IsAsciiLetterUpper) && ticket.Length - prefix.Length >= 5;
 }
 
 /// <summary>
-/// Writes notes on the PagerDuty incident whose webhook started a run, through the REST API. Its key comes from <c>token_env</c>, and <c>from</c> is
-/// the address of the PagerDuty user who signs the notes.
+/// Adds notes to the PagerDuty incident whose webhook started a run, using the REST API. The API key comes from <c>token_env</c>, and
+/// <c>from</c> is the email address of the PagerDuty user shown as the author.
 /// </summary>
 internal sealed class PagerDutyNote : IConnectorKind
 {

@@ -2,21 +2,22 @@ using Cavra.Actors.Notifications.Kinds;
 
 namespace Cavra.Actors.Notifications.Replies;
 
-/// <summary>What is written under the ticket or incident that a run is for, and which record that is.</summary>
+/// <summary>Formats the updates posted to a run's ticket or incident, and identifies the record to post them to.</summary>
 internal static class ReplyText
 {
     private const int MaxText = 4000;
     private const int MaxId = 64;
 
-    /// <summary>Events that are written there: that people are asked, and how the run ended.</summary>
+    /// <summary>The event types that are posted to tickets: approval requests and run outcomes.</summary>
     public static readonly string[] Events = ["approval.requested", "session.failed", "session.completed", "session.cancelled"];
 
     /// <summary>
-    /// The text; null when there is nothing to say. Its last line is the notice's mark, by which an attempt finds what the one before it wrote.
+    /// Returns the reply text, or null if the notification needs no reply. The last line is a unique marker that lets a retry detect that
+    /// an earlier attempt already posted the reply.
     /// </summary>
     public static string? Of(Notice notice)
     {
-        // A successor asks the same again.
+        // Skip escalated approvals, which repeat the original request.
         if (!Events.Contains(notice.EventType) || notice.Text("escalated_from").Length > 0) return null;
         var text = new StringBuilder(notice.Headline);
         if (notice.Text("title") is { Length: > 0 } title) text.Append('\n').Append(title);
@@ -25,10 +26,13 @@ internal static class ReplyText
         return text.Append('\n').Append(notice.Link).Append('\n').Append(Mark(notice)).ToString();
     }
 
-    /// <summary>The notice's mark: no other notice of any installation has it.</summary>
+    /// <summary>Returns a marker that is unique to this notification across all Cavra instances.</summary>
     public static string Mark(Notice notice) => $"Cavra {notice.Id} {notice.Installation}";
 
-    /// <summary>The record of the alert that started the run, when the connector's system sent it; null for all other runs.</summary>
+    /// <summary>
+    /// Returns the record ID of the alert that started the run, or null if the run was not started by an alert from
+    /// <paramref name="system"/>.
+    /// </summary>
     public static string? RecordOf(Notice notice, string system)
     {
         if (!notice.Payload.TryGetProperty("alert", out var alert) || alert.ValueKind != JsonValueKind.Object)
@@ -39,6 +43,6 @@ internal static class ReplyText
             : null;
     }
 
-    /// <summary>Whether a text may stand in an address: none of these leads elsewhere.</summary>
+    /// <summary>Returns whether the text is safe to embed in a URL: it contains no character that could change the URL's target.</summary>
     public static bool IsId(string? text) => text is { Length: > 0 and <= MaxId } && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_');
 }

@@ -4,7 +4,8 @@ using Cavra.Actors.Notifications.Settings;
 namespace Cavra.Actors.Notifications.Sending;
 
 /// <summary>
-/// Tokens of an identity provider for connectors that log in there as an application (client credentials, RFC 6749, 4.4). Renewed before their end.
+/// Obtains and caches OAuth access tokens using the client credentials grant (RFC 6749, section 4.4). Tokens are renewed before they
+/// expire.
 /// </summary>
 internal sealed class AccessTokens(HttpClient http, TimeProvider time) : IDisposable
 {
@@ -12,8 +13,8 @@ internal sealed class AccessTokens(HttpClient http, TimeProvider time) : IDispos
     private readonly SemaphoreSlim _asking = new(1, 1);
     private readonly ConcurrentDictionary<ClientCredentials, (string Token, DateTimeOffset RenewAt)> _known = new();
 
-    /// <summary>A token that is good now.</summary>
-    /// <exception cref="AccessTokenException">The provider gives none.</exception>
+    /// <summary>Returns a valid access token, requesting a new one if necessary.</summary>
+    /// <exception cref="AccessTokenException">The identity provider did not issue a token.</exception>
     public async Task<string> Get(ClientCredentials client, CancellationToken cancellationToken)
     {
         if (Known(client) is { } known) return known;
@@ -31,7 +32,7 @@ internal sealed class AccessTokens(HttpClient http, TimeProvider time) : IDispos
         }
     }
 
-    /// <summary>The endpoint refused the token: the next attempt takes another.</summary>
+    /// <summary>Evicts the cached token after an endpoint rejects it, so that the next attempt requests a new one.</summary>
     public void Forget(ClientCredentials client) => _known.TryRemove(client, out _);
 
     public void Dispose() => _asking.Dispose();
@@ -60,14 +61,15 @@ internal sealed class AccessTokens(HttpClient http, TimeProvider time) : IDispos
         }
     }
 
-    // A number (RFC 6749, 5.1), which some providers write as text. Unknown: shorter than any provider's tokens last.
+    // `expires_in` is a number (RFC 6749, section 5.1), but some providers send a string. The 300-second fallback is shorter than any
+    // provider's token lifetime.
     private static double Lifetime(JsonElement answer) => !answer.TryGetProperty("expires_in", out var seconds) ? 300
         : seconds.ValueKind != JsonValueKind.String ? seconds.GetDouble()
         : double.TryParse(seconds.GetString(), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 300;
 }
 
-/// <summary>The identity provider gave no token.</summary>
-/// <param name="status">Its answer's status; null when the answer held no token.</param>
+/// <summary>Thrown when the identity provider does not issue an access token.</summary>
+/// <param name="status">The HTTP status code, or null if a successful response contained no token.</param>
 internal sealed class AccessTokenException(int? status) : Exception(
     status is null ? "the token endpoint's response does not contain a token" : $"the token endpoint returned {status}")
 {

@@ -12,15 +12,15 @@ using Cavra.Actors.Notifications.Settings;
 namespace Cavra.Actors.Notifications.Sending;
 
 /// <summary>
-/// Sends requests to connectors: through the egress guard, without redirects, cookies or proxies, each within a time limit, and with no more read of
-/// an answer than its status, except where a record is looked for. Nothing that it says holds an address' path, a header or a body.
+/// Sends requests to notification services through the egress guard, with a timeout and without redirects, cookies or proxies. Response
+/// bodies are read only for record lookups. Error messages never include URL paths, headers or bodies.
 /// </summary>
 public sealed class ConnectorClient : IDisposable
 {
-    /// <summary>Header of the time at which a webhook was signed, Unix seconds.</summary>
+    /// <summary>The header that carries the time at which a webhook was signed, in Unix seconds.</summary>
     public const string TimestampHeader = "X-Cavra-Timestamp";
 
-    /// <summary>Header of a webhook's signature: <c>v1=</c> and the hex HMAC-SHA256 of <c>timestamp.body</c>.</summary>
+    /// <summary>The header that carries the webhook signature: <c>v1=</c> followed by the hex HMAC-SHA256 of <c>timestamp.body</c>.</summary>
     public const string SignatureHeader = "X-Cavra-Signature";
 
     private readonly HttpClient _http;
@@ -41,13 +41,13 @@ public sealed class ConnectorClient : IDisposable
         _mails = new MailDelivery(guard, _tokens, time);
     }
 
-    /// <summary>How long one attempt may take when nobody sets a bound.</summary>
+    /// <summary>Returns the default timeout for one delivery attempt. Email has its own, longer timeout.</summary>
     public static TimeSpan BoundOf(ConnectorSettings connector, TimeSpan timeout) => connector.Mail is null ? timeout : MailDelivery.Longest;
 
-    /// <summary>One attempt.</summary>
-    /// <param name="timeout">Its bound, when it is shorter than the client's.</param>
-    /// <param name="isRepeat">Whether an earlier attempt may have arrived.</param>
-    /// <param name="progress">What an earlier attempt left to know.</param>
+    /// <summary>Makes one delivery attempt.</summary>
+    /// <param name="timeout">The timeout for this attempt. Applies only if it is shorter than the client's timeout.</param>
+    /// <param name="isRepeat">Whether an earlier attempt may already have been delivered.</param>
+    /// <param name="progress">The serialized progress of an earlier attempt, if any.</param>
     public async Task<DeliveryOutcome> Send(
         ConnectorSettings connector,
         ConnectorRequest request,
@@ -79,7 +79,7 @@ public sealed class ConnectorClient : IDisposable
             await AddAccessTokenAsync(message, connector, bound.Token);
             using var response = await _http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, bound.Token);
             if (connector.Client is null || response.StatusCode != HttpStatusCode.Unauthorized) return Judge(response);
-            // Withdrawn before its end: the next attempt has another.
+            // The token may have been revoked before it expired. The next attempt requests a new one.
             _tokens.Forget(connector.Client);
             return Judge(response) with { MayRetry = true };
         }
@@ -115,7 +115,7 @@ public sealed class ConnectorClient : IDisposable
         }
     }
 
-    /// <summary>The change record that a ticket names, or why it cannot be known.</summary>
+    /// <summary>Looks up the change record for a ticket. On failure, the result contains the reason.</summary>
     public async Task<ChangeAnswer> Change(ConnectorSettings connector, string ticket, CancellationToken cancellationToken)
     {
         if (ChangeQuery.Of(connector, ticket) is not { } url) return new(ChangeRecord.None, null);
@@ -147,7 +147,7 @@ public sealed class ConnectorClient : IDisposable
         }
     }
 
-    /// <summary>The signature of a body at a time.</summary>
+    /// <summary>Computes the webhook signature for a request body and a Unix timestamp.</summary>
     public static string Sign(string secret, long timestamp, ReadOnlySpan<byte> body)
     {
         using var mac = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, Encoding.UTF8.GetBytes(secret));
@@ -189,7 +189,7 @@ public sealed class ConnectorClient : IDisposable
         return await _http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
     }
 
-    // Where it may not be read, writing it twice is better than never.
+    // If the record cannot be read, assume that the reply was not posted. A duplicate is better than a lost reply.
     private async Task<bool> IsWritten(ConnectorSettings connector, WrittenMark written, CancellationToken cancellationToken)
     {
         using var answer = await Look(connector, written.Url, cancellationToken);
@@ -214,7 +214,7 @@ public sealed class ConnectorClient : IDisposable
         return message;
     }
 
-    /// <summary>Headers that hold secrets. PagerDuty's key stands in the body.</summary>
+    /// <summary>Returns the request headers that carry credentials. PagerDuty's routing key is sent in the body instead.</summary>
     public static IEnumerable<KeyValuePair<string, string>> Credentials(ConnectorSettings connector)
     {
         var kind = ConnectorKinds.Find(connector.Type, connector.Replies);

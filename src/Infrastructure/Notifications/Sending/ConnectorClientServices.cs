@@ -17,7 +17,7 @@ public static class ConnectorClientServices
         services
             .AddHttpClient(name, client => client.Timeout = Timeout.InfiniteTimeSpan)
             .ConfigurePrimaryHttpMessageHandler(() => CreateHandler(guard, timeout))
-            // Webhook URLs contain secrets, so do not rely on the host's defaults.
+            // Webhook URLs contain secrets, so disable request logging here instead of relying on the application's defaults.
             .RemoveAllLoggers();
         return services.AddKeyedSingleton(name, (provider, _) =>
             new ConnectorClient(provider.GetRequiredService<IHttpClientFactory>().CreateClient(name), guard, timeout, getWallClock(provider)));

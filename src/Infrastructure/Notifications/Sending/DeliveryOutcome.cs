@@ -1,16 +1,16 @@
 namespace Cavra.Actors.Notifications.Sending;
 
-/// <summary>How one attempt ended.</summary>
-/// <param name="Success">The endpoint took it.</param>
-/// <param name="Status">Its HTTP status; null when there was no answer.</param>
-/// <param name="Error">Why not, in words that hold no secret; on success a remark, mostly null.</param>
-/// <param name="MayRetry">Whether the same again could succeed.</param>
-/// <param name="RetryAfter">How long the endpoint asks to be left alone.</param>
+/// <summary>The result of one delivery attempt.</summary>
+/// <param name="Success">Whether the endpoint accepted the notification.</param>
+/// <param name="Status">The HTTP status code, or null if there was no response.</param>
+/// <param name="Error">The reason for the failure; never contains secrets. On success, an optional remark.</param>
+/// <param name="MayRetry">Whether a retry could succeed.</param>
+/// <param name="RetryAfter">The delay that the endpoint requested before the next attempt.</param>
 public sealed record DeliveryOutcome(bool Success, int? Status, string? Error, bool MayRetry, TimeSpan? RetryAfter = null)
 {
-    /// <summary>Whether a mail server asks for another try later, as servers with a greylist do with unknown senders.</summary>
+    /// <summary>Whether the mail server asked for a later retry, as greylisting servers do for unknown senders.</summary>
     public bool IsDeferred { get; init; }
 
-    /// <summary>What the next attempt has to know; null for what it knew before.</summary>
+    /// <summary>Serialized progress for the next attempt, or null to keep the previous value.</summary>
     public string? Progress { get; init; }
 }

@@ -1,10 +1,10 @@
 namespace Cavra.Actors.Notifications.Sending;
 
 /// <summary>
-/// How fast an endpoint is told, by all connectors that lead to it: no faster than it allows, and not at all while it asks for rest (429).
-/// Being asked to wait is no failed try; otherwise a burst of alerts would end as dead letters although the endpoint is well.
+/// Rate-limits deliveries to one endpoint, across all providers that send to it, and pauses them after an HTTP 429 response. Throttled
+/// attempts do not count as failures; otherwise a burst of alerts to a healthy endpoint would be dead-lettered.
 /// </summary>
-/// <param name="interval">Least time between two sendings; zero for none.</param>
+/// <param name="interval">The minimum time between deliveries, or zero for no limit.</param>
 public sealed class DeliveryPace(TimeSpan interval, TimeProvider time)
 {
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(30);
@@ -14,7 +14,10 @@ public sealed class DeliveryPace(TimeSpan interval, TimeProvider time)
     private DateTimeOffset _next = DateTimeOffset.MinValue;
     private DateTimeOffset? _turn;
 
-    /// <summary>How many of so many may go now. With an interval it is one; <see cref="Sent"/> says then whether the turn was used.</summary>
+    /// <summary>
+    /// Returns how many of the requested deliveries may start now. If an interval is set, grants at most one permit; call
+    /// <see cref="Sent"/> to report whether it was used.
+    /// </summary>
     public int Allowed(int free)
     {
         lock (_gate)
@@ -27,18 +30,18 @@ public sealed class DeliveryPace(TimeSpan interval, TimeProvider time)
         }
     }
 
-    /// <summary>So many of the allowed ones were sent off; a turn that nobody needed is the next one's.</summary>
+    /// <summary>Records how many permits were used. An unused permit becomes available again immediately.</summary>
     public void Sent(int count)
     {
         lock (_gate)
         {
-            // The endpoint may have asked for rest meanwhile: that holds.
+            // Do not clear a throttling pause that started after the permit was granted.
             if (count == 0 && _next == _turn) _next = DateTimeOffset.MinValue;
         }
     }
 
-    /// <summary>The endpoint asked for rest: nothing is sent to it until then.</summary>
-    /// <param name="id">The notification that it did not take.</param>
+    /// <summary>Pauses deliveries after the endpoint throttles a request, and returns the time at which they resume.</summary>
+    /// <param name="id">The ID of the throttled notification.</param>
     public DateTimeOffset Waits(long id, TimeSpan? asked)
     {
         lock (_gate)
@@ -49,7 +52,10 @@ public sealed class DeliveryPace(TimeSpan interval, TimeProvider time)
         }
     }
 
-    /// <summary>How many of a notification's attempts were tries; the notification has ended or failed, and is forgotten when it has ended.</summary>
+    /// <summary>
+    /// Returns a notification's attempt count, excluding throttled attempts. Discards its throttle count if <paramref name="ended"/> is
+    /// true.
+    /// </summary>
     public int Tries(long id, int attempts, bool ended)
     {
         lock (_gate)

@@ -7,21 +7,21 @@ using MailKit.Security;
 namespace Cavra.Actors.Notifications.Sending;
 
 /// <summary>
-/// Opens the connection to a mail server. On port 465 TLS comes first (RFC 8314), on all others the server's greeting. A server elsewhere that says
-/// nothing may wait for TLS too, so that is tried before its greeting is awaited any longer.
+/// Opens a connection to a mail server. Port 465 uses implicit TLS (RFC 8314); other ports wait for the SMTP greeting. If no greeting
+/// arrives, the server may expect implicit TLS, so that is tried before waiting any longer.
 /// </summary>
 internal sealed class MailConnection(EgressGuard guard, Relay client, MailSettings mail, TimeProvider time)
 {
     private const int ImplicitTls = 465;
 
-    // Longer than most servers let a greeting wait to drive off senders of spam.
+    // Longer than the greeting delay that most servers use to deter spammers.
     private static readonly TimeSpan Silence = TimeSpan.FromSeconds(10);
     private readonly DnsEndPoint _server = new(mail.Host, mail.Port);
 
-    /// <summary>What is wrong when nothing more happens.</summary>
+    /// <summary>The error to report if the current connection phase times out.</summary>
     public string Fault { get; private set; } = "the mail server did not respond";
 
-    /// <summary>Whether the server is ready for the login.</summary>
+    /// <summary>Whether the connection is ready for authentication.</summary>
     public bool IsOpen { get; private set; }
 
     public async Task Open(CancellationToken cancellationToken)
@@ -37,7 +37,7 @@ internal sealed class MailConnection(EgressGuard guard, Relay client, MailSettin
         var stream = await guard.Connect(_server, cancellationToken);
         if (mail.Tls && !await Greets(stream, Silence, cancellationToken))
         {
-            // One connection at a time: some servers take no second one of the same host.
+            // Close this connection first: some servers accept only one connection per client.
             await stream.DisposeAsync();
             if (await SpeaksTlsFirst(cancellationToken)) return;
             stream = await guard.Connect(_server, cancellationToken);
@@ -48,15 +48,15 @@ internal sealed class MailConnection(EgressGuard guard, Relay client, MailSettin
         await Connect(stream, mail.Tls ? SecureSocketOptions.StartTls : SecureSocketOptions.None, cancellationToken);
     }
 
-    // The client owns the stream from here on.
+    // The SMTP client takes ownership of the stream.
     private async Task Connect(Stream stream, SecureSocketOptions security, CancellationToken cancellationToken)
     {
         await client.ConnectAsync(stream, mail.Host, mail.Port, security, cancellationToken);
         (IsOpen, Fault) = (true, "the mail server did not respond to the login");
     }
 
-    /// <summary>Whether the server speaks TLS from the first byte; the connection is open then.</summary>
-    /// <exception cref="SslHandshakeException">It does, but its certificate is not trusted.</exception>
+    /// <summary>Tries to connect with implicit TLS. Returns true if the connection is now open.</summary>
+    /// <exception cref="SslHandshakeException">The server uses implicit TLS, but its certificate is not trusted.</exception>
     private async Task<bool> SpeaksTlsFirst(CancellationToken cancellationToken)
     {
         using var bound = new CancellationTokenSource(Silence, time);
@@ -73,7 +73,7 @@ internal sealed class MailConnection(EgressGuard guard, Relay client, MailSettin
         }
     }
 
-    /// <summary>Waits for the first byte, and leaves it where it is.</summary>
+    /// <summary>Waits for the first byte of the server's greeting without consuming it. Returns false on timeout.</summary>
     private async Task<bool> Greets(Stream stream, TimeSpan patience, CancellationToken cancellationToken)
     {
         using var bound = new CancellationTokenSource(patience, time);

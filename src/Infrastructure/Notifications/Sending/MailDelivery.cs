@@ -8,22 +8,22 @@ using MimeKit;
 
 namespace Cavra.Actors.Notifications.Sending;
 
-/// <summary>Hands a message to a mail server, through the same egress guard as everything else.</summary>
+/// <summary>Sends email over SMTP, through the same egress guard as all other notifications.</summary>
 internal sealed class MailDelivery(EgressGuard guard, AccessTokens tokens, TimeProvider time)
 {
     /// <summary>
-    /// Bound of one attempt. A server may take minutes over a message that it has already accepted (RFC 5321, 4.5.3.2); who gives up before its
-    /// answer sends the mail again.
+    /// The timeout for one attempt. A server may take minutes to acknowledge a message that it has already accepted (RFC 5321, section
+    /// 4.5.3.2), and giving up earlier would send a duplicate.
     /// </summary>
     public static readonly TimeSpan Longest = TimeSpan.FromMinutes(12);
 
-    /// <summary>Until the server knows who sends: what takes longer is a fault, which is said at once.</summary>
+    /// <summary>The timeout for connecting and authenticating. It is short so that connection problems are reported promptly.</summary>
     private static readonly TimeSpan LongestLogin = TimeSpan.FromSeconds(60);
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
-    /// <summary>One attempt; the status is the server's reply code.</summary>
-    /// <param name="progress">Who is left from earlier attempts; null for everybody.</param>
+    /// <summary>Makes one delivery attempt. The outcome's status is the SMTP reply code.</summary>
+    /// <param name="progress">The serialized recipient state from earlier attempts, or null to send to all recipients.</param>
     public async Task<DeliveryOutcome> Send(
         MailSettings mail, ClientCredentials? application, byte[] message, string? progress, CancellationToken cancellationToken)
     {
@@ -64,7 +64,7 @@ internal sealed class MailDelivery(EgressGuard guard, AccessTokens tokens, TimeP
         }
     }
 
-    /// <summary>Connects and logs in; answers what went wrong, or null.</summary>
+    /// <summary>Connects and authenticates. Returns the failure outcome, or null on success.</summary>
     private async Task<DeliveryOutcome?> Connect(
         Relay client, MailSettings mail, ClientCredentials? application, CancellationToken cancellationToken)
     {
@@ -88,7 +88,7 @@ internal sealed class MailDelivery(EgressGuard guard, AccessTokens tokens, TimeP
         }
         catch (AuthenticationException e)
         {
-            // A token may have been withdrawn before its end: the next attempt takes another.
+            // The token may have been revoked before it expired. The next attempt requests a new one.
             if (application is not null) tokens.Forget(application);
             return new(false, null, "the mail server rejected the login: " + SmtpText.Of(e.Message), MayRetry: application is not null);
         }
@@ -109,11 +109,11 @@ internal sealed class MailDelivery(EgressGuard guard, AccessTokens tokens, TimeP
         }
     }
 
-    // A handshake that is given up says so within an error of its own.
+    // A canceled TLS handshake wraps the cancellation in its own exception type.
     private static bool IsOver(Exception error) =>
         error is OperationCanceledException or SslHandshakeException { InnerException: OperationCanceledException };
 
-    // The message is the server's already; how it says goodbye changes nothing.
+    // The server has already accepted the message, so errors during disconnect are ignored.
     private static async Task Leave(SmtpClient client)
     {
         try

@@ -2,15 +2,15 @@ using Cavra.Actors.Notifications.Settings;
 
 namespace Cavra.Actors.Notifications.Sending;
 
-/// <summary>Who has still to get a mail, and who cannot: each recipient is tried for himself.</summary>
-/// <param name="Left">Addresses that the next attempt is for.</param>
-/// <param name="Refused">Addresses that the server refused for good, with its answer.</param>
+/// <summary>Tracks email delivery per recipient across attempts.</summary>
+/// <param name="Left">The addresses that the next attempt sends to.</param>
+/// <param name="Refused">The addresses that the server rejected permanently, each with the server's reply.</param>
 internal sealed record MailProgress(ImmutableArray<string> Left, ImmutableArray<string> Refused)
 {
-    /// <summary>Whether anybody got it.</summary>
+    /// <summary>Whether at least one recipient has received the email.</summary>
     public bool HasArrived { get; init; }
 
-    /// <summary>What an earlier attempt left; everybody when there was none.</summary>
+    /// <summary>Restores the progress of an earlier attempt, or starts with all recipients pending if there was none.</summary>
     internal static MailProgress Of(MailSettings mail, string? earlier) =>
         earlier is null ? new([.. mail.Recipients.Select(r => r.Address)], []) : JsonSerializer.Deserialize<MailProgress>(earlier)!;
 

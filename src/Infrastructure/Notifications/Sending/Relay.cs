@@ -7,8 +7,8 @@ using MimeKit;
 namespace Cavra.Actors.Notifications.Sending;
 
 /// <summary>
-/// Hands one message over, and keeps what becomes of each recipient: an address that does not exist any more, or that has to wait, keeps nobody else
-/// from getting the mail.
+/// Sends one message and records the result for each recipient, so that a rejected or deferred address does not block delivery to the
+/// others.
 /// </summary>
 internal sealed class Relay : SmtpClient
 {
@@ -24,13 +24,12 @@ internal sealed class Relay : SmtpClient
         ServerCertificateValidationCallback = (_, certificate, chain, errors) => (Untrusted = Problem(mail.Host, certificate, chain, errors)) is null;
     }
 
-    /// <summary>Who is to get the mail in this attempt.</summary>
     public ImmutableArray<string> Left => _progress.Left;
 
-    /// <summary>Why the server's certificate is not trusted; null when it is, or when there was none.</summary>
+    /// <summary>The reason that the server's certificate is not trusted, or null if it is trusted or no certificate was checked.</summary>
     public string? Untrusted { get; private set; }
 
-    /// <summary>How the attempt ended, when the server took all commands.</summary>
+    /// <summary>Builds the outcome of an attempt from the per-recipient results. Call only if no SMTP command failed.</summary>
     public DeliveryOutcome Ended()
     {
         var refused = _refused.Count == 0 ? null : "rejected for " + string.Join(", ", _refused);
@@ -47,7 +46,7 @@ internal sealed class Relay : SmtpClient
     {
         var status = (int)response.StatusCode;
         var isLater = status is >= 400 and < 500;
-        // Of several answers the one counts that leads to another attempt.
+        // When recipients fail differently, report the transient status, because it causes the retry.
         if (isLater || _later.Count == 0) _status = status;
         (isLater ? _later : _refused).Add($"{mailbox.Address} ({SmtpText.Of(status, response.Response)})");
     }
@@ -65,10 +64,10 @@ internal sealed class Relay : SmtpClient
     }
 }
 
-/// <summary>No recipient was accepted, so that there is nothing to send.</summary>
+/// <summary>Thrown when the mail server accepts none of the recipients.</summary>
 internal sealed class NobodyAcceptedException : Exception;
 
-/// <summary>What servers say, made fit for a list: one short line.</summary>
+/// <summary>Formats SMTP server replies as one short line for display.</summary>
 internal static class SmtpText
 {
     private const int MaxText = 200;

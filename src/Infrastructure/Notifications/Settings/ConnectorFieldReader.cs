@@ -3,7 +3,10 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.Notifications.Settings;
 
-/// <summary>Reads a connector's settings. An empty setting is absent, and an invalid one throws <see cref="ConnectorSettingException"/>.</summary>
+/// <summary>
+/// Reads a notification provider's settings. An empty setting is treated as absent, and an invalid one throws
+/// <see cref="ConnectorSettingException"/>.
+/// </summary>
 internal sealed class ConnectorFieldReader(IConfigurationSection section) : TextFieldReader
 {
     public bool ReadFlag(string name, bool defaultValue = false) => ReadBoolean(name) ?? defaultValue;

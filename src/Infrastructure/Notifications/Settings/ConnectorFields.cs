@@ -1,15 +1,15 @@
 namespace Cavra.Actors.Notifications.Settings;
 
-/// <summary>A field of a connector in the file of <c>--config</c>. docs/reference/options.md has the table of them.</summary>
-/// <param name="Name">Its name. One that ends in <c>_env</c> exists with <c>_file</c> too.</param>
-/// <param name="Types">The types that take it; all when empty.</param>
-/// <param name="Meaning">What it means, with its bounds and default.</param>
+/// <summary>Describes a notification provider field in the <c>--config</c> file. The fields are listed in docs/reference/options.md.</summary>
+/// <param name="Name">The field name. A name ending in <c>_env</c> also has a <c>_file</c> variant.</param>
+/// <param name="Types">The provider types that accept the field, or empty for all types.</param>
+/// <param name="Meaning">The description, including limits and the default value.</param>
 public sealed record ConnectorField(string Name, string Types, string Meaning);
 
-/// <summary>Every field that a connector may have.</summary>
+/// <summary>Lists the configuration fields that a notification provider accepts.</summary>
 public static class ConnectorFields
 {
-    /// <summary>All, in the order of the docs.</summary>
+    /// <summary>All fields, in the order in which they are documented.</summary>
     public static readonly ImmutableArray<ConnectorField> All =
     [
         new("type", "", "The type of service to connect to."),
@@ -50,11 +50,10 @@ public static class ConnectorFields
     private const string FromVariable = "_env";
     private const string FromFile = "_file";
 
-    /// <summary>Whether a connector may have a field of this name.</summary>
     internal static bool Has(string name) =>
         All.Any(field => Is(name, field.Name) || (field.Name.EndsWith(FromVariable, StringComparison.Ordinal) && Is(name, FileOf(field.Name))));
 
-    /// <summary>The field that names a file in place of a variable; others have none, and keep their name.</summary>
+    /// <summary>Returns the <c>_file</c> variant of an <c>_env</c> field name. Other names are returned unchanged.</summary>
     internal static string FileOf(string field) =>
         field.EndsWith(FromVariable, StringComparison.Ordinal) ? field[..^FromVariable.Length] + FromFile : field;
 

@@ -4,7 +4,9 @@ using Microsoft.Extensions.Configuration;
 
 namespace Cavra.Actors.Notifications.Settings;
 
-/// <summary>A mistake in section <c>Connectors</c>; says where and what would be right.</summary>
+/// <summary>
+/// Thrown for an invalid setting in the <c>Connectors</c> configuration section. The message names the setting and the expected value.
+/// </summary>
 public sealed class ConnectorSettingException(string setting, string problem) : Exception($"{setting} {problem}")
 {
     /// <summary>The setting's path in the configuration.</summary>
@@ -12,18 +14,21 @@ public sealed class ConnectorSettingException(string setting, string problem) : 
 }
 
 /// <summary>
-/// Reads section <c>Connectors</c>. Values directly in it (<c>ALLOW_PRIVATE</c>, <c>TIMEOUT</c>, ...) are settings of the sender, not connectors.
+/// Reads notification providers from the <c>Connectors</c> configuration section. Scalar values directly in the section (such as
+/// <c>ALLOW_PRIVATE</c> and <c>TIMEOUT</c>) configure the sender and are skipped.
 /// </summary>
 public static class ConnectorSection
 {
     private const int MostConnectors = 64;
     private const int LargestSecret = 16 * 1024;
 
-    /// <summary>All connectors, those that are not enabled too.</summary>
-    /// <param name="configuration">The whole configuration.</param>
-    /// <param name="allEvents">Event types that there are; a connector that names none and is no assurance provider gets all of them.</param>
+    /// <summary>Reads all configured notification providers, including disabled ones.</summary>
+    /// <param name="configuration">The configuration root.</param>
+    /// <param name="allEvents">
+    /// All known event types. This is the default for a provider that lists no events, unless it is an assurance provider.
+    /// </param>
     /// <param name="variable">Reads an environment variable.</param>
-    /// <exception cref="ConnectorSettingException">Something in it is wrong.</exception>
+    /// <exception cref="ConnectorSettingException">A setting is invalid.</exception>
     public static ImmutableArray<ConnectorSettings> Read(
         IConfiguration configuration,
         ImmutableArray<string> allEvents,

@@ -3,15 +3,19 @@ using MimeKit;
 
 namespace Cavra.Actors.Notifications.Settings;
 
-/// <summary>Reads the fields of an email connector: <c>{host, port, tls, username_env, password_env, from, to}</c>.</summary>
+/// <summary>
+/// Reads and validates an email provider's fields: <c>host</c>, <c>port</c>, <c>tls</c>, <c>username_env</c>, <c>password_env</c>,
+/// <c>from</c> and <c>to</c>.
+/// </summary>
 internal static class MailSection
 {
     private const int MostRecipients = 50;
     private const int MaxAddress = 254;
     private const int MaxMailbox = 400;
 
-    /// <param name="secret">Reads the environment variable that a field names.</param>
-    /// <param name="hasTokens">Whether the connector logs in with tokens of an identity provider instead of a password.</param>
+    /// <summary>Reads the SMTP settings from a provider's configuration section.</summary>
+    /// <param name="secret">Resolves the secret that a field refers to.</param>
+    /// <param name="hasTokens">Whether the provider authenticates with OAuth tokens instead of a password.</param>
     public static MailSettings Read(IConfigurationSection section, Func<string, string?> secret, bool hasTokens)
     {
         var host = section["host"]?.Trim();
@@ -40,7 +44,7 @@ internal static class MailSection
         return new(host, port, tls, user, password, Mailbox(section, "from", section["from"]), to, hello);
     }
 
-    /// <summary>A mailbox, also with a display name.</summary>
+    /// <summary>Validates and returns an email address that may include a display name.</summary>
     private static string Mailbox(IConfigurationSection section, string field, string? text)
     {
         var mailbox = text?.Trim() ?? "";
@@ -50,7 +54,7 @@ internal static class MailSection
             : throw ConnectorSection.Wrong(section, field, "must be an address such as ops@example.org or Ops <ops@example.org>");
     }
 
-    /// <summary>The parts of a mailbox that was read here.</summary>
+    /// <summary>Splits an already validated mailbox into its display name and address.</summary>
     internal static MailboxAddress Parse(string mailbox)
     {
         if (!IsNamed(mailbox)) return new(null, mailbox);
@@ -60,13 +64,13 @@ internal static class MailSection
 
     private static bool IsNamed(string mailbox) => mailbox.Contains('<', StringComparison.Ordinal);
 
-    /// <summary>An address alone.</summary>
+    /// <summary>Validates and returns an email address without a display name.</summary>
     internal static string Address(IConfigurationSection section, string field, string? text) =>
         text?.Trim() is { } address && IsAddress(address)
             ? address
             : throw ConnectorSection.Wrong(section, field, "must be an address such as ops@example.org");
 
-    // What stands in an SMTP command and in a header: printable ASCII without anything that ends either.
+    // The address is used in SMTP commands and headers, so allow only printable ASCII without delimiter characters.
     private static bool IsAddress(string address) =>
         address.Length is > 2 and <= MaxAddress
         && address.IndexOf('@', StringComparison.Ordinal) is var at

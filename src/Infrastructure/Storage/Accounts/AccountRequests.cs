@@ -8,15 +8,15 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Storage.Accounts;
 
-/// <summary>The audit log's entries of service accounts, and of AI agents in a person's name, with the runs that they are about.</summary>
+/// <summary>Reads the audit log entries of service accounts and of AI agents acting for a user, together with the related runs.</summary>
 internal sealed class AccountRequests(DatabaseReads database, IAuditSearch log) : IAccountRequests
 {
     private const string SessionPrefix = "session:";
 
-    /// <summary>Entries that are looked through for what came of agents' calls.</summary>
+    /// <summary>The maximum number of audit entries to scan for the results of AI agent calls.</summary>
     private const int MostLooked = 100_000;
 
-    /// <summary>Longer than a tool waits.</summary>
+    /// <summary>How long after a call its result is searched for. Longer than any MCP tool waits.</summary>
     private static readonly TimeSpan LongestCall = TimeSpan.FromMinutes(15);
 
     private const string SelectRuns = """
@@ -35,7 +35,7 @@ internal sealed class AccountRequests(DatabaseReads database, IAuditSearch log) 
         var actor = account is null ? null : ServiceAccount.SubjectPrefix + account;
         var page = await log.Search(tenant, new() { Actor = actor, ByPrograms = true, Refused = refused }, limit, cursor, cancellationToken);
         var results = await Results(tenant, [.. page.Items.Where(IsCall)], cancellationToken);
-        // A refused call has an entry of its own.
+        // Omit calls that were denied, because the denial has its own audit entry.
         var entries = page.Items.Where(e => !results.Any(r => IsOf(r, e) && r.Action == e.Action && r.Outcome != "ok"))
             .Select(e => (Entry: e, Run: SessionOf(e.Object) ?? results.Where(r => IsOf(r, e)).Select(r => SessionOf(r.Object)).Max()))
             .ToList();
@@ -51,7 +51,9 @@ internal sealed class AccountRequests(DatabaseReads database, IAuditSearch log) 
         return new([.. entries.Select(e => Of(e.Entry, e.Run is { } id ? byId.GetValueOrDefault(id) : null))], page.NextCursor);
     }
 
-    /// <summary>What came of agents' calls: in the log it stands in the person's name, with the call's trace.</summary>
+    /// <summary>
+    /// Loads the results of AI agent calls. The audit log records each result under the user's name, with the trace ID of the call.
+    /// </summary>
     private async Task<IReadOnlyList<Result>> Results(TenantId tenant, ImmutableArray<AuditEntry> calls, CancellationToken cancellationToken)
     {
         if (calls.IsEmpty) return [];

@@ -11,7 +11,10 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Accounts;
 
-/// <summary>Service accounts with the hashes and last uses of their tokens, the starts that budgets count, and the stop of all agents.</summary>
+/// <summary>
+/// Stores service accounts, their token hashes and last-use times, the run starts counted against their budgets, and the tenant-wide stop
+/// for AI agents.
+/// </summary>
 internal sealed class AccountStore(DatabaseReads database)
     : RegistryStore<ServiceAccount>(database, "account_registries", "accounts", "account"), IAccountStore
 {
@@ -39,7 +42,7 @@ internal sealed class AccountStore(DatabaseReads database)
         UPDATE account_registries SET revision = revision + 1, agent_stop = NULL WHERE tenant_id = $1 AND agent_stop IS NOT NULL RETURNING 1
         """;
 
-    // Starts of one account wait here for each other, so that no two of them take the last place.
+    // Serializes run starts per account, so that concurrent starts cannot both take the last slot in the budget.
     private const string LockAccount = "SELECT FROM accounts WHERE tenant_id = $1 AND name = $2 FOR NO KEY UPDATE";
 
     private const string InsertStart = """
@@ -59,7 +62,7 @@ internal sealed class AccountStore(DatabaseReads database)
         SELECT (SELECT id FROM taken), (SELECT host FROM full_budget), (SELECT first FROM full_budget)
         """;
 
-    /// <summary>For how long a start counts.</summary>
+    /// <summary>How long a run start counts against an account's budget.</summary>
     internal static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
     /// <inheritdoc/>

@@ -7,7 +7,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Approvals;
 
-/// <summary>The inbox, and a session's tasks.</summary>
+/// <summary>Reads approval tasks for the approval inbox and for individual sessions.</summary>
 internal sealed class ApprovalReader(DatabaseReads database) : IApprovalReader
 {
     private const string Columns = """
@@ -17,7 +17,7 @@ internal sealed class ApprovalReader(DatabaseReads database) : IApprovalReader
 
     private const string Paged = $"{Columns} AND ($5::bigint IS NULL OR a.session_id = $5)";
 
-    // Open tasks by the time that is left, all others by age, newest first.
+    // Open tasks are sorted by earliest expiry. All other lists are sorted newest first.
     private const string Open = $"""
         {Paged} AND a.undecided AND ($2::timestamptz IS NULL OR (a.expires_at, a.approval_id) > ($2, $3::text))
         ORDER BY a.expires_at, a.approval_id LIMIT $4

@@ -3,7 +3,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Storage.Approvals;
 
-/// <summary>Approvals as JSON in their row.</summary>
+/// <summary>Converts approvals to and from the JSON stored in their database row.</summary>
 internal static class ApprovalRows
 {
     internal static string Json(Approval approval) => JsonSerializer.Serialize(approval, WireJson.Options);

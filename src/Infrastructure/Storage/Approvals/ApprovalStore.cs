@@ -8,7 +8,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Storage.Approvals;
 
-/// <summary>Approval tasks as rows with a version.</summary>
+/// <summary>Stores approval tasks as versioned rows with optimistic concurrency.</summary>
 internal sealed class ApprovalStore(DatabaseReads database) : IApprovalStore
 {
     private const string Insert = """
@@ -44,7 +44,7 @@ internal sealed class ApprovalStore(DatabaseReads database) : IApprovalStore
             audit, outbox);
     }
 
-    // appr-SESSION-ORDINAL
+    // Approval IDs have the format `appr-SESSION-ORDINAL`.
     private static int OrdinalOf(ApprovalId id)
         => int.TryParse(id.Value.AsSpan(id.Value.LastIndexOf('-') + 1), CultureInfo.InvariantCulture, out var ordinal) ? ordinal : 0;
 }

@@ -8,22 +8,25 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Approvals;
 
-/// <summary>Reads what the steps before approvals found; for the approval of a retry, also what the attempt before it printed.</summary>
+/// <summary>
+/// Reads the results and output of the steps that precede an approval. For the approval of a retry, also reads the output of the failed
+/// attempt.
+/// </summary>
 internal sealed class EarlierSteps(DatabaseReads database)
 {
     private const int MostChunks = 256;
 
-    // Hosts on which the same would change are shown once.
+    // Reads more than the display limit, because hosts with identical preview output are shown only once.
     private const int MostOfPreview = 16 * ApprovalFindings.MaxPreview;
 
-    // Previews stand right before what they are for; a group has several.
+    // Preview steps come directly before the step that they preview. A step group can have several previews.
     private const string IsPreview = $"name LIKE '{PlannedPreview.StepName}%'";
 
     private const string Ended = "s.state IN ('succeeded', 'failed') AND s.completed_at IS NOT NULL";
 
     private const string Printed = $"event_type = '{EventTypes.StepOutput}' AND chunk_type IN ('stdout', 'stderr')";
 
-    // Only the chunks at the end are read whole: as many as the text may need, and the one that it begins in.
+    // Loads payloads only for the last output chunks: enough to fill the excerpt, including the chunk in which it starts.
     private static readonly string Statement = $"""
         SELECT gate.at, step.step_number, step.name, step.state, step.exit_code, step.ended_at, chunk.bytes, printed.payloads, step.is_preview
         FROM unnest($2::bigint[], $3::integer[], $4::boolean[]) WITH ORDINALITY AS gate(session_id, step_number, has_preview, at)
@@ -70,7 +73,7 @@ internal sealed class EarlierSteps(DatabaseReads database)
         ORDER BY gate.at, step.step_number DESC
         """;
 
-    /// <summary>The same approvals, those that are open with what was found before them.</summary>
+    /// <summary>Returns the approvals, with the findings of the preceding steps attached to each open approval.</summary>
     internal async Task<ImmutableArray<ApprovalItem>> AddTo(TenantId tenant, ImmutableArray<ApprovalItem> items, CancellationToken cancellationToken)
     {
         var open = items.Select((item, at) => (item, at)).Where(i => i.item.State.IsOpen()).ToList();

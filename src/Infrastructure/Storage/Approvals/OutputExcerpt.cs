@@ -2,12 +2,12 @@ using Cavra.Actors.Approvals;
 
 namespace Cavra.Actors.Storage.Approvals;
 
-/// <summary>The last lines of a step's output, of which there are few and which are short, whatever it printed.</summary>
+/// <summary>Builds an excerpt from the last lines of a step's output, limited in both line count and length.</summary>
 internal static class OutputExcerpt
 {
-    /// <summary>The lines, and whether they are all that was printed.</summary>
-    /// <param name="payloads">Payloads of the last output events, in order.</param>
-    /// <param name="bytes">How much the step printed.</param>
+    /// <summary>Returns the excerpt and whether it contains the step's entire output.</summary>
+    /// <param name="payloads">The payloads of the last output events, in order.</param>
+    /// <param name="bytes">The total size of the step's output, in bytes.</param>
     public static (string Text, bool IsWhole) Of(IReadOnlyList<string> payloads, long bytes)
     {
         var (byHost, read) = (new OrderedDictionary<string, StringBuilder>(StringComparer.Ordinal), 0L);
@@ -16,7 +16,7 @@ internal static class OutputExcerpt
             using var json = JsonDocument.Parse(payload);
             var data = json.RootElement.GetProperty("data").GetString()!;
             var host = json.RootElement.TryGetProperty("host", out var named) ? named.GetString() ?? "" : "";
-            // The host that printed last stands last.
+            // Remove and re-add the entry so that the host with the most recent output is listed last.
             byHost.Remove(host, out var before);
             byHost.Add(host, (before ?? new()).Append(data));
             read += Encoding.UTF8.GetByteCount(data);
@@ -32,7 +32,7 @@ internal static class OutputExcerpt
     private static IEnumerable<string> Last(string host, string text, int count) =>
         text.TrimEnd('\n').Split('\n').TakeLast(count).Select(line => host.Length == 0 ? line : $"{host}: {line}");
 
-    // Not in the middle of a character.
+    // Keeps the end of the text without splitting a surrogate pair.
     private static string Cut(string text)
     {
         if (text.Length <= ApprovalFindings.MaxText) return text;

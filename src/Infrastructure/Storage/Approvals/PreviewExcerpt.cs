@@ -4,17 +4,17 @@ using Cavra.Actors.Runbooks.StepData;
 
 namespace Cavra.Actors.Storage.Approvals;
 
-/// <summary>What a preview says would change, once for all hosts on which that is the same.</summary>
+/// <summary>Builds an excerpt of a preview step's output. Hosts that report identical changes are grouped together.</summary>
 internal static partial class PreviewExcerpt
 {
     private const int MostNamed = 10;
 
-    /// <summary>What stands before the details of a playbook's task.</summary>
+    /// <summary>The indentation that precedes the detail lines of a playbook task.</summary>
     private const string Below = "            ";
 
-    /// <summary>The text, and whether it is all of it.</summary>
-    /// <param name="payloads">Payloads of the output events, in order.</param>
-    /// <param name="bytes">How much the step printed.</param>
+    /// <summary>Returns the excerpt and whether it covers the entire preview output.</summary>
+    /// <param name="payloads">The payloads of the output events, in order.</param>
+    /// <param name="bytes">The total size of the step's output, in bytes.</param>
     public static (string Text, bool IsWhole) Of(IReadOnlyList<string> payloads, long bytes)
     {
         var (byHost, read) = (new SortedDictionary<string, StringBuilder>(StringComparer.Ordinal), 0L);
@@ -38,7 +38,7 @@ internal static partial class PreviewExcerpt
     private static string Names(IReadOnlyList<string> hosts) =>
         string.Join(", ", hosts.Take(MostNamed)) + (hosts.Count > MostNamed ? $" and {hosts.Count - MostNamed} more" : "");
 
-    /// <summary>Without the tasks of a playbook that would do nothing.</summary>
+    /// <summary>Returns the preview text without the playbook tasks that would change nothing.</summary>
     private static string Changes(string text)
     {
         var lines = ComparisonHeadings.WithoutTimes(text).TrimEnd('\n').Split('\n').Where(line => !Idle().IsMatch(line))
@@ -46,7 +46,7 @@ internal static partial class PreviewExcerpt
         return lines.Count == 0 ? "nothing would change" : string.Join('\n', lines);
     }
 
-    // Not in the middle of a character.
+    // Truncates the text without splitting a surrogate pair.
     private static string Cut(string text) =>
         text[..(char.IsHighSurrogate(text[ApprovalFindings.MaxPreview - 1]) ? ApprovalFindings.MaxPreview - 1 : ApprovalFindings.MaxPreview)];
 

@@ -7,10 +7,11 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Assurance;
 
-/// <summary>Reads of a tenant's release assurance.</summary>
+/// <summary>Reads a tenant's release assurance records and states.</summary>
 internal sealed class AssuranceReader(DatabaseReads database) : IAssuranceReader
 {
-    // A failure is made good by a later delivery of the same to the same providers; a health alert by any later one that reached them.
+    // A failed delivery stops counting as failed after a later delivery about the same subject reaches the same providers. For a health
+    // alert, any later delivery to those providers is enough.
     private const string CountRecords = """
         SELECT kind, connector_delivery_source, failed, count(*)::int FROM (
             SELECT r.kind, r.connector_delivery_source, coalesce(r.delivery_success = 'false', false) AND NOT EXISTS (
@@ -22,7 +23,7 @@ internal sealed class AssuranceReader(DatabaseReads database) : IAssuranceReader
         GROUP BY kind, connector_delivery_source, failed
         """;
 
-    // A health state that was acknowledged stays so; a schedule's notification needs an acknowledgement of its own.
+    // An acknowledged health state stays acknowledged, but each scheduled notification needs its own acknowledgement.
     private const string SelectOutstanding = """
         WITH newest AS (
             SELECT DISTINCT ON (about) about, record_id, pending, created_at, health_id FROM assurance_records
@@ -124,7 +125,8 @@ internal sealed class AssuranceReader(DatabaseReads database) : IAssuranceReader
         return Cursors.Page(rows, limit, r => r.State, r => Cursors.Of(r.Created.Ticks, r.Name));
     }
 
-    // Only conditions that were asked for, so that the planner finds their index; every name is one of ours, every value a parameter.
+    // Emits only the requested conditions, so that the query planner can use the matching index. Column names come from an allowlist, and
+    // all values are parameters.
     private static string Where(EvidenceFilter filter, NpgsqlBatchCommand command)
     {
         var conditions = new List<string> { "tenant_id = $1" };

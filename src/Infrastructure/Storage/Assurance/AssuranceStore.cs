@@ -6,7 +6,7 @@ using Cavra.Actors.Storage.Connections;
 
 namespace Cavra.Actors.Storage.Assurance;
 
-/// <summary>Release assurance for its grains.</summary>
+/// <summary>Persists the state and evidence records of the release assurance grains.</summary>
 internal sealed class AssuranceStore(DatabaseReads database, TimeProvider time) : IAssuranceStore
 {
     private const string InsertState = """

@@ -3,7 +3,7 @@ using Cavra.Actors.Storage.Rows;
 
 namespace Cavra.Actors.Storage.Assurance;
 
-/// <summary>Rows of evidence that stand or fall with a <see cref="Connections.FencedWrite"/>.</summary>
+/// <summary>Evidence rows that are inserted atomically with a <see cref="Connections.FencedWrite"/>.</summary>
 internal sealed class EvidenceRowSet : RowSet<EvidenceRow>
 {
     internal EvidenceRowSet(IEnumerable<EvidenceRow> rows)
@@ -11,14 +11,14 @@ internal sealed class EvidenceRowSet : RowSet<EvidenceRow>
         Text("kind", r => r.Kind);
         Text("record_id", r => r.Id);
         Instant("created_at", r => r.At);
-        // Names of providers hold no comma.
+        // Joining with commas is safe because provider names cannot contain one.
         Text("providers", r => string.Join(',', r.Providers));
         Text("pending", r => string.Join(',', r.Pending));
         Text("record", r => r.Json);
         foreach (var row in rows) Add(row);
     }
 
-    /// <summary>The part of the statement; nothing without rows.</summary>
+    /// <summary>Returns the SQL common table expression that inserts the rows, or an empty string if <paramref name="rows"/> is null.</summary>
     internal static string Statement(EvidenceRowSet? rows, int tenant, ref int next) => rows is null ? "" : $"""
         , evidence AS (
             INSERT INTO assurance_records (tenant_id, kind, record_id, created_at, providers, pending, record)

@@ -10,7 +10,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Storage.BreakGlass;
 
-/// <summary>Break-glasses as rows with a version, for their grain and for readers.</summary>
+/// <summary>Stores break-glass requests as versioned rows. Serves both the break-glass grain and API queries.</summary>
 internal sealed class BreakGlassStore(DatabaseReads database) : IBreakGlassStore, IBreakGlassReader
 {
     private const string Insert = """

@@ -5,11 +5,11 @@ using Cavra.Actors.Storage.Connections;
 namespace Cavra.Actors.Storage.Changes;
 
 /// <summary>
-/// Reads changes from the audit log, which has a row for each. What a live run does without moving its state has none: live runs are looked at too.
+/// Reads recent changes from the audit log. Also checks active runs directly, because progress without a state change is not audited.
 /// </summary>
 internal sealed class ChangeReader(DatabaseReads database, int most = 2000) : IChangeReader
 {
-    // A worker of several tenants is audited under none of them.
+    // A worker that serves several tenants is audited under this pseudo-tenant.
     private const string Shared = "system";
 
     private const string Select = """

@@ -7,7 +7,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Comments;
 
-/// <summary>Comments as rows, each written together with its line in the audit log.</summary>
+/// <summary>Stores run comments. Each change is written atomically with its audit log entry.</summary>
 internal sealed class RunCommentStore(DatabaseReads database) : IRunComments
 {
     private const string Select = """

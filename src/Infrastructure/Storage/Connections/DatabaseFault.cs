@@ -3,16 +3,16 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Connections;
 
-/// <summary>What a failed round trip means for the one who sent it.</summary>
+/// <summary>Classifies a failed database call so that the caller can decide whether to retry.</summary>
 internal enum DatabaseFault
 {
-    /// <summary>The server said no to these rows: the same again fails again.</summary>
+    /// <summary>The server rejected the statement. A retry would fail again.</summary>
     Rejected,
 
-    /// <summary>Two transactions met; the same again will do.</summary>
+    /// <summary>The transaction conflicted with a concurrent one and can be retried.</summary>
     Collision,
 
-    /// <summary>The server cannot be reached, or cannot write now. What was sent may or may not have been kept.</summary>
+    /// <summary>The server is unreachable or cannot write. The statement may or may not have been committed.</summary>
     Unavailable,
 }
 
@@ -21,7 +21,7 @@ internal static class DatabaseFaults
     internal static bool IsDatabase(Exception error)
         => error is NpgsqlException or SocketException or IOException or TimeoutException or OperationCanceledException || IsBrokenReader(error);
 
-    // What Npgsql 10.0 throws, now and then, when the server dies while an answer is read: its reader has lost its connection.
+    // Npgsql 10.0 occasionally throws these exceptions when the server dies while a result is being read.
     private static bool IsBrokenReader(Exception error)
         => error is NullReferenceException or ObjectDisposedException && error.Source == typeof(NpgsqlException).Assembly.GetName().Name;
 
@@ -33,11 +33,11 @@ internal static class DatabaseFaults
         {
             PostgresErrorCodes.SerializationFailure or PostgresErrorCodes.DeadlockDetected or PostgresErrorCodes.LockNotAvailable =>
                 DatabaseFault.Collision,
-            // Lost races for a unique key that the fence does not cover: seen and answered properly the next time.
+            // A lost race for a unique key that the fence does not cover. The retry sees the winning row and handles it.
             PostgresErrorCodes.UniqueViolation => DatabaseFault.Collision,
             PostgresErrorCodes.ReadOnlySqlTransaction => DatabaseFault.Unavailable,
-            // 08 connection, 53 resources (disk full), 57 operator intervention (shutdown, timeout), 58 system, XX corruption, 28 login, 3D database
-            // gone.
+            // SQLSTATE classes: 08 connection, 53 resources (disk full), 57 operator intervention (shutdown, timeout), 58 system error, XX
+            // corruption, 28 authentication, 3D missing database.
             _ => sqlState[..2] is "08" or "53" or "57" or "58" or "XX" or "28" or "3D" ? DatabaseFault.Unavailable : DatabaseFault.Rejected,
         };
 }

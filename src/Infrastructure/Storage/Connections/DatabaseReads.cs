@@ -7,10 +7,12 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Connections;
 
-/// <summary>Runs single statements outside the append lanes and turns a database that is away into <see cref="StoreUnavailableException"/>.</summary>
+/// <summary>
+/// Executes database reads and writes, other than journal appends, and reports database outages as <see cref="StoreUnavailableException"/>.
+/// </summary>
 internal sealed class DatabaseReads(StorageConnections connections) : IDisposable
 {
-    // Covers the sessions that wake together after a start: ten thousand, each with a few reads.
+    // Long enough for 10,000 sessions that activate together after a restart, each with a few reads.
     private static readonly TimeSpan LongestTurn = TimeSpan.FromSeconds(60);
 
     private readonly ConcurrentDictionary<string, SemaphoreSlim> _shares = new();
@@ -24,10 +26,10 @@ internal sealed class DatabaseReads(StorageConnections connections) : IDisposabl
         _turns.Dispose();
     }
 
-    /// <summary>Whom notifications are written for.</summary>
+    /// <summary>Determines which providers receive the notifications written to the outbox.</summary>
     internal NoticeRouting Notices => connections.Options.Notices;
 
-    /// <summary>Says that audited changes were stored.</summary>
+    /// <summary>Notifies the change listener that the audited changes were committed.</summary>
     internal void Changed(params IReadOnlyList<AuditEntry> audit)
     {
         if (connections.Options.Changed is not { } tell) return;
@@ -37,7 +39,7 @@ internal sealed class DatabaseReads(StorageConnections connections) : IDisposabl
         }
     }
 
-    /// <summary>Reads as one tenant: row-level security shows nothing else. No tenant gets more than half of the connections.</summary>
+    /// <summary>Runs a query with row-level security restricted to one tenant. A tenant can use at most half of the read connections.</summary>
     internal async Task<T> AsTenantAsync<T>(
         TenantId tenant, NpgsqlBatchCommand command, Func<NpgsqlDataReader, CancellationToken, Task<T>> read, CancellationToken cancellationToken)
     {
@@ -50,7 +52,7 @@ internal sealed class DatabaseReads(StorageConnections connections) : IDisposabl
             {
                 await using var connection = await connections.Reads.OpenConnectionAsync(cancellationToken);
                 await using var batch = new NpgsqlBatch(connection);
-                // One implicit transaction: the setting ends with it.
+                // The batch is one implicit transaction, so the tenant setting does not outlive it.
                 batch.BatchCommands.Add(Sql("SELECT set_config('app.tenant', $1, true)", tenant.Value));
                 batch.BatchCommands.Add(command);
                 await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
@@ -64,14 +66,16 @@ internal sealed class DatabaseReads(StorageConnections connections) : IDisposabl
         }
     }
 
-    /// <summary>Reads for grains, of whatever tenant; or a write that does no harm twice.</summary>
+    /// <summary>
+    /// Runs a query across all tenants, without row-level security. It may be retried, so use it only for reads and idempotent writes.
+    /// </summary>
     internal Task<T> AsSystemAsync<T>(
         NpgsqlBatchCommand command,
         Func<NpgsqlDataReader, CancellationToken, Task<T>> read,
         CancellationToken cancellationToken = default
     ) => InTurnAsync(() => RepeatableAsync(connections.Store, () => SendAsync(command, read, cancellationToken)), cancellationToken);
 
-    /// <summary>Reads a number for each tenant, with which its data changes.</summary>
+    /// <summary>Runs a query that returns a revision number per tenant. The revision changes whenever the tenant's data changes.</summary>
     internal Task<IReadOnlyDictionary<TenantId, long>> RevisionsAsync(string query, CancellationToken cancellationToken) =>
         AsSystemAsync<IReadOnlyDictionary<TenantId, long>>(
             Sql(query),
@@ -83,16 +87,20 @@ internal sealed class DatabaseReads(StorageConnections connections) : IDisposabl
             },
             cancellationToken);
 
-    /// <summary>The revision of rows that have no other: a number made of what changes with each of them.</summary>
+    /// <summary>
+    /// Returns an SQL aggregate that derives a revision by hashing the version expression of every row. Use it for tables without a
+    /// revision column.
+    /// </summary>
     internal static string RevisionOf(string version) =>
         $"('x' || left(md5(string_agg({version}, ',' ORDER BY {version})), 16))::bit(64)::bigint AS revision";
 
-    /// <summary>A write that answers with rows and is sent once: when its answer is lost, nobody knows how it ended.</summary>
+    /// <summary>Executes a write that returns rows, without retrying. If the response is lost, the outcome is unknown.</summary>
     internal Task<T> OnceAsync<T>(NpgsqlBatchCommand command, Func<NpgsqlDataReader, CancellationToken, Task<T>> read)
         => InTurnAsync(() => GuardAsync(() => SendAsync(command, read, CancellationToken.None)), CancellationToken.None);
 
     /// <summary>
-    /// The same behind a statement that takes a lock, in one transaction: the write sees what was committed before the lock was had.
+    /// Executes a locking statement and then a write in one transaction, without retrying. The write sees everything that was committed
+    /// before the lock was acquired.
     /// </summary>
     internal Task<T> OnceAsync<T>(NpgsqlBatchCommand locking, NpgsqlBatchCommand command, Func<NpgsqlDataReader, CancellationToken, Task<T>> read)
         => InTurnAsync(
@@ -106,11 +114,13 @@ internal sealed class DatabaseReads(StorageConnections connections) : IDisposabl
             }),
             CancellationToken.None);
 
-    /// <summary>Why the database cannot write now, in words; null when it can.</summary>
+    /// <summary>Returns the reason that the database cannot accept writes, or null if it can.</summary>
     internal Task<string?> FindWriteProblemAsync(CancellationToken cancellationToken) =>
         connections.Writes.FindProblemAsync(connections.Store, cancellationToken);
 
-    /// <summary>Writes in one transaction and one round trip; answers the rows that the first command changed.</summary>
+    /// <summary>
+    /// Executes the commands in one transaction and one round trip. Returns the number of rows affected by the first command.
+    /// </summary>
     internal Task<int> WriteAsync(CancellationToken cancellationToken, params IReadOnlyList<NpgsqlBatchCommand> commands)
         => InTurnAsync(() => GuardAsync(async () =>
         {
@@ -121,7 +131,7 @@ internal sealed class DatabaseReads(StorageConnections connections) : IDisposabl
             return (int)batch.BatchCommands[0].RecordsAffected;
         }), cancellationToken);
 
-    // Not in the pool, which gives a waiter up after seconds as if the server were away.
+    // Queue here instead of in the connection pool, whose timeout of a few seconds would look like a database outage.
     private async Task<T> InTurnAsync<T>(Func<Task<T>> work, CancellationToken cancellationToken)
     {
         if (!await _turns.WaitAsync(LongestTurn, cancellationToken)) throw new StoreUnavailableException(
@@ -148,11 +158,11 @@ internal sealed class DatabaseReads(StorageConnections connections) : IDisposabl
         return await read(reader, cancellationToken);
     }
 
-    /// <summary>Reads all rows, each by itself.</summary>
+    /// <summary>Creates a result reader that maps each row and returns a list.</summary>
     internal static Func<NpgsqlDataReader, CancellationToken, Task<IReadOnlyList<T>>> ListOf<T>(Func<NpgsqlDataReader, T> read) =>
         async (rows, token) => await ReadAllAsync(rows, read, token);
 
-    /// <summary>The same as an array.</summary>
+    /// <summary>Creates a result reader that maps each row and returns an immutable array.</summary>
     internal static Func<NpgsqlDataReader, CancellationToken, Task<ImmutableArray<T>>> ArrayOf<T>(Func<NpgsqlDataReader, T> read) =>
         async (rows, token) => [.. await ReadAllAsync(rows, read, token)];
 
@@ -163,7 +173,7 @@ internal sealed class DatabaseReads(StorageConnections connections) : IDisposabl
         return all;
     }
 
-    /// <summary>A statement with its parameters in order.</summary>
+    /// <summary>Creates a command with positional parameters.</summary>
     internal static NpgsqlBatchCommand Sql(string text, params IEnumerable<object?> parameters)
     {
         var command = new NpgsqlBatchCommand(text);
@@ -172,7 +182,7 @@ internal sealed class DatabaseReads(StorageConnections connections) : IDisposabl
         return command;
     }
 
-    // After a restart of the server every pooled connection is dead, and only using it shows that.
+    // After a database restart every pooled connection is dead, which is detected only on use. Clear the pool and retry once.
     private async Task<T> RepeatableAsync<T>(NpgsqlDataSource source, Func<Task<T>> work)
     {
         try

@@ -8,13 +8,18 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Connections;
 
 /// <summary>
-/// One row under a version fence, with the audit and outbox rows that stand or fall with it, in one statement. The fence is an INSERT or UPDATE that
-/// returns a row when it holds; its parameters are $1..$n.
+/// Writes one row under a version fence, together with its audit and outbox rows, in one atomic statement. The fence is an INSERT or UPDATE
+/// with parameters $1..$n that returns a row only if the version check passes.
 /// </summary>
 internal sealed class FencedWrite(DatabaseReads database)
 {
-    /// <summary>Whether the fence held, for a change whose author looks again when that is not known.</summary>
-    /// <param name="further">More of the statement: <c>, name AS (...)</c>, each only when there is a row in <c>won</c>.</param>
+    /// <summary>
+    /// Executes the write and returns whether the fence passed. Throws if the outcome is unknown, so the caller must check the current
+    /// state.
+    /// </summary>
+    /// <param name="further">
+    /// Additional common table expressions in the form <c>, name AS (...)</c>. Each must take effect only if <c>won</c> has a row.
+    /// </param>
     internal async Task<bool> SaveAsync(
         string tenant, string fence, IReadOnlyList<object?> parameters, IReadOnlyList<AuditEntry> audit, string further = "") =>
         await RunAsync(tenant, fence, parameters, audit, further: further) switch

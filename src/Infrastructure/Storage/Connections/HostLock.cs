@@ -7,18 +7,19 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Connections;
 
 /// <summary>
-/// Keeps hosts that do not find each other away from the same database: neither would know of the other's workers and sessions. One whose grains are
-/// in its own process is alone; those of a cluster share it. The locks are a connection's, so PostgreSQL releases them when their host dies.
+/// Prevents Cavra servers that are not in the same cluster from sharing a database, because they could not see each other's workers and
+/// sessions. A standalone server holds the lock exclusively; cluster members share it. The advisory locks belong to a connection, so
+/// PostgreSQL releases them when the server dies.
 /// </summary>
 internal sealed class HostLock : IAsyncDisposable
 {
-    // Any fixed number that differs from those of the migrations and the large indexes.
+    // An arbitrary key that must differ from the advisory lock keys for migrations and large indexes.
     private const long AdvisoryLock = 0x43_41_56_52_41_02;
 
-    // The same for locks with two numbers, of which the second is the cluster's.
+    // The first key of the two-key advisory lock. The second key is a hash of the cluster ID.
     private const int ClusterLocks = 0x43_41_56_52;
 
-    // A host that is being replaced may still be closing its connections.
+    // A server that is being replaced may still be closing its connections.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
@@ -33,8 +34,9 @@ internal sealed class HostLock : IAsyncDisposable
     private HostLock(string connectionString, string cluster, ILogger logger, TimeProvider time) =>
         (_connectionString, _cluster, _logger, _time) = (connectionString, cluster, logger, time);
 
-    /// <param name="cluster">What all hosts of a cluster call it; empty for one that is alone.</param>
-    /// <exception cref="StorageStartException">A host that is none of this cluster's works on the database.</exception>
+    /// <summary>Acquires the lock and keeps it until the returned object is disposed.</summary>
+    /// <param name="cluster">The cluster ID, or an empty string for a standalone server.</param>
+    /// <exception cref="StorageStartException">A server outside this cluster is using the database.</exception>
     internal static async Task<HostLock> TakeAsync(
         string connectionString, string cluster, ILogger logger, TimeProvider time, CancellationToken cancellationToken)
     {
@@ -88,7 +90,7 @@ internal sealed class HostLock : IAsyncDisposable
         if (await take.ExecuteScalarAsync(cancellationToken) is not true) return false;
         if (_cluster.Length == 0) return true;
 
-        // Taken before the others' are looked for: of two clusters that begin at once, none overlooks the other.
+        // Take this cluster's lock before checking for others, so that two clusters starting at the same time cannot miss each other.
         var number = BinaryPrimitives.ReadInt32BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(_cluster)));
         await using var join = new NpgsqlCommand($"SELECT pg_try_advisory_lock_shared({ClusterLocks}, {number})", connection);
         await join.ExecuteScalarAsync(cancellationToken);
@@ -102,7 +104,7 @@ internal sealed class HostLock : IAsyncDisposable
         return await others.ExecuteScalarAsync(cancellationToken) is false;
     }
 
-    // A server that was restarted has forgotten the lock; taken again at once, so that a second host still finds it.
+    // PostgreSQL drops the lock when it restarts. Reacquire it promptly so that a second Cavra server is still kept out.
     private async Task KeepAsync(CancellationToken cancellationToken)
     {
         using var tick = new PeriodicTimer(LookInterval, _time);

@@ -3,11 +3,17 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Connections;
 
-/// <summary>A request's answer, kept under its key in the statement that makes the change: there is no change without its mark.</summary>
-/// <param name="Oldest">A mark that is older stands for nothing any more and is replaced.</param>
+/// <summary>
+/// A response stored under its idempotency key by the same statement that makes the change, so that the change never commits without the
+/// key.
+/// </summary>
+/// <param name="Oldest">An existing key created before this time has expired and is overwritten.</param>
 internal sealed record KeptAnswer(IdempotencyRecord Record, DateTimeOffset Oldest)
 {
-    /// <summary>The part of a <see cref="FencedWrite"/>'s statement; nothing without an answer.</summary>
+    /// <summary>
+    /// Returns the SQL common table expression that stores the response in a <see cref="FencedWrite"/>, or an empty string if there is no
+    /// response.
+    /// </summary>
     internal static string Statement(KeptAnswer? kept, int tenant, ref int next)
     {
         if (kept is null) return "";

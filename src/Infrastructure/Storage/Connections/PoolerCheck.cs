@@ -4,19 +4,20 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Connections;
 
 /// <summary>
-/// Refuses a connection pooler that gives a client another server connection for each transaction: roles, prepared statements and locks belong to a
-/// connection, so one client's role would be another's.
+/// Rejects connection poolers in transaction or statement mode. Roles, prepared statements and locks belong to a connection, so such a
+/// pooler would leak one client's role to another.
 /// </summary>
 internal static class PoolerCheck
 {
-    // A pooler may happen to give the second client a connection of its own; it hardly does so each time.
+    // A pooler may give the second client a separate connection by chance, but is unlikely to do so on every attempt.
     private const int Tries = 3;
 
-    /// <exception cref="StorageStartException">The pooler does not keep a client's connection.</exception>
+    /// <summary>Verifies that each client connection keeps the same PostgreSQL backend.</summary>
+    /// <exception cref="StorageStartException">A pooler switches backends between transactions.</exception>
     internal static async Task RequireOwnConnectionAsync(string connectionString, CancellationToken cancellationToken)
     {
         await using var first = await DatabaseCheck.OpenAsync(connectionString, cancellationToken);
-        // PostgreSQL names its own process at the login; a pooler names none, or its own idea of one.
+        // PostgreSQL reports its real backend process ID at login. A pooler reports none, or a synthetic one.
         if (await ServerProcessAsync(first, cancellationToken) == first.ProcessID) return;
         try
         {
@@ -31,7 +32,7 @@ internal static class PoolerCheck
         }
         catch (PostgresException e)
         {
-            // One that takes each statement by itself refuses transactions.
+            // A pooler in statement mode rejects transactions.
             throw Refused(connectionString, e);
         }
     }

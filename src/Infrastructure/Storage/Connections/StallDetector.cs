@@ -3,17 +3,18 @@ using Cavra.Actors.Queries;
 namespace Cavra.Actors.Storage.Connections;
 
 /// <summary>
-/// A circuit breaker for a database server that accepts connections but does not answer, such as a frozen process. Without it, every caller would
-/// wait for the timeouts of all callers ahead of it. A slow statement does not open it: only a new connection that also gets no answer does.
+/// A circuit breaker for a database server that accepts connections but does not respond, such as a frozen process. Without it, each caller
+/// would wait for the timeouts of all callers ahead of it. A slow statement does not open the breaker; it opens only if a new connection
+/// also times out.
 /// </summary>
 internal sealed class StallDetector(StorageConnections connections) : IDisposable
 {
     private static readonly TimeSpan SlowCall = TimeSpan.FromSeconds(2);
 
-    // Network waits use real time, whichever clock the grains use.
+    // Network timeouts always use the system clock, even if the grains use a different time provider.
     private readonly TimeProvider _clock = TimeProvider.System;
 
-    // Completes when the server is found stalled, and is replaced when the server answers again.
+    // Completes when a stall is detected, and is replaced when the server responds again.
     private volatile TaskCompletionSource _stall = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _lastAnswer;
     private int _isProbing;
@@ -86,7 +87,8 @@ internal sealed class StallDetector(StorageConnections connections) : IDisposabl
         }
     }
 
-    // Uses a connection of its own, because slow statements may occupy the pools. A server that refuses it is not stalled: callers fail fast anyway.
+    // Uses a dedicated connection, because slow statements may have exhausted the pools. A refused connection is not a stall: callers
+    // already fail fast in that case.
     private async Task<bool> ProbeTimesOutAsync()
     {
         try

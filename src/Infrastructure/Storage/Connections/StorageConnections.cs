@@ -4,15 +4,19 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Connections;
 
-/// <summary>The ways into one database, each with its own role and bound: appends, other writes, reads.</summary>
+/// <summary>
+/// Provides the three kinds of database connection, each with its own role and limit: journal appends, other writes, and tenant reads.
+/// </summary>
 internal sealed class StorageConnections : IAsyncDisposable
 {
     private readonly string _appendConnectionString;
     private readonly string _enterAppend;
     private readonly int _commandTimeoutSeconds;
 
-    /// <summary>Opens nothing yet.</summary>
-    /// <param name="connectionString">Gives the connection string for a role, and whether the login must still take the role on.</param>
+    /// <summary>Configures the data sources without opening a connection.</summary>
+    /// <param name="connectionString">
+    /// Returns the connection string for a role, and whether the connection must switch to that role after login.
+    /// </param>
     internal StorageConnections(
         Func<string, (string ConnectionString, bool MustSetRole)> connectionString,
         StorageOptions options,
@@ -36,21 +40,19 @@ internal sealed class StorageConnections : IAsyncDisposable
 
     internal WriteHealth Writes { get; } = new();
 
-    /// <summary>Which database this is, for messages.</summary>
+    /// <summary>Identifies the database in error messages.</summary>
     internal string Place => DatabasePlace.Of(_appendConnectionString);
 
-    /// <summary>Takes the writer's role on by itself, for programs that open connections of their own.</summary>
+    /// <summary>A connection string that assumes the writer role at login, for components that open their own connections.</summary>
     internal string WriterConnectionString { get; }
 
-    /// <summary>Everything but appends that is written for grains, and what they read of all tenants.</summary>
+    /// <summary>The data source for all writes except journal appends, and for cross-tenant reads by grains.</summary>
     internal NpgsqlDataSource Store { get; }
 
-    /// <summary>Reads of one tenant; row-level security applies.</summary>
+    /// <summary>The data source for single-tenant reads. Row-level security applies.</summary>
     internal NpgsqlDataSource Reads { get; }
 
-    /// <summary>
-    /// Opens a connection that only one append loop uses. The plans of its few statements are made once and never scan a whole table.
-    /// </summary>
+    /// <summary>Opens a dedicated connection for one append loop. Its statements are planned once and avoid sequential scans.</summary>
     internal async Task<NpgsqlConnection> OpenAppendAsync(CancellationToken cancellationToken)
     {
         var connection = new NpgsqlConnection(_appendConnectionString);
@@ -97,7 +99,7 @@ internal sealed class StorageConnections : IAsyncDisposable
     {
         Pooling = pool > 0,
         MaxPoolSize = Math.Max(1, pool),
-        // Nothing outlives its transaction on these connections, and the usual reset would drop the role.
+        // These connections keep no state beyond a transaction, and the default reset would drop the role.
         NoResetOnClose = true,
         MaxAutoPrepare = 64,
         AutoPrepareMinUsages = 2,

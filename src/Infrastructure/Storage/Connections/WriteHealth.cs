@@ -3,26 +3,28 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Connections;
 
 /// <summary>
-/// Remembers that the server answers and cannot write: its disk is full, or it is read-only. Reads still succeed, and load balancers
-/// have to be told.
+/// Tracks whether the database is reachable but cannot write, because its disk is full or it is read-only. Reads still succeed in that
+/// state, so it must be reported to load balancers explicitly.
 /// </summary>
 internal sealed class WriteHealth
 {
-    // Larger than what free space in existing pages could take: only a disk with room passes.
+    // Writes more data than fits in the free space of existing pages, so it succeeds only if the disk has room.
     private const string Probe =
         "CREATE TEMPORARY TABLE cavra_room ON COMMIT DROP AS SELECT repeat(md5(n::text), 16) AS filler FROM generate_series(1, 256) n";
     private volatile string? _problem;
 
-    /// <summary>A statement failed.</summary>
+    /// <summary>Records a failed statement if the error indicates a full disk or a read-only database.</summary>
     internal void Note(Exception error)
     {
         if (ProblemOf(error) is { } problem) _problem = problem;
     }
 
-    /// <summary>A commit succeeded.</summary>
     internal void Works() => _problem = null;
 
-    /// <summary>Null when the server can write; while it could not, it is asked again, so that nobody has to try with real work.</summary>
+    /// <summary>
+    /// Returns the reason that the database cannot write, or null if it can. While a problem is recorded, runs a probe write so that
+    /// recovery is detected without real traffic.
+    /// </summary>
     internal async Task<string?> FindProblemAsync(NpgsqlDataSource source, CancellationToken cancellationToken)
     {
         if (_problem is null) return null;
@@ -37,7 +39,7 @@ internal sealed class WriteHealth
         }
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InsufficientPrivilege)
         {
-            // No right to make temporary tables: the next commit has to show it.
+            // The role cannot create temporary tables. Assume recovery; the next commit will show whether the problem remains.
         }
         _problem = null;
         return null;

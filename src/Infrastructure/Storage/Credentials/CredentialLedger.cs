@@ -8,7 +8,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Credentials;
 
-/// <summary>Leases as rows.</summary>
+/// <summary>Stores credential leases in PostgreSQL.</summary>
 internal sealed class CredentialLedger(DatabaseReads database) : ICredentialLedger
 {
     private const int LeftLimit = 100;
@@ -24,7 +24,8 @@ internal sealed class CredentialLedger(DatabaseReads database) : ICredentialLedg
         VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15::timestamptz, $16)
         """;
 
-    // Only its own worker, only while it is open, and no step back. With 'fetching', earlier workers send the login's request id.
+    // Only the owning worker can update a lease, only while it is open, and never to an earlier state. With 'fetching', older workers send
+    // the login's request ID, which is ignored.
     private const string Change = $"""
         UPDATE credential_leases SET
             state = CASE $3 WHEN 'fetching' THEN state WHEN 'renewed' THEN state WHEN 'unproven' THEN state ELSE $3 END,
@@ -114,7 +115,7 @@ internal sealed class CredentialLedger(DatabaseReads database) : ICredentialLedg
 
     public async Task<Page<CredentialLease>> List(TenantId tenant, LeaseFilter filter, int limit, string? cursor, CancellationToken cancellationToken)
     {
-        // Rows only come in at the front: a page is counted from the instant at which the first one was read.
+        // New rows are added only at the front, so offsets stay stable when counted from the newest row of the first page.
         var (before, skip) = ReadCursor(cursor);
         var command = DatabaseReads.Sql(SelectPage, tenant.Value, filter.Session?.Value, filter.Gaps, before, skip, limit + 1);
         var rows = await database.AsTenantAsync(tenant, command, DatabaseReads.ListOf(Read), cancellationToken);
@@ -138,7 +139,7 @@ internal sealed class CredentialLedger(DatabaseReads database) : ICredentialLedg
             : throw new BadCursorException();
     }
 
-    // Sent once: a note that is told twice counts a renewal twice.
+    // Never retried: applying the same update twice would count a renewal twice.
     private async Task<CredentialLease?> One(NpgsqlBatchCommand command) =>
         (await database.OnceAsync(command, DatabaseReads.ListOf(Read))).SingleOrDefault();
 

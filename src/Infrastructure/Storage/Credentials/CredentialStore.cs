@@ -11,17 +11,17 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Credentials;
 
-/// <summary>Credentials' metadata as rows.</summary>
+/// <summary>Stores credential metadata in PostgreSQL.</summary>
 internal sealed class CredentialStore(DatabaseReads database) : ICredentialStore
 {
     private const string Columns =
         "tenant_id, credential_id, scope, capability, source, vault_mount, vault_path, vault_field, version, updated_at, updated_by";
 
-    // Hosts of earlier releases know this table alone, with one environment for each name.
+    // Servers of earlier releases use only this table, which holds one environment per credential ID.
     private const string First = "credentials";
     private const string Further = "further_credentials";
 
-    // Such a host may have given the first value an environment that has a row in the other table: the newest counts.
+    // An older server may have moved a primary row to an environment that also has a row in the overflow table. The newest version wins.
     private const string Select = $"""
         SELECT DISTINCT ON (tenant_id, credential_id, scope) {Columns}
         FROM (SELECT {Columns} FROM {First} UNION ALL SELECT {Columns} FROM {Further}) c
@@ -79,7 +79,7 @@ internal sealed class CredentialStore(DatabaseReads database) : ICredentialStore
         foreach (var table in new[] { First, Further })
         {
             if (!await Write($"DELETE FROM {table} WHERE {One} AND version = $4 RETURNING 1", row, audit)) continue;
-            // An older one in the other table would count again.
+            // Also delete any older version in the other table, which would otherwise become visible again.
             var other = table == First ? Further : First;
             await database.WriteAsync(CancellationToken.None, DatabaseReads.Sql($"DELETE FROM {other} WHERE {One} AND version < $4", row));
             return true;
@@ -88,7 +88,7 @@ internal sealed class CredentialStore(DatabaseReads database) : ICredentialStore
         return false;
     }
 
-    // The first table has room for one environment of each name.
+    // The primary table holds only one environment per credential ID.
     private static string Insert(string table) => $"""
         INSERT INTO {table} ({Columns}) SELECT $1, $2, $3, $4::text, $5, $6::text, $7::text, $8::text, $9, $10, $11
         WHERE NOT EXISTS (SELECT FROM {First} WHERE {One})

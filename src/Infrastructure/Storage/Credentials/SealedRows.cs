@@ -4,13 +4,13 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Credentials;
 
-/// <summary>Sealed values as rows.</summary>
+/// <summary>Stores sealed (encrypted) values in PostgreSQL.</summary>
 internal sealed class SealedRows(DatabaseReads database) : ISealedRows
 {
     private const int PageSize = 100;
     private const string Columns = "tenant_id, kind, name, scope, version, key_id, content";
 
-    // The lock waits for a change of the key: no row is added under the old one after the last was sealed anew.
+    // The row lock waits for a concurrent key rotation, so no value is added under the old key after re-encryption has finished.
     private const string Insert = $"""
         INSERT INTO sealed_values ({Columns})
         SELECT $1, $2, $3, $4, $5, $6, $7 FROM sealing_key WHERE key_id = $6 FOR SHARE
@@ -36,7 +36,7 @@ internal sealed class SealedRows(DatabaseReads database) : ISealedRows
         var command = DatabaseReads.Sql(
             $"SELECT {Columns} FROM sealed_values WHERE tenant_id = $1 AND kind = $2 AND name = $3 AND scope = $4 AND version = $5",
             name.Tenant, name.Kind, name.Id, name.Scope, name.Version);
-        // Sealed under the name that is asked for, not the one that the row claims.
+        // Return the requested name instead of the stored one, so that the value is unsealed against the name that the caller asked for.
         var rows = await database.AsSystemAsync(command, DatabaseReads.ListOf(Read), cancellationToken);
         return rows is [var row] ? row with { Name = name } : null;
     }

@@ -3,8 +3,8 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Demo;
 
 /// <summary>
-/// Removes made-up runs, as the database's owner: hosts themselves may never remove an event. Only a development installation has the owner's
-/// connection at hand.
+/// Deletes sample runs. Requires the database owner's connection, because Cavra servers are never allowed to delete events. Only
+/// development instances have that connection.
 /// </summary>
 public static class MadeUpRuns
 {
@@ -18,12 +18,11 @@ public static class MadeUpRuns
         "execution_sessions",
     ];
 
-    /// <summary>Removes them; answers how many there were.</summary>
-    /// <param name="owner">The owner's connection.</param>
-    /// <param name="mark">The idempotency key that all of them have.</param>
-    /// <param name="schedule">The schedule that goes with them.</param>
-    /// <param name="emergencies">What the ids of the break-glasses begin with that go too.</param>
-    /// <param name="trace">The trace of their rows in the audit log.</param>
+    /// <summary>Deletes the sample runs and their related data. Returns the number of runs deleted.</summary>
+    /// <param name="mark">The idempotency key that all sample runs share.</param>
+    /// <param name="trace">The trace ID of the sample audit log entries.</param>
+    /// <param name="schedule">The name of the sample schedule.</param>
+    /// <param name="emergencies">The ID prefix of the sample break-glass requests.</param>
     public static async Task<int> RemoveAsync(
         string owner, string tenant, string mark, string trace, string schedule, string emergencies, CancellationToken cancellationToken)
     {

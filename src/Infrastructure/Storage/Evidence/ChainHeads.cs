@@ -6,7 +6,8 @@ using Cavra.Actors.Storage.Connections;
 namespace Cavra.Actors.Storage.Evidence;
 
 /// <summary>
-/// Heads of chains. No index serves the search by time (docs: running sessions' updates stay within their page): it is run once, after a start.
+/// Reads the hash chain heads of sessions. The query by update time runs only once after startup, so it has no index; an index would
+/// prevent in-page (HOT) updates of running sessions.
 /// </summary>
 internal sealed class ChainHeads(DatabaseReads reads) : IChainHeads
 {

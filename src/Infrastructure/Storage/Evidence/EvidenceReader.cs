@@ -9,7 +9,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Storage.Evidence;
 
-/// <summary>Reads what evidence is made of.</summary>
+/// <summary>Reads the session data and step output from which evidence is built.</summary>
 internal sealed class EvidenceReader(DatabaseReads reads) : IEvidenceReader
 {
     private const int PieceBytes = 4 << 20;

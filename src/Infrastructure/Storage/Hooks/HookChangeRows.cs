@@ -6,8 +6,8 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Hooks;
 
 /// <summary>
-/// The part of a statement that writes a hook's changes. Of its parameters $1 is the hook and $2 the time. A hook that was removed meanwhile keeps
-/// nothing.
+/// Builds the SQL and parameters that persist a webhook's changes. Expects the hook ID in $1 and the time in $2. Writes nothing if the hook
+/// has been deleted in the meantime.
 /// </summary>
 internal sealed class HookChangeRows
 {
@@ -17,7 +17,8 @@ internal sealed class HookChangeRows
     private readonly RecordRows _records = new();
     private readonly long[] _endedWaits;
 
-    /// <param name="records">The records of earlier deliveries that the changes concern, as they were.</param>
+    /// <summary>Collects the rows to write for the changes.</summary>
+    /// <param name="records">The current records of the earlier deliveries that the changes affect.</param>
     internal HookChangeRows(HookChanges changes, IReadOnlyDictionary<long, HookDelivery> records)
     {
         foreach (var run in changes.Runs) _runs.Add(run);
@@ -30,8 +31,8 @@ internal sealed class HookChangeRows
         }
     }
 
-    /// <summary>The parts of a WITH clause.</summary>
-    /// <param name="delivery">A query for the number of the delivery that brought the alerts that wait from now on.</param>
+    /// <summary>Returns the common table expressions for a WITH clause.</summary>
+    /// <param name="delivery">A subquery for the ID of the delivery that contained the newly waiting alerts.</param>
     internal string Statement(string delivery, ref int next) => $"""
         run AS (
             INSERT INTO hook_runs AS h (hook_id, fingerprint, starts_at, session_id, started_at, resolved_at, heard_at)

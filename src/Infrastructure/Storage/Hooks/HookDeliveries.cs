@@ -10,21 +10,22 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Hooks;
 
 /// <summary>
-/// Deliveries as records, and the runs that alerts started. A hook keeps its newest <see cref="MaxKept"/> records, and both for <see
-/// cref="Lifetime"/>.
+/// Stores webhook deliveries and the runs that their alerts started. Each hook retains its newest <see cref="MaxKept"/> deliveries.
+/// Deliveries and run links expire after <see cref="Lifetime"/>.
 /// </summary>
 internal sealed class HookDeliveries(DatabaseReads database)
 {
     internal const int MaxKept = 1000;
     internal static readonly TimeSpan Lifetime = TimeSpan.FromDays(30);
 
-    // A firing that is delivered after its end comes within hours: longer, and sources have given up.
+    // Ended alerts are remembered to detect firing notifications that arrive late. Those arrive within hours, after which senders stop
+    // retrying.
     private const int MaxEnds = 10_000;
     private static readonly TimeSpan EndLifetime = TimeSpan.FromDays(1);
 
     private const string Columns = "delivery_id, record::text, body";
 
-    // Runs are counted by their sessions: those that the hook started before it was removed and made again count too.
+    // Active runs are counted in the sessions table, so that runs started before the hook was deleted and recreated are included.
     private const string SelectHistory = """
         SELECT (SELECT count(*) FROM hook_runs WHERE hook_id = $1 AND started_at > $2),
             (SELECT count(*) FROM execution_sessions WHERE tenant_id = $3 AND live AND source = 'hook' AND source_name = $4),
@@ -48,7 +49,7 @@ internal sealed class HookDeliveries(DatabaseReads database)
     {
         var (rows, now) = (new HookChangeRows(changes, await Records(hookId, changes)), delivery.ReceivedAt.UtcDateTime);
         var record = JsonSerializer.Serialize(delivery with { Body = null }, WireJson.Options);
-        // A hook that was removed meanwhile keeps nothing.
+        // Nothing is stored if the hook has been deleted in the meantime.
         var command = DatabaseReads.Sql(
             "", hookId, now, deliveryKey, record, delivery.Body ?? "", now - Lifetime, MaxKept, now - EndLifetime, MaxEnds);
         var next = command.Parameters.Count + 1;
@@ -108,7 +109,7 @@ internal sealed class HookDeliveries(DatabaseReads database)
         return (await database.AsSystemAsync(command, DatabaseReads.ListOf(ReadDelivery))).SingleOrDefault();
     }
 
-    /// <summary>The records of earlier deliveries whose alerts waited until now.</summary>
+    /// <summary>Loads the earlier deliveries whose alerts leave the wait queue with these changes.</summary>
     private async Task<IReadOnlyDictionary<long, HookDelivery>> Records(string hookId, HookChanges changes)
     {
         var ids = changes.EndedWaits.Select(e => e.Waiting.DeliveryId).OfType<long>().Distinct().ToArray();

@@ -9,7 +9,10 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Hooks;
 
-/// <summary>Hooks as documents under a version, beside their secrets; deliveries and the runs of alerts in <see cref="HookDeliveries"/>.</summary>
+/// <summary>
+/// Stores webhooks as versioned JSON documents, along with their secrets. <see cref="HookDeliveries"/> stores deliveries and the runs that
+/// alerts started.
+/// </summary>
 internal sealed class HookStore(DatabaseReads database) : RegistryStore<StoredHook>(database, Revision, "hooks", "hook"), IHookStore
 {
     private const string Insert = """
@@ -33,7 +36,9 @@ internal sealed class HookStore(DatabaseReads database) : RegistryStore<StoredHo
     /// <inheritdoc/>
     protected override string Columns => ", i.secret";
 
-    /// <summary>Stores or removes one hook: its own version is the fence, as hosts of releases before know no other.</summary>
+    /// <summary>
+    /// Saves or deletes one hook. The hook's own version is the fence, because servers of earlier releases check only that version.
+    /// </summary>
     public override Task<bool> Save(RegistryChange<StoredHook> change)
     {
         var tenant = change.Tenant.Value;
@@ -74,7 +79,7 @@ internal sealed class HookStore(DatabaseReads database) : RegistryStore<StoredHo
     protected override StoredHook Read(string json, NpgsqlDataReader row) =>
         new(JsonSerializer.Deserialize<Hook>(json, WireJson.Options)!, row.GetFieldValue<byte[]>(2));
 
-    /// <summary>Reads a hook from the columns tenant_id and hook.</summary>
+    /// <summary>Reads a hook from a row whose first two columns are <c>tenant_id</c> and <c>hook</c>.</summary>
     internal static Hook ReadHook(NpgsqlDataReader row) =>
         JsonSerializer.Deserialize<Hook>(row.GetString(1), WireJson.Options)! with { Tenant = new(row.GetString(0)) };
 }

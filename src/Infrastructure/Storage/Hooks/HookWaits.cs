@@ -8,7 +8,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Hooks;
 
-/// <summary>Reads the alerts that wait for their turn, and what else a hook does without a delivery.</summary>
+/// <summary>Reads a hook's queued alerts and its other background work, such as runs whose alerts have gone silent.</summary>
 internal sealed class HookWaits(DatabaseReads database)
 {
     private const string Columns = "w.waiting_id, w.received_at, w.delivery_id, w.alert::text";
@@ -22,7 +22,7 @@ internal sealed class HookWaits(DatabaseReads database)
         FROM hook_runs r JOIN execution_sessions s USING (session_id) WHERE r.heard_at < $1 AND r.resolved_at IS NULL AND s.live
         """;
 
-    /// <summary>Adds what is known of waiting and ended alerts to a history.</summary>
+    /// <summary>Returns the history with the waiting and ended alerts added.</summary>
     internal async Task<HookHistory> Complete(HookHistory history, HookQuestion asked)
     {
         var fingerprints = asked.Fingerprints.ToArray();

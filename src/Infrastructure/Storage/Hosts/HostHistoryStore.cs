@@ -8,7 +8,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Hosts;
 
-/// <summary>Reads what commits wrote of hosts.</summary>
+/// <summary>Reads the per-host step history that session commits write.</summary>
 internal sealed class HostHistoryStore(DatabaseReads database) : IHostHistory
 {
     private const string Select = """

@@ -4,10 +4,10 @@ using Cavra.Actors.Storage.Connections;
 
 namespace Cavra.Actors.Storage.Inputs;
 
-/// <summary>Input files as rows. The same content is stored once for each tenant.</summary>
+/// <summary>Stores input files in PostgreSQL. Identical content is stored once per tenant.</summary>
 internal sealed class InputFileStore(DatabaseReads database, TimeProvider time) : IInputFileStore
 {
-    /// <summary>Bytes that a tenant's files may take together.</summary>
+    /// <summary>The maximum total size of a tenant's input files, in bytes.</summary>
     internal const long RoomBytes = 2L << 30;
 
     private const string Insert = """

@@ -8,7 +8,10 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Investigations;
 
-/// <summary>Investigations as documents; ticket and state stand beside them, for there is at most one open investigation of a ticket.</summary>
+/// <summary>
+/// Stores investigations as JSON documents. The ticket ID and open state have their own columns, to enforce at most one open investigation
+/// per ticket.
+/// </summary>
 internal sealed class InvestigationStore(DatabaseReads database) : IInvestigations
 {
     private const string Select = "SELECT version, investigation::text FROM investigations WHERE tenant_id = $1";

@@ -5,7 +5,10 @@ using NpgsqlTypes;
 
 namespace Cavra.Actors.Storage.Journal;
 
-/// <summary>Sends one group of appends as one transaction in one round trip, and learns which of them passed the fence. Reused.</summary>
+/// <summary>
+/// Sends a group of appends as one transaction in one round trip, and reports which of them passed the fence. An instance is reused for
+/// successive groups.
+/// </summary>
 internal sealed class CommitBatch(KnownPlans knownPlans, StorageOptions options, TimeProvider time)
 {
     private readonly CommitRows _changes = new(options.Notices);
@@ -14,7 +17,7 @@ internal sealed class CommitBatch(KnownPlans knownPlans, StorageOptions options,
     private readonly PlanStepRows _planSteps = new();
     private readonly List<(string Tenant, string Digest)> _newPlans = [];
 
-    /// <summary>The sessions whose append is now durable.</summary>
+    /// <summary>Commits the group and returns the IDs of the sessions whose appends are now durable.</summary>
     internal async Task<HashSet<long>> SendAsync(
         NpgsqlConnection connection,
         IReadOnlyList<PendingCommit> pending,
@@ -26,11 +29,11 @@ internal sealed class CommitBatch(KnownPlans knownPlans, StorageOptions options,
         AddExpiry(batch, _changes.Marks);
         AddExpiry(batch, _creates.Marks);
         if (_plans.Count > 0) AddPlans(batch);
-        // Ends come before beginnings: a ticket that one session leaves may be taken by the next in the same transaction.
+        // Send updates before inserts, so that a ticket released by one session can be claimed by a new session in the same transaction.
         if (!_changes.IsEmpty) batch.BatchCommands.Add(_changes.Command());
         if (!_creates.IsEmpty) batch.BatchCommands.Add(_creates.Command());
 
-        // Without an explicit transaction all commands up to the one Sync are one: begin, work and commit share the round trip.
+        // All commands before the protocol's Sync message form one implicit transaction, so begin, work and commit share one round trip.
         var won = new HashSet<long>(pending.Count);
         await using (var reader = await batch.ExecuteReaderAsync(cancellationToken))
         {
@@ -95,7 +98,7 @@ internal sealed class CommitBatch(KnownPlans knownPlans, StorageOptions options,
     }
 }
 
-/// <summary>Plans that are surely stored already, the last few thousand; a forgotten one is only sent again.</summary>
+/// <summary>Remembers the last few thousand plans that are known to be stored. Eviction is harmless: the plan is just sent again.</summary>
 internal sealed class KnownPlans
 {
     private const int Limit = 4096;

@@ -1,14 +1,15 @@
 namespace Cavra.Actors.Storage.Journal;
 
 /// <summary>
-/// Chooses what goes into the next transaction: the oldest first, within the bounds, and no two that concern the same session or key.
+/// Selects the appends for the next transaction: oldest first, within the count and size limits, and at most one per session or idempotency
+/// key.
 /// </summary>
 internal sealed class CommitGroup(int limit, long limitBytes)
 {
     private readonly HashSet<long> _sessions = [];
     private readonly HashSet<(string Tenant, string Key)> _keys = [];
 
-    /// <summary>Moves the group out of <paramref name="waiting"/>; the rest keeps its order.</summary>
+    /// <summary>Removes the next group from <paramref name="waiting"/> and returns it. The remaining appends keep their order.</summary>
     internal List<PendingCommit> Take(List<PendingCommit> waiting)
     {
         _sessions.Clear();
@@ -36,7 +37,7 @@ internal sealed class CommitGroup(int limit, long limitBytes)
 
     private bool IsAlone(PendingCommit pending)
     {
-        // Order within a session holds as well: once one of its appends waits, later ones wait behind it.
+        // This also preserves order within a session: once one append is held back here, later ones wait behind it.
         var isFirst = _sessions.Add(pending.Commit.Session.Value);
         return pending.Commit.Idempotency is { } mark ? _keys.Add((pending.Commit.Tenant.Value, mark.Key)) && isFirst : isFirst;
     }

@@ -8,7 +8,10 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Journal;
 
-/// <summary>One connection that commits group after group. Lives through lost connections: what was under way is sent again and recognised.</summary>
+/// <summary>
+/// Commits groups of appends sequentially over one connection. After a connection loss, it resends the in-flight appends and detects those
+/// that were already committed.
+/// </summary>
 internal sealed class CommitLane
 {
     private const int CollisionLimit = 8;
@@ -77,7 +80,7 @@ internal sealed class CommitLane
             }
             catch (Exception e)
             {
-                // A broken invariant of ours: its appends must not wait for ever, and the lane must live on.
+                // An internal bug. Fail the group so that its callers do not wait forever, and keep the lane running.
                 _logger.Broken(_number, e);
                 foreach (var pending in group) Fail(pending, e);
             }
@@ -114,7 +117,7 @@ internal sealed class CommitLane
         }
     }
 
-    // The server undid the whole transaction. Halving finds the append that it objects to, and spares all others.
+    // The server rolled back the whole transaction. Bisect the group to isolate the failing append so that the others can commit.
     private async Task RetryAsync(List<PendingCommit> group, PostgresException error)
     {
         if (group.Count > 1)
@@ -148,7 +151,8 @@ internal sealed class CommitLane
         foreach (var pending in group)
         {
             if (pending.Outcome.IsCompleted) continue;
-            // Sent or not, known or not: when it is sent again, the fence stops a second effect and the hash tells that it was ours.
+            // The append may already be committed. Resending is safe: the fence prevents a duplicate, and the event hash identifies the
+            // earlier commit.
             pending.InDoubt |= _connection is not null;
             if (!_waiting.Contains(pending)) Again(pending);
         }
@@ -169,7 +173,7 @@ internal sealed class CommitLane
         _logger.Recovered(_number);
     }
 
-    // Only while the database is away do appends get old.
+    // Appends time out only while the database is unavailable.
     private void Expire()
     {
         if (_failures == 0) return;
@@ -198,7 +202,7 @@ internal sealed class CommitLane
         }
         catch (Exception e) when (DatabaseFaults.IsDatabase(e))
         {
-            // It is lost already.
+            // The connection is already broken.
         }
     }
 }

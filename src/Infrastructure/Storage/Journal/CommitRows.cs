@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Journal;
 
-/// <summary>The rows of one statement: of the appends that create sessions, or of those that change them.</summary>
+/// <summary>Collects the rows for one commit statement, which either creates sessions or updates them.</summary>
 internal sealed class CommitRows(NoticeRouting routing)
 {
     internal MarkRows Marks { get; } = new();

@@ -4,7 +4,7 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Storage.Journal;
 
-/// <summary>What must hold of a commit before it is sent. A commit that breaks it is a bug of its sender, and would break the batch.</summary>
+/// <summary>Validates a commit before it is sent. An invalid commit is a bug in the caller and would fail the whole batch.</summary>
 internal static class CommitShape
 {
     internal static void Require(SessionCommit commit)
@@ -24,7 +24,7 @@ internal static class CommitShape
         RequireCleanRows(commit);
     }
 
-    /// <summary>True when PostgreSQL can hold the text: no NUL, no half of a surrogate pair.</summary>
+    /// <summary>Returns whether PostgreSQL can store the text, which must contain no NUL characters or unpaired surrogates.</summary>
     internal static bool IsClean(string? text)
     {
         if (text is null) return true;

@@ -3,7 +3,7 @@ using Cavra.Actors.Storage.Notifications;
 
 namespace Cavra.Actors.Storage.Journal;
 
-/// <summary>Which kinds of rows a batch has; each combination is a statement of its own, prepared once.</summary>
+/// <summary>The kinds of rows in a batch. Each combination has its own SQL statement, which is prepared once.</summary>
 [Flags]
 internal enum CommitParts
 {
@@ -18,8 +18,8 @@ internal enum CommitParts
 }
 
 /// <summary>
-/// The text of the statement that commits a batch: the fence first, then everything else only for the appends that passed it. A lost fence
-/// therefore costs its own append and no other.
+/// Builds the SQL that commits a batch. The fence runs first, and all other rows are written only for the appends that passed it, so a
+/// failed fence affects only its own append.
 /// </summary>
 internal static class CommitStatements
 {
@@ -38,13 +38,13 @@ internal static class CommitStatements
         FROM {0} ON CONFLICT DO NOTHING
         """;
 
-    /// <summary>Keys past their time make way, so that they can be used again.</summary>
+    /// <summary>Deletes expired idempotency keys so that they can be reused.</summary>
     internal const string ExpireMarks = """
         DELETE FROM idempotency_keys k USING {0} WHERE k.tenant_id = m.tenant_id AND k.key = m.key AND k.created_at < {1}
         """;
 
-    // The plan is made once, often while the table is empty. ANY limits the scan to the sessions of the batch. No index serves IS NOT DISTINCT FROM,
-    // so the planner cannot choose an index that starts with the tenant.
+    // The query plan is prepared once, often while the table is empty. `ANY` limits the scan to the batch's sessions. `IS NOT DISTINCT
+    // FROM` cannot use an index, which stops the planner from choosing one that starts with the tenant.
     private const string Changed = """
         asked AS (SELECT * FROM {0} WHERE true {1}), won AS (
             UPDATE execution_sessions s SET {2}
@@ -150,14 +150,14 @@ internal static class CommitStatements
     private static string? Assigned(string column) => column switch
     {
         "session_id" or "tenant_id" => null,
-        // An append without events has none.
+        // An append without events has no head hash, so keep the stored one.
         "head_hash" => "head_hash = coalesce(u.head_hash, s.head_hash)",
         _ => $"{column} = u.{column}",
     };
 
     internal static string For(CommitParts parts) => Texts.GetOrAdd(parts, Compose);
 
-    // The order of the parts is the order of the parameters; CommitRows adds them alike.
+    // The order of the parts determines the parameter order, and must match the order in which CommitRows adds parameters.
     private static string Compose(CommitParts parts)
     {
         var next = 1;

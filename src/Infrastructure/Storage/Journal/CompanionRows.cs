@@ -6,7 +6,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Storage.Journal;
 
-/// <summary>Marks of idempotent requests; the answer is rebuilt from the session after the named event.</summary>
+/// <summary>Idempotency key rows. The response is not stored; it is rebuilt from the session's state after the recorded event.</summary>
 internal sealed class MarkRows : RowSet<PendingCommit>
 {
     internal MarkRows()
@@ -22,7 +22,7 @@ internal sealed class MarkRows : RowSet<PendingCommit>
     }
 }
 
-/// <summary>Audit rows that stand or fall with their session's append (invariant I8).</summary>
+/// <summary>Audit rows that are committed atomically with their session's append (invariant I8).</summary>
 internal sealed class AuditRows : RowSet<(long Session, AuditEntry Entry)>
 {
     internal AuditRows()
@@ -39,7 +39,7 @@ internal sealed class AuditRows : RowSet<(long Session, AuditEntry Entry)>
     }
 }
 
-/// <summary>Notifications that leave only if the append is kept.</summary>
+/// <summary>Outbox rows for notifications, which are sent only if the append commits.</summary>
 internal sealed class NoticeRows : RowSet<(long Session, OutboxRow Row, string Connector, DateTimeOffset At)>
 {
     internal NoticeRows()
@@ -53,7 +53,7 @@ internal sealed class NoticeRows : RowSet<(long Session, OutboxRow Row, string C
     }
 }
 
-/// <summary>Plans that the database has not seen from this process.</summary>
+/// <summary>Rows for plans that this process has not yet stored in the database.</summary>
 internal sealed class PlanRows : RowSet<(string Tenant, string Digest, string Json)>
 {
     internal PlanRows()
@@ -64,7 +64,7 @@ internal sealed class PlanRows : RowSet<(string Tenant, string Digest, string Js
     }
 }
 
-/// <summary>The steps of those plans, in the columns of <c>execution_steps</c>.</summary>
+/// <summary>Rows for the steps of newly stored plans, using the same columns as <c>execution_steps</c>.</summary>
 internal sealed class PlanStepRows : RowSet<(string Tenant, string Digest, PlannedStep Step)>
 {
     internal PlanStepRows()

@@ -8,12 +8,12 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Storage.Journal;
 
 /// <summary>
-/// Group commit: appends that are ready together share one transaction. Each lane sends what has gathered while its last transaction ran, so an idle
-/// lane sends at once, and the groups grow by themselves under load.
+/// Implements group commit: concurrent appends share one transaction. Each lane sends the appends that queued up during its previous
+/// transaction, so an idle lane sends immediately and groups grow under load.
 /// </summary>
 internal sealed class GroupCommit : IAsyncDisposable
 {
-    // Waits for real input and output are in real time, whatever clock the grains live by.
+    // I/O timeouts always use the system clock, even if the grains use a different time provider.
     private readonly TimeProvider _clock = TimeProvider.System;
     private readonly StorageOptions _options;
     private readonly CommitLane[] _lanes;
@@ -44,14 +44,14 @@ internal sealed class GroupCommit : IAsyncDisposable
             _metrics?.Ended(AppendOutcome.Overloaded, TimeSpan.Zero);
             return Task.FromResult(new AppendResult(AppendOutcome.Overloaded));
         }
-        // All appends of one session take one lane: two transactions never wait for each other's sessions.
+        // A session always uses the same lane, so two transactions never contend for the same session row.
         var lane = _lanes[(int)((ulong)commit.Session.Value % (ulong)_lanes.Length)];
         if (lane.Offer(pending)) return pending.Outcome;
         Forget(pending);
         return Task.FromResult(new AppendResult(AppendOutcome.Unavailable));
     }
 
-    /// <summary>Takes nothing new and ends when everything taken has its outcome.</summary>
+    /// <summary>Stops accepting appends and waits until all queued appends have completed.</summary>
     public async ValueTask DisposeAsync() => await Task.WhenAll(_lanes.Select(l => l.CloseAsync()));
 
     private void Ended(PendingCommit pending)
@@ -61,7 +61,7 @@ internal sealed class GroupCommit : IAsyncDisposable
         if (pending.Known is { } outcome) _metrics?.Ended(outcome, _clock.GetElapsedTime(pending.ExpiresAt - _timeoutTicks));
     }
 
-    // Output has readers of its own (docs/adr/0021) and changes no list.
+    // Output-only commits raise no change: output has its own readers (docs/adr/0021) and does not affect any list.
     private void Tell(SessionCommit commit)
     {
         if (_options.Changed is not { } tell || commit.Events.All(e => e.EventType == EventTypes.StepOutput)) return;

@@ -4,14 +4,15 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Storage.Journal;
 
-/// <summary>Group commit in numbers: how long an append takes, how many share a transaction, how many wait.</summary>
+/// <summary>Records group commit metrics: append duration, appends per transaction and queue length.</summary>
 internal sealed class JournalMetrics
 {
     private static readonly string[] Outcomes = [.. Enum.GetValues<AppendOutcome>().Select(o => o.WireName())];
     private readonly Histogram<double> _appends;
     private readonly Histogram<int> _groups;
 
-    /// <param name="waiting">Appends that wait or run now.</param>
+    /// <summary>Creates the journal's instruments on the meter.</summary>
+    /// <param name="waiting">Returns the number of appends that are queued or in flight.</param>
     internal JournalMetrics(Meter meter, Func<long> waiting)
     {
         _appends = meter.CreateHistogram(
@@ -21,7 +22,7 @@ internal sealed class JournalMetrics
             "journal_group_size", "{append}", "Number of journal appends per transaction",
             advice: new InstrumentAdvice<int> { HistogramBucketBoundaries = [1, 2, 4, 8, 16, 32, 64, 128, 256, 512] });
         meter.CreateObservableGauge("journal_appends_waiting", waiting, description: "Number of queued or running journal appends");
-        // Begins the series at zero: the first append that fails is to show in a rate.
+        // Initialize each series at zero so that the first failed append shows up in rate queries.
         foreach (var outcome in Outcomes) _appends.Record(double.NaN, new KeyValuePair<string, object?>("outcome", outcome));
     }
 

@@ -6,12 +6,12 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Journal;
 
-/// <summary>Finds out why appends did not pass the fence, and whether those whose answer was lost had passed it the first time.</summary>
+/// <summary>Determines why appends failed the fence, and whether an append whose response was lost had already been committed.</summary>
 internal static class LostCommits
 {
     private static readonly string Statement = Compose();
 
-    /// <summary>The outcome of each; null where nothing speaks against trying again.</summary>
+    /// <summary>Returns the result of each append. A null result means that the append can be retried.</summary>
     internal static async Task<Dictionary<PendingCommit, AppendResult?>> JudgeAsync(
         NpgsqlConnection connection, IReadOnlyList<PendingCommit> lost, CancellationToken cancellationToken)
     {
@@ -75,7 +75,8 @@ internal static class LostCommits
             Text("tenant_id", q => q.Pending.Commit.Tenant.Value);
             Text("ticket_id", q => q.Pending.Commit.Row.Static?.TicketId);
             Text("key", q => q.Pending.Commit.Idempotency?.Key);
-            // Runs below an investigation keep nobody from a run of the ticket. Only where the index of earlier releases is still there do they meet.
+            // Child runs of an investigation do not block another run for the same ticket. They conflict only if the index from earlier
+            // releases still exists.
             Bigint("parent_id", q => q.Pending.Commit.Row.Static?.ParentId?.Value);
         }
     }

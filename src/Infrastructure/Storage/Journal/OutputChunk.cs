@@ -2,10 +2,10 @@ using System.Buffers;
 
 namespace Cavra.Actors.Storage.Journal;
 
-/// <summary>What the payload of an <c>execution.step.output</c> event holds: kind of chunk and its text in UTF-8.</summary>
+/// <summary>Parses the chunk type and UTF-8 text from the payload of an <c>execution.step.output</c> event.</summary>
 internal static class OutputChunk
 {
-    /// <summary>Kind and length in bytes; nulls when the payload is not a chunk.</summary>
+    /// <summary>Returns the chunk type and the text length in bytes, or nulls if the payload is not an output chunk.</summary>
     internal static (string? Type, int? Bytes) Measure(string payload)
     {
         var (type, data) = Read(payload, (ref Utf8JsonReader reader) =>
@@ -14,7 +14,6 @@ internal static class OutputChunk
         return (type, data);
     }
 
-    /// <summary>The chunk's text in UTF-8.</summary>
     internal static byte[] Bytes(string payload)
         => Read(payload, (ref Utf8JsonReader reader) => reader.ValueIsEscaped ? Unescape(ref reader) : reader.ValueSpan.ToArray()).Data ?? [];
 

@@ -4,7 +4,7 @@ using Cavra.Actors.Journal;
 
 namespace Cavra.Actors.Storage.Journal;
 
-/// <summary>An append on its way, from the caller's hand to its outcome.</summary>
+/// <summary>Tracks a journal append from submission until its result is known.</summary>
 internal sealed class PendingCommit
 {
     private readonly TaskCompletionSource<AppendResult> _outcome = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -22,25 +22,25 @@ internal sealed class PendingCommit
 
     internal long NewSeq { get; }
 
-    /// <summary>Hash of the last event: by it an append whose answer was lost is recognised. Null without events.</summary>
+    /// <summary>The hash of the last event, used to recognize an append whose response was lost. Null if the append has no events.</summary>
     internal byte[]? HeadHash { get; }
 
     internal long PayloadBytes { get; }
 
-    /// <summary>Timestamp of the clock at which the caller is told that the database is unavailable.</summary>
+    /// <summary>The clock timestamp after which the append fails because the database is unavailable.</summary>
     internal long ExpiresAt { get; }
 
     internal bool IsCreate => Commit.ExpectedSeq == 0;
 
-    /// <summary>True once it was sent and the answer was lost: it may have been kept.</summary>
+    /// <summary>Whether the append was sent but the response was lost, so it may already be committed.</summary>
     internal bool InDoubt { get; set; }
 
-    /// <summary>How often it met other transactions.</summary>
+    /// <summary>The number of times that the append conflicted with a concurrent transaction.</summary>
     internal int Collisions { get; set; }
 
     internal Task<AppendResult> Outcome => _outcome.Task;
 
-    /// <summary>How it ended, once it has; null after an error of ours.</summary>
+    /// <summary>The outcome of the append, or null while it is pending or if it failed with an internal error.</summary>
     internal AppendOutcome? Known { get; private set; }
 
     internal bool Complete(AppendResult result)

@@ -4,7 +4,7 @@ using Cavra.Actors.Storage.Sessions;
 
 namespace Cavra.Actors.Storage.Journal;
 
-/// <summary>Sessions' events in PostgreSQL.</summary>
+/// <summary>Stores session events in PostgreSQL.</summary>
 internal sealed class SessionJournal(GroupCommit groupCommit, SessionHistories histories) : ISessionJournal
 {
     public ValueTask<AppendResult> Append(SessionCommit commit) => new(groupCommit.AppendAsync(commit));

@@ -7,7 +7,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Storage.Journal;
 
-/// <summary>The changing columns of sessions whose appends name an expected sequence.</summary>
+/// <summary>The mutable columns of existing sessions, plus the expected sequence number that fences each append.</summary>
 internal class ChangedSessionRows : RowSet<PendingCommit>
 {
     private const string Expected = "expected_seq";
@@ -32,11 +32,11 @@ internal class ChangedSessionRows : RowSet<PendingCommit>
         Instant("deadline_at", p => p.Commit.Row.DeadlineAt);
     }
 
-    /// <summary>The columns of <c>execution_sessions</c> among them.</summary>
+    /// <summary>The names of the columns that exist in <c>execution_sessions</c>.</summary>
     internal IEnumerable<string> Stored => Names.Where(n => n != Expected);
 }
 
-/// <summary>All columns of sessions that are created.</summary>
+/// <summary>All columns of newly created sessions.</summary>
 internal sealed class NewSessionRows : ChangedSessionRows
 {
     internal NewSessionRows()
@@ -62,7 +62,7 @@ internal sealed class NewSessionRows : ChangedSessionRows
     private static SessionStaticRow Of(PendingCommit pending) => pending.Commit.Row.Static!;
 }
 
-/// <summary>Events, the bulk of every batch.</summary>
+/// <summary>Event rows, which make up most of every batch.</summary>
 internal sealed class EventRows : RowSet<EventRows.Measured>
 {
     internal EventRows()
@@ -87,14 +87,17 @@ internal sealed class EventRows : RowSet<EventRows.Measured>
         Add(new Measured(stored, chunkType, bytes));
     }
 
-    /// <summary>An event, and for a step's output what kind it is of and how long.</summary>
+    /// <summary>An event, with its chunk type and byte length if it is step output.</summary>
     internal readonly record struct Measured(StoredEvent Event, string? ChunkType, int? Bytes);
 }
 
-/// <summary>Changed steps. On create only those that are not simply pending: the rest is copied from the plan inside the server.</summary>
+/// <summary>
+/// Rows for changed steps. A new session sends only the steps that differ from their initial state; the database copies the rest from the
+/// plan.
+/// </summary>
 internal sealed class StepRows : RowSet<(long Session, StepRow Step)>
 {
-    /// <summary>Joins credential ids within one column; no id has it.</summary>
+    /// <summary>Separates credential IDs within one column. No ID can contain this character.</summary>
     internal const char Separator = '\u001f';
 
     internal StepRows()
@@ -113,7 +116,7 @@ internal sealed class StepRows : RowSet<(long Session, StepRow Step)>
         Text("step_values", r => r.Step.Values.IsEmpty ? null : JsonSerializer.Serialize(r.Step.Values, WireJson.Options));
     }
 
-    /// <summary>True for a step as every plan begins it.</summary>
+    /// <summary>Returns whether the step is still pending with no attempt or result.</summary>
     internal static bool IsPristine(StepRow row) =>
         row
             is
@@ -130,7 +133,7 @@ internal sealed class StepRows : RowSet<(long Session, StepRow Step)>
         && row.CredentialsUsed.IsDefaultOrEmpty;
 }
 
-/// <summary>What became of a step on hosts.</summary>
+/// <summary>Rows for a step's result on each host.</summary>
 internal sealed class HostRows : RowSet<(long Session, HostRow Row)>
 {
     internal HostRows()
@@ -148,12 +151,13 @@ internal sealed class HostRows : RowSet<(long Session, HostRow Row)>
         Text("detail", r => Storable(r.Row.Progress.Detail));
     }
 
-    /// <summary>Workers may say anything. In an event's JSON a NUL or half a surrogate pair is escaped; a column does not hold them.</summary>
+    /// <summary>
+    /// Workers can send arbitrary text. Event JSON escapes NUL characters and unpaired surrogates, but a text column cannot store them.
+    /// </summary>
     private static string? Storable(string? text) =>
         CommitShape.IsClean(text) ? text : Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text!)).Replace('\0', '\ufffd');
 }
 
-/// <summary>Assignments that changed.</summary>
 internal sealed class AssignmentRows : RowSet<(long Session, AssignmentRow Row)>
 {
     internal AssignmentRows()

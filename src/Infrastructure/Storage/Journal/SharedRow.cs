@@ -4,14 +4,17 @@ using Cavra.Actors.Journal;
 namespace Cavra.Actors.Storage.Journal;
 
 /// <summary>
-/// Reads a row of <c>execution_events</c> in which format 6 stored several events: the first in its columns, the others as lines of <c>followers</c>.
-/// Such rows exist until <see cref="Schema.SharedRowSplitter"/> has split them.
+/// Reads an <c>execution_events</c> row in which format 6 packed several events: the first in the regular columns, and the rest as lines of
+/// <c>followers</c>. Such rows exist until <see cref="Schema.SharedRowSplitter"/> splits them.
 /// </summary>
 internal static class SharedRow
 {
     private const int Fields = 6;
 
-    /// <summary>The events of the column. A line that somebody has damaged becomes an event without a hash, at which the chain breaks.</summary>
+    /// <summary>
+    /// Parses the events in the <c>followers</c> column. A corrupt line becomes an event without a hash, so chain verification fails at
+    /// that event.
+    /// </summary>
     internal static IEnumerable<StoredEvent> Read(StoredEvent first, string followers) => followers.Split('\n').Select((line, at) =>
     {
         var follower = first with { EventId = first.EventId + at + 1 };

@@ -3,7 +3,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Storage.Journal;
 
-/// <summary>The JSON of <c>execution_steps.command_payload</c> and <c>rollback_payload</c>: the objects.</summary>
+/// <summary>Serializes the JSON objects stored in <c>execution_steps.command_payload</c> and <c>rollback_payload</c>.</summary>
 internal static class StepPayloads
 {
     internal static string Command(PlannedStep step) =>

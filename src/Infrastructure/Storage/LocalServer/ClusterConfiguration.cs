@@ -2,10 +2,10 @@ using Cavra.Actors.Storage.LocalServer.Triage;
 
 namespace Cavra.Actors.Storage.LocalServer;
 
-/// <summary>The configuration files of a private cluster, written anew at every start.</summary>
+/// <summary>Writes the configuration files of the private PostgreSQL cluster. They are regenerated at every startup.</summary>
 internal static class ClusterConfiguration
 {
-    /// <summary>The bootstrap superuser of a private cluster, who owns the schema.</summary>
+    /// <summary>The bootstrap superuser of the private cluster, which owns the schema.</summary>
     internal const string OwnerRole = "cavra_owner";
 
     internal static void Write(ClusterLayout layout, PrivateClusterOptions options, ServerIdentity identity)
@@ -36,7 +36,7 @@ internal static class ClusterConfiguration
         Set("timezone", "UTC");
         Set("log_timezone", "UTC");
 
-        // An answered append is on disk. The store batches commits itself, so the server need not wait for company.
+        // An acknowledged append must be on disk. Cavra batches commits itself, so PostgreSQL needs no commit delay.
         Set("fsync", options.Durable ? "on" : "off");
         Set("full_page_writes", options.Durable ? "on" : "off");
         Set("synchronous_commit", "on");
@@ -49,7 +49,7 @@ internal static class ClusterConfiguration
         Set("checkpoint_completion_target", 0.9);
         Set("max_wal_senders", 2);
 
-        // Sessions and steps are updated all the time, events never: look often, finish fast.
+        // Session and step rows are updated constantly, and events never are, so run autovacuum often and keep each pass short.
         Set("autovacuum_max_workers", 2);
         Set("autovacuum_naptime", "30s");
         Set("autovacuum_vacuum_scale_factor", 0.05);
@@ -60,13 +60,13 @@ internal static class ClusterConfiguration
         Set("log_line_prefix", "%m [%p] %q%u@%d ");
         Set("log_checkpoints", "off");
         Set("log_min_messages", "warning");
-        // Parameters may carry what a step printed; they never reach the log.
+        // Never log statement parameters, because they may contain step output.
         Set("log_parameter_max_length", 0);
         Set("log_parameter_max_length_on_error", 0);
         return text.ToString();
     }
 
-    // The socket's folder is closed to other users already; peer asks the kernel as well, and leaves no password on disk.
+    // The socket directory is already private. Peer authentication also checks the OS user, and needs no password on disk.
     private static string Access() => $"""
         # Written by Cavra Actors at every start; changes are lost.
         local all {OwnerRole},cavra_app,cavra_writer peer map=cavra
@@ -86,7 +86,8 @@ internal static class ClusterConfiguration
         return text.ToString();
     }
 
-    // Files that initdb made keep their owner; a new one must be readable for the server's user and lies in a closed folder.
+    // Files created by initdb keep their owner, but a new file must be readable by the PostgreSQL user. World-readable is safe because the
+    // directory is private.
     private static void Put(ClusterLayout layout, string name, string content)
     {
         var path = Path.Combine(layout.DataDirectory, name);

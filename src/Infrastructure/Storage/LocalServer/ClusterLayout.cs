@@ -3,16 +3,16 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Storage.LocalServer;
 
-/// <summary>Where a private cluster keeps its files.</summary>
-/// <param name="Home">Folder of the server's user, mode 0700, that holds everything else.</param>
-/// <param name="SocketDirectory">Folder of the unix socket, mode 0700.</param>
-/// <param name="Note">Set when the place is not the expected one: what was chosen and why, for the operator.</param>
+/// <summary>The file locations of the private PostgreSQL cluster.</summary>
+/// <param name="Home">The cluster's root directory, owned by the PostgreSQL user with mode 0700.</param>
+/// <param name="SocketDirectory">The directory of the Unix socket, with mode 0700.</param>
+/// <param name="Note">If a fallback location was chosen, a message that tells the operator where and why.</param>
 internal sealed record ClusterLayout(string Home, string SocketDirectory, string? Note)
 {
-    /// <summary>The port only names the socket file; nothing listens on TCP.</summary>
+    /// <summary>The port is used only in the socket file name. PostgreSQL does not listen on TCP.</summary>
     internal const int Port = 5432;
 
-    /// <summary>A unix socket's path holds at most 107 bytes and a closing NUL.</summary>
+    /// <summary>A Unix socket path is limited to 107 bytes plus the terminating NUL.</summary>
     internal const int MaxSocketPathBytes = 107;
 
     private const string FallbackRoot = "/var/lib/cavra-actors";
@@ -29,11 +29,11 @@ internal sealed record ClusterLayout(string Home, string SocketDirectory, string
         ? int.Parse(File.ReadAllText(Path.Combine(DataDirectory, "PG_VERSION")).Trim(), CultureInfo.InvariantCulture)
         : null;
 
-    /// <summary>Chooses the places, makes the folders and hands them to the server's user.</summary>
+    /// <summary>Chooses the locations, creates the directories and makes the PostgreSQL user their owner.</summary>
     internal static async Task<ClusterLayout> PrepareAsync(string dataDirectory, ServerIdentity identity, CancellationToken cancellationToken)
     {
         dataDirectory = Path.GetFullPath(dataDirectory);
-        // The server's user must be able to pass through, not to look around.
+        // The PostgreSQL user needs permission to traverse the directory, but not to list it.
         if (!Directory.Exists(dataDirectory))
             Directory.CreateDirectory(dataDirectory, (UnixFileMode)(identity.IsOther ? 0b111_001_001 : 0b111_000_000));
 
@@ -48,14 +48,14 @@ internal sealed record ClusterLayout(string Home, string SocketDirectory, string
             home = Path.Combine(dataDirectory, "postgres");
             if (!await identity.CanEnterAsync(dataDirectory, cancellationToken))
             {
-                // A fresh name each time: after the data directory was deleted, the old files must not come back.
+                // Use a new name each time, so that deleting the data directory never brings the old database files back.
                 home = Path.Combine(FallbackRoot, Guid.NewGuid().ToString("N"));
                 note = $"{dataDirectory} is not accessible to the PostgreSQL user {identity.UserName}, so the database files are in {home}.";
             }
         }
         if (home.StartsWith(FallbackRoot, StringComparison.Ordinal)) MakePassable(FallbackRoot);
         await identity.ClaimDirectoryAsync(home, cancellationToken);
-        // Noted once the folder is there: a note without its folder means that the database was lost.
+        // Write the pointer file only after the directory exists: a pointer to a missing directory means that the database was lost.
         if (isNew) await File.WriteAllTextAsync(Path.Combine(dataDirectory, DatabasePlace.NoteFile), home + "\n", cancellationToken);
         if (!new DatabasePlace(home, null).IsInside(dataDirectory)) DatabasePlace.Claim(home, dataDirectory);
 
@@ -64,7 +64,7 @@ internal sealed record ClusterLayout(string Home, string SocketDirectory, string
         return new(home, socket, note);
     }
 
-    /// <summary>Makes a folder that others may pass through and not look into, whatever the umask says.</summary>
+    /// <summary>Creates a directory and lets other users traverse it, regardless of the umask. Does not grant permission to list it.</summary>
     internal static void MakePassable(string directory)
     {
         Directory.CreateDirectory(directory);
@@ -94,7 +94,8 @@ internal sealed record ClusterLayout(string Home, string SocketDirectory, string
         return Path.Combine("/tmp", name);
     }
 
-    // Commas separate hosts in connection strings, and quotes and spaces need escapes in three languages: such paths get the short place as well.
+    // Commas separate hosts in connection strings, and quotes and spaces would need escaping in three syntaxes. Such paths use the fallback
+    // directory, as overlong paths do.
     private static bool IsUsable(string directory)
         => Encoding.UTF8.GetByteCount($"{directory}/.s.PGSQL.{Port}") <= MaxSocketPathBytes
             && directory.All(c => char.IsAsciiLetterOrDigit(c) || "/._-+@=~".Contains(c, StringComparison.Ordinal));

@@ -3,7 +3,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Storage.LocalServer;
 
-/// <summary>Starts the server again when it dies under a running host. Tries without end, at most once in <see cref="LongestPause"/>.</summary>
+/// <summary>
+/// Restarts the private PostgreSQL if it exits while Cavra is running. Retries indefinitely, backing off up to <see cref="LongestPause"/>.
+/// </summary>
 internal sealed class ClusterSupervisor : IAsyncDisposable
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
@@ -50,7 +52,7 @@ internal sealed class ClusterSupervisor : IAsyncDisposable
         }
     }
 
-    // The copy may not fit on a full disk. The server must still be watched.
+    // Copying the log can fail on a full disk. That must not stop supervision.
     private void BoundLogFile()
     {
         try
@@ -71,7 +73,7 @@ internal sealed class ClusterSupervisor : IAsyncDisposable
             _logger.Died(_control.ProcessId, attempt);
             try
             {
-                // Somebody else may have started it meanwhile (pg_ctl by hand): that one is as good.
+                // The server may have been started manually with pg_ctl in the meantime. If so, adopt it.
                 await _control.StartOrAdoptAsync(cancellationToken);
                 _restarted(_control.ProcessId);
                 return;

@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.LocalServer;
 
-/// <summary>Makes, starts, takes over and stops one cluster's server.</summary>
+/// <summary>Initializes, starts, adopts and stops the server process of one PostgreSQL cluster.</summary>
 internal sealed class PostmasterControl(
     ServerBinaries binaries, ServerIdentity identity, ClusterLayout layout, PrivateClusterOptions options, ILogger logger, TimeProvider time)
 {
@@ -19,7 +19,7 @@ internal sealed class PostmasterControl(
 
     internal bool IsRunning => ProcessId != 0 && PostmasterFile.WorksIn(ProcessId, layout.DataDirectory);
 
-    /// <summary>True when a running server was taken over.</summary>
+    /// <summary>Starts the server, or adopts it if it is already running. Returns true if it was adopted.</summary>
     internal async Task<bool> StartOrAdoptAsync(CancellationToken cancellationToken)
     {
         if (!layout.IsInitialized) await InitializeAsync(cancellationToken);
@@ -32,7 +32,7 @@ internal sealed class PostmasterControl(
                 await ReloadAsync(cancellationToken);
                 return true;
             }
-            // Alive but not to be reached where it should be: its socket was removed, or the layout changed.
+            // The server is alive but unreachable: its socket was deleted or the layout changed.
             await StopAsync();
         }
         await StartAsync(cancellationToken);
@@ -45,7 +45,7 @@ internal sealed class PostmasterControl(
         ClusterConfiguration.Write(layout, options, identity);
         await identity.ClaimDirectoryAsync(layout.SocketDirectory, cancellationToken);
         var seconds = ((int)options.StartTimeout.TotalSeconds).ToString(CultureInfo.InvariantCulture);
-        // pg_ctl gives the server a session of its own: a Ctrl-C meant for the host does not end the database under it.
+        // pg_ctl starts PostgreSQL in its own process session, so a Ctrl-C sent to Cavra does not also stop the database.
         var started = await ServerCommand.RunAsync(
             identity.Wrap(binaries.Path("pg_ctl"), "start", "-w", "-t", seconds, "-s", "-D", layout.DataDirectory, "-l", layout.LogFile),
             options.StartTimeout + TimeSpan.FromSeconds(5), cancellationToken);
@@ -70,7 +70,7 @@ internal sealed class PostmasterControl(
         if (PostmasterFile.Running(layout.DataDirectory) is { } stuck) Kill([stuck.ProcessId]);
     }
 
-    // It was started by an earlier program: who may log in is this one's to say.
+    // An adopted server was configured by an earlier process. Rewrite and reload the configuration so that the current login rules apply.
     private async Task ReloadAsync(CancellationToken cancellationToken)
     {
         ClusterConfiguration.Write(layout, options, identity);
@@ -78,13 +78,13 @@ internal sealed class PostmasterControl(
             identity.Wrap(binaries.Path("pg_ctl"), "reload", "-s", "-D", layout.DataDirectory), TimeSpan.FromSeconds(10), cancellationToken);
     }
 
-    /// <summary>Keeps the server's log within its bound: the older half is given up.</summary>
+    /// <summary>Rotates the server log when it reaches the size limit. One previous log file is kept.</summary>
     internal void BoundLogFile()
     {
         var log = new FileInfo(layout.LogFile);
         if (!log.Exists || log.Length < LogFileLimitBytes) return;
         File.Copy(layout.LogFile, layout.LogFile + ".1", overwrite: true);
-        // The server appends, so a cut file goes on from its new end.
+        // PostgreSQL opens the log in append mode, so it continues at the new end of the truncated file.
         using var cut = new FileStream(layout.LogFile, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
         cut.SetLength(0);
     }
@@ -101,7 +101,7 @@ internal sealed class PostmasterControl(
     private async Task InitializeAsync(CancellationToken cancellationToken)
     {
         logger.Making(binaries.Major, layout.Home);
-        // Made beside and renamed, so that a half-made cluster is never taken for one.
+        // Initialize in a temporary directory and rename it, so that a partial cluster is never mistaken for a complete one.
         var draft = layout.DataDirectory + ".new";
         if (Directory.Exists(draft)) Directory.Delete(draft, recursive: true);
         var made = await ServerCommand.RunAsync(
@@ -127,7 +127,7 @@ internal sealed class PostmasterControl(
         return false;
     }
 
-    // Asked by a login and not by pg_isready, which is a client's program: not every installation of the server has it.
+    // Probes by logging in, because pg_isready is a client tool that is not always installed with the server.
     private async Task<bool> AnswersAsync(CancellationToken cancellationToken)
     {
         var login = new NpgsqlConnectionStringBuilder
@@ -147,14 +147,14 @@ internal sealed class PostmasterControl(
         }
         catch (Exception e) when (e is NpgsqlException or System.Net.Sockets.SocketException or TimeoutException or IOException)
         {
-            // A server that refuses this login is running.
+            // A rejected login still proves that the server is running.
             return e is PostgresException { SqlState: not PostgresErrorCodes.CannotConnectNow };
         }
     }
 
     /// <summary>
-    /// Ends server processes that outlived their postmaster (they hold its shared memory and block a new one), and removes lock files whose
-    /// pid now belongs to somebody else, which PostgreSQL itself would take for a running server.
+    /// Kills server processes that outlived their postmaster, because they hold its shared memory and block a new server. Also deletes
+    /// stale lock files, because PostgreSQL would mistake a reused PID for a running server.
     /// </summary>
     private async Task ClearLeftoversAsync(CancellationToken cancellationToken)
     {
@@ -187,7 +187,7 @@ internal sealed class PostmasterControl(
             }
             catch (Exception e) when (e is ArgumentException or InvalidOperationException or System.ComponentModel.Win32Exception)
             {
-                // Already gone.
+                // The process has already exited.
             }
         }
     }

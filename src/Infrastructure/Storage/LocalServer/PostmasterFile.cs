@@ -2,9 +2,8 @@ using Cavra.Actors.Installation.Files;
 
 namespace Cavra.Actors.Storage.LocalServer;
 
-/// <summary>What <c>postmaster.pid</c> says, held against what really runs.</summary>
-/// <param name="ProcessId">The server's process id.</param>
-/// <param name="SocketDirectory">Its first socket folder; empty while it starts.</param>
+/// <summary>The contents of <c>postmaster.pid</c>, with methods that check them against the running processes.</summary>
+/// <param name="SocketDirectory">The server's first socket directory. Empty while the server is starting.</param>
 internal sealed record PostmasterFile(int ProcessId, string SocketDirectory)
 {
     internal const string Name = "postmaster.pid";
@@ -24,16 +23,18 @@ internal sealed record PostmasterFile(int ProcessId, string SocketDirectory)
         }
     }
 
-    /// <summary>The running server of this cluster, or null when the file is absent or stale.</summary>
+    /// <summary>Returns the PID file if the cluster's server is running, or null if the file is missing or stale.</summary>
     internal static PostmasterFile? Running(string pgData)
         => Read(pgData) is { } file && WorksIn(file.ProcessId, pgData) ? file : null;
 
-    /// <summary>True when the process lives and is a server of this cluster: a pid alone may have been given to somebody else.</summary>
+    /// <summary>
+    /// Returns whether the process is alive and belongs to this cluster. The PID alone is not enough, because it may have been reused.
+    /// </summary>
     internal static bool WorksIn(int processId, string pgData)
     {
         try
         {
-            // All server processes work in their data directory, by whatever name it is reached.
+            // Every server process uses the data directory as its working directory. Compare file identities, because the paths may differ.
             return FileIdentity.AreSame($"/proc/{processId}/cwd", pgData) && !IsZombie(processId);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -42,7 +43,7 @@ internal sealed record PostmasterFile(int ProcessId, string SocketDirectory)
         }
     }
 
-    /// <summary>Every process of this cluster, the postmaster's children included.</summary>
+    /// <summary>Returns the IDs of all processes of this cluster, including the postmaster's children.</summary>
     internal static IReadOnlyList<int> ProcessesIn(string pgData)
         => [.. Directory.EnumerateDirectories("/proc")
             .Select(d => int.TryParse(Path.GetFileName(d), CultureInfo.InvariantCulture, out var pid) ? pid : 0)

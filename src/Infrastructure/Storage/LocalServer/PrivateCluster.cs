@@ -6,8 +6,8 @@ using Npgsql;
 namespace Cavra.Actors.Storage.LocalServer;
 
 /// <summary>
-/// A PostgreSQL of the installation's own, made from the installed server programs: unix socket only, never root, started or taken
-/// over at start, watched while the host runs, stopped with it.
+/// A PostgreSQL cluster that Cavra manages itself, using the installed server binaries. It listens only on a Unix socket and never runs as
+/// root. Cavra starts or adopts it at startup, supervises it, and stops it at shutdown.
 /// </summary>
 public sealed class PrivateCluster : IAsyncDisposable
 {
@@ -26,31 +26,31 @@ public sealed class PrivateCluster : IAsyncDisposable
         _hostLock = hostLock;
     }
 
-    /// <summary>The server's process id (for <c>pids.json</c>); changes when it had to be started again.</summary>
+    /// <summary>The PostgreSQL process ID, as recorded in <c>pids.json</c>. Changes after a restart.</summary>
     public int ProcessId => _control.ProcessId;
 
-    /// <summary>True when the server was still running from before and was taken over.</summary>
+    /// <summary>Whether PostgreSQL was already running and was adopted instead of started.</summary>
     public bool WasAdopted { get; private set; }
 
-    /// <summary>Folder of the unix socket.</summary>
     public string SocketDirectory => _control.Layout.SocketDirectory;
 
-    /// <summary>Folder with all files of the cluster; not always below the data directory (see <see cref="Note"/>).</summary>
+    /// <summary>
+    /// The directory that contains all of the cluster's files. It may be outside the data directory (see <see cref="Note"/>).
+    /// </summary>
     public string Home => _control.Layout.Home;
 
-    /// <summary>Set when the files are not where one would look: where they are and why.</summary>
+    /// <summary>If the files are in a fallback location, a message that explains where and why; otherwise null.</summary>
     public string? Note => _control.Layout.Note;
 
-    /// <summary>Told the new process id after the server died and was started again.</summary>
+    /// <summary>Raised with the new process ID after PostgreSQL exits unexpectedly and is restarted.</summary>
     public event EventHandler<PrivateClusterRestartedEventArgs>? Restarted;
 
-    /// <summary>Connection string of the schema's owner.</summary>
+    /// <summary>The connection string for the role that owns the schema.</summary>
     public string OwnerConnectionString => ConnectionString(ClusterConfiguration.OwnerRole, _options.Database);
 
-    /// <summary>Connection string of a role for the installation's database.</summary>
+    /// <summary>Returns the connection string for a role and the Cavra database.</summary>
     public string ConnectionString(string role) => ConnectionString(role, _options.Database);
 
-    /// <summary>Connection string for a role of the cluster and a database.</summary>
     public string ConnectionString(string role, string database) => new NpgsqlConnectionStringBuilder
     {
         Host = SocketDirectory,
@@ -59,8 +59,10 @@ public sealed class PrivateCluster : IAsyncDisposable
         Database = database,
     }.ConnectionString;
 
-    /// <summary>Makes the cluster if there is none, starts it or takes over the running one, and makes the database.</summary>
-    /// <exception cref="StorageStartException">Programs missing or too old, another host uses the directory, the server does not start.</exception>
+    /// <summary>Initializes the cluster if necessary, starts or adopts its server, and creates the database.</summary>
+    /// <exception cref="StorageStartException">
+    /// The binaries are missing or too old, another Cavra server is using the directory, or PostgreSQL fails to start.
+    /// </exception>
     public static async Task<PrivateCluster> StartAsync(
         PrivateClusterOptions options, ILogger logger, TimeProvider time, CancellationToken cancellationToken = default)
     {
@@ -89,8 +91,10 @@ public sealed class PrivateCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Stops the server (fast, then at once) and removes the cluster's files, wherever they are.</summary>
-    /// <exception cref="StorageStartException">They belong to another data directory.</exception>
+    /// <summary>
+    /// Stops PostgreSQL (fast shutdown, then immediate) and deletes the cluster's files, including those in a fallback location.
+    /// </summary>
+    /// <exception cref="StorageStartException">The files belong to another data directory.</exception>
     public static async Task RemoveAsync(string dataDirectory, ILogger logger, TimeProvider time, CancellationToken cancellationToken = default)
     {
         dataDirectory = Path.GetFullPath(dataDirectory);
@@ -130,7 +134,7 @@ public sealed class PrivateCluster : IAsyncDisposable
     {
         try
         {
-            // The lock is the kernel's and ends with the process, however it ends.
+            // The kernel releases the file lock when the process exits, even after a crash.
             return new FileStream(layout.HostLockFile, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
         catch (IOException e)
@@ -159,10 +163,9 @@ public sealed class PrivateCluster : IAsyncDisposable
     }
 }
 
-/// <summary>The private server died and runs again.</summary>
-/// <param name="processId">Its new process id.</param>
+/// <summary>Event data for a restart of the private PostgreSQL after an unexpected exit.</summary>
 public sealed class PrivateClusterRestartedEventArgs(int processId) : EventArgs
 {
-    /// <summary>The new process id.</summary>
+    /// <summary>The ID of the new PostgreSQL process.</summary>
     public int ProcessId { get; } = processId;
 }

@@ -1,29 +1,36 @@
 namespace Cavra.Actors.Storage.LocalServer;
 
-/// <summary>How the private PostgreSQL of one installation is made and run.</summary>
+/// <summary>Options for creating and running the private PostgreSQL cluster.</summary>
 public sealed record PrivateClusterOptions
 {
-    /// <summary>The installation's data directory; the cluster lives in <c>postgres</c> below it.</summary>
+    /// <summary>The Cavra data directory. The cluster is stored in its <c>postgres</c> subdirectory.</summary>
     public required string DataDirectory { get; init; }
 
-    /// <summary>Name of the database inside the cluster.</summary>
+    /// <summary>The name of the database in the cluster.</summary>
     public string Database { get; init; } = "cavra";
 
-    /// <summary>Folder with the server binaries; null looks in the usual places, newest version first.</summary>
+    /// <summary>
+    /// The directory with the PostgreSQL server binaries. If null, the standard locations are searched and the newest version is used.
+    /// </summary>
     public string? BinaryDirectory { get; init; }
 
-    /// <summary>Longest wait for the server to accept connections, crash recovery included.</summary>
+    /// <summary>The maximum time to wait for the server to accept connections, including crash recovery.</summary>
     public TimeSpan StartTimeout { get; init; } = TimeSpan.FromSeconds(120);
 
-    /// <summary>Longest wait for a fast stop before an immediate one.</summary>
+    /// <summary>The maximum time to wait for a fast shutdown before forcing an immediate one.</summary>
     public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Connections that the server accepts, 20..1000.</summary>
+    /// <summary>The maximum number of connections that the server accepts, from 20 to 1,000.</summary>
     public int MaxConnections { get; init; } = 100;
 
-    /// <summary>False trades safety against a power cut for speed (tests only); a killed process still loses nothing.</summary>
+    /// <summary>
+    /// Whether writes are flushed to disk. Disable only in tests: a power failure can then lose data, although a process crash cannot.
+    /// </summary>
     public bool Durable { get; init; } = true;
 
-    /// <summary>Several hosts use the cluster and none of them owns it: no host lock, no supervision, left running on dispose (tests only).</summary>
+    /// <summary>
+    /// Whether several Cavra servers share the cluster without owning it (tests only). A shared cluster is not locked, supervised or
+    /// stopped on dispose.
+    /// </summary>
     public bool Shared { get; init; }
 }

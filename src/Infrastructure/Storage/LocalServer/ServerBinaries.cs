@@ -1,9 +1,9 @@
 namespace Cavra.Actors.Storage.LocalServer;
 
-/// <summary>An installed PostgreSQL server: the folder of its programs and its major version.</summary>
+/// <summary>The binary directory and major version of an installed PostgreSQL server.</summary>
 internal sealed record ServerBinaries(string Directory, int Major)
 {
-    /// <summary>The oldest major version that the schema and its statements need.</summary>
+    /// <summary>The oldest major version that supports Cavra's schema and queries.</summary>
     internal const int OldestMajor = 15;
 
     private static readonly string[] NeededPrograms = ["postgres", "initdb", "pg_ctl"];
@@ -11,7 +11,7 @@ internal sealed record ServerBinaries(string Directory, int Major)
 
     internal string Path(string program) => System.IO.Path.Combine(Directory, program);
 
-    /// <summary>Finds the newest usable server, or exactly <paramref name="requiredMajor"/> when a cluster of that version already exists.</summary>
+    /// <summary>Finds the newest usable PostgreSQL, or exactly version <paramref name="requiredMajor"/> if a cluster already exists.</summary>
     internal static async Task<ServerBinaries> FindAsync(string? directory, int? requiredMajor, CancellationToken cancellationToken)
     {
         var candidates = directory is not null ? [directory] : Candidates(DebianRoot, Environment.GetEnvironmentVariable("PATH"));
@@ -61,7 +61,7 @@ internal sealed record ServerBinaries(string Directory, int Major)
         return version.Succeeded && ParseMajor(version.Output) is { } major ? new(directory, major) : null;
     }
 
-    /// <summary>The major version in text such as <c>pg_ctl (PostgreSQL) 15.13 (Debian 15.13-0+deb12u1)</c>.</summary>
+    /// <summary>Parses the major version from text such as <c>pg_ctl (PostgreSQL) 15.13 (Debian 15.13-0+deb12u1)</c>.</summary>
     internal static int? ParseMajor(string output)
     {
         var text = output.Split(") ", 2).Last();

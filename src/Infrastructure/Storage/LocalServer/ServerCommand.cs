@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 
 namespace Cavra.Actors.Storage.LocalServer;
 
-/// <summary>Runs one of the server's tools to its end with a clean environment and a bound on time.</summary>
+/// <summary>Runs a PostgreSQL or system tool to completion, with a clean environment and a timeout.</summary>
 internal static class ServerCommand
 {
     private const string SearchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
@@ -17,8 +17,10 @@ internal static class ServerCommand
     internal static Task<Result> RunAsync(IReadOnlyList<string> argv, TimeSpan timeout, CancellationToken cancellationToken = default) =>
         RunAsync(argv, timeout, endsWithThisProcess: false, cancellationToken);
 
+    /// <summary>Runs the tool and returns its exit code and combined output.</summary>
     /// <param name="endsWithThisProcess">
-    /// A signal that ends this process ends the command too. For long ones that run before the host listens to signals.
+    /// Whether SIGTERM or SIGINT to this process also kills the tool. Use it for long commands that run before Cavra installs its signal
+    /// handlers.
     /// </param>
     internal static async Task<Result> RunAsync(
         IReadOnlyList<string> argv, TimeSpan timeout, bool endsWithThisProcess, CancellationToken cancellationToken)
@@ -32,11 +34,12 @@ internal static class ServerCommand
             WorkingDirectory = "/",
         };
         foreach (var argument in argv.Skip(1)) start.ArgumentList.Add(argument);
-        // PGDATA, PGOPTIONS and their like must not steer a cluster that is not theirs.
+        // Inherited variables such as PGDATA and PGOPTIONS must not affect the private cluster.
         start.Environment.Clear();
         start.Environment["PATH"] = SearchPath;
         start.Environment["LC_ALL"] = "C.UTF-8";
-        // Otherwise the C library gives each statement's memory back to the kernel and asks for it again: a fifth of the server's time.
+        // Without these thresholds, glibc returns memory to the kernel after each statement and requests it again, which costs a fifth of
+        // the server's time.
         start.Environment["GLIBC_TUNABLES"] = "glibc.malloc.trim_threshold=4194304:glibc.malloc.mmap_threshold=1048576";
 
         using var process = Process.Start(start) ?? throw new InvalidOperationException($"{argv[0]} did not start.");
@@ -68,7 +71,7 @@ internal static class ServerCommand
         }
         catch (Exception e) when (e is InvalidOperationException or Win32Exception or AggregateException)
         {
-            // It has just ended.
+            // The process has already exited.
         }
     }
 }

@@ -2,18 +2,20 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Storage.LocalServer;
 
-/// <summary>The operating system user that runs the server. PostgreSQL refuses root, so root hands over to a lesser user.</summary>
+/// <summary>
+/// The operating system user that runs PostgreSQL. PostgreSQL refuses to run as root, so root switches to an unprivileged user.
+/// </summary>
 internal sealed record ServerIdentity(string UserName, int? UserId, int? GroupId)
 {
     private static readonly string[] ToolDirectories = ["/usr/bin", "/bin", "/usr/sbin", "/sbin"];
     private static readonly TimeSpan ShortCommand = TimeSpan.FromSeconds(10);
 
-    /// <summary>True when commands must be run as somebody else than the current user.</summary>
+    /// <summary>Whether commands must run as a user other than the current one.</summary>
     internal bool IsOther => UserId is not null;
 
     internal static ServerIdentity Current { get; } = new(Environment.UserName, null, null);
 
-    /// <summary>The current user, or for root the first of <c>postgres</c> and <c>nobody</c> that exists.</summary>
+    /// <summary>Returns the current user. When running as root, returns <c>postgres</c> if that user exists, or else <c>nobody</c>.</summary>
     internal static ServerIdentity Resolve()
     {
         if (!Environment.IsPrivilegedProcess) return Current;
@@ -31,7 +33,7 @@ internal sealed record ServerIdentity(string UserName, int? UserId, int? GroupId
         );
     }
 
-    /// <summary>The command line that runs <paramref name="argv"/> as this user.</summary>
+    /// <summary>Returns a command line that runs <paramref name="argv"/> as this user.</summary>
     internal IReadOnlyList<string> Wrap(params IReadOnlyList<string> argv)
     {
         if (!IsOther) return argv;
@@ -47,18 +49,18 @@ internal sealed record ServerIdentity(string UserName, int? UserId, int? GroupId
         );
     }
 
-    /// <summary>Whether this user can enter <paramref name="directory"/>; asked of the kernel, so that access lists count too.</summary>
+    /// <summary>Returns whether this user can enter <paramref name="directory"/>. Tests real access, so ACLs are taken into account.</summary>
     internal async Task<bool> CanEnterAsync(string directory, CancellationToken cancellationToken)
         => (await ServerCommand.RunAsync(Wrap("test", "-x", directory), ShortCommand, cancellationToken)).Succeeded;
 
-    /// <summary>Makes <paramref name="directory"/> exist, belong to this user and be closed to all others.</summary>
+    /// <summary>Ensures that <paramref name="directory"/> exists, is owned by this user and is inaccessible to others.</summary>
     internal async Task ClaimDirectoryAsync(string directory, CancellationToken cancellationToken)
     {
         IReadOnlyList<string> owner = IsOther ? ["-o", $"{UserId}", "-g", $"{GroupId}"] : [];
         var made = await ServerCommand.RunAsync(["install", "-d", "-m", "0700", .. owner, directory], ShortCommand, cancellationToken);
         if (!made.Succeeded)
             throw new StorageStartException("data_directory_unusable", $"Cannot create {directory} for the user {UserName}: {made.Output}");
-        // A directory in a place open to all may be somebody else's trap: a symbolic link or a foreign owner.
+        // In a world-writable location, another user could have planted a symlink or their own directory. Verify the type, owner and mode.
         var stat = await ServerCommand.RunAsync(["stat", "-c", "%F|%U|%a", directory], ShortCommand, cancellationToken);
         if (stat.Output != $"directory|{UserName}|700")
             throw new StorageStartException(

@@ -1,13 +1,14 @@
 namespace Cavra.Actors.Storage.Notifications;
 
 /// <summary>
-/// Which connectors are told of which event types. A row is written for each of them and for nobody else: what no connector takes costs nothing.
+/// Maps event types to the notification providers that subscribe to them. One outbox row is written per subscriber, so events without
+/// subscribers cost nothing.
 /// </summary>
 public sealed class NoticeRouting(ImmutableDictionary<string, ImmutableArray<string>> connectorsByEvent)
 {
-    /// <summary>Nobody is told of anything.</summary>
+    /// <summary>A routing table without any subscribers.</summary>
     public static NoticeRouting None { get; } = new(ImmutableDictionary<string, ImmutableArray<string>>.Empty);
 
-    /// <summary>The names of the connectors that take an event type.</summary>
+    /// <summary>Returns the names of the providers that subscribe to an event type.</summary>
     public ImmutableArray<string> For(string eventType) => connectorsByEvent.TryGetValue(eventType, out var names) ? names : [];
 }

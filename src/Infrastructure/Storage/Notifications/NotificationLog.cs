@@ -8,7 +8,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Notifications;
 
-/// <summary>A tenant's notifications, for people.</summary>
+/// <summary>Lists a tenant's notifications and queues them for resending at a user's request.</summary>
 internal sealed class NotificationLog(DatabaseReads database, TimeSpan keysLifetime, TimeProvider time) : INotificationLog
 {
     private const string Columns = """

@@ -7,8 +7,8 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Notifications;
 
 /// <summary>
-/// The outbox, for its sender. A claim moves a row's next attempt behind the claim's end: a sender that dies in between leaves a row that is due
-/// again, under the same id. Rows are claimed with SKIP LOCKED, so that several hosts share the work.
+/// The sender's view of the notification outbox. Claiming a row postpones its next attempt until the claim expires, so the row becomes due
+/// again under the same ID if the sender dies. Claims use <c>SKIP LOCKED</c> so that several servers can share the work.
 /// </summary>
 internal sealed class NotificationStore(DatabaseReads database) : INotificationStore
 {

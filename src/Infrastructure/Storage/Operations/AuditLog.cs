@@ -5,7 +5,7 @@ using Cavra.Actors.Storage.Rows;
 
 namespace Cavra.Actors.Storage.Operations;
 
-/// <summary>Who did what. Rows are only ever added.</summary>
+/// <summary>The append-only log of who performed which action.</summary>
 internal sealed class AuditLog(DatabaseReads database) : IAuditLog
 {
     private const string Insert = """

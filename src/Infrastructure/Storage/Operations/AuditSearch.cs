@@ -8,8 +8,8 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Operations;
 
 /// <summary>
-/// Searches the audit log from new to old. No index knows the words in it, so each page looks through a bounded number of entries and
-/// says where to go on.
+/// Searches the audit log, newest first. There is no text index, so each page scans a limited number of entries and returns a cursor to
+/// continue from.
 /// </summary>
 internal sealed class AuditSearch(DatabaseReads database, int mostLooked = 100_000) : IAuditSearch
 {
@@ -44,7 +44,7 @@ internal sealed class AuditSearch(DatabaseReads database, int mostLooked = 100_0
     private static async Task<Place?> ReadPlaceAsync(NpgsqlDataReader reader, CancellationToken cancellationToken) =>
         await reader.ReadAsync(cancellationToken) ? new(reader.GetDateTime(0), reader.GetInt64(1)) : null;
 
-    /// <summary>An entry's place in the order.</summary>
+    /// <summary>An entry's position in the audit log's sort order.</summary>
     private sealed record Place(DateTime At, long Id)
     {
         public string Cursor => Cursors.Of(At.Ticks, Id);
@@ -57,7 +57,7 @@ internal sealed class AuditSearch(DatabaseReads database, int mostLooked = 100_0
         }
     }
 
-    /// <summary>The entries that are looked at, as an inner statement with a bound, and what they must have, around it.</summary>
+    /// <summary>Builds the search query: an inner query limits the entries scanned, and an outer query applies the filter.</summary>
     private sealed class Statement
     {
         private readonly NpgsqlBatchCommand _command = DatabaseReads.Sql("");
@@ -76,7 +76,7 @@ internal sealed class AuditSearch(DatabaseReads database, int mostLooked = 100_0
 
         private int MostLooked { get; }
 
-        /// <summary>Adds what entries must have; whether that is anything.</summary>
+        /// <summary>Adds the filter's conditions, and returns whether there were any.</summary>
         public bool Filter(AuditFilter filter)
         {
             Named("actor", filter.Actor);
@@ -101,7 +101,9 @@ internal sealed class AuditSearch(DatabaseReads database, int mostLooked = 100_0
             return _command;
         }
 
-        /// <summary>The last entry that was looked at, when there may be more behind it.</summary>
+        /// <summary>
+        /// Builds a query for the last scanned entry. It returns a row only if the scan limit was reached, so more entries may follow.
+        /// </summary>
         public NpgsqlBatchCommand Last()
         {
             _command.CommandText = $"SELECT at, audit_id FROM ({_looked}) looked {Order} OFFSET {Parameter(MostLooked - 1)}";
@@ -122,7 +124,7 @@ internal sealed class AuditSearch(DatabaseReads database, int mostLooked = 100_0
             return $"${_command.Parameters.Count}";
         }
 
-        // What people type is text: its signs for "anything" stand for themselves.
+        // Escapes LIKE wildcards so that user input is matched literally.
         private static string Escaped(string text) => text.Replace("\\", "\\\\", StringComparison.Ordinal)
             .Replace("%", "\\%", StringComparison.Ordinal).Replace("_", "\\_", StringComparison.Ordinal);
     }

@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Operations;
 
-/// <summary>Keeps the keys of the console's cookies.</summary>
+/// <summary>Stores the keys that protect the web console's cookies.</summary>
 public sealed class ConsoleKeyStore : IConsoleKeys
 {
     private readonly StorageConnections _connections;

@@ -6,7 +6,7 @@ using Cavra.Actors.Storage.Connections;
 
 namespace Cavra.Actors.Storage.Operations;
 
-/// <summary>Feature flags as rows; an empty tenant is the global setting.</summary>
+/// <summary>Stores feature flags in PostgreSQL. A row with an empty tenant ID holds the global setting.</summary>
 internal sealed class FeatureFlagStore(DatabaseReads database) : IFeatureFlagStore
 {
     private const string Upsert = """

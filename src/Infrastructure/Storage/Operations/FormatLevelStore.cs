@@ -7,8 +7,9 @@ using Cavra.Actors.Storage.Rows;
 namespace Cavra.Actors.Storage.Operations;
 
 /// <summary>
-/// The installation's format level, and who knows which. Hosts say theirs in the name of their connections: it is there exactly as long as they can
-/// write, and releases that said none are seen by the name that all of theirs have.
+/// Stores the instance's format level and reports the level that each server and worker supports. Servers advertise their level in the
+/// application name of their connections, so it is visible exactly as long as they can write. Older releases are recognized by their fixed
+/// application name.
 /// </summary>
 public sealed class FormatLevelStore
 {
@@ -34,14 +35,14 @@ public sealed class FormatLevelStore
 
     internal FormatLevelStore(DatabaseReads database) => _database = database;
 
-    /// <summary>The name of a host's connections.</summary>
+    /// <summary>Returns the PostgreSQL application name for a server's connections, which includes its format level and version.</summary>
     internal static string ConnectionName(string host)
     {
         var name = $"{EarlierHosts}/{FormatLevel.Newest} {ProductVersion.Number} {host}";
         return name.Length <= LongestName ? name : name[..LongestName];
     }
 
-    /// <summary>Every host that is connected and every worker that is there.</summary>
+    /// <summary>Returns every connected server and online worker, with the format level that it supports.</summary>
     public Task<ImmutableArray<FormatMember>> Members(CancellationToken cancellationToken) => _database.AsSystemAsync(
         DatabaseReads.Sql(Select),
         static async (reader, token) =>
@@ -61,16 +62,18 @@ public sealed class FormatLevelStore
         },
         cancellationToken);
 
-    /// <summary>The stored level; 0 for a database that nobody has used.</summary>
+    /// <summary>Returns the stored format level, or 0 for a new database.</summary>
     public Task<int> Read(CancellationToken cancellationToken) => _database.AsSystemAsync(
         DatabaseReads.Sql("SELECT format_level FROM installation"),
         static async (reader, token) => await reader.ReadAsync(token) ? reader.GetInt32(0) : 0,
         cancellationToken);
 
-    /// <summary>Raises the level, unless a host may only be away for a moment; answers what is stored then.</summary>
-    /// <param name="level">What everybody knows.</param>
-    /// <param name="settled">How long after a start of the server every host that lives is connected again.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>
+    /// Raises the format level and returns the stored level. Does nothing shortly after a PostgreSQL restart, when some servers may not
+    /// have reconnected yet.
+    /// </summary>
+    /// <param name="level">The highest level that all servers and workers support.</param>
+    /// <param name="settled">How long after a PostgreSQL restart all running servers are assumed to have reconnected.</param>
     public async Task<int> Rise(int level, TimeSpan settled, CancellationToken cancellationToken)
     {
         await _database.WriteAsync(cancellationToken, DatabaseReads.Sql(Raise, level, settled));

@@ -2,14 +2,14 @@ using Cavra.Actors.Storage.Connections;
 
 namespace Cavra.Actors.Storage.Operations;
 
-/// <summary>The reminders of releases that kept them in a table of their own, until the grain runtime has taken them.</summary>
+/// <summary>Reads reminders from the table that earlier releases used, until they have been migrated to Orleans.</summary>
 public sealed class FormerReminders
 {
     private readonly DatabaseReads _database;
 
     internal FormerReminders(DatabaseReads database) => _database = database;
 
-    /// <summary>All that are left.</summary>
+    /// <summary>Returns the reminders that have not been migrated yet.</summary>
     public Task<IReadOnlyList<FormerReminder>> All(CancellationToken cancellationToken) => _database.AsSystemAsync<IReadOnlyList<FormerReminder>>(
         DatabaseReads.Sql("SELECT grain_type, grain_key, name, period, next_due FROM reminders"),
         static async (reader, token) =>
@@ -25,7 +25,7 @@ public sealed class FormerReminders
         },
         cancellationToken);
 
-    /// <summary>The runtime has it now.</summary>
+    /// <summary>Deletes a reminder after it has been registered with Orleans.</summary>
     public Task Taken(FormerReminder reminder, CancellationToken cancellationToken) =>
         _database.WriteAsync(
             cancellationToken,
@@ -38,10 +38,7 @@ public sealed class FormerReminders
         );
 }
 
-/// <summary>A reminder of a grain.</summary>
-/// <param name="GrainType">The grain's type.</param>
-/// <param name="GrainKey">Its key.</param>
-/// <param name="Name">The reminder's name within the grain.</param>
+/// <summary>A grain reminder stored by an earlier release.</summary>
 /// <param name="Period">The time between ticks.</param>
-/// <param name="NextDue">When the next tick is due, UTC.</param>
+/// <param name="NextDue">When the next tick is due, in UTC.</param>
 public sealed record FormerReminder(string GrainType, string GrainKey, string Name, TimeSpan Period, DateTime NextDue);

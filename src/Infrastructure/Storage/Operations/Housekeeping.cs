@@ -6,8 +6,8 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Operations;
 
 /// <summary>
-/// Removes what has had its time, once an hour: idempotency keys, notifications that were delivered or given up, input files, kept files, deliveries
-/// to hooks, starts that no account's budget counts any more, the history of hosts. Events and audit rows are kept.
+/// Deletes expired data once an hour: idempotency keys, delivered and dead-lettered notifications, input files, artifacts, webhook
+/// deliveries, run starts outside the budget window, and host history. Never deletes events or audit entries.
 /// </summary>
 internal sealed class Housekeeping : IAsyncDisposable
 {
@@ -23,10 +23,10 @@ internal sealed class Housekeeping : IAsyncDisposable
             SELECT ctid FROM outbox WHERE coalesce(delivered_at, dead_at) < $1 AND (delivered_at IS NOT NULL OR dead_at < $2) LIMIT $3))
         """;
 
-    // Longer than any run waits for people.
+    // Longer than any run can wait for a user.
     private static readonly TimeSpan InputFileLifetime = TimeSpan.FromDays(30);
 
-    // A schedule may need its file once a year, and a runbook its folder.
+    // Keep files that a schedule or a runbook's folder refers to, because they may be needed only once a year.
     private const string DeleteInputFiles = """
         DELETE FROM input_files WHERE ctid = ANY (ARRAY(
             SELECT f.ctid FROM input_files f WHERE f.used_at < $1 AND NOT EXISTS (
@@ -58,7 +58,7 @@ internal sealed class Housekeeping : IAsyncDisposable
         _loop = RunAsync(_stop.Token);
     }
 
-    /// <summary>Removes in chunks, so that no transaction grows with the table; answers how many.</summary>
+    /// <summary>Deletes expired rows in batches to keep transactions small. Returns the number of rows deleted.</summary>
     internal async Task<int> SweepAsync(CancellationToken cancellationToken)
     {
         var now = _time.GetUtcNow();
@@ -117,7 +117,7 @@ internal sealed class Housekeeping : IAsyncDisposable
             }
             catch (StoreUnavailableException)
             {
-                // The next hour will do.
+                // Try again at the next interval.
             }
         }
     }

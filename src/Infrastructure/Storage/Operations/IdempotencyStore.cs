@@ -5,7 +5,7 @@ using Cavra.Actors.Storage.Rows;
 
 namespace Cavra.Actors.Storage.Operations;
 
-/// <summary>Idempotency keys, remembered for a day. Those of session commands are written with the session's events.</summary>
+/// <summary>Stores idempotency keys for one day. Keys for session commands are instead written together with the session's events.</summary>
 internal sealed class IdempotencyStore(DatabaseReads database, TimeSpan lifetime, TimeProvider time) : IIdempotencyStore
 {
     private const string Select = """

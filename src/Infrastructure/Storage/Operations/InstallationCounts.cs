@@ -4,8 +4,8 @@ using Cavra.Actors.Storage.Connections;
 namespace Cavra.Actors.Storage.Operations;
 
 /// <summary>
-/// Counts by partial indexes: only what lives or waits is read, not the history. A worker's row says whether it is well; what it does is known from
-/// its sessions.
+/// Reads instance-wide counts for metrics. Partial indexes limit the scan to active and pending rows. A worker's health comes from its own
+/// row, and its activity from its sessions.
 /// </summary>
 internal sealed class InstallationCounts(DatabaseReads database) : IInstallationCounts
 {

@@ -5,7 +5,7 @@ using Cavra.Actors.Subjects;
 
 namespace Cavra.Actors.Storage.Operations;
 
-/// <summary>Subjects whose tokens were seen, for the directory that quorums are judged by.</summary>
+/// <summary>Stores the subjects whose tokens have been seen. They form the directory used to evaluate approval quorums.</summary>
 public sealed class SubjectStore
 {
     private const string Select = "SELECT tenant_id, subject, roles, owner FROM directory_subjects WHERE seen_at >= $1 ORDER BY tenant_id, subject";
@@ -19,7 +19,7 @@ public sealed class SubjectStore
 
     internal SubjectStore(DatabaseReads database) => _database = database;
 
-    /// <summary>Every subject seen since then, by tenant.</summary>
+    /// <summary>Returns the subjects seen since the given time, grouped by tenant.</summary>
     public async Task<ILookup<TenantId, Subject>> SeenSince(DateTimeOffset since)
     {
         var rows = await _database.AsSystemAsync(DatabaseReads.Sql(Select, since.UtcDateTime), DatabaseReads.ListOf(r => (
@@ -28,12 +28,12 @@ public sealed class SubjectStore
         return rows.ToLookup(r => r.Tenant, r => r.Subject);
     }
 
-    /// <summary>The roles of the last token that was seen of a subject; null when none was.</summary>
+    /// <summary>Returns the roles in the subject's most recently seen token, or null if the subject is unknown.</summary>
     public Task<ImmutableArray<string>?> RolesOf(TenantId tenant, string subject) => _database.AsSystemAsync(
         DatabaseReads.Sql("SELECT roles FROM directory_subjects WHERE tenant_id = $1 AND subject = $2", tenant.Value, subject),
         async (reader, token) => await reader.ReadAsync(token) ? [.. (string[])reader.GetValue(0)] : (ImmutableArray<string>?)null);
 
-    /// <summary>Notes that a subject was seen with these roles.</summary>
+    /// <summary>Records that a subject was seen with its current roles.</summary>
     public Task Save(TenantId tenant, Subject subject, DateTimeOffset seenAt) =>
         _database.WriteAsync(
             CancellationToken.None,

@@ -8,10 +8,10 @@ using Cavra.Actors.Storage.Statistics;
 
 namespace Cavra.Actors.Storage.Policy;
 
-/// <summary>Reads runs for trials of policy: page by page, and each plan once.</summary>
+/// <summary>Reads past runs for policy trials. Runs are read in pages, and each plan is loaded once.</summary>
 internal sealed class PastRuns(DatabaseReads reads, PlanCache plans) : IPastRuns
 {
-    // Retention may have removed the event.
+    // Uses a left join because retention may have deleted the first event.
     private const string PageStatement = """
         SELECT s.session_id, s.ticket_id, s.requested_by, s.created_at, s.plan_digest, e.payload ->> 'requested_by_owner', (e.payload -> 'facts')::text
         FROM execution_sessions s LEFT JOIN execution_events e ON e.session_id = s.session_id AND e.event_id = 1

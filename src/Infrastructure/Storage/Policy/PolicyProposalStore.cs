@@ -11,11 +11,12 @@ using Cavra.Actors.Storage.Rows;
 
 namespace Cavra.Actors.Storage.Policy;
 
-/// <summary>Proposed changes of policy, and the accepted one of each tenant.</summary>
+/// <summary>Stores policy proposals and each tenant's accepted policy.</summary>
 internal sealed class PolicyProposalStore(DatabaseReads database)
     : ProposalStore<PolicyProposal>(database, "policy_proposals", PolicyProposal.MaxOpen), IRegistryReader<AcceptedPolicy>
 {
-    // The proposal is locked first: of a decline at the same moment, one finds it decided. Of two proposals that replace one text, one is stored.
+    // Locks the proposal first, so only one of a concurrent accept and decline succeeds. If two proposals replace the same policy text,
+    // only one is stored.
     private const string Accept = """
         INSERT INTO policies AS p (tenant_id, revision, proposal_id, digest)
         SELECT $1, 1, proposal_id, $5 FROM (
@@ -81,7 +82,8 @@ internal sealed class PolicyProposalStore(DatabaseReads database)
     protected override PolicyProposal WithTexts(PolicyProposal proposal, Func<int, string?> getText) =>
         proposal with { Data = getText(0), Former = getText(1) };
 
-    // A decision stores the editors with the proposal. Open proposals, and those that an earlier release decided, get them from the audit log.
+    // Deciding a proposal stores its source editors. For open proposals, and those decided by an earlier release, derive the editors from
+    // the audit log.
     private async Task<ImmutableArray<PolicyProposal>> AddSourceEditorsAsync(
         TenantId tenant, IReadOnlyList<PolicyProposal> proposals, CancellationToken cancellationToken)
     {

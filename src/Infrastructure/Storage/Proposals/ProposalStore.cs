@@ -67,7 +67,10 @@ internal class ProposalStore<T>(DatabaseReads database, string table, int maxOpe
     /// <summary>Returns the values of <see cref="TextColumns"/>.</summary>
     protected virtual IReadOnlyList<string?> GetTexts(T proposal) => [];
 
-    /// <summary>Returns a copy that has the given value for each index of <see cref="TextColumns"/>.</summary>
+    /// <summary>
+    /// Returns a copy of the proposal with its large texts replaced. <paramref name="getText"/> returns the value for each index of
+    /// <see cref="TextColumns"/>.
+    /// </summary>
     protected virtual T WithTexts(T proposal, Func<int, string?> getText) => proposal;
 
     /// <summary>Creates the SQL parameters $1 to $4: tenant, ID, state and document.</summary>

@@ -9,25 +9,23 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Registries;
 
 /// <summary>
-/// A tenant's things of one kind: a document for each in the table <paramref name="items"/>, and their revision in the table
-/// <paramref name="registries"/>, which fences changes: of two that were made from one revision, one is stored.
+/// Stores a tenant's named items of one kind as JSON documents in the <paramref name="items"/> table. A per-tenant revision in the
+/// <paramref name="registries"/> table fences changes: of two changes based on the same revision, only one is stored.
 /// </summary>
 internal class RegistryStore<T>(DatabaseReads database, string registries, string items, string document) : IRegistryStore<T>
     where T : INamed<T>
 {
-    /// <summary>The database.</summary>
     protected DatabaseReads Database { get; } = database;
 
-    /// <summary>Writes under a fence.</summary>
     protected FencedWrite Write { get; } = new(database);
 
-    /// <summary>What <see cref="Read"/> needs besides the document.</summary>
+    /// <summary>Additional columns to select for <see cref="Read"/>, each preceded by a comma.</summary>
     protected virtual string Columns => "";
 
     public Task<IReadOnlyDictionary<TenantId, long>> Revisions(CancellationToken cancellationToken) =>
         Database.RevisionsAsync($"SELECT tenant_id, revision FROM {registries} r", cancellationToken);
 
-    // One statement, so that revision and things are of the same moment.
+    // Uses one statement so that the revision and the items come from the same snapshot.
     public Task<Registry<T>> Load(TenantId tenant, CancellationToken cancellationToken) => Database.AsSystemAsync(
         DatabaseReads.Sql(
             $"SELECT r.revision, i.{document}::text{Columns} FROM {registries} r LEFT JOIN {items} i USING (tenant_id) WHERE r.tenant_id = $1",
@@ -49,7 +47,7 @@ internal class RegistryStore<T>(DatabaseReads database, string registries, strin
 
     public virtual Task<bool> Save(RegistryChange<T> change) => Save(change, "");
 
-    /// <summary>Stores a change with further statements, whose parameters begin with $6.</summary>
+    /// <summary>Saves a change together with additional common table expressions, whose parameters start at $6.</summary>
     protected Task<bool> Save(RegistryChange<T> change, string further, params IReadOnlyList<object?> parameters) => Write.SaveAsync(
         change.Tenant.Value,
         $"""
@@ -73,6 +71,6 @@ internal class RegistryStore<T>(DatabaseReads database, string registries, strin
         ){further}
         """);
 
-    /// <summary>Makes a thing from its document, the second column, and <see cref="Columns"/>.</summary>
+    /// <summary>Creates an item from its JSON document (the second column) and any <see cref="Columns"/>.</summary>
     protected virtual T Read(string json, NpgsqlDataReader row) => JsonSerializer.Deserialize<T>(json, WireJson.Options)!;
 }

@@ -2,7 +2,7 @@ using Cavra.Actors.Storage.Connections;
 
 namespace Cavra.Actors.Storage.Retention;
 
-/// <summary>Bundles that a host writes and has not recorded yet.</summary>
+/// <summary>Tracks archive bundles that a server has started writing but has not yet recorded.</summary>
 internal sealed partial class RetentionStore
 {
     public async Task<bool> BeginArchive(string location, DateTimeOffset at) =>

@@ -11,10 +11,10 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Retention;
 
-/// <summary>What of old sessions is archived and removed. Events go through the database's own function alone (migration 0096).</summary>
+/// <summary>Archives and deletes the data of old sessions. Events are deleted only through a database function (migration 0096).</summary>
 internal sealed partial class RetentionStore(DatabaseReads database) : IRetentionStore
 {
-    // From one tenant to the next along an index: their sessions are not read.
+    // Skips from tenant to tenant along an index instead of scanning their sessions.
     private const string SelectTenants = """
         WITH RECURSIVE t AS (
             (SELECT tenant_id FROM execution_sessions ORDER BY tenant_id LIMIT 1)
@@ -136,7 +136,7 @@ internal sealed partial class RetentionStore(DatabaseReads database) : IRetentio
             by,
             at.UtcDateTime
         );
-        // Sent once more when its answer is lost: what is removed twice is removed once.
+        // Safe to retry if the response is lost: the deletion is idempotent.
         var removed = await database.AsSystemAsync(command, async (rows, token) => await rows.ReadAsync(token) ? rows.GetInt32(0) : -1);
         return removed < 0 ? null : removed;
     }

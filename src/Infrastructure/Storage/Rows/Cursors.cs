@@ -3,7 +3,10 @@ using Cavra.Actors.Queries;
 
 namespace Cavra.Actors.Storage.Rows;
 
-/// <summary>Cursors of lists: the sort key of the last item, in a form that nobody is tempted to make by hand.</summary>
+/// <summary>
+/// Encodes and decodes pagination cursors. A cursor is the sort key of the last item, in an opaque form that discourages clients from
+/// constructing one.
+/// </summary>
 internal static class Cursors
 {
     private const int LongestText = 512;
@@ -11,13 +14,15 @@ internal static class Cursors
     internal static string Of(params IEnumerable<object> key)
         => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(string.Join('|', key.Select(k => Convert.ToString(k, CultureInfo.InvariantCulture)))));
 
-    /// <summary>A page of a list, of which one row more than its limit was read.</summary>
-    /// <param name="item">What the page shows of a row.</param>
-    /// <param name="cursor">The place of a row in the list.</param>
+    /// <summary>
+    /// Creates a page from a query that read up to one row more than the limit. The extra row indicates that another page exists.
+    /// </summary>
+    /// <param name="item">Maps a row to a page item.</param>
+    /// <param name="cursor">Returns the cursor for a row.</param>
     internal static Page<T> Page<TRow, T>(IReadOnlyList<TRow> rows, int limit, Func<TRow, T> item, Func<TRow, string> cursor) =>
         new([.. rows.Take(limit).Select(item)], rows.Count > limit ? cursor(rows[limit - 1]) : null);
 
-    /// <summary>The parts of a cursor; null for none.</summary>
+    /// <summary>Decodes a cursor into its key parts. Returns null if the cursor is null.</summary>
     internal static string[]? Read(string? cursor, int parts)
     {
         if (cursor is null) return null;
@@ -31,6 +36,6 @@ internal static class Cursors
     internal static long Number(string part)
         => long.TryParse(part, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number) ? number : throw new BadCursorException();
 
-    /// <summary>The number of a cursor that is only that; null for none.</summary>
+    /// <summary>Decodes a cursor that consists of a single number. Returns null if the cursor is null.</summary>
     internal static long? Single(string? cursor) => Read(cursor, 1) is [var part] ? Number(part) : null;
 }

@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Rows;
 
-/// <summary>Columns that may be null. Rows are read whole, so nothing here waits.</summary>
+/// <summary>Reads nullable columns. Rows are fully buffered, so these synchronous calls never block.</summary>
 internal static class NullableColumns
 {
     internal static string? TextOrNull(this NpgsqlDataReader reader, int column) => reader.IsDBNull(column) ? null : reader.GetString(column);

@@ -4,8 +4,8 @@ using NpgsqlTypes;
 namespace Cavra.Actors.Storage.Rows;
 
 /// <summary>
-/// Rows of one kind, gathered column by column and unpacked by <c>unnest</c> in the server: one parameter a column, whatever the number of rows,
-/// so the statement's text never changes. Its constructor names each column once, with what a row has in it. Reused from batch to batch.
+/// Collects rows of one kind as column arrays, which PostgreSQL expands with <c>unnest</c>. Each column is one parameter, so the SQL text
+/// does not depend on the number of rows. Subclasses declare their columns in the constructor. Instances are reused across batches.
 /// </summary>
 internal abstract class RowSet<TRow>
 {
@@ -13,7 +13,6 @@ internal abstract class RowSet<TRow>
 
     internal int Count { get; private set; }
 
-    /// <summary>The names of its columns.</summary>
     internal IEnumerable<string> Names => _columns.Select(c => c.Name);
 
     internal void Clear()
@@ -34,8 +33,9 @@ internal abstract class RowSet<TRow>
     }
 
     /// <summary>
-    /// Text such as <c>(SELECT unnest($1::bigint[]), unnest($2::text[])) AS e(session_id, event_type)</c>; <paramref name="next"/> is the next free
-    /// parameter. Not <c>unnest</c> in <c>FROM</c>, for which the server first copies each array into a store of its own.
+    /// Returns SQL such as <c>(SELECT unnest($1::bigint[]), unnest($2::text[])) AS e(session_id, event_type)</c>, and advances
+    /// <paramref name="next"/> to the next free parameter number. Avoids <c>unnest</c> in <c>FROM</c>, which makes PostgreSQL materialize
+    /// each array first.
     /// </summary>
     internal string Unnest(string alias, ref int next)
     {
@@ -88,7 +88,8 @@ internal abstract class RowSet<TRow>
 
         internal override void Add(TRow row) => _values.Add(value(row));
 
-        // The same object for each batch, as it remembers how its type is written; another for a second statement of one.
+        // Reuse the parameter across batches, because it caches its type converter. Create a new one only if a second statement in the same
+        // batch needs it.
         internal override NpgsqlParameter Parameter()
         {
             var parameter = _parameter.Collection is null ? _parameter : new() { NpgsqlDbType = _parameter.NpgsqlDbType };

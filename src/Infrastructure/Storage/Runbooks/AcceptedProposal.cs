@@ -7,14 +7,16 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Runbooks;
 
 /// <summary>
-/// The part of the statement that stores a runbook version which decides about the proposal of its text. It locks the proposal first, so that a
-/// decline at the same moment either comes before, and no version is stored, or finds the proposal accepted.
+/// Builds the SQL that accepts a proposal in the same statement that stores its runbook version. The proposal is locked first, so a
+/// concurrent decline either wins and no version is stored, or finds the proposal already accepted.
 /// </summary>
 internal static class AcceptedProposal
 {
     private static readonly string Accepted = WireNames<ProposalState>.Name(ProposalState.Accepted);
 
-    /// <summary>The expressions of the lock and of the decision; null and empty when nothing is accepted.</summary>
+    /// <summary>
+    /// Returns the common table expressions that lock and accept the proposal. Returns null and an empty string if there is no proposal.
+    /// </summary>
     public static (string? Open, string Decide) Statements(
         ProposalAcceptance? accepts, RunbookDocument document, NpgsqlParameterCollection parameters, ref int next)
     {
@@ -40,7 +42,7 @@ internal static class AcceptedProposal
         );
     }
 
-    /// <summary>What the acceptance leaves in the audit log beside the row of the stored version.</summary>
+    /// <summary>Creates the audit entry for the acceptance, which accompanies the entry for the stored version.</summary>
     public static AuditEntry Audit(AuditEntry stored, RunbookDocument document, ProposalAcceptance accepts) =>
         stored with { Action = "runbook.proposal.accept", Object = document.RunbookId, Detail = accepts.ProposalId };
 }

@@ -12,7 +12,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Runbooks;
 
-/// <summary>Runbook versions; none ever changes.</summary>
+/// <summary>Stores immutable runbook versions.</summary>
 internal sealed class RunbookStore(DatabaseReads database) : IRunbookStore
 {
     private const string Select = """
@@ -29,7 +29,7 @@ internal sealed class RunbookStore(DatabaseReads database) : IRunbookStore
         {Select} WHERE v.tenant_id = $1 AND v.runbook_id = $2 AND ($3::integer IS NULL OR v.version = $3) ORDER BY v.version DESC LIMIT 1
         """;
 
-    // The runbook's own row is the fence: versions follow each other without gap.
+    // The runbook's row is the fence, which keeps version numbers consecutive.
     private const string AddStatement = """
         INSERT INTO runbook_versions (tenant_id, runbook_id, version, digest, source, content_type, canonical, created_at, created_by)
         SELECT h.tenant_id, h.runbook_id, $3, $4, $5, $6, $7::json, $8, $9 FROM head h
@@ -46,7 +46,8 @@ internal sealed class RunbookStore(DatabaseReads database) : IRunbookStore
           RETURNING tenant_id, runbook_id
           """;
 
-    // Nothing stands where a version is expected to follow another one than it does; its key refuses a version that was added meanwhile.
+    // Returns no row unless every new version directly follows the stored one. The primary key rejects a version that is added
+    // concurrently.
     private const string IsNext = """
         SELECT 1 WHERE NOT EXISTS (
             SELECT FROM unnest($2::text[], $3::int[]) AS g (id, version)

@@ -12,7 +12,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Schedules;
 
-/// <summary>Schedules as rows, for their grains and for readers.</summary>
+/// <summary>Stores schedules in PostgreSQL. Serves both the schedule grains and API queries.</summary>
 public sealed class ScheduleStore : IScheduleStore, IScheduleReader
 {
     private const string SelectOne = """
@@ -32,7 +32,7 @@ public sealed class ScheduleStore : IScheduleStore, IScheduleReader
         WHERE tenant_id = $1 AND name = $2 AND version = $3 RETURNING 1
         """;
 
-    // A run's state is read where it stands: nobody tells a schedule that its run has ended.
+    // Joins the sessions table for the run's state, because a schedule is not notified when its run finishes.
     private const string SelectSchedules = """
         SELECT s.schedule, e.state, s.either_day_of FROM schedules s
         LEFT JOIN execution_sessions e ON e.tenant_id = s.tenant_id AND e.session_id = (s.schedule -> 'last_run' ->> 'session_id')::bigint
@@ -46,7 +46,7 @@ public sealed class ScheduleStore : IScheduleStore, IScheduleReader
         WHERE s.tenant_id = $1 AND s.name = $2 ORDER BY r.n
         """;
 
-    // One that is paused needs no reminder.
+    // Paused schedules need no reminder.
     private const string SelectLost = """
         SELECT s.tenant_id, s.name FROM schedules s
         WHERE (s.schedule -> 'paused' IS NULL OR json_typeof(s.schedule -> 'paused') = 'null')
@@ -101,7 +101,7 @@ public sealed class ScheduleStore : IScheduleStore, IScheduleReader
     public Task<SessionId?> RunOf(TenantId tenant, string name, string key) =>
         Session(DatabaseReads.Sql($"SELECT session_id {OfSchedule} AND idempotency_key = $3 LIMIT 1", tenant.Value, name, key));
 
-    /// <summary>Active schedules that Orleans has no reminder of.</summary>
+    /// <summary>Returns the active schedules that have no Orleans reminder.</summary>
     public Task<IReadOnlyList<(TenantId Tenant, string Name)>> WithoutReminder(int limit, CancellationToken cancellationToken) =>
         _database.AsSystemAsync(
             DatabaseReads.Sql(SelectLost, limit), DatabaseReads.ListOf(r => (new TenantId(r.GetString(0)), r.GetString(1))), cancellationToken);
@@ -137,7 +137,8 @@ public sealed class ScheduleStore : IScheduleStore, IScheduleReader
     private Task<SessionId?> Session(NpgsqlBatchCommand command) => _database.AsSystemAsync(
         command, async (rows, token) => await rows.ReadAsync(token) ? new SessionId(rows.GetInt64(0)) : (SessionId?)null);
 
-    // Hosts of releases before write the document without the reading of its days, and leave the column as it is.
+    // Older servers omit the cron day-matching mode from the JSON but leave the `either_day_of` column unchanged, so restore the mode from
+    // that column.
     private static Schedule ReadSchedule(NpgsqlDataReader rows, int eitherDayOf)
     {
         var schedule = Read<Schedule>(rows.GetString(0));

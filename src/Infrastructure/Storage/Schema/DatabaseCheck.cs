@@ -4,12 +4,14 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Schema;
 
-/// <summary>Turns what can be wrong with a configured database into an error that says what to do. Passwords are never part of it.</summary>
+/// <summary>
+/// Opens and checks a configured database, and turns failures into errors that explain the fix. The errors never include passwords.
+/// </summary>
 internal static class DatabaseCheck
 {
     internal static async Task<NpgsqlConnection> OpenAsync(string connectionString, CancellationToken cancellationToken)
     {
-        // Migrating is done once: its connection, with the owner's rights, is not kept.
+        // This connection has the owner's privileges and is needed only briefly, so do not keep it in a pool.
         var connection = new NpgsqlConnection(WithoutPool(connectionString));
         try
         {

@@ -3,25 +3,27 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Schema;
 
-/// <summary>Where an installation's tables are in its database, and the two roles that work on them.</summary>
-/// <param name="Schema">The schema that holds the tables.</param>
-/// <param name="Writer">Commits what grains decide, for every tenant.</param>
-/// <param name="Reader">Reads on behalf of one tenant.</param>
+/// <summary>The schema that contains an instance's tables, and the two roles that access them.</summary>
+/// <param name="Writer">The role that commits changes for all tenants.</param>
+/// <param name="Reader">The role that reads on behalf of one tenant.</param>
 internal sealed partial record DatabaseLayout(string Schema, string Writer, string Reader)
 {
     internal const string PublicSchema = "public";
 
-    /// <summary>Whether large tables lack indexes that are made while the host works.</summary>
+    /// <summary>Whether large tables are missing indexes that must be built in the background.</summary>
     internal bool LacksIndexes { get; init; }
 
-    /// <summary>What an installation has that shares its server with no other.</summary>
+    /// <summary>The layout of an instance that does not share its PostgreSQL server with another.</summary>
     internal static DatabaseLayout Usual { get; } = new(PublicSchema, "cavra_writer", "cavra_app");
 
-    /// <summary>The statements with which a connection starts to work here; empty when the server's defaults are right.</summary>
+    /// <summary>Returns the SQL that sets a new connection's role and search path, or an empty string if the defaults are correct.</summary>
     internal string Enter(string? role)
         => (role is null ? "" : $"SET ROLE {Quote(role)};") + (Schema == PublicSchema ? "" : $"SET search_path = {Quote(Schema)};");
 
-    /// <summary>A migration's text for these roles. Released migrations name the usual ones and are never edited.</summary>
+    /// <summary>
+    /// Replaces the default role names in a migration with this layout's roles. Released migrations use the default names and are never
+    /// edited.
+    /// </summary>
     internal string Adapt(string sql)
         => Writer == Usual.Writer && Reader == Usual.Reader ? sql : RoleName().Replace(sql, m => m.Value == Usual.Writer ? Writer : Reader);
 

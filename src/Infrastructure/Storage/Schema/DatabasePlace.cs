@@ -2,16 +2,16 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Schema;
 
-/// <summary>Says which database is meant, in every message about one: host, port, database and user, never the password.</summary>
+/// <summary>Describes a database for error messages by its host, port, name and user. Never includes the password.</summary>
 public static class DatabasePlace
 {
-    /// <summary>The place that a connection string names; an empty text when it is none.</summary>
+    /// <summary>Describes the database in a connection string. Returns an empty string if the connection string is invalid.</summary>
     public static string Of(string connectionString)
     {
         try
         {
             var parts = new NpgsqlConnectionStringBuilder(connectionString);
-            // Several hosts may name a port each, and a socket's folder has the port in its file's name.
+            // A host list may already include a port for each host. For a socket directory, the port is part of the socket file name.
             var host = string.IsNullOrEmpty(parts.Host) ? "localhost" : parts.Host;
             return $"{(host.Contains(':', StringComparison.Ordinal) ? host : $"{host}:{parts.Port}")}, database '{parts.Database ?? parts.Username}', user '{parts.Username ?? Environment.UserName}'";
         }
@@ -21,6 +21,6 @@ public static class DatabasePlace
         }
     }
 
-    // The connection's own Host and Port are empty until it is open.
+    // Uses the connection string, because the connection's host and port properties are empty until it is open.
     internal static string Of(NpgsqlConnection connection) => Of(connection.ConnectionString);
 }

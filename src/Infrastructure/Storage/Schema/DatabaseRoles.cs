@@ -4,12 +4,12 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Schema;
 
 /// <summary>
-/// Makes the two roles of the daily work and the login's right to act as them. Done at every start and not by a migration: roles belong to the
-/// server, so a database that was restored elsewhere, or has another login now, lacks them although its migrations are applied.
+/// Creates the writer and reader roles and lets the login assume them. Runs at every startup instead of in a migration: roles are
+/// server-wide, so a database that was restored elsewhere or has a new login lacks them even though it is fully migrated.
 /// </summary>
 internal static class DatabaseRoles
 {
-    // Since this version a role that makes another is a member of it without the right to act as it.
+    // Since this PostgreSQL version, creating a role grants membership in it but not the right to `SET ROLE`.
     private const int SetOptionSince = 16;
 
     internal static async Task<DatabaseLayout> EnsureAsync(NpgsqlConnection connection, string schema, CancellationToken cancellationToken)
@@ -25,13 +25,13 @@ internal static class DatabaseRoles
 
         if (await TryTakeAsync(connection, usual, cancellationToken) is not { } error) return usual;
         if (await MayActAsync(connection, usual.Writer, cancellationToken) is null) throw Refused(connection, usual, error);
-        // The usual roles are those of another installation on this server, whose data they may read: this one gets its own.
+        // The default roles belong to another instance on this server and can read its data, so create separate roles for this instance.
         var suffix = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(connection.UserName ?? "")))[..8];
         var own = new DatabaseLayout(schema, $"{usual.Writer}_{suffix}", $"{usual.Reader}_{suffix}");
         return await TryTakeAsync(connection, own, cancellationToken) is not { } refusedToo ? own : throw Refused(connection, own, refusedToo);
     }
 
-    // A migrated database says by its own policies which roles work on it.
+    // In a migrated database, the row-level security policies record which roles are in use.
     private static async Task<(string Writer, string Reader)?> RecordedAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         await using var command = new NpgsqlCommand("""
@@ -69,7 +69,7 @@ internal static class DatabaseRoles
 
     private static bool HasSetOption(NpgsqlConnection connection) => connection.PostgreSqlVersion.Major >= SetOptionSince;
 
-    // Null when there is no such role.
+    // Returns null if the role does not exist.
     private static async Task<bool?> MayActAsync(NpgsqlConnection connection, string role, CancellationToken cancellationToken)
     {
         var sql = HasSetOption(connection)
@@ -87,7 +87,7 @@ internal static class DatabaseRoles
         }
         catch (PostgresException e) when (e.SqlState is PostgresErrorCodes.DuplicateObject or PostgresErrorCodes.UniqueViolation)
         {
-            // Another database's host made it this moment.
+            // Another instance on this PostgreSQL server created the role concurrently.
         }
     }
 

@@ -4,14 +4,15 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Schema;
 
 /// <summary>
-/// Finds the schema that holds the installation's tables, or chooses one: a database may have tables of the same names from another program.
+/// Finds the schema that contains Cavra's tables, or chooses one. The default schema may already contain another application's tables with
+/// the same names.
 /// </summary>
 internal static partial class DatabaseSchema
 {
-    /// <summary>The schema taken where the usual one holds somebody else's tables.</summary>
+    /// <summary>The schema to use if the default schema contains another application's tables.</summary>
     internal const string Own = "cavra";
 
-    /// <summary>The schema, made if need be; the connection works in it from here on.</summary>
+    /// <summary>Chooses the schema, creates it if necessary and makes it the connection's search path. Returns its name.</summary>
     internal static async Task<string> EnterAsync(
         NpgsqlConnection connection,
         IReadOnlyList<Migration> migrations,
@@ -29,7 +30,7 @@ internal static partial class DatabaseSchema
         return schema;
     }
 
-    /// <summary>Lets the daily roles in; to the usual schema the first migration does.</summary>
+    /// <summary>Grants the writer and reader roles access to the schema. For the <c>public</c> schema, the first migration does this.</summary>
     internal static async Task OpenToAsync(NpgsqlConnection connection, DatabaseLayout layout, CancellationToken cancellationToken)
     {
         if (layout.Schema == DatabaseLayout.PublicSchema) return;
@@ -37,9 +38,8 @@ internal static partial class DatabaseSchema
         await ScalarAsync(connection, $"GRANT USAGE ON SCHEMA {DatabaseLayout.Quote(layout.Schema)} TO {names}", cancellationToken);
     }
 
-    // Other migration tools have a schema_migrations too, without these columns. Asked of the catalog, which shows them also to a login that may not
-    // read the table:
-    // that one must be refused and not begin with empty tables elsewhere.
+    // Other migration tools also create a `schema_migrations` table, but without these columns. Query the catalog, which shows the columns
+    // even if the login cannot read the table: such a login must fail instead of starting with empty tables in another schema.
     private static async Task<bool> IsOursAsync(NpgsqlConnection connection, string schema, CancellationToken cancellationToken)
         => await ScalarAsync(connection, """
             SELECT count(*) = 3 FROM pg_attribute a JOIN pg_class c ON c.oid = a.attrelid JOIN pg_namespace n ON n.oid = c.relnamespace

@@ -3,7 +3,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Schema;
 
-/// <summary>Makes the large indexes that are missing after a start, beside the work of the host.</summary>
+/// <summary>Builds missing indexes on large tables in the background after startup.</summary>
 internal sealed class IndexMaker : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stop = new();
@@ -11,7 +11,7 @@ internal sealed class IndexMaker : IAsyncDisposable
 
     private IndexMaker(Func<CancellationToken, Task> work) => _work = work(_stop.Token);
 
-    /// <summary>Begins; null when none is missing.</summary>
+    /// <summary>Starts building the missing indexes. Returns null if none are missing.</summary>
     internal static IndexMaker? Start(string ownerConnectionString, DatabaseLayout layout, ILogger log, TimeProvider time)
         => layout.LacksIndexes ? new(token => MakeAsync(ownerConnectionString, layout, log, time, token)) : null;
 

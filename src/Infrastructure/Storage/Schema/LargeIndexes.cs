@@ -4,33 +4,34 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Schema;
 
 /// <summary>An index on a table that may be large.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Table">The table.</param>
-/// <param name="Definition">Columns and condition.</param>
-/// <param name="Since">The migration that made the last of its columns.</param>
+/// <param name="Definition">The column list and optional WHERE clause.</param>
+/// <param name="Since">The migration that added the last of the columns that the index needs.</param>
 internal sealed record LargeIndex(string Name, string Table, string Definition, int Since)
 {
-    /// <summary>For a unique index: the one that it replaces, which is dropped when this one is there. So the rule holds throughout.</summary>
+    /// <summary>
+    /// For a unique index, the index that it replaces. The old index is dropped only after this one exists, so uniqueness is always
+    /// enforced.
+    /// </summary>
     public string? Replaces { get; init; }
 
-    /// <summary>The statement that makes it.</summary>
+    /// <summary>Returns the <c>CREATE INDEX</c> statement.</summary>
     public string Create(string how) => $"CREATE {(Replaces is null ? "" : "UNIQUE ")}INDEX {how} {Name} ON {Table} {Definition}";
 }
 
 /// <summary>
-/// Indexes that no migration makes, because making one locks its table for as long as it takes. On a small table they are made at the start; on a
-/// large one afterwards and concurrently, while the host works. Until then the filters that need them are slow.
+/// Manages the indexes that migrations do not create, because building one locks its table. On small tables they are built at startup; on
+/// large tables they are built concurrently in the background. Filters that need an index are slow until it exists.
 /// </summary>
 internal static class LargeIndexes
 {
-    // Another lock than that of a single host, which is held as long as the host runs, and than that of the migrations: a program that waits for a
-    // lock holds a snapshot, and CREATE INDEX CONCURRENTLY waits for its end.
+    // Must differ from the server lock, which is held while a server runs, and from the migration lock. A process waiting for a lock holds
+    // a snapshot, which would block `CREATE INDEX CONCURRENTLY`.
     private const long AdvisoryLock = 0x43_41_56_52_41_03;
 
-    // 64 MiB: an index on it takes about a second.
+    // 64 MiB. Indexing a table of this size takes about a second.
     private const int SmallTablePages = 8192;
 
-    // Not coalesce(), which row-level security lets no index answer.
+    // Uses `CASE` because row-level security prevents an index from serving `coalesce()`.
     internal const string Origin = "CASE WHEN source IS NULL THEN 'person' ELSE source END";
 
     internal static IReadOnlyList<LargeIndex> All { get; } =
@@ -48,7 +49,7 @@ internal static class LargeIndexes
             96
         ),
         Sessions("parent", "parent_id", "parent_id IS NOT NULL") with { Since = 134 },
-        // Invariant I1: at most one live session per tenant and ticket, less those that belong to another.
+        // Invariant I1: at most one active session per tenant and ticket, not counting child sessions.
         new("execution_sessions_live_of_ticket", "execution_sessions", "(tenant_id, ticket_id) WHERE live AND parent_id IS NULL", 134)
         {
             Replaces = "execution_sessions_live_ticket",
@@ -57,8 +58,8 @@ internal static class LargeIndexes
         new("audit_log_source_changes", "audit_log", "(tenant_id, object) WHERE action IN ('source.put', 'source.remove')", 138),
     ];
 
-    /// <summary>Makes those that are missing on small tables, of a database that has the migrations up to <paramref name="version"/>.</summary>
-    /// <returns>Whether others are missing still.</returns>
+    /// <summary>Creates the missing indexes on small tables, for a database migrated up to <paramref name="version"/>.</summary>
+    /// <returns>Whether any indexes are still missing.</returns>
     internal static async Task<bool> MakeSmallAsync(NpgsqlConnection connection, int version, CancellationToken cancellationToken)
     {
         var isLeft = false;
@@ -77,7 +78,7 @@ internal static class LargeIndexes
         return isLeft;
     }
 
-    /// <summary>Makes all that are missing while others work on the tables. One host does it; the others find nothing to do.</summary>
+    /// <summary>Creates all missing indexes without blocking writes. Only the server that gets the advisory lock does the work.</summary>
     internal static async Task MakeAllAsync(NpgsqlConnection connection, ILogger log, TimeProvider time, CancellationToken cancellationToken)
     {
         if (!await TryLockAsync(connection, cancellationToken)) return;
@@ -87,7 +88,7 @@ internal static class LargeIndexes
             if (state.IsValid) continue;
             var began = time.GetTimestamp();
             log.MakingIndex(index.Name);
-            // What an interrupted attempt leaves serves nobody and costs every write.
+            // An interrupted build leaves an invalid index, which queries cannot use but every write must maintain.
             if (state.Exists) await ExecuteAsync(connection, $"DROP INDEX CONCURRENTLY IF EXISTS {index.Name}", cancellationToken);
             await ExecuteAsync(connection, index.Create("CONCURRENTLY"), cancellationToken);
             if (index.Replaces is { } former) await ExecuteAsync(connection, $"DROP INDEX CONCURRENTLY IF EXISTS {former}", cancellationToken);

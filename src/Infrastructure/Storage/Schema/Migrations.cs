@@ -5,29 +5,32 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Schema;
 
-/// <summary>One embedded migration; <paramref name="Version"/> is the number at the start of its file name.</summary>
+/// <summary>An embedded SQL migration. <paramref name="Version"/> is the numeric prefix of its file name.</summary>
 internal sealed record Migration(int Version, string Name, string Sql, string Checksum);
 
-/// <summary>Brings a database to this program's schema: plain SQL files, in order, each in its own transaction, one program at a time.</summary>
+/// <summary>
+/// Migrates a database to the current schema. Applies plain SQL files in order, each in its own transaction, and one process at a time.
+/// </summary>
 public static class Migrations
 {
-    // Any fixed number; it only has to differ from other uses of advisory locks in the same database.
+    // An arbitrary key that must differ from the other advisory lock keys in the database.
     private const long AdvisoryLock = 0x43_41_56_52_41_01;
     private static readonly TimeSpan LockTimeout = TimeSpan.FromSeconds(60);
 
     internal static IReadOnlyList<Migration> Embedded { get; } = ReadEmbedded(typeof(Migrations).Assembly);
 
-    /// <summary>Short hash over all migrations and indexes; changes when the schema does.</summary>
+    /// <summary>A short hash of all migrations and indexes, which changes whenever the schema does.</summary>
     public static string Fingerprint { get; } =
         Hash(string.Join('\n', [.. Embedded.Select(m => m.Checksum), .. LargeIndexes.All.Select(i => i.ToString())]))[..16];
 
-    /// <summary>Checks the server and applies what is missing. Safe to call from several processes at once, and again.</summary>
-    /// <exception cref="StorageStartException">Server unreachable or too old, database absent or newer than this program, a migration
-    /// failed.</exception>
+    /// <summary>Checks the server and applies pending migrations. Idempotent, and safe to call from several processes concurrently.</summary>
+    /// <exception cref="StorageStartException">
+    /// The server is unreachable or too old, the database is missing or newer than this version of Cavra, or a migration failed.
+    /// </exception>
     public static Task ApplyAsync(string ownerConnectionString, ILogger logger, CancellationToken cancellationToken)
         => ApplyAsync(ownerConnectionString, Embedded, logger, cancellationToken);
 
-    /// <returns>Where the tables are and who works on them.</returns>
+    /// <summary>Applies the given migrations, and returns the schema and roles that the database uses.</summary>
     internal static async Task<DatabaseLayout> ApplyAsync(
         string ownerConnectionString, IReadOnlyList<Migration> migrations, ILogger logger, CancellationToken cancellationToken)
     {
@@ -63,7 +66,7 @@ public static class Migrations
         }
         catch (StorageStartException e) when (!e.Message.Contains(place, StringComparison.Ordinal))
         {
-            // With several databases people must know which one is meant.
+            // Name the database in the error, because the operator may have several.
             throw new StorageStartException(e.Code, $"{e.Message} Database: {place}.", e);
         }
         finally

@@ -4,15 +4,17 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Schema;
 
 /// <summary>
-/// Splits the shared event rows that format 6 stored into one row per event (migration 0140). The newest runs are split before the host starts, and
-/// the rest in the background. The database records the progress, so any host can continue.
+/// Splits the packed event rows that format 6 stored into one row per event (migration 0140). The newest runs are split before the server
+/// starts, and the rest in the background. Progress is stored in the database, so any server can continue the work.
 /// </summary>
 internal sealed class SharedRowSplitter : IAsyncDisposable
 {
-    /// <summary>Each run is a subtransaction, and PostgreSQL slows down other connections beyond 64 of them in one transaction.</summary>
+    /// <summary>
+    /// Each run uses a subtransaction, and more than 64 subtransactions in one transaction slow down other PostgreSQL connections.
+    /// </summary>
     internal const int MaxRunsPerBatch = 50;
 
-    /// <summary>Limits the delay of the start to about a second.</summary>
+    /// <summary>Limits the startup delay to about a second.</summary>
     internal const int MaxBatchesAtStart = 20;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(30);
@@ -25,10 +27,10 @@ internal sealed class SharedRowSplitter : IAsyncDisposable
     private SharedRowSplitter(string ownerConnectionString, DatabaseLayout layout, ILogger log) =>
         (_ownerConnectionString, _layout, _log) = (ownerConnectionString, layout, log);
 
-    /// <summary>Completes when the background work has ended.</summary>
+    /// <summary>Completes when the background work finishes.</summary>
     internal Task Completion { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Splits the newest runs, then continues in the background if more are left.</summary>
+    /// <summary>Splits the rows of the newest runs, then continues in the background if any remain.</summary>
     internal static async Task<SharedRowSplitter> StartAsync(
         string ownerConnectionString, DatabaseLayout layout, ILogger log, TimeProvider time, CancellationToken cancellationToken)
     {
@@ -51,7 +53,7 @@ internal sealed class SharedRowSplitter : IAsyncDisposable
         _log.SplitRows();
     }
 
-    /// <returns>Whether the backlog is empty.</returns>
+    /// <summary>Splits up to the given number of batches. Returns true if no packed rows remain.</summary>
     private async Task<bool> TrySplitAsync(int maxBatches, CancellationToken cancellationToken)
     {
         try

@@ -5,7 +5,7 @@ using Cavra.Actors.Storage.Connections;
 
 namespace Cavra.Actors.Storage.Sessions;
 
-/// <summary>Checks a session's stored events against their hash chain and its head.</summary>
+/// <summary>Verifies a session's stored events against their hash chain and head hash.</summary>
 public sealed class ChainChecker
 {
     private const string HeadStatement = """
@@ -20,8 +20,8 @@ public sealed class ChainChecker
     internal ChainChecker(DatabaseReads database) => _database = database;
 
     /// <summary>
-    /// Where the chain breaks first: an edit, a removal, an insertion or another order. Null when it holds, or there is no such session, or
-    /// retention removed its events.
+    /// Returns the first break in the chain, caused by an edited, deleted, inserted or reordered event. Returns null if the chain is
+    /// intact, the session does not exist, or retention deleted its events.
     /// </summary>
     public async Task<ChainBreak?> Check(SessionId session)
     {
@@ -39,7 +39,7 @@ public sealed class ChainChecker
             return null;
         var events = new List<StoredEvent>();
         ImmutableArray<StoredEvent> page;
-        // Up to the head that was read: what is appended meanwhile is not its business.
+        // Read only up to the head that was loaded, ignoring events appended since.
         do
         {
             page = await _database.AsSystemAsync(

@@ -6,13 +6,13 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Sessions;
 
-/// <summary>Kept files as rows of pieces: no host ever holds one whole.</summary>
+/// <summary>Stores artifacts as rows of chunks, so that no server has to hold an entire file in memory.</summary>
 internal sealed class KeptFileStore(DatabaseReads database, TimeProvider time) : IKeptFileStore
 {
     private const string SelectUsed =
         "SELECT coalesce(sum(size) FILTER (WHERE session_id = $2), 0)::bigint, coalesce(sum(size), 0)::bigint FROM kept_files WHERE tenant_id = $1";
 
-    // So that files which are announced at once do not take the same room.
+    // Serializes uploads per tenant, so that concurrent uploads cannot claim the same remaining quota.
     private const string LockTenant = "SELECT pg_advisory_xact_lock(hashtextextended('kept_files/' || $1, 0))";
 
     private const string Announce = """
@@ -26,7 +26,7 @@ internal sealed class KeptFileStore(DatabaseReads database, TimeProvider time) :
         RETURNING stored, is_whole
         """;
 
-    // The select sees what was there before the update.
+    // The final SELECT sees the row as it was before the UPDATE.
     private const string Append = """
         WITH next AS (
             UPDATE kept_files SET stored = stored + $5
@@ -50,10 +50,10 @@ internal sealed class KeptFileStore(DatabaseReads database, TimeProvider time) :
             SELECT at FROM kept_file_pieces WHERE session_id = $1 AND sha256 = $2 LIMIT {PiecesAtOnce}))
         """;
 
-    // Longer than any worker goes on sending one.
+    // Longer than any worker keeps trying to upload a file.
     private static readonly TimeSpan UnfinishedLifetime = TimeSpan.FromDays(1);
 
-    // Of held runs nothing is removed.
+    // Artifacts of runs under a retention hold never expire.
     private const string GiveUpOld = """
         UPDATE kept_files f SET is_whole = false, began_at = '-infinity' WHERE f.is_whole AND f.began_at < $1 AND NOT EXISTS (
             SELECT FROM retention_holds h JOIN execution_sessions s ON s.session_id = f.session_id
@@ -73,8 +73,8 @@ internal sealed class KeptFileStore(DatabaseReads database, TimeProvider time) :
             AND NOT EXISTS (SELECT FROM kept_file_pieces p WHERE p.session_id = f.session_id AND p.sha256 = f.sha256)
         """;
 
-    /// <summary>Removes files that are older than they may be, those that went with their run's output, and those that never came whole.</summary>
-    /// <param name="lifetime">Null: as long as the output.</param>
+    /// <summary>Deletes expired artifacts, artifacts whose run output has been removed, and abandoned uploads.</summary>
+    /// <param name="lifetime">The maximum age of an artifact, or null to keep it as long as the run's output.</param>
     internal async Task<int> SweepAsync(TimeSpan? lifetime, CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();
@@ -83,7 +83,7 @@ internal sealed class KeptFileStore(DatabaseReads database, TimeProvider time) :
         var before = (now - UnfinishedLifetime).UtcDateTime;
         while (await database.WriteAsync(cancellationToken, DatabaseReads.Sql(DeletePieces, before)) == PiecesAtOnce)
         {
-            // The next ones, in a transaction of their own.
+            // Each batch is deleted in its own transaction.
         }
 
         return await database.WriteAsync(cancellationToken, DatabaseReads.Sql(DeleteFiles, before));
@@ -119,7 +119,7 @@ internal sealed class KeptFileStore(DatabaseReads database, TimeProvider time) :
             return await database.WriteAsync(cancellationToken, DatabaseReads.Sql(Complete, file.Session.Value, file.Sha256)) > 0;
         while (await database.WriteAsync(cancellationToken, DatabaseReads.Sql(DeletePiecesOfOne, file.Session.Value, file.Sha256)) == PiecesAtOnce)
         {
-            // The next ones, in a transaction of their own.
+            // Each batch is deleted in its own transaction.
         }
 
         await database.WriteAsync(cancellationToken, DatabaseReads.Sql(DeleteOne, file.Session.Value, file.Sha256));

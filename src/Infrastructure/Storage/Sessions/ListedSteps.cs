@@ -10,8 +10,8 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Sessions;
 
 /// <summary>
-/// Steps of a session as the API's lists show them: what was planned, joined with what became of it. Hosts are left to the single session: a
-/// step may have a thousand, and lists are asked for again and again.
+/// Builds the steps shown in session lists by joining each planned step with its result. Per-host results are omitted, because a step can
+/// have a thousand hosts and lists are polled often.
 /// </summary>
 internal static class ListedSteps
 {
@@ -47,7 +47,7 @@ internal static class ListedSteps
         })];
     }
 
-    /// <summary>The step as it ran: what it needed of earlier ones in place, as far as that was known.</summary>
+    /// <summary>Returns the step as it ran, with the known values from earlier steps substituted into its template.</summary>
     private static PlannedStep Filled(SessionPlan plan, PlannedStep step, StepRow row) =>
         row.Values.IsEmpty || step.Template is not { } template
             ? step
@@ -57,7 +57,7 @@ internal static class ListedSteps
                 StepOrigin.Of(plan)
             );
 
-    /// <summary>Without the locks of its hosts.</summary>
+    /// <summary>Returns the step's targets, excluding the implicit <c>host:</c> locks.</summary>
     private static ImmutableArray<string> DeclaredTargets(PlannedStep planned)
     {
         if (planned.Hosts.IsDefaultOrEmpty) return planned.Targets;

@@ -5,7 +5,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Sessions;
 
-/// <summary>What must be woken after a start.</summary>
+/// <summary>Finds the sessions and approvals to reactivate after startup.</summary>
 internal sealed class RecoveryReader(DatabaseReads database) : IRecoveryReader
 {
     private const string LiveStatement = """

@@ -7,15 +7,14 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Sessions;
 
-/// <summary>
-/// Where the sessions of a page failed or why they pause, and their last words: one query for those of the page that were not read before.
-/// </summary>
+/// <summary>Adds the failure or pause detail to the sessions of a page. Uses one query for all sessions that are not cached yet.</summary>
 internal sealed class RunFailures(DatabaseReads reads)
 {
     private const int MostKept = 2048;
     private const int MostWords = 500;
 
-    // Looks back from the end along the primary key, so that a long output costs nothing. A failure that lies further back keeps its step and name.
+    // Searches only the most recent events by primary key, so long output costs nothing. An older failure is reported with just its step
+    // number and name.
     private const string WordsStatement = $"""
         SELECT a.session_id, failed.payload, output.payload
         FROM unnest($1::bigint[], $2::bigint[], $3::integer[]) AS a (session_id, last_event, step_number)
@@ -34,12 +33,12 @@ internal sealed class RunFailures(DatabaseReads reads)
         ) output ON true
         """;
 
-    // By session and last event: what was said until then does not change.
+    // Keyed by session and last event. Earlier events are immutable, so entries never go stale.
     private ImmutableDictionary<(long Session, long LastEvent), string?> _known = ImmutableDictionary<(long Session, long LastEvent), string?>.Empty;
 
     /// <summary>
-    /// The same sessions; those that failed or pause say where and why. Each comes with the step at which it went wrong, if any:
-    /// it leaves without when it went on afterwards.
+    /// Returns the sessions with a detail message added to each failed or paused one. Clears the failed step from all other sessions,
+    /// because they continued after it.
     /// </summary>
     internal async Task<ImmutableArray<SessionView>> AddAsync(TenantId tenant, ImmutableArray<SessionView> views, CancellationToken cancellationToken)
     {
@@ -51,7 +50,7 @@ internal sealed class RunFailures(DatabaseReads reads)
             var words = await ReadAsync(tenant, missing, cancellationToken);
             var read = missing.Select(v => KeyValuePair.Create(KeyOf(v), words.GetValueOrDefault(v.SessionId.Value))).ToList();
             known = known.SetItems(read);
-            // Starting over is rare and keeps the bound simple.
+            // Clearing the full cache is rare, and simpler than evicting entries.
             ImmutableInterlocked.Update(ref _known, k => (k.Count < MostKept ? k : k.Clear()).SetItems(read));
         }
 
@@ -82,7 +81,7 @@ internal sealed class RunFailures(DatabaseReads reads)
         return words;
     }
 
-    /// <summary>What is said of the failure beyond its exit code.</summary>
+    /// <summary>Returns the failure's detail text without its exit code prefix, or null if nothing remains.</summary>
     private static string? Explanation(string payload)
     {
         using var json = JsonDocument.Parse(payload);
@@ -103,7 +102,7 @@ internal sealed class RunFailures(DatabaseReads reads)
     {
         if (text.Length == 0) return null;
         if (text.Length <= MostWords) return text;
-        // Not in the middle of a character.
+        // Do not split a surrogate pair.
         return text[..(char.IsHighSurrogate(text[MostWords - 1]) ? MostWords - 1 : MostWords)] + "…";
     }
 }

@@ -7,10 +7,10 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Sessions;
 
-/// <summary>How far the sessions of a page are: one short row for each, however many steps it has.</summary>
+/// <summary>Reads the progress of the sessions in a page, as one short row per session regardless of its step count.</summary>
 internal static class RunProgresses
 {
-    // The last step that was begun, when it has a reason for how it ended, is where a session went wrong: a rollback leaves it that reason.
+    // A session failed at its last started step if that step has a failure reason. A rollback preserves the reason.
     private const string Statement = """
         SELECT p.session_id, p.states, last.step_number, last.name, last.reason, last.exit_code, p.began_at
         FROM (
@@ -22,7 +22,7 @@ internal static class RunProgresses
         LEFT JOIN execution_steps last ON last.session_id = p.session_id AND last.step_number = p.begun AND last.reason IS NOT NULL
         """;
 
-    /// <summary>By session.</summary>
+    /// <summary>Returns the progress of each session, keyed by session ID.</summary>
     internal static Task<Dictionary<long, Row>> ReadAsync(
         DatabaseReads reads, TenantId tenant, long[] sessions, CancellationToken cancellationToken) =>
         reads.AsTenantAsync(tenant, DatabaseReads.Sql(Statement, sessions, tenant.Value), ReadRowsAsync, cancellationToken);
@@ -47,6 +47,6 @@ internal static class RunProgresses
         return rows;
     }
 
-    /// <summary>How far a session is, and the step at which it went wrong, without its words.</summary>
+    /// <summary>A session's progress and its failed step, without the failure detail text.</summary>
     internal sealed record Row(RunProgress Progress, RunFailure? Failure);
 }

@@ -8,10 +8,9 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Sessions;
 
-/// <summary>Counts sessions by time and state in the database, from a bounded part of an index.</summary>
-/// <param name="reads">The database.</param>
-/// <param name="mostEnded">How many that have ended are counted at most; without a filter so many of each state.</param>
-/// <param name="window">How many are looked through where no index answers all of a filter.</param>
+/// <summary>Counts sessions by time and state in the database, scanning only a limited part of an index.</summary>
+/// <param name="mostEnded">The maximum number of finished sessions to count. Without a filter, the limit applies to each state.</param>
+/// <param name="window">The number of sessions to scan when no index covers the whole filter.</param>
 internal sealed class SessionHistogramReader(DatabaseReads reads, int mostEnded = 100_000, int window = SessionFilter.Window)
 {
     private sealed record Row(DateTimeOffset At, SessionState State, int Count, DateTimeOffset Oldest, bool IsLive);

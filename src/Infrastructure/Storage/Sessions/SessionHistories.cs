@@ -8,10 +8,11 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Sessions;
 
-/// <summary>Loads what a session is rebuilt from.</summary>
+/// <summary>Loads the plan and events from which a session's state is rebuilt.</summary>
 internal sealed class SessionHistories(DatabaseReads reads, PlanCache plans)
 {
-    // Sessions run one step at a time, so the output of a run is contiguous: only the last chunk before another event says how far it came.
+    // Sessions run one step at a time, so output events are contiguous. Replay needs only the last chunk of each sequence to know how far
+    // the output got.
     private const string EventsStatement = $"""
         SELECT {StoredEvents.Columns} FROM (
             SELECT {StoredEvents.Columns}, lead(event_type) OVER (ORDER BY event_id) AS following
@@ -27,10 +28,12 @@ internal sealed class SessionHistories(DatabaseReads reads, PlanCache plans)
         FROM execution_sessions WHERE session_id = $1 AND coalesce(retention_stage, '') NOT IN ('removing_events', 'events_removed')
         """;
 
-    /// <summary>The session up to an event; null when there is none, or retention removed its events.</summary>
+    /// <summary>
+    /// Loads a session's history up to the given event. Returns null if the session does not exist or retention deleted its events.
+    /// </summary>
     internal async Task<SessionHistory?> LoadAsync(SessionId session, long upTo = long.MaxValue)
     {
-        // The head never changes, so it need not be of the same instant as the events.
+        // These columns are immutable, so they need not be read in the same snapshot as the events.
         if (await reads.AsSystemAsync(DatabaseReads.Sql(HeadStatement, session.Value), ReadHeadAsync) is not var (tenant, row)) return null;
         var plan = await plans.GetAsync(tenant, row.PlanDigest);
         var events = await reads.AsSystemAsync(
@@ -38,7 +41,7 @@ internal sealed class SessionHistories(DatabaseReads reads, PlanCache plans)
         return new(tenant, plan, row, events);
     }
 
-    /// <summary>The number of the session's last event; 0 when there is no such session.</summary>
+    /// <summary>Returns the sequence number of the session's last event, or 0 if the session does not exist.</summary>
     internal Task<long> LastSeqAsync(SessionId session) => reads.AsSystemAsync(
         DatabaseReads.Sql("SELECT last_event_seq FROM execution_sessions WHERE session_id = $1", session.Value),
         static async (reader, token) => await reader.ReadAsync(token) ? reader.GetInt64(0) : 0);
@@ -64,7 +67,7 @@ internal sealed class SessionHistories(DatabaseReads reads, PlanCache plans)
     }
 }
 
-/// <summary>Plans as read from the database, the last few hundred; immutable and shared by all sessions that started from them.</summary>
+/// <summary>Caches a few hundred recently loaded plans. Plans are immutable and shared by all sessions that use them.</summary>
 internal sealed class PlanCache(DatabaseReads reads)
 {
     private const int Limit = 512;
@@ -74,7 +77,7 @@ internal sealed class PlanCache(DatabaseReads reads)
     internal async Task<SessionPlan> GetAsync(TenantId tenant, string digest) =>
         (await GetAllAsync(tenant, [digest], CancellationToken.None))[digest];
 
-    /// <summary>Several at once, in one read.</summary>
+    /// <summary>Returns the plans by digest, loading all cache misses in one query.</summary>
     internal async Task<IReadOnlyDictionary<string, SessionPlan>> GetAllAsync(
         TenantId tenant, IReadOnlyList<string> digests, CancellationToken cancellationToken)
     {
@@ -93,7 +96,7 @@ internal sealed class PlanCache(DatabaseReads reads)
         {
             var plan = read.GetValueOrDefault(digest) ?? throw new InvalidOperationException($"The plan {digest} of a stored run is missing.");
             found[digest] = plan;
-            // Starting over is rare and keeps the bound simple.
+            // Clearing the full cache is rare, and simpler than evicting entries.
             ImmutableInterlocked.Update(ref _plans, p => (p.Count < Limit ? p : p.Clear()).SetItem((tenant.Value, digest), plan));
         }
 

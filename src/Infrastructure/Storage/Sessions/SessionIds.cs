@@ -5,15 +5,16 @@ using Cavra.Actors.Storage.Connections;
 namespace Cavra.Actors.Storage.Sessions;
 
 /// <summary>
-/// Session numbers from the database: one at a time while runs are rare, so that none is lost and those of several hosts follow each other, and
-/// blocks that double while they do not last a second.
+/// Allocates session IDs from the database. Under low load it takes one at a time, so that IDs stay consecutive across servers. The block
+/// size doubles whenever a block is used up within a second.
 /// </summary>
 /// <remarks>
-/// Not disposable: a grain's services are disposed of when it is deactivated, and this object is everybody's. The gate is the storage's.
+/// Deliberately not disposable: a grain's services are disposed when it deactivates, and this object is shared. The storage owns the
+/// semaphore.
 /// </remarks>
 internal sealed class SessionIds(DatabaseReads database, SemaphoreSlim gate, TimeProvider time) : ISessionIds
 {
-    // What the sequence gives at once (migration 0120).
+    // The number of IDs that the database sequence hands out per call (migration 0120).
     private const int MostAtOnce = 64;
     private static readonly TimeSpan Lull = TimeSpan.FromSeconds(1);
     private int _size;
@@ -37,7 +38,7 @@ internal sealed class SessionIds(DatabaseReads database, SemaphoreSlim gate, Tim
         }
     }
 
-    /// <summary>Returns what is left, when the host stops.</summary>
+    /// <summary>Returns the unused IDs to the database at shutdown.</summary>
     internal async Task Stop()
     {
         await gate.WaitAsync();
@@ -51,7 +52,7 @@ internal sealed class SessionIds(DatabaseReads database, SemaphoreSlim gate, Tim
         }
     }
 
-    // Repeated after an answer that was lost, it only loses numbers.
+    // Safe to retry: a lost response only skips IDs.
     private async Task Take(int size, CancellationToken cancellationToken)
     {
         var (first, last) = await database.AsSystemAsync(
@@ -66,7 +67,7 @@ internal sealed class SessionIds(DatabaseReads database, SemaphoreSlim gate, Tim
         (_size, _takenAt, _last, _end) = (size, time.GetTimestamp(), first - 1, last);
     }
 
-    // Sent once and forgotten before: numbers may be lost, and never be given twice.
+    // Discard the IDs locally first and never retry the write. IDs may be lost, but are never issued twice.
     private async Task GiveBack()
     {
         if (_last == _end) return;
@@ -79,7 +80,7 @@ internal sealed class SessionIds(DatabaseReads database, SemaphoreSlim gate, Tim
         }
         catch (StoreUnavailableException)
         {
-            // A gap, which is better than a start that fails for it.
+            // Accept a gap in the IDs instead of failing the run's start.
         }
     }
 }

@@ -10,7 +10,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Sessions;
 
-/// <summary>Pages of sessions, newest first, from the read tables alone: outputs are left to the single session's own reading.</summary>
+/// <summary>Reads pages of sessions, newest first, from the read tables only. Step output is not included.</summary>
 internal sealed class SessionList(DatabaseReads reads, PlanCache plans, int window = SessionFilter.Window)
 {
     private const string Columns = """
@@ -27,7 +27,7 @@ internal sealed class SessionList(DatabaseReads reads, PlanCache plans, int wind
     private const string ApprovalsStatement =
         "SELECT session_id, task FROM approval_tasks WHERE session_id = ANY ($1) AND tenant_id = $2 ORDER BY session_id, ordinal";
 
-    // Of sessions that have ended. Those that live are counted one by one.
+    // The limit applies only to finished sessions. Active sessions are always counted in full.
     private const int MostCounted = 10_000;
 
     private readonly RunFailures _failures = new(reads);

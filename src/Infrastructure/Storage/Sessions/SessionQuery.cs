@@ -10,23 +10,23 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Sessions;
 
 /// <summary>
-/// Statements over a tenant's sessions whose work does not grow with the table. A single filter is the begin of an index, which is read in order of
-/// time. Several filters at once, and text, are looked for in a window: the newest sessions that pass the first of them.
+/// Builds queries over a tenant's sessions whose cost does not grow with the table. A single filter uses an index that is ordered by time.
+/// Multiple filters and text search scan a window: the newest sessions that match the first filter.
 /// </summary>
 internal sealed class SessionQuery
 {
     private const string Table = "execution_sessions";
     private const string Order = "ORDER BY created_at DESC, session_id DESC";
 
-    // The worker of sessions that live and that of sessions that have ended stand in different columns, each with an index.
+    // Active and finished sessions store their worker in different columns, each with its own index.
     private const string LiveWorker = "live AND worker_id =";
     private const string EndedWorker = "ended_worker_id =";
     private const string AnyWorker = "(any worker) =";
 
-    // Where the value stands in a condition that does not end with it.
+    // Marks the position of the parameter in a condition that does not end with it.
     private const string Value = "{value}";
 
-    // Sessions are shown under the title of their runbook. Few runbooks are looked through once; no session is for its title.
+    // Sessions are displayed with their runbook's title. Search the few runbook titles once instead of checking a title for every session.
     private const string Titled = $"""
         SELECT v.runbook_id FROM runbooks r JOIN runbook_versions v
             ON v.tenant_id = r.tenant_id AND v.runbook_id = r.runbook_id AND v.version = r.newest_version
@@ -42,26 +42,26 @@ internal sealed class SessionQuery
     private SessionQuery(TenantId tenant, SessionFilter filter, int window) =>
         (_filter, _window, _command) = (filter, window, DatabaseReads.Sql("", tenant.Value));
 
-    /// <summary>Whether a page may end before the list does, because its window did.</summary>
+    /// <summary>Returns whether the filter needs a scan window, in which case a page can be short even though more sessions match.</summary>
     internal static bool IsWindowed(SessionFilter filter) =>
-        // Few sessions live, and few are of one ticket or investigation: those are all read.
+        // Few sessions are active or belong to one ticket or investigation, so those filters need no window.
         !IsLive(filter.State) && filter.TicketId is null && filter.ParentId is null && (filter.Text is not null || Terms(filter).Count() > 1);
 
-    /// <summary>A page, newest first; one row more than the limit says that there is another page.</summary>
+    /// <summary>Builds the query for a page, newest first. It reads one extra row to detect whether another page exists.</summary>
     internal static NpgsqlBatchCommand Page(string columns, TenantId tenant, SessionFilter filter, int window)
     {
         var query = new SessionQuery(tenant, filter, window);
         return query.Finish(query.Select(columns, Text(filter), filter.Limit + 1));
     }
 
-    /// <summary>The last session of a full window; no row when the list ends within it.</summary>
+    /// <summary>Builds the query for the last session of a full scan window. It returns no row if the list ends within the window.</summary>
     internal static NpgsqlBatchCommand WindowEnd(TenantId tenant, SessionFilter filter, int window)
     {
         var query = new SessionQuery(tenant, filter, window);
         return query.Finish($"{query.Newest("created_at, session_id", [.. Terms(filter).Take(1)], $"{window}")} OFFSET {window - 1}");
     }
 
-    /// <summary>Sessions by state: all that live, and of those that have ended the newest, up to a number.</summary>
+    /// <summary>Builds the query that counts sessions by state: all active sessions, and the newest finished ones up to a limit.</summary>
     internal static NpgsqlBatchCommand Counts(TenantId tenant, SessionFilter filter, int mostEnded, int window)
     {
         var query = new SessionQuery(tenant, filter, window);
@@ -74,8 +74,8 @@ internal sealed class SessionQuery
     }
 
     /// <summary>
-    /// Sessions by state and the interval in which they were made: all that live, and of those that have ended the newest, up to a number; without a
-    /// filter as many of each state, which an index answers alone.
+    /// Builds the query that counts sessions by state and creation interval: all active sessions, and the newest finished ones up to a
+    /// limit. Without a filter, the limit applies per state, which allows an index-only scan.
     /// </summary>
     internal static NpgsqlBatchCommand Histogram(TenantId tenant, SessionFilter filter, TimeSpan interval, int mostEnded, int window)
     {
@@ -94,13 +94,14 @@ internal sealed class SessionQuery
             """);
     }
 
-    /// <summary>Whether only some of the tenant's sessions are looked for, whatever their time.</summary>
+    /// <summary>Returns whether the filter has any condition other than a time range.</summary>
     internal static bool IsFiltered(SessionFilter filter) => filter.Text is not null || filter.Host is not null || Terms(filter).Any();
 
     private static bool IsLive(SessionState? state) =>
         state is not (null or SessionState.Completed or SessionState.Failed or SessionState.Cancelled);
 
-    /// <param name="others">Conditions that no index answers.</param>
+    /// <summary>Builds the SELECT statement for the filter, using a scan window if necessary.</summary>
+    /// <param name="others">Additional conditions that no index covers.</param>
     private string Select(string columns, IEnumerable<Term> others, int limit)
     {
         var terms = Terms(_filter).ToList();
@@ -112,7 +113,7 @@ internal sealed class SessionQuery
     private string Newest(string columns, IReadOnlyList<Term> terms, string limit)
     {
         if (terms.All(t => t.Condition != AnyWorker)) return $"SELECT {columns} FROM {Table} WHERE {Where(terms)} {Order} LIMIT {limit}";
-        // Each part is cut by itself: over both together PostgreSQL reads all that the worker ever ran.
+        // Limit each half separately. With one limit over the union, PostgreSQL reads every session that the worker ever ran.
         var (live, ended) = (Newest("*", On(LiveWorker, terms), limit), Newest("*", On(EndedWorker, terms), limit));
         return $"SELECT {columns} FROM (({live}) UNION ALL ({ended})) parts {Order} LIMIT {limit}";
     }
@@ -132,7 +133,7 @@ internal sealed class SessionQuery
         return string.Join(" AND ", conditions);
     }
 
-    // The filter that leaves the fewest sessions comes first.
+    // Yields the most selective condition first.
     private static IEnumerable<Term> Terms(SessionFilter filter)
     {
         var isLive = IsLive(filter.State);
@@ -144,14 +145,14 @@ internal sealed class SessionQuery
         if (filter.RequestedBy is { } person) yield return new("requested_by =", person);
         if (filter.RunbookId is { } runbook) yield return new("runbook_id =", runbook);
         if (filter.State is { } state && !isLive) yield return Ended(state);
-        // Sessions of people carry no source, unless they gave a reason.
+        // Sessions started by a user have no source, unless the user gave a reason.
         if (filter.Source is { } source) yield return new($"{LargeIndexes.Origin} =", WireNames<SessionSource>.Name(source));
         if (filter.Environment is { } environment) yield return new("environment =", WireNames<TargetEnvironment>.Name(environment));
     }
 
     private static Term Ended(SessionState state) => new("ended_state =", WireNames<SessionState>.Name(state));
 
-    // What people type is text: its signs for "anything" stand for themselves.
+    // Escapes LIKE wildcards so that user input is matched literally.
     private static IEnumerable<Term> Text(SessionFilter filter)
     {
         if (filter.Text is not { } text) yield break;
@@ -180,11 +181,11 @@ internal sealed class SessionQuery
     private readonly record struct Term(string Condition, object? Value = null);
 }
 
-/// <summary>Where a page of sessions ended.</summary>
+/// <summary>The position of the last session in a page.</summary>
 internal readonly record struct SessionCursor(DateTime CreatedAt, long Session)
 {
-    /// <summary>Reads one; null for none.</summary>
-    /// <exception cref="BadCursorException">It is not one of this list.</exception>
+    /// <summary>Parses a cursor. Returns null if the cursor is null.</summary>
+    /// <exception cref="BadCursorException">The cursor is not valid for a session list.</exception>
     internal static SessionCursor? Read(string? cursor)
     {
         if (Cursors.Read(cursor, 2) is not [var at, var session]) return null;

@@ -8,7 +8,9 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Storage.Sessions;
 
-/// <summary>Reads sessions for one tenant. Every statement names the tenant, and row-level security names it again.</summary>
+/// <summary>
+/// Reads sessions on behalf of one tenant. Every query filters by tenant, and row-level security enforces the same restriction.
+/// </summary>
 internal sealed class SessionReader(DatabaseReads reads, SessionHistories histories, PlanCache plans, Func<SessionHistory, SessionView?> replay)
     : ISessionReader
 {
@@ -20,7 +22,7 @@ internal sealed class SessionReader(DatabaseReads reads, SessionHistories histor
         WHERE session_id = $1 AND tenant_id = $2 AND coalesce(retention_stage, '') NOT IN ('removing_events', 'events_removed')
         """;
 
-    // The first event that is wanted may share the row of an earlier one.
+    // The first requested event may be packed into the row of an earlier event.
     private const string EventsStatement = $"""
         SELECT {StoredEvents.Columns} FROM execution_events
         WHERE session_id = $1 AND tenant_id = $2 AND (event_id > $3 OR followers IS NOT NULL)
@@ -63,7 +65,8 @@ internal sealed class SessionReader(DatabaseReads reads, SessionHistories histor
     {
         var events = ImmutableArray.CreateBuilder<StoredEvent>();
         var bytes = 0L;
-        // In pages of about as many events as still fit, so that big ones are not read only to be thrown away. Ids are dense: no page can skip one.
+        // Size each page to the remaining byte budget, so that large events are not read and then discarded. Event IDs are consecutive, so
+        // paging cannot skip one.
         while (events.Count < limit && bytes < maxBytes)
         {
             var fit = events.Count == 0 ? FirstPageEvents : Math.Clamp(((maxBytes - bytes) * events.Count / Math.Max(bytes, 1)) + 1, 1, PageEvents);

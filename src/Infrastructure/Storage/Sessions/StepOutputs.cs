@@ -9,8 +9,7 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Sessions;
 
 /// <summary>
-/// What steps printed, read from their output events. Kind and length of each chunk stand in columns, so only the chunks that are asked for are
-/// fetched.
+/// Reads step output from output events. Each chunk's type and length are stored in columns, so only the required payloads are fetched.
 /// </summary>
 internal sealed class StepOutputs(DatabaseReads reads)
 {
@@ -121,11 +120,11 @@ internal sealed class StepOutputs(DatabaseReads reads)
     {
         var bytes = chunks.SelectMany(c => OutputChunk.Bytes(payloads[c.EventId])).ToArray();
         var from = Math.Max(0, bytes.Length - TailBytes);
-        // Not in the middle of a character.
+        // Do not start in the middle of a UTF-8 sequence.
         while (from > 0 && from < bytes.Length && (bytes[from] & 0xC0) == 0x80) from++;
         return Encoding.UTF8.GetString(bytes.AsSpan(from));
     }
 
-    // The worker says so in a status chunk when it begins to drop output.
+    // The worker emits a status chunk with this text when it starts dropping output.
     private static bool SaysTruncated(string payload) => payload.Contains("output limit of ", StringComparison.Ordinal);
 }

@@ -7,12 +7,13 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Sessions;
 
-/// <summary>Rows of <c>execution_events</c> as events. A row may have several (<see cref="SharedRow"/>).</summary>
+/// <summary>Maps <c>execution_events</c> rows to events. One row may contain several events (see <see cref="SharedRow"/>).</summary>
 internal static class StoredEvents
 {
     internal const string Columns = "event_id, step_number, event_type, payload, actor, worker_id, trace_id, created_at, hash, followers";
 
-    /// <param name="at">Where <see cref="Columns"/> begin in the row.</param>
+    /// <summary>Reads the events in the current row.</summary>
+    /// <param name="at">The ordinal at which <see cref="Columns"/> start in the row.</param>
     internal static IEnumerable<StoredEvent> Read(NpgsqlDataReader reader, SessionId session, int at = 0)
     {
         var first = new StoredEvent
@@ -31,7 +32,7 @@ internal static class StoredEvents
         return reader.TextOrNull(at + 9) is { } followers ? SharedRow.Read(first, followers).Prepend(first) : [first];
     }
 
-    /// <summary>Of all rows the events behind <paramref name="after"/>, up to <paramref name="upTo"/>.</summary>
+    /// <summary>Reads all rows and returns the events after <paramref name="after"/>, up to and including <paramref name="upTo"/>.</summary>
     internal static async Task<ImmutableArray<StoredEvent>> ReadAllAsync(
         NpgsqlDataReader reader, SessionId session, long after, long upTo, CancellationToken cancellationToken)
     {

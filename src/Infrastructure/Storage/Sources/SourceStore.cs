@@ -11,7 +11,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Sources;
 
-/// <summary>Sources, each with how far it was followed.</summary>
+/// <summary>Stores runbook repositories and the sync state of each.</summary>
 internal sealed class SourceStore(DatabaseReads database)
     : RegistryStore<RunbookSource>(database, "source_registries", "sources", "source"), ISourceStore
 {

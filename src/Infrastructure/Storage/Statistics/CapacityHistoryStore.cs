@@ -5,10 +5,10 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Statistics;
 
-/// <summary>Samples of the workers' load, taken by the database from what it knows of workers and sessions.</summary>
+/// <summary>Stores samples of worker load, which the database computes from the worker and session tables.</summary>
 internal sealed class CapacityHistoryStore(DatabaseReads database) : ICapacityHistory
 {
-    // The row of all tenants is always there: it tells an idle minute from one that was not measured.
+    // The row for all tenants is always written, to distinguish an idle minute from one that was not sampled.
     private const string SampleStatement = """
         INSERT INTO capacity_samples (sampled_at, tenants, slots, used, queued)
         SELECT date_trunc('minute', $1::timestamptz), tenants, sum(slots), sum(used), sum(queued) FROM (

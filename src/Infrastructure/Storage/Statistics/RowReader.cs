@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Statistics;
 
-/// <summary>Reads all rows of a statement that has a bound of its own.</summary>
+/// <summary>Reads all rows of a result set. The query itself must limit the number of rows.</summary>
 internal static class RowReader
 {
     internal static async Task<ImmutableArray<T>> ReadAllAsync<T>(

@@ -8,7 +8,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Statistics;
 
-/// <summary>Aggregates a runbook's runs in the database, so that a page costs three bounded statements and not a read of each run.</summary>
+/// <summary>Aggregates a runbook's runs in the database, using three bounded queries instead of reading each run.</summary>
 internal sealed class RunbookStatisticsReader(DatabaseReads reads) : IRunbookStatistics
 {
     private const int MostCounted = 10_000;
@@ -19,7 +19,8 @@ internal sealed class RunbookStatisticsReader(DatabaseReads reads) : IRunbookSta
         FROM execution_sessions WHERE tenant_id = $1 AND runbook_id = $2 AND created_at >= $3 AND environment = ANY($4)
         """;
 
-    // From the first step: before that a run waits in the queue. A step that was tried again has lost its first beginning; the run's turn stands in.
+    // Duration is measured from the first step, which excludes time in the queue. A retry overwrites the step's start time, so the run's
+    // start time is used in that case.
     private const string Duration = """
         (extract(epoch FROM completed_at - coalesce((
             SELECT CASE WHEN attempt = 1 THEN started_at END FROM execution_steps t
@@ -27,7 +28,7 @@ internal sealed class RunbookStatisticsReader(DatabaseReads reads) : IRunbookSta
         ), s.started_at, created_at)) * 1000)::bigint
         """;
 
-    // The row without a day is the sum of all.
+    // The row with a null day contains the totals.
     private const string NumbersStatement = $"""
         SELECT day, count(*)::int, (count(*) FILTER (WHERE state = 'completed'))::int, (count(*) FILTER (WHERE state = 'failed'))::int,
             (count(*) FILTER (WHERE state = 'cancelled'))::int,
@@ -45,7 +46,7 @@ internal sealed class RunbookStatisticsReader(DatabaseReads reads) : IRunbookSta
         FROM (SELECT * {Runs} AND completed_at IS NOT NULL ORDER BY session_id DESC LIMIT $5) s ORDER BY session_id
         """;
 
-    // Two steps of a runbook may have one name: the first of them is compared with the first ones of other runs.
+    // Steps in a runbook can share a name, so they are matched across runs by name and occurrence.
     private const string StepsStatement = $"""
         SELECT (array_agg(step_number ORDER BY session_id DESC))[1] AS number, name, (count(*) FILTER (WHERE started_at IS NOT NULL))::int,
             (count(*) FILTER (WHERE outcome IN ('failed', 'unknown')))::int, (count(*) FILTER (WHERE outcome = 'succeeded' AND attempt > 1))::int,
@@ -57,7 +58,7 @@ internal sealed class RunbookStatisticsReader(DatabaseReads reads) : IRunbookSta
         GROUP BY name, place ORDER BY number, name LIMIT $6
         """;
 
-    // More than a runbook may have: what several versions had together.
+    // Exceeds the step limit of one runbook, because the statistics combine several versions.
     private const int MostSteps = 500;
 
     public async Task<RunbookStatistics> Read(

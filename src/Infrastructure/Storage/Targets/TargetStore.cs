@@ -7,11 +7,10 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Targets;
 
-/// <summary>Locks on targets and counted actions.</summary>
+/// <summary>Stores target locks and the actions recorded against each target.</summary>
 internal sealed class TargetStore(DatabaseReads database) : ITargetStore
 {
-    // In order of the targets, so that two that run at once cannot wait for each other. Rows that another session took meanwhile come back as they
-    // are.
+    // Locks targets in sorted order to avoid deadlocks. Targets that another session locked concurrently are returned unchanged.
     private const string TakeStatement = """
         WITH wanted AS (SELECT DISTINCT unnest($3::text[]) COLLATE "C" AS target),
         others AS (SELECT l.target, l.session_id FROM target_locks l JOIN wanted USING (target) WHERE l.tenant_id = $1 AND l.session_id <> $2),
@@ -52,7 +51,7 @@ internal sealed class TargetStore(DatabaseReads database) : ITargetStore
             DatabaseReads.ArrayOf(ReadLock)
         );
 
-        // All or none: of a race that was lost half way nothing is kept but what the session had before.
+        // Locking is all or nothing. After losing a race partway, release the new locks and keep only those that the session already held.
         if (!others.IsEmpty)
             await database.AsSystemAsync(
                 DatabaseReads.Sql(UndoStatement, tenant.Value, session.Value, now.UtcDateTime), (_, _) => Task.FromResult(true));

@@ -10,7 +10,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.Workers;
 
-/// <summary>Registered workers as rows with a version.</summary>
+/// <summary>Stores registered workers as versioned rows with optimistic concurrency.</summary>
 internal sealed class WorkerStore(DatabaseReads database) : IWorkerStore
 {
     private const string Select = """
@@ -53,7 +53,7 @@ internal sealed class WorkerStore(DatabaseReads database) : IWorkerStore
     public ValueTask<AppendOutcome> Save(WorkerRecord record, IReadOnlyList<AuditEntry> audit)
     {
         var registration = record.Registration;
-        // A worker belongs to no tenant; its audit rows name theirs.
+        // A worker does not belong to a single tenant, so take the tenant from the audit entries.
         return _write.RunAsync(
             audit.Count > 0 ? audit[0].Tenant.Value : "", record.Version == 1 ? Insert : Update,
             [
@@ -64,7 +64,8 @@ internal sealed class WorkerStore(DatabaseReads database) : IWorkerStore
             audit);
     }
 
-    // What the edge knows and the wire must not carry stands in columns of its own.
+    // The certificate key, tenants and in-process flag are set by the server and excluded from the wire JSON, so they have their own
+    // columns.
     private static WorkerRecord Read(NpgsqlDataReader row) => new()
     {
         WorkerId = new(row.GetString(0)),

@@ -4,7 +4,7 @@ namespace Cavra.Actors.Telemetry.Logging;
 
 /// <summary>The name of a Serilog property in a log record.</summary>
 /// <param name="Text">The name in snake case.</param>
-/// <param name="IsSecret">Whether the name says that the value is a secret.</param>
+/// <param name="IsSecret">Whether the name indicates that the value is a secret.</param>
 internal sealed record FieldName(string Text, bool IsSecret)
 {
     private const int MaxCachedNames = 4096;
@@ -25,6 +25,6 @@ internal sealed record FieldName(string Text, bool IsSecret)
         return name;
     }
 
-    /// <summary>Spells an enum value as events do.</summary>
+    /// <summary>Formats an enum value in snake case, as it appears in events.</summary>
     internal static string Spell(Enum value) => JsonNamingPolicy.SnakeCaseLower.ConvertName(value.ToString());
 }

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace Cavra.Actors.Telemetry.Logging;
 
-/// <summary>Handles SIGHUP, which would otherwise end the process.</summary>
+/// <summary>Handles SIGHUP, which would otherwise terminate the process.</summary>
 internal static partial class HangupSignal
 {
     private const int SignalNumber = 1;

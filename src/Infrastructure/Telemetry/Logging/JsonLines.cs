@@ -15,7 +15,9 @@ internal sealed class JsonLines : ITextFormatter
     [ThreadStatic]
     private static Utf8JsonWriter? t_json;
 
-    /// <summary>Returns the line as UTF-8, with its line feed. The bytes are valid until this thread formats the next record.</summary>
+    /// <summary>
+    /// Returns the record as a UTF-8 line, including the line feed. The bytes are valid only until this thread formats the next record.
+    /// </summary>
     internal static ReadOnlySpan<byte> Format(LogRecord record)
     {
         var buffer = t_buffer ??= new(2 * 1024);
@@ -44,7 +46,7 @@ internal sealed class JsonLines : ITextFormatter
         return buffer.WrittenSpan;
     }
 
-    /// <summary>The default format of the File sink.</summary>
+    /// <summary>Writes the event as a JSON line. This is the default format of the File sink.</summary>
     public void Format(LogEvent logEvent, TextWriter output) =>
         output.Write(Encoding.UTF8.GetString(Format(LogRecord.Create(logEvent, redactor: null))));
 

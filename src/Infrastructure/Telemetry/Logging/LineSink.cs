@@ -4,12 +4,12 @@ using Serilog.Events;
 namespace Cavra.Actors.Telemetry.Logging;
 
 /// <summary>
-/// Writes the lines of a log, many at a time and on a thread of its own: no caller waits for a disk or for the reader of standard output. A line is
-/// written at most 10 ms after it was made. When the target does not keep up, lines are dropped, and a line says how many.
+/// Writes log lines in batches on a dedicated thread, so that callers never block on a disk or on standard output. Lines are flushed within
+/// 10 ms. If the destination cannot keep up, lines are dropped and a warning reports how many.
 /// </summary>
 public sealed class LineSink : IDisposable
 {
-    /// <summary>Bytes that may wait to be written.</summary>
+    /// <summary>The maximum number of bytes that can be queued for writing.</summary>
     public const int MostWaiting = 16 * 1024 * 1024;
 
     private const int Usual = 64 * 1024;
@@ -26,33 +26,36 @@ public sealed class LineSink : IDisposable
     private bool _isIdle;
     private bool _isClosing;
 
-    /// <param name="write">Writes whole lines; called by one thread. What it cannot write, an <see cref="IOException"/>, counts as dropped.</param>
-    /// <param name="target">Closed behind the last line.</param>
+    /// <summary>Creates the sink and starts its writer thread.</summary>
+    /// <param name="write">
+    /// Writes complete lines, always from the same thread. If it throws <see cref="IOException"/>, the lines are reported as dropped.
+    /// </param>
+    /// <param name="target">Disposed after the last line is written.</param>
     public LineSink(Action<ReadOnlySpan<byte>> write, IDisposable target)
     {
         (_write, _target) = (write, target);
         _writer = new Thread(Write) { IsBackground = true, Name = "cavra-log" };
         _writer.Start();
-        // What a dying process said last matters most.
+        // Flush on crash and exit, because the last lines of a failing process are the most important.
         AppDomain.CurrentDomain.UnhandledException += Close;
         AppDomain.CurrentDomain.ProcessExit += Close;
     }
 
-    /// <summary>Into a file of that name, see <see cref="LogFile"/>.</summary>
+    /// <summary>Creates a sink that writes to a rolling <see cref="LogFile"/>.</summary>
     public static LineSink ToFile(string path)
     {
         var file = new LogFile(path);
         return new(file.Append, file);
     }
 
-    /// <summary>For containers and service managers, which collect it.</summary>
+    /// <summary>Creates a sink that writes to standard output, for containers and service managers that collect it.</summary>
     public static LineSink ToStandardOutput()
     {
         var output = Console.OpenStandardOutput();
         return new(output.Write, output);
     }
 
-    /// <summary>Takes a line with its line feed.</summary>
+    /// <summary>Queues a line, which must include its line feed.</summary>
     public void Add(ReadOnlySpan<byte> line)
     {
         lock (_gate)
@@ -69,7 +72,7 @@ public sealed class LineSink : IDisposable
         }
     }
 
-    /// <summary>Writes what waits, for at most two seconds.</summary>
+    /// <summary>Flushes the queued lines, waiting at most two seconds.</summary>
     public void Dispose()
     {
         AppDomain.CurrentDomain.UnhandledException -= Close;
@@ -101,12 +104,13 @@ public sealed class LineSink : IDisposable
                 lock (_gate) _dropped += _taken.WrittenSpan.Count((byte)'\n');
             }
 
-            // What one burst needed is not kept for ever.
+            // Release a buffer that grew during a burst.
             if (_taken.Capacity > LargestKept) _taken = new(Usual);
             else _taken.ResetWrittenCount();
         }
 
-        // Closed by the thread that writes: closed by another one during a write that takes long, it would throw here and end the process.
+        // Dispose on the writer thread. If another thread disposed the destination during a slow write, the write would throw here and
+        // crash the process.
         _target.Dispose();
     }
 
@@ -115,7 +119,7 @@ public sealed class LineSink : IDisposable
         long dropped;
         lock (_gate)
         {
-            // The first line after a pause is written at once; those right after it wait for company.
+            // The first line after an idle period is written immediately. Lines that follow it are batched.
             if (!_isClosing) Monitor.Wait(_gate, Patience);
             while (_waiting.WrittenCount == 0 && !_isClosing)
             {

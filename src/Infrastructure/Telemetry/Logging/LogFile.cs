@@ -3,22 +3,22 @@ using System.Diagnostics.CodeAnalysis;
 namespace Cavra.Actors.Telemetry.Logging;
 
 /// <summary>
-/// A log file that is always the newest one under its name. At its limit it becomes <c>NAME.1.log</c>, the one before that <c>NAME.2.log</c>, and so
-/// on; the oldest is deleted. One that was deleted or renamed by others is begun anew, one that was cut short is gone on with.
+/// A size-limited log file whose newest content is always under the same name. At the limit, it is renamed to <c>NAME.1.log</c>, the
+/// previous one to <c>NAME.2.log</c>, and so on; the oldest is deleted. The file is recreated if another process deletes or renames it, and
+/// appended to if it is truncated.
 /// </summary>
 /// <remarks>
-/// Not Serilog.Sinks.File: its newest file has another name after each limit, it writes on into a file that log rotation renamed, and it fills one
-/// that was cut short with NULs.
+/// Serilog.Sinks.File is not suitable: it changes the newest file's name on each roll, keeps writing to a file that log rotation renamed,
+/// and pads a truncated file with NULs.
 /// </remarks>
-/// <param name="path">Where it is; its folder exists.</param>
-/// <param name="limitBytes">No line is begun after this.</param>
-/// <param name="kept">How many files there are at most, this one among them.</param>
+/// <param name="limitBytes">The size at which the file rolls before the next write.</param>
+/// <param name="kept">The maximum number of files, including the current one.</param>
 public sealed class LogFile(string path, long limitBytes = 64L << 20, int kept = 5) : IDisposable
 {
     private FileStream? _file;
 
-    /// <summary>Appends whole lines.</summary>
-    /// <exception cref="IOException">They could not be written, or not all of them; the next ones are tried anew.</exception>
+    /// <summary>Appends complete lines to the file.</summary>
+    /// <exception cref="IOException">Some or all of the lines could not be written. The next call tries again.</exception>
     public void Append(ReadOnlySpan<byte> lines)
     {
         long? end = null;
@@ -40,7 +40,7 @@ public sealed class LogFile(string path, long limitBytes = 64L << 20, int kept =
     /// <inheritdoc/>
     public void Dispose() => Close();
 
-    // Half a line would spoil the next one.
+    // Remove a partially written line, which would corrupt the next one.
     private void TakeBack(long? end)
     {
         try
@@ -49,7 +49,7 @@ public sealed class LogFile(string path, long limitBytes = 64L << 20, int kept =
         }
         catch (IOException)
         {
-            // The disk takes nothing at all.
+            // The disk rejects even the truncation, so there is nothing more to try.
         }
 
         Close();
@@ -67,7 +67,7 @@ public sealed class LogFile(string path, long limitBytes = 64L << 20, int kept =
     private string Older(int age) =>
         age == 0 ? path : Path.ChangeExtension(path, age.ToString(CultureInfo.InvariantCulture) + Path.GetExtension(path));
 
-    // Unbuffered: a batch of lines is one write.
+    // Unbuffered, so that each batch of lines is a single write.
     private FileStream Open()
     {
         Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);

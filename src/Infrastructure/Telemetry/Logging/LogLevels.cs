@@ -17,9 +17,13 @@ internal sealed class LogLevels
 
     private LogLevel _default;
 
-    /// <summary>The value of <c>CAVRA_LOG_LEVEL</c>, if it is not a level. Earlier releases start with such a value, so it is not an error.</summary>
+    /// <summary>
+    /// The value of <c>CAVRA_LOG_LEVEL</c> if it is not a valid level. Earlier releases accepted such values, so it is ignored instead of
+    /// failing startup.
+    /// </summary>
     internal string? IgnoredLogLevel { get; private init; }
 
+    /// <summary>Reads the default level and the per-category overrides.</summary>
     /// <param name="minimum">The <c>Serilog:MinimumLevel</c> section, or null if there is no <c>Serilog</c> section.</param>
     internal static LogLevels Read(string? logLevel, IConfigurationSection? minimum)
     {
@@ -43,7 +47,10 @@ internal sealed class LogLevels
     /// <summary>Reads a level by Serilog's name or by the name in the JSON lines. Returns null if the setting is absent.</summary>
     internal static LogLevel? ReadLevel(IConfigurationSection setting) => setting.ReadText() is null ? null : Parse(setting);
 
-    /// <summary>The longest matching override wins. Without one, libraries start at warnings unless the default is DEBUG or TRACE.</summary>
+    /// <summary>
+    /// Returns the minimum level for a category. The longest matching override wins. Without an override, library categories log only
+    /// warnings and above, unless the default is DEBUG or TRACE.
+    /// </summary>
     internal LogLevel Resolve(string category)
     {
         for (var prefix = Normalize(category); prefix.Length > 0; prefix = prefix[..Math.Max(prefix.LastIndexOf('.'), 0)])

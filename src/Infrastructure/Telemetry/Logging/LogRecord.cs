@@ -6,7 +6,9 @@ using Serilog.Parsing;
 
 namespace Cavra.Actors.Telemetry.Logging;
 
-/// <summary>A log record as every sink receives it: redacted, bounded, and with the field names of docs/reference/observability.md.</summary>
+/// <summary>
+/// A log record as every sink receives it: redacted, truncated, and using the field names in docs/reference/observability.md.
+/// </summary>
 internal sealed class LogRecord(DateTimeOffset timestamp, LogEventLevel level, string message)
 {
     internal const int MaxTextLength = 8 * 1024;
@@ -31,6 +33,7 @@ internal sealed class LogRecord(DateTimeOffset timestamp, LogEventLevel level, s
 
     internal string? ExceptionText { get; private set; }
 
+    /// <summary>Creates a record from a Serilog event. If conversion fails, returns a record that reports the failure.</summary>
     /// <param name="redactor">Null for an event that <see cref="ToLogEvent"/> created, which is already redacted.</param>
     internal static LogRecord Create(LogEvent logEvent, LogRedactor? redactor)
     {
@@ -79,7 +82,7 @@ internal sealed class LogRecord(DateTimeOffset timestamp, LogEventLevel level, s
             _spanId = logEvent.SpanId ?? default,
         };
 
-        // A record's own properties come before those of its scopes, so they win.
+        // A record's own properties are enumerated before those of its scopes, so they take precedence.
         foreach (var (property, value) in logEvent.Properties)
         {
             if (property == messageProperty || property == Constants.SourceContextPropertyName) continue;

@@ -14,14 +14,14 @@ internal sealed class LogRedactor(RedactionRules rules)
     // Shorter header values are names such as "production", and masking them would hide ordinary text.
     private const int MinSecretLength = 12;
 
-    // A Redactor holds a lock while it scans, so each processor has its own.
+    // A Redactor holds a lock while it scans, so use one per processor to avoid contention.
     private readonly Redactor[] _redactors = [.. Enumerable.Range(0, Math.Min(Environment.ProcessorCount, 16)).Select(_ => new Redactor(rules))];
 
     // Recent values in which the rules found nothing. Most field values repeat: tenants, states, worker ids, digests.
     private readonly string?[] _cleanValues = new string?[1024];
     private volatile string[] _secrets = [];
 
-    /// <summary>Uses the built-in rules and the installation's patterns.</summary>
+    /// <summary>Creates a redactor with the built-in rules and any configured custom patterns.</summary>
     internal static LogRedactor Create(IConfiguration configuration)
     {
         if (configuration["Redaction:Patterns"]?.Trim() is not { Length: > 0 } path) return new(RedactionRules.BuiltIn);

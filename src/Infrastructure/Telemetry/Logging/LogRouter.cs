@@ -4,10 +4,12 @@ using Serilog.Events;
 
 namespace Cavra.Actors.Telemetry.Logging;
 
-/// <summary>The pipeline's only direct sink. It redacts each event once, then passes it to the JSON lines and to the configured sinks.</summary>
+/// <summary>
+/// The pipeline's only direct sink. Redacts each event once, then forwards it to the JSON line outputs and the configured sinks.
+/// </summary>
 internal sealed class LogRouter(ServerLogOptions options, LogRedactor redactor) : ILogEventSink
 {
-    // Orleans' watchdog measures its first check from the machine's boot, so it reports a stall of hours at every start.
+    // Orleans' watchdog measures its first check from machine boot, so it falsely reports a stall of hours at every startup.
     private const string FalseWatchdogWarning = "Participant check thread";
 
     private readonly Lock _gate = new();
@@ -28,12 +30,12 @@ internal sealed class LogRouter(ServerLogOptions options, LogRedactor redactor) 
         if (_sinks.IsEmpty) return;
 
         var exported = record.ToLogEvent(_properties);
-        // Sinks only enqueue. The lock keeps a reload from closing one while it receives a record.
+        // Sinks only enqueue, so this is fast. The lock prevents a reload from closing a sink while it receives a record.
         lock (_gate)
             foreach (var sink in _sinks) sink.Emit(exported);
     }
 
-    /// <summary>Switches to other sinks and returns the previous ones.</summary>
+    /// <summary>Replaces the configured sinks and returns the previous ones.</summary>
     /// <param name="properties">Fields that the sinks receive with every record.</param>
     internal ImmutableArray<ActiveSink> ReplaceSinks(ImmutableArray<ActiveSink> sinks, ImmutableArray<KeyValuePair<string, string>> properties)
     {

@@ -5,8 +5,8 @@ namespace Cavra.Actors.Telemetry.Logging;
 
 /// <summary>The validated logging settings.</summary>
 /// <remarks>
-/// The section has the layout of Serilog.Settings.Configuration, but that package does not read it. It ignores misspelled sinks and arguments,
-/// loads any assembly that a value names, and cannot limit the queue of the OpenTelemetry sink.
+/// The section uses the layout of Serilog.Settings.Configuration, but is not read with that package, because the package ignores misspelled
+/// sinks and arguments, loads any assembly that a value names, and cannot limit the OpenTelemetry sink's queue.
 /// </remarks>
 internal sealed class LogSettings(LogLevels levels)
 {
@@ -20,9 +20,10 @@ internal sealed class LogSettings(LogLevels levels)
     /// <summary>Fields that the sinks receive with every record.</summary>
     internal ImmutableArray<KeyValuePair<string, string>> Properties { get; private init; } = [];
 
-    /// <summary>The raw values behind <see cref="Sinks"/> and <see cref="Properties"/>, to detect a change.</summary>
+    /// <summary>The raw configuration values of <see cref="Sinks"/> and <see cref="Properties"/>, used to detect changes on reload.</summary>
     internal ImmutableArray<KeyValuePair<string, string?>> SinkValues { get; private init; } = [];
 
+    /// <summary>Reads and validates the logging settings.</summary>
     /// <exception cref="InvalidDataException">A setting is unknown or invalid.</exception>
     internal static LogSettings Read(IConfiguration configuration)
     {

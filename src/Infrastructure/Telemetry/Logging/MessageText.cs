@@ -44,6 +44,6 @@ internal static class MessageText
         _ => value.ToString(),
     };
 
-    /// <summary>Whether the value is masked because of its name alone.</summary>
+    /// <summary>Returns whether the value must be masked based on its field name alone.</summary>
     internal static bool IsSecret(FieldName name, LogEventPropertyValue value) => name.IsSecret && value is not ScalarValue { Value: null or bool };
 }

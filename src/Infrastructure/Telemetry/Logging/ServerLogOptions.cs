@@ -1,11 +1,11 @@
 namespace Cavra.Actors.Telemetry.Logging;
 
-/// <summary>Identifies a server program and says where it writes its JSON lines.</summary>
-/// <param name="ServiceName">The OpenTelemetry service name, as in the program's traces.</param>
-/// <param name="ProcessName">The server's name or the worker's id.</param>
+/// <summary>Identifies a server or worker process and specifies where it writes its JSON log lines.</summary>
+/// <param name="ServiceName">The OpenTelemetry service name, which matches the process's traces.</param>
+/// <param name="ProcessName">The server name or worker ID.</param>
 public sealed record ServerLogOptions(string ServiceName, string ProcessName)
 {
-    /// <summary>The file of JSON lines, or null for none.</summary>
+    /// <summary>The path of the JSON lines log file, or null to write no file.</summary>
     public string? File { get; init; }
 
     /// <summary>Whether JSON lines go to standard output.</summary>

@@ -9,8 +9,8 @@ using ILogger = Microsoft.Extensions.Logging.ILogger;
 namespace Cavra.Actors.Telemetry.Logging;
 
 /// <summary>
-/// The Serilog pipeline of a server program. It writes JSON lines, and the <c>Serilog</c> settings section adds sinks and levels per category
-/// (docs/guides/logging.md). SIGHUP reloads that section.
+/// The Serilog logging pipeline of a server or worker. It writes JSON lines; the <c>Serilog</c> configuration section adds sinks and
+/// per-category levels (docs/guides/logging.md). SIGHUP reloads that section.
 /// </summary>
 public sealed partial class ServerLogs : ILoggerFactory
 {
@@ -121,7 +121,7 @@ public sealed partial class ServerLogs : ILoggerFactory
         }
     }
 
-    /// <returns>The previous sinks, still open.</returns>
+    /// <summary>Opens the sinks in the settings and activates them. Returns the previous sinks, which are still open.</summary>
     private ImmutableArray<ActiveSink> ReplaceSinks(LogSettings settings)
     {
         List<ActiveSink> opened = [];

@@ -3,12 +3,12 @@ using System.Diagnostics.Metrics;
 
 namespace Cavra.Actors.Telemetry.Metrics;
 
-/// <summary>All series of one name.</summary>
+/// <summary>All Prometheus series that share a metric name.</summary>
 internal sealed class MetricFamily
 {
     /// <summary>
-    /// Different values that a label keeps in one process; what comes later counts as <c>other</c>. So a thousand workers do not make a thousand
-    /// times as many series, and an id that somebody else chose cannot fill the memory of host or Prometheus.
+    /// The maximum number of distinct values per label in one process. Further values are recorded as <c>other</c>. This bounds
+    /// cardinality, so that many workers or externally chosen IDs cannot exhaust the memory of Cavra or Prometheus.
     /// </summary>
     public const int MostValues = 200;
 
@@ -26,10 +26,10 @@ internal sealed class MetricFamily
     private MetricFamily(string name, string help, string kind, bool adds, bool observed, double[]? bounds) =>
         (Name, _help, _kind, _adds, _observed, _bounds) = (name, help, kind, adds, observed, bounds);
 
-    /// <summary>The name on the wire.</summary>
+    /// <summary>The metric name as exposed to Prometheus.</summary>
     public string Name { get; }
 
-    /// <summary>The family of an instrument; null for a kind that Prometheus has no word for.</summary>
+    /// <summary>Creates the family for an instrument. Returns null if Prometheus has no equivalent metric type.</summary>
     public static MetricFamily? Of(Instrument instrument)
     {
         var kind = instrument.GetType() is { IsGenericType: true } type ? type.GetGenericTypeDefinition() : null;
@@ -49,8 +49,8 @@ internal sealed class MetricFamily
     }
 
     /// <summary>
-    /// A measurement. NaN in a histogram measures nothing and begins the series: Prometheus takes the first value that it sees as where a series
-    /// starts, so one that begins with its first event hides that event from every <c>rate()</c>. A counter does the same with 0.
+    /// Records a measurement. For a histogram, NaN creates the series without recording a value; for a counter, use 0. Prometheus treats
+    /// the first sample as the baseline, so <c>rate()</c> misses the first event of a series that was not created in advance.
     /// </summary>
     public void Take(double value, ReadOnlySpan<KeyValuePair<string, object?>> labels)
     {
@@ -60,13 +60,13 @@ internal sealed class MetricFamily
         if (_bounds is null || !double.IsNaN(value)) series.Take(value, _adds);
     }
 
-    /// <summary>What is asked for at each reading says anew which series there are.</summary>
+    /// <summary>Clears the series of an observable instrument. Each scrape recreates them.</summary>
     public void Forget()
     {
         if (_observed) _series.Clear();
     }
 
-    /// <summary>Name, kind and series as text.</summary>
+    /// <summary>Writes the HELP and TYPE lines and all series in the Prometheus text format.</summary>
     public void Write(StringBuilder text)
     {
         text.Append(CultureInfo.InvariantCulture, $"# HELP {Name} {PrometheusText.Help(_help)}\n# TYPE {Name} {_kind}\n");

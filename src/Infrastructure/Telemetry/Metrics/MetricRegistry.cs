@@ -4,15 +4,15 @@ using System.Diagnostics.Metrics;
 namespace Cavra.Actors.Telemetry.Metrics;
 
 /// <summary>
-/// Keeps what the instruments of one host measure and writes it as Prometheus text. Everybody else sees only <see cref="Meter"/>, so that any other
-/// listener (<c>dotnet-counters</c>, OTLP) hears the same. Labels are bounded (<see cref="MetricFamily.MostValues"/>), so the book is too.
+/// Aggregates one process's measurements and renders them as Prometheus text. Other code uses only <see cref="Meter"/>, so other listeners
+/// (<c>dotnet-counters</c>, OTLP) receive the same measurements. Memory use is bounded by <see cref="MetricFamily.MostValues"/>.
 /// </summary>
 public sealed class MetricRegistry : IDisposable
 {
-    /// <summary>The product's meter.</summary>
+    /// <summary>The name of Cavra's meter.</summary>
     public const string MeterName = "Cavra.Actors";
 
-    // Orleans measures its own mailboxes, reminders and memberships; its names are written the Prometheus way.
+    // Orleans' own metrics (mailboxes, reminders, membership) are exported too, with their names converted to Prometheus style.
     private const string OrleansMeter = "Microsoft.Orleans";
 
     private readonly ConcurrentDictionary<string, MetricFamily> _families = new(StringComparer.Ordinal);
@@ -20,7 +20,7 @@ public sealed class MetricRegistry : IDisposable
     private readonly Lock _reading = new();
     private readonly Counter<long> _unread;
 
-    /// <summary>Begins to listen.</summary>
+    /// <summary>Creates the meter and starts listening to its instruments.</summary>
     public MetricRegistry()
     {
         Meter = new Meter(new MeterOptions(MeterName) { Scope = this });
@@ -37,10 +37,10 @@ public sealed class MetricRegistry : IDisposable
         _unread.Add(0);
     }
 
-    /// <summary>Where this host's instruments are made.</summary>
+    /// <summary>The meter on which this process creates its instruments.</summary>
     public Meter Meter { get; }
 
-    /// <summary>All of it in Prometheus' text format, version 0.0.4, in the order of names.</summary>
+    /// <summary>Renders all metrics in the Prometheus text format, version 0.0.4, sorted by name.</summary>
     public byte[] Render()
     {
         var text = new StringBuilder(16 * 1024);
@@ -48,14 +48,15 @@ public sealed class MetricRegistry : IDisposable
         {
             foreach (var (_, family) in _families) family.Forget();
             Observe();
-            // Its own ToArray, under its locks: sorting the dictionary itself fails when a family begins meanwhile.
+            // Use the dictionary's own `ToArray`, which takes an atomic snapshot. Sorting the dictionary directly can throw if a family is
+            // added concurrently.
             foreach (var (_, family) in _families.ToArray().OrderBy(f => f.Key, StringComparer.Ordinal)) family.Write(text);
         }
 
         return Encoding.UTF8.GetBytes(text.ToString());
     }
 
-    // One gauge that cannot say its value (Orleans' own do that while a silo starts or stops) does not hide all others.
+    // A gauge that throws, as Orleans' gauges do while a silo starts or stops, must not hide the other metrics.
     private void Observe()
     {
         try

@@ -1,13 +1,13 @@
 namespace Cavra.Actors.Telemetry.Metrics;
 
-/// <summary>One line of numbers: a value, or the buckets of a histogram.</summary>
+/// <summary>One time series: a single value or the buckets of a histogram.</summary>
 internal sealed class MetricSeries(double[]? bounds)
 {
     private readonly Lock _gate = new();
     private readonly long[]? _counts = bounds is null ? null : new long[bounds.Length + 1];
     private double _value;
 
-    /// <summary>Adds to the value or replaces it; a histogram counts it in its bucket.</summary>
+    /// <summary>Adds to or replaces the current value. For a histogram, also increments the value's bucket.</summary>
     public void Take(double value, bool adds)
     {
         lock (_gate)
@@ -17,7 +17,7 @@ internal sealed class MetricSeries(double[]? bounds)
         }
     }
 
-    /// <summary>The lines.</summary>
+    /// <summary>Writes the series' samples in the Prometheus text format.</summary>
     public void Write(StringBuilder text, string name, string labels)
     {
         lock (_gate)

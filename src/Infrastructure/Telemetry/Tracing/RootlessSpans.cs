@@ -3,7 +3,7 @@ using OpenTelemetry;
 
 namespace Cavra.Actors.Telemetry.Tracing;
 
-/// <summary>Leaves out spans of some sources that belong to no trace yet, and with them all that they contain.</summary>
+/// <summary>Drops root spans from the given sources, along with their descendants.</summary>
 internal sealed class RootlessSpans(ImmutableArray<string> sources) : BaseProcessor<Activity>
 {
     /// <inheritdoc/>

@@ -8,32 +8,34 @@ using OpenTelemetry.Trace;
 namespace Cavra.Actors.Telemetry.Tracing;
 
 /// <summary>
-/// Sends spans where the standard OpenTelemetry variables say (<c>OTEL_EXPORTER_OTLP_ENDPOINT</c> and the others). Without an address nothing
-/// listens, and a span that nobody hears is never made.
+/// Exports spans as configured by the standard OpenTelemetry variables, such as <c>OTEL_EXPORTER_OTLP_ENDPOINT</c>. Without an endpoint
+/// there is no listener, so no spans are created.
 /// </summary>
 public static class TraceExport
 {
     private const string SourceName = "Cavra.Actors";
 
-    /// <summary>The source of the product's spans. Grain code has one of the same name.</summary>
+    /// <summary>The activity source for Cavra's spans. The grains use a separate source with the same name.</summary>
     public static ActivitySource Source { get; } = new(SourceName);
 
     /// <summary>
-    /// Begins to export; null when no address is given or the variables switch it off. What is gathered goes out when it is disposed of.
+    /// Starts exporting spans. Returns null if no endpoint is configured or export is disabled. Dispose the result to flush pending spans.
     /// </summary>
-    /// <param name="service">The service's name, unless <c>OTEL_SERVICE_NAME</c> gives one.</param>
-    /// <param name="instance">Which of them it is: a worker's id, a host's machine.</param>
+    /// <param name="service">The service name, unless <c>OTEL_SERVICE_NAME</c> overrides it.</param>
+    /// <param name="instance">The service instance ID: a worker ID or a server's machine name.</param>
     public static IDisposable? Start(string service, string instance)
     {
         if (!IsWanted(Environment.GetEnvironmentVariable)) return null;
         return Export(Sdk.CreateTracerProviderBuilder(), service, instance, more: []).Build();
     }
 
-    /// <summary>The same for a process with a host, which ends the export after all its other services.</summary>
-    /// <param name="services">The host's services; those added before these still run when the last span goes out.</param>
-    /// <param name="service">The service's name, unless <c>OTEL_SERVICE_NAME</c> gives one.</param>
-    /// <param name="instance">Which of them it is.</param>
-    /// <param name="within">Sources whose spans count only within others: alone, they would be traces of a heartbeat each.</param>
+    /// <summary>Adds span export to a .NET host, which flushes pending spans at shutdown.</summary>
+    /// <param name="services">The host's services. Services added earlier are still running when the last span is exported.</param>
+    /// <param name="service">The service name, unless <c>OTEL_SERVICE_NAME</c> overrides it.</param>
+    /// <param name="instance">The service instance ID.</param>
+    /// <param name="within">
+    /// Sources whose spans are exported only if they have a parent. Otherwise every heartbeat would become a trace.
+    /// </param>
     public static IServiceCollection AddTraceExport(
         this IServiceCollection services,
         string service,
@@ -48,7 +50,7 @@ public static class TraceExport
 
     private static TracerProviderBuilder Export(TracerProviderBuilder builder, string service, string instance, ImmutableArray<string> more) =>
         builder
-            // The later wins: what the variables say.
+            // Add the environment variable detector last so that its values take precedence.
             .SetResourceBuilder(
                 ResourceBuilder.CreateEmpty().AddService(service, serviceInstanceId: instance).AddTelemetrySdk().AddEnvironmentVariableDetector()
             )
@@ -56,13 +58,15 @@ public static class TraceExport
             .AddProcessor(new RootlessSpans(more))
             .AddOtlpExporter();
 
-    /// <summary>The standard variables, for the configuration of a host: there the exporter looks for them.</summary>
+    /// <summary>
+    /// Returns the <c>OTEL_</c> environment variables. Add them to the host's configuration, which is where the exporter reads them.
+    /// </summary>
     public static IEnumerable<KeyValuePair<string, string?>> Variables() =>
         Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
             .Where(variable => ((string)variable.Key).StartsWith("OTEL_", StringComparison.Ordinal))
             .Select(variable => KeyValuePair.Create((string)variable.Key, (string?)variable.Value));
 
-    /// <summary>Whether the variables ask for spans.</summary>
+    /// <summary>Returns whether the environment variables enable span export.</summary>
     internal static bool IsWanted(Func<string, string?> variable)
     {
         if (

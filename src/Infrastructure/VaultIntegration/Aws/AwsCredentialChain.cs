@@ -19,6 +19,7 @@ internal sealed class AwsCredentialChain(AwsLoginOptions options, TimeSpan timeo
     private static readonly TimeSpan ExpiryMargin = TimeSpan.FromMinutes(5);
     private AwsCredentials? _cached;
 
+    /// <summary>Returns the cached credentials, or fetches new ones if they are about to expire.</summary>
     /// <exception cref="VaultException">No source is configured, or the source failed.</exception>
     internal async Task<AwsCredentials> GetCredentialsAsync(CancellationToken cancellationToken)
     {

@@ -1,8 +1,8 @@
 namespace Cavra.Actors.VaultIntegration.Aws;
 
-/// <summary>An AWS access key. Temporary ones have a session token and usually an expiry time.</summary>
+/// <summary>An AWS access key. Temporary credentials have a session token and usually an expiry time.</summary>
 internal sealed record AwsCredentials(string AccessKeyId, string SecretAccessKey, string? SessionToken, DateTimeOffset? ExpiresAt)
 {
-    /// <summary>Omits the secrets.</summary>
+    /// <summary>Returns only the type name, so that the secrets are never logged.</summary>
     public override string ToString() => nameof(AwsCredentials);
 }

@@ -21,6 +21,7 @@ internal sealed class AwsEndpoint(string name, Uri address, TimeSpan timeout, bo
 
     internal static VaultException Fail(string problem) => new($"getting AWS credentials for the Vault login: {problem}");
 
+    /// <summary>Parses an XML response, with DTDs prohibited.</summary>
     /// <exception cref="XmlException">The text is not XML, or has a DTD.</exception>
     internal static XDocument ParseXml(string text)
     {
@@ -31,7 +32,8 @@ internal sealed class AwsEndpoint(string name, Uri address, TimeSpan timeout, bo
     internal static string? FindElement(XDocument document, string element) =>
         document.Descendants().FirstOrDefault(found => found.Name.LocalName == element)?.Value.Trim();
 
-    /// <param name="path">An absolute path, or empty for the address itself.</param>
+    /// <summary>Sends a request and returns the response body.</summary>
+    /// <param name="path">An absolute path, or empty for the base URL.</param>
     /// <exception cref="VaultException">The source is unreachable or returned an error.</exception>
     internal async Task<string> SendAsync(
         HttpMethod method, string path, (string Name, string Value)? header, HttpContent? content, CancellationToken cancellationToken)

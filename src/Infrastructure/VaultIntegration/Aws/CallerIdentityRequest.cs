@@ -5,7 +5,7 @@ using Cavra.Actors.Credentials.Vault;
 namespace Cavra.Actors.VaultIntegration.Aws;
 
 /// <summary>
-/// A signed STS <c>GetCallerIdentity</c> request. Cavra does not send it: Vault does, and learns from the response who signed it. The secret access
+/// A signed STS <c>GetCallerIdentity</c> request. Cavra passes it to Vault, which sends it to AWS to learn who signed it. The secret access
 /// key never reaches Vault.
 /// </summary>
 internal sealed record CallerIdentityRequest(string Url, string HeadersJson)
@@ -29,6 +29,6 @@ internal sealed record CallerIdentityRequest(string Url, string HeadersJson)
         return new(options.StsEndpoint.AbsoluteUri, json);
     }
 
-    /// <summary>Omits the headers, which are enough to log in for 15 minutes.</summary>
+    /// <summary>Omits the headers, because anyone who has them can log in for 15 minutes.</summary>
     public override string ToString() => nameof(CallerIdentityRequest);
 }

@@ -5,7 +5,7 @@ using Cavra.Actors.Credentials.Vault;
 
 namespace Cavra.Actors.VaultIntegration.Logins;
 
-/// <summary>Keeps a Vault connection that presents the current client certificate.</summary>
+/// <summary>Maintains a Vault connection that presents the current client certificate.</summary>
 internal sealed class ClientCertificate(VaultOptions options, TimeProvider time) : IDisposable
 {
     private readonly Lock _gate = new();

@@ -2,12 +2,13 @@ using Cavra.Actors.Credentials.Vault;
 
 namespace Cavra.Actors.VaultIntegration.Logins;
 
-/// <summary>Reads a login secret. Callers read it again for each use, because secrets are rotated in place.</summary>
+/// <summary>Reads a login secret from a file. Callers reread the file for each use, because secrets are rotated in place.</summary>
 internal static class SecretFile
 {
     private const int MaxCharacters = 64 * 1024;
 
-    /// <param name="setting">The variable that names the file, for errors.</param>
+    /// <summary>Reads the file and returns its trimmed content.</summary>
+    /// <param name="setting">The variable that names the file, for error messages.</param>
     /// <exception cref="VaultException">The file is unreadable, empty or too large.</exception>
     internal static async Task<string> ReadAsync(string path, string setting, CancellationToken cancellationToken)
     {

@@ -31,11 +31,11 @@ public sealed class VaultAuthenticator : IDisposable
         _aws = options.Aws is { } aws ? new AwsCredentialChain(aws, options.Timeout, environment ?? Environment.GetEnvironmentVariable, time) : null;
     }
 
-    /// <summary>The Vault's name in metrics and in the ledger.</summary>
+    /// <summary>The name of the Vault cluster in metrics and in the lease ledger.</summary>
     public string Cluster => _options.Cluster;
 
-    /// <summary>Logs in with the secret that is current now.</summary>
-    /// <exception cref="VaultException">The secret is unavailable, or Vault refused the login or is unavailable.</exception>
+    /// <summary>Logs in with the current secret.</summary>
+    /// <exception cref="VaultException">The secret is unavailable, or Vault rejected the login or is unavailable.</exception>
     /// <exception cref="Credentials.Memory.SecretMemoryException">Memory cannot be locked.</exception>
     public async Task<VaultSession> LogInAsync(CancellationToken cancellationToken) => _options.Login switch
     {
@@ -43,7 +43,8 @@ public sealed class VaultAuthenticator : IDisposable
         VaultLogin.Aws => await LogInWithAwsAsync(cancellationToken),
         VaultLogin.AppRole when _options.IsServer => await LogInWithAppRoleAsync(cancellationToken),
         VaultLogin.Jwt or VaultLogin.Kubernetes when _options.IsServer => await LogInWithJwtAsync(cancellationToken),
-        // A worker runs steps, so its long-lived secret stays in locked memory. VaultSharp also cannot post a prepared login body.
+        // Workers run steps, so they use Cavra's own client, which keeps the long-lived secret in locked memory. VaultSharp also cannot
+        // post a prepared login body.
         _ => new VaultSession(_client, await _client.Login(cancellationToken), _time),
     };
 

@@ -5,7 +5,9 @@ namespace Cavra.Actors.VaultIntegration.Servers;
 /// <summary>A server's long-lived access to Vault: a token file or a login.</summary>
 public interface IVaultIdentity : IDisposable
 {
-    /// <summary>Makes a call with a current token. If Vault rejects the token of a login, the call is repeated once with a new token.</summary>
+    /// <summary>
+    /// Makes a call with a current token. If Vault rejects a token obtained by login, retries the call once with a new token.
+    /// </summary>
     /// <exception cref="VaultException">No token is available, or the call failed.</exception>
     Task<T> RunAsync<T>(Func<VaultSession, Task<T>> call, CancellationToken cancellationToken);
 

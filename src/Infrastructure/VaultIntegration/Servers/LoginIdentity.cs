@@ -5,8 +5,8 @@ using Cavra.Actors.VaultIntegration.Logins;
 namespace Cavra.Actors.VaultIntegration.Servers;
 
 /// <summary>
-/// A server's own login. It renews the token at half its lifetime, and logs in again when the token approaches its maximum TTL, has expired or was
-/// revoked. Concurrent callers share one login.
+/// A Vault identity that a server obtains by logging in. It renews the token at half its lifetime, and logs in again when the token
+/// approaches its maximum TTL, expires or is revoked. Concurrent callers share one login.
 /// </summary>
 internal sealed class LoginIdentity(VaultOptions options, TimeProvider time, Func<string, string?>? environment) : IVaultIdentity
 {
@@ -104,7 +104,7 @@ internal sealed class LoginIdentity(VaultOptions options, TimeProvider time, Fun
         }
     }
 
-    /// <returns>False if a new login is needed.</returns>
+    /// <summary>Renews the token. Returns false if a new login is needed.</summary>
     private async Task<bool> TryRenewAsync(VaultSession session, DateTimeOffset now)
     {
         try
@@ -124,6 +124,7 @@ internal sealed class LoginIdentity(VaultOptions options, TimeProvider time, Fun
 
     private sealed record Grant(VaultSession Session, DateTimeOffset RefreshAt, DateTimeOffset ExpiresAt)
     {
+        /// <summary>Creates a grant that is due for renewal at half the token's lifetime.</summary>
         /// <param name="seconds">The token's lifetime, or 0 if it never expires.</param>
         internal static Grant Create(VaultSession session, DateTimeOffset now, int seconds) => seconds > 0
             ? new(session, now.AddSeconds(seconds / 2.0), now.AddSeconds(seconds))

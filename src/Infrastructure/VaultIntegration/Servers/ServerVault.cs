@@ -30,13 +30,13 @@ public sealed class ServerVault : IDisposable
     /// <summary>The server login (<c>CAVRA_VAULT__SERVER__*</c>), or null if none is configured.</summary>
     public IVaultIdentity? Login { get; }
 
-    /// <summary>Revokes the leases of lost workers, or null.</summary>
+    /// <summary>The identity that revokes the leases of lost workers, or null if none is configured.</summary>
     public IVaultIdentity? Revoker { get; }
 
-    /// <summary>Signs SSH certificates, or null.</summary>
+    /// <summary>The identity that signs SSH certificates, or null if none is configured.</summary>
     public IVaultIdentity? SshSigner { get; }
 
-    /// <summary>Each configured identity, once.</summary>
+    /// <summary>All configured identities, without duplicates.</summary>
     public ImmutableArray<IVaultIdentity> Identities { get; }
 
     /// <inheritdoc/>

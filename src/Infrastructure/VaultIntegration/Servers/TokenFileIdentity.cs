@@ -3,8 +3,10 @@ using Cavra.Actors.VaultIntegration.Logins;
 
 namespace Cavra.Actors.VaultIntegration.Servers;
 
-/// <summary>A token that the operator or Vault Agent keeps in a file. The server renews it, but cannot replace it.</summary>
-/// <param name="setting">The variable that names the file, for messages.</param>
+/// <summary>
+/// A Vault identity whose token is kept in a file by the operator or Vault Agent. The server renews the token but cannot replace it.
+/// </summary>
+/// <param name="setting">The variable that names the file, for error messages.</param>
 internal sealed class TokenFileIdentity(VaultOptions options, string path, string setting, TimeProvider time) : IVaultIdentity
 {
     private static readonly TimeSpan MaxRenewalInterval = TimeSpan.FromHours(1);
@@ -52,14 +54,14 @@ internal sealed class TokenFileIdentity(VaultOptions options, string path, strin
             _grantedSeconds = await session.RenewTokenAsync(null, cancellationToken);
             var lifetime = TimeSpan.FromSeconds(_grantedSeconds);
             _renewAt = now + (lifetime / 2 < MaxRenewalInterval ? lifetime / 2 : MaxRenewalInterval);
-            // Vault grants less than before only when the token approaches its maximum TTL.
+            // Vault grants a shorter lifetime than before only when the token approaches its maximum TTL.
             return _grantedSeconds < previous && lifetime < ExpiryWarningPeriod
                 ? $"the token in {setting} reaches its maximum TTL in {_grantedSeconds} s: replace it with a periodic token, or configure a login"
                 : null;
         }
         catch (VaultException error)
         {
-            // 400: a root token, a batch token or another token that is not renewable.
+            // HTTP 400 means that the token is not renewable, such as a root or batch token.
             _renewAt = error.Status == 400 ? DateTimeOffset.MaxValue : now + RetryInterval;
             return $"the token in {setting} was not renewed and must be replaced if it expires: {error.Message}";
         }

@@ -5,7 +5,7 @@ namespace Cavra.Actors.Silo.Hosting.Health;
 /// <summary>Checks the free space for evidence anchors, sealed credentials and the private database.</summary>
 internal sealed class DiskHealthCheck(ServerSettings settings) : IHealthCheck
 {
-    // PostgreSQL needs this much to create the next segment of its write-ahead log.
+    // PostgreSQL needs 16 MiB to create the next segment of its write-ahead log.
     private const long MinFreeBytes = 16 << 20;
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)

@@ -7,14 +7,13 @@ using Microsoft.Extensions.Options;
 
 namespace Cavra.Actors.Silo.Hosting.Health;
 
-/// <summary>The whole HTTP interface of a server without an API: health checks and metrics.</summary>
+/// <summary>Serves health checks and metrics, which are the only HTTP routes of a server without an API.</summary>
 internal sealed class HealthEndpoint(HealthCheckService checks, HealthHandlers handlers, ServerMetrics metrics)
 {
     private readonly HealthCheckMiddleware _liveness = CreateMiddleware(HealthResponses.CreateLivenessOptions(), checks);
     private readonly HealthCheckMiddleware _readiness =
         CreateMiddleware(HealthResponses.CreateReadinessOptions(context => context.TraceIdentifier), checks);
 
-    /// <summary>Handles one request.</summary>
     public async Task HandleAsync(HttpContext context)
     {
         var started = Stopwatch.GetTimestamp();

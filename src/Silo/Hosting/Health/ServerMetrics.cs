@@ -41,7 +41,7 @@ public sealed class ServerMetrics
         ObserveProcess(meter);
     }
 
-    /// <summary>Counts an HTTP response. Sockets and long polls have no duration.</summary>
+    /// <summary>Counts an HTTP response and records its duration. The duration is null for WebSockets and long polls.</summary>
     public void RecordResponse(int status, TimeSpan? duration)
     {
         _responses.Add(1, new KeyValuePair<string, object?>("status", status));

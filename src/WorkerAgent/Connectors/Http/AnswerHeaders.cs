@@ -1,20 +1,20 @@
 namespace Cavra.Actors.WorkerAgent.Connectors.Http;
 
-/// <summary>The headers of an answer as lines.</summary>
+/// <summary>Formats HTTP response headers as <c>Name: value</c> lines.</summary>
 internal static class AnswerHeaders
 {
-    // Where more is, how often one may ask, and what will change.
+    // Headers worth showing by default, such as those for pagination, retries and deprecation.
     private static readonly string[] Shown =
     [
         "Link", "Location", "ETag", "Retry-After", "Content-Range", "WWW-Authenticate", "Warning", "Deprecation", "Sunset",
         "X-Total-Count", "X-Next-Page",
     ];
 
-    /// <summary>Those that people look for.</summary>
+    /// <summary>Formats only the headers that operators commonly need, including rate limit headers.</summary>
     internal static IEnumerable<string> Useful(HttpResponseMessage answer) => Lines(answer, name =>
         Shown.Contains(name, StringComparer.OrdinalIgnoreCase) || name.Contains("RateLimit", StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>All but cookies, which are credentials.</summary>
+    /// <summary>Formats all headers except cookies, which are credentials.</summary>
     internal static IEnumerable<string> All(HttpResponseMessage answer) =>
         Lines(answer, name => !name.StartsWith("Set-Cookie", StringComparison.OrdinalIgnoreCase));
 

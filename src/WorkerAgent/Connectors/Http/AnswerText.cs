@@ -1,6 +1,8 @@
 namespace Cavra.Actors.WorkerAgent.Connectors.Http;
 
-/// <summary>The body of an answer on its way out. A text in another charset becomes UTF-8; everything else stays as it came.</summary>
+/// <summary>
+/// Writes an HTTP response body to the step's output. Text in another charset is converted to UTF-8; anything else is copied unchanged.
+/// </summary>
 internal static class AnswerText
 {
     private const int Characters = 16 * 1024;

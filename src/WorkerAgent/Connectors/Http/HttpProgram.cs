@@ -6,14 +6,14 @@ using Cavra.Actors.Runbooks.StepConnectors.Http;
 namespace Cavra.Actors.WorkerAgent.Connectors.Http;
 
 /// <summary>
-/// Makes the request of a step with <c>connector: http</c>. The body goes to standard output, all else to standard error. A request that only reads
-/// is made again when the service says when; any other is made once.
+/// Sends the request of a <c>connector: http</c> step. The response body goes to standard output and everything else to standard error. A
+/// read-only request is retried if the service sends <c>Retry-After</c>; any other request is sent once.
 /// </summary>
 internal sealed class HttpProgram(HttpCall call, StepEnding ending, ServiceClient client)
 {
     private const int MostTries = 10;
 
-    // Where nothing limits the step.
+    // The longest retry delay that is honored when the step has no timeout.
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(5);
 
     internal static async Task<int> Run(HttpCall call, StepEnding ending)
@@ -62,13 +62,13 @@ internal sealed class HttpProgram(HttpCall call, StepEnding ending, ServiceClien
         return request;
     }
 
-    /// <summary>How long to wait before the request is made again; null when this is the answer.</summary>
+    /// <summary>Returns the delay before retrying the request, or null if this response is final.</summary>
     private async Task<TimeSpan?> Pause(HttpResponseMessage answer, int tries)
     {
         var isBusy = (int)answer.StatusCode is 429 or 503 && !call.Expects((int)answer.StatusCode);
         if (!isBusy || !call.OnlyReads || answer.Headers.RetryAfter is not { } after || tries == MostTries)
             return null;
-        // A time is by the service's own clock.
+        // An absolute `Retry-After` date is relative to the service's clock, so subtract the response's `Date` header.
         if ((after.Delta ?? after.Date - answer.Headers.Date) is not { } pause)
             return null;
         pause = pause > TimeSpan.Zero ? pause : TimeSpan.Zero;
@@ -104,12 +104,12 @@ internal sealed class HttpProgram(HttpCall call, StepEnding ending, ServiceClien
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            // The request is done whatever becomes of the file; an output that is missing fails the step.
+            // The request has completed even if the file cannot be written. A missing output fails the step later.
             await Console.Error.WriteLineAsync($"could not save the response headers: {error.Message}");
         }
     }
 
-    /// <summary>Says what is known of a request without a whole answer.</summary>
+    /// <summary>Prints what is known about a request that received no complete response, and returns the exit code.</summary>
     private async Task<int> Explain(Exception error, int status)
     {
         var wasStopped = error is OperationCanceledException;

@@ -7,8 +7,8 @@ using ModelContextProtocol.Protocol;
 namespace Cavra.Actors.WorkerAgent.Connectors.Mcp;
 
 /// <summary>
-/// Calls the tool of a step with <c>connector: mcp</c>, once. What it answers goes to standard output; what it calls an error, and all else, to
-/// standard error.
+/// Calls the tool of a <c>connector: mcp</c> step once, without retries. The tool's result goes to standard output. Tool errors and all
+/// other messages go to standard error.
 /// </summary>
 internal static class McpProgram
 {
@@ -55,7 +55,7 @@ internal static class McpProgram
         }
         catch (McpProtocolException refused) when (isSent)
         {
-            // The server's own answer: it looked at the call.
+            // A protocol error means that the server received the call and rejected it, so the outcome is known.
             return await Say(refused.Message, Failed);
         }
         catch (Exception error) when (error is HttpRequestException or IOException or McpException or OperationCanceledException or TimeoutException)

@@ -5,18 +5,23 @@ using MySqlConnector;
 
 namespace Cavra.Actors.WorkerAgent.Connectors.Sql;
 
-/// <summary>A session with MySQL or MariaDB.</summary>
+/// <summary>A SQL session with a MySQL or MariaDB server.</summary>
 internal sealed class MySqlSession(SqlCall call) : SqlSession(Connect(call))
 {
-    /// <summary>A mark at the begin of a transaction. It is gone once anything has committed, as many statements do by themselves.</summary>
+    /// <summary>
+    /// A savepoint set at the start of the transaction. It disappears on any commit, so it reveals the implicit commits that many
+    /// statements perform.
+    /// </summary>
     private const string Mark = "cavra_begin";
 
-    /// <summary>MariaDB's own error for a statement that took too long.</summary>
+    /// <summary>MariaDB's error code for a statement timeout.</summary>
     private const MySqlErrorCode StatementTimeout = (MySqlErrorCode)1969;
 
     private static readonly string[] Counts = ["FOUND_ROWS", "ROW_COUNT"];
 
-    /// <summary>Whether the library has asked for the warnings of the last statement; it does not for one that gave rows.</summary>
+    /// <summary>
+    /// Whether the driver has already fetched the last statement's warnings. It does not fetch them for a statement that returned rows.
+    /// </summary>
     private bool _hasSaid;
 
     private MySqlConnection Server => (MySqlConnection)Connection;
@@ -49,7 +54,10 @@ internal sealed class MySqlSession(SqlCall call) : SqlSession(Connect(call))
         return command;
     }
 
-    /// <summary>Definitions of tables commit by themselves, and some tables know no transactions: the server says so when it is asked.</summary>
+    /// <summary>
+    /// Rolls back and reports whether the rollback was complete. DDL statements commit implicitly and some tables are not transactional;
+    /// the savepoint and the server's warnings reveal both cases.
+    /// </summary>
     internal override async Task<bool?> Undo(DbTransaction transaction, IEnumerable<SqlStatement> ran, bool isCommitting)
     {
         if (isCommitting)
@@ -59,7 +67,7 @@ internal sealed class MySqlSession(SqlCall call) : SqlSession(Connect(call))
             await transaction.RollbackAsync(Mark, CancellationToken.None);
             await using var command = new MySqlCommand("SHOW WARNINGS", Server, (MySqlTransaction)transaction);
             await using var warnings = await command.ExecuteReaderAsync(CancellationToken.None);
-            // The list still has what the failed statement said.
+            // The warning list also contains the failed statement's warnings, so check every entry.
             while (await warnings.ReadAsync(CancellationToken.None))
                 if (warnings.GetInt32("Code") == (int)MySqlErrorCode.WarningNotCompleteRollback)
                     return false;
@@ -82,7 +90,10 @@ internal sealed class MySqlSession(SqlCall call) : SqlSession(Connect(call))
     internal override bool IsTimeout(Exception error) =>
         error is MySqlException { ErrorCode: StatementTimeout or MySqlErrorCode.QueryTimeout or MySqlErrorCode.QueryInterrupted };
 
-    /// <summary>To ask changes what FOUND_ROWS and ROW_COUNT say, so nobody asks where a statement uses them.</summary>
+    /// <summary>
+    /// Prints the last statement's warnings. Skipped if any statement uses <c>FOUND_ROWS</c> or <c>ROW_COUNT</c>, because
+    /// <c>SHOW WARNINGS</c> changes their results.
+    /// </summary>
     internal override async Task SayWarnings(DbTransaction? transaction)
     {
         if (_hasSaid || call.Statements.Any(s => Counts.Any(name => s.Text.Contains(name, StringComparison.OrdinalIgnoreCase))))
@@ -96,7 +107,7 @@ internal sealed class MySqlSession(SqlCall call) : SqlSession(Connect(call))
         }
         catch (MySqlException)
         {
-            // The statement itself was carried out; whatever comes next finds out what is wrong with the connection.
+            // The statement itself succeeded. The next operation detects any connection problem.
         }
     }
 
@@ -108,7 +119,9 @@ internal sealed class MySqlSession(SqlCall call) : SqlSession(Connect(call))
         _ => ColumnKind.Text,
     };
 
-    /// <summary>The library has read the server's text; here it is written as it was, also where .NET has no such value.</summary>
+    /// <summary>
+    /// Formats a value that the driver has parsed back into the server's text format, including values that .NET types cannot represent.
+    /// </summary>
     internal override string Text(DbDataReader reader, int column, ColumnKind kind)
     {
         var type = reader.GetDataTypeName(column);
@@ -137,14 +150,14 @@ internal sealed class MySqlSession(SqlCall call) : SqlSession(Connect(call))
         };
         if (limit is not { } time)
             return;
-        // MySQL itself limits only what reads.
+        // MySQL's timeout applies only to read statements, unlike MariaDB's.
         var (name, value) = Server.ServerVersion.Contains("MariaDB", StringComparison.OrdinalIgnoreCase)
             ? ("max_statement_time", Math.Ceiling(time.TotalSeconds))
             : ("max_execution_time", Math.Ceiling(time.TotalMilliseconds));
         var text = value.ToString("0", CultureInfo.InvariantCulture);
         try
         {
-            // Behind a proxy that shares its connections the setting would stay for the next client.
+            // Apply the timeout only on a direct connection. Behind a pooling proxy, the setting would persist for the next client.
             await using var command = new MySqlCommand(
                 $"SET SESSION {name} = IF(CONNECTION_ID() = {Server.ServerThread} AND (@@{name} = 0 OR @@{name} > {text}), {text}, @@{name})",
                 Server
@@ -153,7 +166,7 @@ internal sealed class MySqlSession(SqlCall call) : SqlSession(Connect(call))
         }
         catch (MySqlException error) when (IsAnswer(error))
         {
-            // A server that lacks the setting works without.
+            // If the server does not support the setting, continue without a server-side timeout.
         }
     }
 

@@ -7,12 +7,12 @@ using NpgsqlTypes;
 
 namespace Cavra.Actors.WorkerAgent.Connectors.Sql;
 
-/// <summary>A session with PostgreSQL.</summary>
+/// <summary>A SQL session with a PostgreSQL server.</summary>
 internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect(call))
 {
     /// <summary>
-    /// Settings of the session, never looser than they are. A pooler answers with another process than it announced: what is set there would stay for
-    /// the next client, so it is left alone.
+    /// Lowers a session setting but never raises it. The setting is skipped when the backend PID differs from the announced one, which
+    /// indicates a connection pooler where it would persist for the next client.
     /// </summary>
     private const string Tighten =
         "SELECT set_config(name, $1, false) FROM pg_settings WHERE name = $2 AND setting::int NOT BETWEEN 1 AND $1::int AND pg_backend_pid() = $3";
@@ -27,13 +27,12 @@ internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect
         [TlsMode.VerifyFull] = SslMode.VerifyFull,
     }.ToFrozenDictionary();
 
-    /// <summary>How often the server looks whether its client is still there while a statement runs.</summary>
+    /// <summary>The interval at which the server checks that the client is still connected while a statement runs.</summary>
     private const int LookForClientMs = 2000;
 
-    /// <summary>How long a dry run waits for a lock.</summary>
     private const int LockLimitMs = 2000;
 
-    /// <summary>When the transaction of a dry run began, by the server's clock.</summary>
+    /// <summary>The start time of a dry run's transaction, according to the server's clock.</summary>
     private string? _begun;
 
     private NpgsqlConnection Server => (NpgsqlConnection)Connection;
@@ -41,7 +40,7 @@ internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect
     /// <inheritdoc/>
     internal override async Task<DbTransaction> Begin(CancellationToken cancellationToken)
     {
-        // Whoever works with the rows must not wait for somebody who only looks, nor the other way round.
+        // Use a short lock timeout so that a dry run and real workloads on the same rows do not block each other.
         if (call.IsDry)
             await Set("lock_timeout", LockLimitMs, cancellationToken);
         var transaction = await Server.BeginTransactionAsync(cancellationToken);
@@ -62,7 +61,10 @@ internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect
         await command.ExecuteNonQueryAsync(cancellationToken);
     }
 
-    /// <summary>A procedure or a script may have ended the transaction: then its time is another one.</summary>
+    /// <summary>
+    /// Rolls back the transaction. Returns false if a procedure or script already ended it, which is detected by a changed transaction
+    /// start time.
+    /// </summary>
     internal override async Task<bool> TakeBack(DbTransaction transaction, IEnumerable<SqlStatement> ran)
     {
         if (await Time(CancellationToken.None) != _begun)
@@ -83,13 +85,13 @@ internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect
 #pragma warning disable CA2100 // The text is the runbook's own: a template in it is refused when the runbook is stored.
         var command = new NpgsqlCommand(statement.Text, Server, (NpgsqlTransaction?)transaction) { AllResultTypesAreUnknown = true };
 #pragma warning restore CA2100
-        // Without a type the server takes the value for what the statement needs there.
+        // Leave parameters untyped so that the server infers each type from the statement.
         foreach (var value in statement.Values)
             command.Parameters.Add(new NpgsqlParameter { Value = value, NpgsqlDbType = NpgsqlDbType.Unknown });
         return command;
     }
 
-    /// <summary>PostgreSQL takes back everything, unless a statement ended the transaction itself.</summary>
+    /// <summary>Rolls back the transaction. PostgreSQL's rollback is complete unless a statement ended the transaction itself.</summary>
     internal override async Task<bool?> Undo(DbTransaction transaction, IEnumerable<SqlStatement> ran, bool isCommitting)
     {
         if (!isCommitting)
@@ -143,7 +145,7 @@ internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect
     {
         Server.Notice += (_, told) => Say(
             Lines((told.Notice.Severity, told.Notice.MessageText), ("DETAIL", told.Notice.Detail), ("HINT", told.Notice.Hint)));
-        // In another style a day and a month could be taken for each other.
+        // Use ISO dates, because day and month are ambiguous in other styles.
         if (Server.PostgresParameters.TryGetValue("DateStyle", out var style) && !style.StartsWith("ISO", StringComparison.Ordinal))
         {
             await using var command = new NpgsqlCommand("SET DateStyle = ISO", Server);
@@ -156,7 +158,9 @@ internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect
         await Set("client_connection_check_interval", LookForClientMs, cancellationToken);
     }
 
-    /// <summary>A server that lacks the setting, or refuses it, works without.</summary>
+    /// <summary>
+    /// Lowers a timeout or interval setting for the session. Errors are ignored, because the server may lack or reject the setting.
+    /// </summary>
     private async Task Set(string name, int milliseconds, CancellationToken cancellationToken)
     {
         try
@@ -175,8 +179,10 @@ internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect
     private static IEnumerable<string> Lines(params IEnumerable<(string Title, string? Text)> said) =>
         said.Where(line => !string.IsNullOrEmpty(line.Text)).Select(line => $"{line.Title}:  {line.Text}");
 
-    /// <summary>The line of the statement that the server means, and a mark below the place.</summary>
-    /// <param name="position">Counts characters from 1; 0: none.</param>
+    /// <summary>
+    /// Returns the statement line that the server's error refers to, followed by a line with a caret under the error position.
+    /// </summary>
+    /// <param name="position">The 1-based character position, or 0 if there is none.</param>
     private static IEnumerable<string> Place(string text, int position)
     {
         if (position < 1 || position > text.Length + 1)

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.WorkerAgent.Connectors.Sql;
 
-/// <summary>What kind of value a column has, as far as the output tells them apart.</summary>
+/// <summary>The kinds of column values that are formatted differently in the output.</summary>
 internal enum ColumnKind
 {
     Text,
@@ -14,17 +14,17 @@ internal enum ColumnKind
 }
 
 /// <summary>
-/// Prints rows as a table whose columns line up, or as one JSON array of objects. Values are in the server's own words, so there is none that
-/// cannot be printed; in JSON a number is one as long as no reader loses digits of it.
+/// Prints SQL result rows as an aligned table or as a JSON array of objects. Values use the server's text format, so every type can be
+/// printed. In JSON, a number is written as a string if a parser could lose digits.
 /// </summary>
 internal static partial class RowPrinter
 {
-    /// <summary>Rows that are looked at for the widths of the columns; a longer table keeps them.</summary>
+    /// <summary>The number of rows sampled to compute column widths. Later rows reuse those widths.</summary>
     private const int RowsForWidths = 500;
 
     private const int WidestColumn = 100;
 
-    /// <summary>Digits of a number that a decimal type holds.</summary>
+    /// <summary>The number of significant digits that a <c>decimal</c> can hold.</summary>
     private const int MostDigits = 28;
     private static readonly JsonWriterOptions Relaxed = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -34,7 +34,7 @@ internal static partial class RowPrinter
         return asJson ? PrintJson(rows, output, cancellationToken) : PrintTable(rows, output, cancellationToken);
     }
 
-    /// <summary>One result of a statement.</summary>
+    /// <summary>One result set of a statement.</summary>
     private sealed record Rows(SqlSession Session, DbDataReader Reader, ColumnKind[] Kinds)
     {
         internal string? this[int column] => Reader.IsDBNull(column) ? null : Session.Text(Reader, column, Kinds[column]);

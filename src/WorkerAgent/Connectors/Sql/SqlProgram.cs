@@ -5,8 +5,8 @@ using Cavra.Actors.Runbooks.StepConnectors.Sql;
 namespace Cavra.Actors.WorkerAgent.Connectors.Sql;
 
 /// <summary>
-/// Runs the statements of a step with <c>connector: sql</c>. Rows go to standard output, counts and errors to standard error. When the step is to
-/// end, the server is asked to end the statement that runs.
+/// Runs the statements of a <c>connector: sql</c> step. Rows go to standard output, and counts and errors to standard error. When the step
+/// is stopped, the running statement is canceled on the server.
 /// </summary>
 internal sealed class SqlProgram
 {
@@ -14,7 +14,6 @@ internal sealed class SqlProgram
     private readonly StepEnding _ending;
     private readonly SqlSession _session;
 
-    /// <summary>Statements that were carried out.</summary>
     private int _done;
     private bool _isSent;
     private bool _isReading;
@@ -54,7 +53,7 @@ internal sealed class SqlProgram
                 return await TakeBack(transaction!);
             (_isCommitting, _isReading) = (true, false);
             if (transaction is not null)
-                // MySQL may have committed what it calls interrupted.
+                // Do not cancel a MySQL commit: it may succeed even though the server reports it as interrupted.
                 await transaction.CommitAsync(_call.IsPostgres ? _ending.Asked : CancellationToken.None);
             return ClientConnector.Done;
         }
@@ -86,7 +85,7 @@ internal sealed class SqlProgram
             }
             while (await reader.NextResultAsync(_ending.Asked));
             if (reader.RecordsAffected >= 0)
-                // Of a dry run that is the result, with which the next one is compared.
+                // In a dry run the row count goes to standard output, because it is the result that the next dry run is compared with.
                 await (_call.IsDry ? Console.Out : Console.Error).WriteLineAsync($"{reader.RecordsAffected} rows changed");
         }
 
@@ -94,7 +93,7 @@ internal sealed class SqlProgram
             await _session.SayWarnings(transaction);
     }
 
-    /// <summary>The end of a dry run: what would be refused at a COMMIT is refused now, and nothing stays.</summary>
+    /// <summary>Finishes a dry run by raising any errors that a <c>COMMIT</c> would raise and then rolling back.</summary>
     private async Task<int> TakeBack(DbTransaction transaction)
     {
         _isReading = false;
@@ -104,7 +103,7 @@ internal sealed class SqlProgram
                 + "in effect", ClientConnector.Refused);
     }
 
-    /// <summary>The statement is carried out, whatever becomes of showing its rows.</summary>
+    /// <summary>Prints a result set. A formatting error is reported but does not fail the statement.</summary>
     private async Task Print(DbDataReader reader)
     {
         try
@@ -117,14 +116,14 @@ internal sealed class SqlProgram
         }
     }
 
-    /// <summary>Says what is known of the statements, by the server's own word.</summary>
+    /// <summary>Prints the error and what the server has confirmed about the statements, and returns the exit code.</summary>
     private async Task<int> Explain(Exception error, DbTransaction? transaction)
     {
         if (!_isSent)
             return await Say(error is OperationCanceledException ? "no statement was started" : error.Message, ClientConnector.NotAsked);
         var wasStopped = error is OperationCanceledException;
         var cause = wasStopped ? error.InnerException ?? error : error;
-        // An error of the client's own, before it sent anything, leaves the connection as it was.
+        // A client-side error raised before anything was sent leaves the connection open.
         var wasSent = _isReading || !_session.IsOpen;
         if (!_session.IsAnswer(cause) && wasSent)
             return await Say(
@@ -134,12 +133,13 @@ internal sealed class SqlProgram
             : _isCommitting ? "COMMIT was not sent"
             : $"statement {_done + 1} was not started";
         var wasEnded = wasStopped || (_session.IsTimeout(cause) && _ending.IsOver);
-        // The last line of a client that was stopped goes into the step's detail; otherwise the error comes first, as in the databases' own clients.
+        // If the client was stopped, print the summary last, because the last line becomes the step's detail. Otherwise print the error
+        // first, as the native database clients do.
         var summary = (what + await Remains(transaction)).ReplaceLineEndings(" ");
         return await Say(wasEnded ? [.. details, summary] : [summary, .. details], wasEnded ? ClientConnector.Ended : ClientConnector.Refused);
     }
 
-    /// <summary>What stays of the statements before the one that failed.</summary>
+    /// <summary>Rolls back the transaction, if there is one, and describes which changes of the earlier statements remain in effect.</summary>
     private async Task<string> Remains(DbTransaction? transaction)
     {
         if (transaction is null)

@@ -6,13 +6,14 @@ using Microsoft.Win32.SafeHandles;
 namespace Cavra.Actors.WorkerAgent.Execution.Connections;
 
 /// <summary>
-/// A command on a host. The host's shell has been started and waits for its input, which is the gate: it does nothing before it has read a script.
+/// A command on a remote host. The host's shell has been started and does nothing until it reads a script from standard input, which serves
+/// as the start barrier.
 /// </summary>
 internal sealed class ConnectedCommand : ICommandProcess
 {
     private readonly HostConnection _connection;
 
-    // The host has told its end: what becomes of the connection then is no problem of the command.
+    // Set once the host reports the exit code. Later connection failures are not attributed to this command.
     private volatile bool _hasEnded;
 
     private ConnectedCommand(HostConnection connection, Streams streams, MultiplexChannel? channel, Action<HostConnection> keep)
@@ -46,9 +47,9 @@ internal sealed class ConnectedCommand : ICommandProcess
     /// <inheritdoc/>
     public Task<SandboxExit> Completion { get; }
 
-    /// <summary>Starts the shell over a connection.</summary>
-    /// <param name="keep">Takes the connection back when the command has ended and the connection has not.</param>
-    /// <returns>Null when there is no connection any more or it takes no further command; nothing has run then.</returns>
+    /// <summary>Starts the remote shell over an existing connection.</summary>
+    /// <param name="keep">Receives the connection for reuse if it is still open when the command exits.</param>
+    /// <returns>Null if the connection is closed or accepts no more commands. In that case nothing has run.</returns>
     internal static async Task<ConnectedCommand?> Begin(
         HostConnection connection, string command, Action<HostConnection> keep, CancellationToken cancellationToken)
     {
@@ -57,9 +58,9 @@ internal sealed class ConnectedCommand : ICommandProcess
         return channel is null ? null : new ConnectedCommand(connection, streams, channel, keep);
     }
 
-    /// <summary>Stands for a command on a host that could not be reached.</summary>
-    /// <param name="connection">The connection that failed, on the way or at the host itself.</param>
-    /// <param name="host">Where it leads.</param>
+    /// <summary>Creates a placeholder for a command whose host could not be reached.</summary>
+    /// <param name="connection">The failed connection, to either a jump host or the target host.</param>
+    /// <param name="host">The name of the host that the connection was for.</param>
     internal static ConnectedCommand Unreached(HostConnection connection, string host)
     {
         using var streams = new Streams();
@@ -69,7 +70,7 @@ internal sealed class ConnectedCommand : ICommandProcess
     /// <inheritdoc/>
     public void Release()
     {
-        // The caller writes the script now.
+        // Nothing to release: the command starts when the caller writes the script.
     }
 
     /// <inheritdoc/>
@@ -82,7 +83,7 @@ internal sealed class ConnectedCommand : ICommandProcess
             code = await channel.ReadExit();
         if (code is null)
         {
-            // The client sees later than its partner that a connection is lost; whatever the reason was, this one is not used again.
+            // Never reuse a connection that delivered no exit code. The SSH client may not have detected yet that the connection is lost.
             await _connection.End();
             return (await _connection.Completion) with { ExitCode = null };
         }
@@ -92,7 +93,7 @@ internal sealed class ConnectedCommand : ICommandProcess
         return new SandboxExit(code, TreeEmpty: true);
     }
 
-    /// <summary>Three pipes. What nobody has taken is closed with them.</summary>
+    /// <summary>The pipes for standard input, output and error. Disposing closes the handles whose ownership was not transferred.</summary>
     private sealed class Streams : IDisposable
     {
         internal (SafeFileHandle Read, SafeFileHandle Write) Input { get; } = OwnedFd.Pipe();

@@ -7,44 +7,45 @@ using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 namespace Cavra.Actors.WorkerAgent.Execution.Connections;
 
 /// <summary>
-/// Keeps connections to hosts between the steps of one session. A connection is used again only by the session that made it, and only for the same
-/// host, account, host keys and private keys: a step whose credential is refused or has another value never gets one.
+/// Pools SSH connections between the steps of a session. A connection is reused only by the session that opened it, and only for the same
+/// host, account, host keys and private keys. A step whose credential was denied or has changed therefore never gets a pooled connection.
 /// </summary>
 internal sealed class ConnectionPool(ISandboxLauncher launcher, TimeProvider time)
 {
-    /// <summary>Connections without a command, over all sessions. Each is two small processes.</summary>
+    /// <summary>The maximum number of idle connections across all sessions. Each one costs two small processes.</summary>
     internal const int MostKept = 256;
 
-    /// <summary>How long a connection is kept without a command.</summary>
+    /// <summary>How long an idle connection stays in the pool.</summary>
     internal static readonly TimeSpan KeptFor = TimeSpan.FromSeconds(30);
 
-    // Of a block that no machine has (RFC 5737).
+    // An address from a range reserved for documentation (RFC 5737), so no real machine has it.
     private static readonly IPAddress AnyAddress = IPAddress.Parse("192.0.2.1");
     private readonly Lock _lock = new();
     private readonly byte[] _secret = RandomNumberGenerator.GetBytes(32);
     private readonly Dictionary<(string Folder, string Identity), Kept> _kept = [];
 
-    // Until the session ends, also without a login.
+    // Entries stay until the session ends, even when the jump host has no open login.
     private readonly Dictionary<(string Folder, string Identity), JumpHost> _jumps = [];
     private readonly LoginAttempts _attempts = new(launcher, time);
 
-    /// <summary>Starts a command on a host, over a kept connection or a new one. It waits for its input.</summary>
-    /// <param name="request">The sandbox of the processes that are to hold the connection, with the credentials of all logins.</param>
-    /// <exception cref="SandboxException">There is no sandbox for it.</exception>
-    /// <exception cref="OperationCanceledException">Stopped before the host was reached; nothing has run.</exception>
+    /// <summary>Starts a command on a host over a pooled or new connection. The command then waits for its input.</summary>
+    /// <param name="request">The sandbox for the processes that hold the connection, with the credentials for all logins.</param>
+    /// <exception cref="SandboxException">The sandbox cannot be created.</exception>
+    /// <exception cref="OperationCanceledException">The step was stopped before the host was reached. Nothing has run.</exception>
     internal async Task<ICommandProcess> Begin(SandboxRequest request, ConnectorConnection to, CancellationToken cancellationToken)
     {
         var way = LoginsOf(request, to.Way);
         var key = (request.WorkFolder, way[^1].Identity);
         if (Take(key) is { } kept)
         {
-            // Its host may have gone since, or take one command for each connection: nothing has run then, and a new one is made.
+            // The pooled connection may be dead, or its host may allow only one command per connection. Nothing has run in either case, so
+            // fall back to a new connection.
             if (await Begin(kept, key, to, cancellationToken) is { } again)
                 return again;
             await kept.End();
         }
 
-        // The jump hosts first, so that their refusal is known as such.
+        // Log in to the jump hosts first, so that a failure is attributed to the right host.
         var held = new List<JumpLogin>();
         try
         {
@@ -67,10 +68,10 @@ internal sealed class ConnectionPool(ISandboxLauncher launcher, TimeProvider tim
         }
     }
 
-    /// <summary>Opens a TCP connection to the last host of a way through the jump hosts before it. It does not log in to that host.</summary>
-    /// <param name="request">The sandbox for the logins at the jump hosts, with their credentials.</param>
-    /// <param name="report">Receives the reason of a failure, or null after a success.</param>
-    /// <exception cref="IOException">A login failed, or the last jump host did not connect.</exception>
+    /// <summary>Opens a TCP connection to the last host of a route through the preceding jump hosts, without logging in to that host.</summary>
+    /// <param name="request">The sandbox for the jump host logins, with their credentials.</param>
+    /// <param name="report">Receives the reason for a failure, or null on success.</param>
+    /// <exception cref="IOException">A login failed, or the last jump host could not connect.</exception>
     internal async Task<IConnectionSide> ForwardAsync(
         SandboxRequest request, ImmutableArray<ConnectorLogin> way, Action<RouteFailure?> report, CancellationToken cancellationToken)
     {
@@ -102,8 +103,8 @@ internal sealed class ConnectionPool(ISandboxLauncher launcher, TimeProvider tim
         }
     }
 
-    /// <summary>Ends the connections that a session has kept, and its logins at jump hosts.</summary>
-    /// <param name="folder">The session's work folder.</param>
+    /// <summary>Closes a session's idle connections and its jump host logins.</summary>
+    /// <param name="folder">The session's work folder, which identifies its connections.</param>
     internal async Task End(string folder)
     {
         List<Kept> ending;
@@ -122,7 +123,7 @@ internal sealed class ConnectionPool(ISandboxLauncher launcher, TimeProvider tim
         await Task.WhenAll(jumps.Select(jump => jump.End()));
     }
 
-    /// <summary>The logins on the way to a host, each through the one before it.</summary>
+    /// <summary>Builds the chain of logins that leads to a host. Each login is tunneled through the previous one.</summary>
     private List<Login> LoginsOf(SandboxRequest request, ImmutableArray<ConnectorLogin> way)
     {
         var logins = new List<Login>(way.Length);
@@ -150,7 +151,10 @@ internal sealed class ConnectionPool(ISandboxLauncher launcher, TimeProvider tim
     private static ImmutableArray<PinnedTarget> Greeted(ImmutableArray<PinnedTarget> network, ConnectorLogin first) =>
         [.. network.Select(target => (target.Host, target.Port) == (first.Address, first.Port) ? target with { Greeting = first.Greeting } : target)];
 
-    /// <summary>A place that a jump host connects to, by its name or address there. Inside the sandbox a name needs some address.</summary>
+    /// <summary>
+    /// Creates a network target that the previous jump host resolves and connects to. A host name gets a placeholder address, because it
+    /// must resolve to something inside the sandbox.
+    /// </summary>
     private static PinnedTarget Behind(Login before, ConnectorLogin next) =>
         new(next.Address, IPAddress.TryParse(next.Address, out var address) ? EgressRules.Plain(address) : AnyAddress, next.Port)
         {
@@ -220,8 +224,11 @@ internal sealed class ConnectionPool(ISandboxLauncher launcher, TimeProvider tim
         return kept.Connection.End();
     }
 
-    /// <summary>Everything that decides where a login leads and as whom, the private keys included; these cannot be found out from it.</summary>
-    /// <param name="before">Identity of the login that it leads through.</param>
+    /// <summary>
+    /// Computes a keyed hash of everything that determines a login's destination and user, including the private keys. The keys cannot be
+    /// recovered from the hash.
+    /// </summary>
+    /// <param name="before">The identity of the previous login in the chain, if any.</param>
     private string IdentityOf(SandboxRequest request, string? before)
     {
         using var hash = IncrementalHash.CreateHMAC(HashAlgorithmName.SHA256, _secret);
@@ -245,7 +252,7 @@ internal sealed class ConnectionPool(ISandboxLauncher launcher, TimeProvider tim
 
     private sealed record Login(string Host, string Identity, JumpLogIn LogIn)
     {
-        /// <summary>Set for a host on the way.</summary>
+        /// <summary>The jump host's login pool, or null for the final host.</summary>
         internal JumpHost? Jump { get; init; }
     }
 
@@ -259,7 +266,7 @@ internal sealed class ConnectionPool(ISandboxLauncher launcher, TimeProvider tim
     }
 }
 
-/// <summary>Why a host behind a jump host was not reached.</summary>
-/// <param name="JumpHost">The jump host that refused the login or did not connect to the next host.</param>
-/// <param name="Message">What the SSH client reported. Not redacted.</param>
+/// <summary>The reason why a host could not be reached through a jump host.</summary>
+/// <param name="JumpHost">The jump host that rejected the login or could not connect to the next host.</param>
+/// <param name="Message">The SSH client's error message. It is not redacted.</param>
 internal sealed record RouteFailure(string JumpHost, string Message);

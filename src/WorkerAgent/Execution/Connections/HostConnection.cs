@@ -8,8 +8,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Cavra.Actors.WorkerAgent.Execution.Connections;
 
 /// <summary>
-/// A connection to one host, held by a client process in a sandbox of its own. The client's control socket lies in a folder that only the sandbox
-/// has. The keys are taken away from the sandbox as soon as the connection stands.
+/// An SSH connection to one host, held by a client process in its own sandbox. The client's control socket is in a folder private to that
+/// sandbox. The keys are removed from the sandbox as soon as the connection is established.
 /// </summary>
 internal sealed class HostConnection : IDisposable
 {
@@ -24,14 +24,15 @@ internal sealed class HostConnection : IDisposable
     private readonly StepUser? _user;
     private readonly TextTail _said = new(MostSaid);
 
-    // Why the host did not connect to a place, in the order in which the client reports it.
+    // The reasons why the host could not open forwarded connections, in the order that the SSH client reports them.
     private readonly Channel<string> _refusals = System.Threading.Channels.Channel.CreateBounded<string>(
         new BoundedChannelOptions(MostRefusals) { FullMode = BoundedChannelFullMode.DropOldest });
 
     private readonly Task _listening;
     private volatile bool _isKilled;
 
-    /// <param name="process">Held at its gate.</param>
+    /// <summary>Wraps an SSH client process.</summary>
+    /// <param name="process">The client process, which must still be waiting at its start barrier.</param>
     private HostConnection(SandboxedProcess process, StepUser? user)
     {
         (_process, _user) = (process, user);
@@ -40,10 +41,10 @@ internal sealed class HostConnection : IDisposable
         _listening = Listen();
     }
 
-    /// <summary>Whether the client still runs.</summary>
+    /// <summary>Whether the SSH client process is still running.</summary>
     internal bool IsAlive => !_isKilled && !_process.Completion.IsCompleted;
 
-    /// <summary>Why there is no connection, or none any more.</summary>
+    /// <summary>The reason why the connection failed or was closed.</summary>
     internal string Problem
     {
         get
@@ -53,13 +54,13 @@ internal sealed class HostConnection : IDisposable
         }
     }
 
-    /// <summary>Ends when the client and all that belongs to it have ended.</summary>
+    /// <summary>Completes when the SSH client and all of its child processes have exited.</summary>
     internal Task<SandboxExit> Completion => _process.Completion;
 
-    /// <summary>Starts the client and waits until it is connected, or has ended because it could not be.</summary>
-    /// <param name="place">Waits for the server's time.</param>
-    /// <exception cref="SandboxException">There is no sandbox for it.</exception>
-    /// <exception cref="OperationCanceledException">Stopped before it was connected.</exception>
+    /// <summary>Starts the SSH client and waits until it connects or exits with an error.</summary>
+    /// <param name="place">Acquires one of the server's concurrent login slots.</param>
+    /// <exception cref="SandboxException">The sandbox cannot be created.</exception>
+    /// <exception cref="OperationCanceledException">The step was stopped before the client connected.</exception>
     internal static async Task<HostConnection> Open(
         ISandboxLauncher launcher, SandboxRequest request, Func<Task<IDisposable>> place, CancellationToken cancellationToken)
     {
@@ -99,16 +100,15 @@ internal sealed class HostConnection : IDisposable
         }
     }
 
-    /// <summary>Starts a command on the host; it reads its input from the first of the streams.</summary>
-    /// <returns>Null when the connection is gone or the host takes no further command: nothing has run.</returns>
+    /// <summary>Starts a command on the host. The first of the streams is its standard input.</summary>
+    /// <returns>Null if the connection is closed or the host accepts no more commands. In that case nothing has run.</returns>
     internal async Task<MultiplexChannel?> Begin(string command, IReadOnlyList<SafeFileHandle> streams, CancellationToken cancellationToken)
     {
         var channel = await Ask(async asked => await asked.Begin(command, streams, cancellationToken) ? asked : null);
         return channel;
     }
 
-    /// <summary>Connects from the host to another place.</summary>
-    /// <returns>The passage, or why there is none.</returns>
+    /// <summary>Opens a forwarded TCP connection from the host to another address. Returns the tunnel or the reason for the failure.</summary>
     internal async Task<(Passage? Passage, string Refusal)> Connect(string address, int port, CancellationToken cancellationToken)
     {
         if (await Ask(asked => Passage.Open(asked, address, port, cancellationToken)) is { } passage)
@@ -127,7 +127,9 @@ internal sealed class HostConnection : IDisposable
         }
     }
 
-    /// <returns>Null when there is no answer, or what was asked for is refused.</returns>
+    /// <summary>
+    /// Sends a request over a new channel to the SSH client's control socket. Returns null if the request is rejected or gets no response.
+    /// </summary>
     private async Task<T?> Ask<T>(Func<MultiplexChannel, Task<T?>> question)
         where T : class
     {
@@ -137,7 +139,7 @@ internal sealed class HostConnection : IDisposable
         T? answer = null;
         try
         {
-            // A link that somebody inside has put in the place of the socket is not followed.
+            // Do not follow symbolic links: a process in the sandbox could have replaced the socket with one.
             using var path = FileFacts.Open(ConnectorConnection.Socket, noLinks: true, _control);
             channel = new MultiplexChannel(await SocketCall.Connect(path, _user));
             answer = await question(channel);
@@ -146,7 +148,7 @@ internal sealed class HostConnection : IDisposable
         }
         catch (System.ComponentModel.Win32Exception error)
         {
-            // The client has just ended, or does not take commands from this process.
+            // The SSH client has just exited, or does not accept requests from this process.
             Say(error.Message + "\n");
         }
         finally
@@ -158,14 +160,14 @@ internal sealed class HostConnection : IDisposable
         return answer;
     }
 
-    /// <summary>Cuts the connection.</summary>
+    /// <summary>Terminates the connection by killing the SSH client.</summary>
     internal void Kill()
     {
         _isKilled = true;
         _process.Kill();
     }
 
-    /// <summary>Cuts the connection and waits until nothing of it is left.</summary>
+    /// <summary>Kills the SSH client, waits for its processes to exit and releases the handles.</summary>
     internal async Task End()
     {
         Kill();
@@ -181,7 +183,7 @@ internal sealed class HostConnection : IDisposable
         _process.Output.Dispose();
     }
 
-    /// <summary>Keeps what the client says of its connection: it is the reason when that fails.</summary>
+    /// <summary>Captures the SSH client's standard error, which explains any connection failure.</summary>
     private async Task Listen()
     {
         using var error = new StreamReader(_process.Error, Encoding.UTF8);

@@ -2,28 +2,28 @@ using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 
 namespace Cavra.Actors.WorkerAgent.Execution.Connections;
 
-/// <summary>Logs in at a jump host.</summary>
-/// <returns>The connection, or one that has ended and says why.</returns>
+/// <summary>Logs in to a jump host.</summary>
+/// <returns>The open connection, or a closed one that holds the failure reason.</returns>
 internal delegate Task<HostConnection> JumpLogIn(CancellationToken cancellationToken);
 
 /// <summary>
-/// The logins of one session at one jump host. All its connections to hosts behind share one; there are more, made one after the other, only when the
-/// server takes no further connection over the first.
+/// Pools one session's logins to one jump host. All tunnels through the jump host share a login. Additional logins are opened, one at a
+/// time, only when the existing ones accept no more tunnels.
 /// </summary>
 internal sealed class JumpHost(TimeProvider time)
 {
-    /// <summary>Connections over one login. sshd has no such limit of its own: its MaxSessions counts commands.</summary>
+    /// <summary>The maximum number of tunnels per login. sshd has no such limit; its <c>MaxSessions</c> counts only commands.</summary>
     internal const int MostThrough = 128;
 
-    /// <summary>What a server answers that has no room for a further connection over a login, and might over another.</summary>
+    /// <summary>The error that a server returns when a login has no capacity for another tunnel. A different login may still work.</summary>
     private const string Full = "resource shortage";
 
     private const int MostLogins = 8;
     private readonly Lock _lock = new();
     private readonly List<JumpLogin> _logins = [];
 
-    /// <summary>Takes a login, which others may use too, and makes one if there is none.</summary>
-    /// <returns>To be left by the caller, whatever became of it.</returns>
+    /// <summary>Acquires a shared login, and opens a new one if none has capacity.</summary>
+    /// <returns>The login. The caller must release it even if its connection failed.</returns>
     internal async Task<JumpLogin> Take(JumpLogIn logIn, CancellationToken cancellationToken)
     {
         JumpLogin? login;
@@ -50,8 +50,8 @@ internal sealed class JumpHost(TimeProvider time)
         }
     }
 
-    /// <summary>Connects from the jump host to a place behind it.</summary>
-    /// <exception cref="IOException">It cannot or may not connect, or there is no login any more.</exception>
+    /// <summary>Opens a tunnel from the jump host to the given address.</summary>
+    /// <exception cref="IOException">The jump host cannot or is not allowed to connect, or the login is closed.</exception>
     internal async Task<IConnectionSide> Connect(JumpLogIn logIn, string address, int port, CancellationToken cancellationToken)
     {
         for (var logins = 1; ; logins++)
@@ -76,7 +76,7 @@ internal sealed class JumpHost(TimeProvider time)
         }
     }
 
-    /// <summary>Ends its logins, and with them all connections through them.</summary>
+    /// <summary>Closes all logins and, with them, all of their tunnels.</summary>
     internal Task End()
     {
         List<JumpLogin> ending;

@@ -1,6 +1,9 @@
 namespace Cavra.Actors.WorkerAgent.Execution.Connections;
 
-/// <summary>One login at a jump host and who uses it. Without users it is kept for a while, or given up if it does not stand yet.</summary>
+/// <summary>
+/// A reference-counted login to a jump host. When its last user leaves, it stays open until an idle timeout, or is canceled if it is still
+/// connecting.
+/// </summary>
 internal sealed class JumpLogin : IDisposable
 {
     private readonly Lock _lock = new();
@@ -14,19 +17,20 @@ internal sealed class JumpLogin : IDisposable
     private HostConnection? _standing;
     private Task? _ending;
 
-    /// <param name="before">The login before this one: a server is asked for one at a time.</param>
+    /// <summary>Starts logging in to the jump host.</summary>
+    /// <param name="before">The previous login. This login waits for it, so that the server gets one attempt at a time.</param>
     internal JumpLogin(JumpLogin? before, JumpLogIn logIn, TimeProvider time)
     {
         _time = time;
         Connection = LogIn(before?.Connection, logIn);
     }
 
-    /// <summary>The connection once it stands, or one that says why it does not.</summary>
+    /// <summary>Completes with the established connection, or with a closed one that holds the failure reason.</summary>
     internal Task<HostConnection> Connection { get; }
 
     internal bool IsOver => _isEnded || (Connection.IsCompleted && _standing is not { IsAlive: true });
 
-    /// <returns>False when it is full or over.</returns>
+    /// <summary>Adds a user to the login. Returns false if the login is at capacity or closed.</summary>
     internal bool TryEnter()
     {
         lock (_lock)
@@ -58,7 +62,7 @@ internal sealed class JumpLogin : IDisposable
         _ = End();
     }
 
-    /// <summary>A passage uses the login until it ends.</summary>
+    /// <summary>Counts the tunnel as a user of this login until the tunnel closes.</summary>
     internal void Open(Passage passage)
     {
         lock (_lock)
@@ -71,8 +75,8 @@ internal sealed class JumpLogin : IDisposable
         });
     }
 
-    /// <summary>The server takes no further passage over this login.</summary>
-    /// <returns>False when there is none: then another login would not help.</returns>
+    /// <summary>Lowers this login's capacity to its current tunnel count after the server rejected another tunnel.</summary>
+    /// <returns>False if the login has no tunnels, in which case another login would not help.</returns>
     internal bool Close()
     {
         var passages = Volatile.Read(ref _passages);
@@ -81,7 +85,7 @@ internal sealed class JumpLogin : IDisposable
         return passages > 0;
     }
 
-    /// <summary>Ends it, and gives it up if it does not stand yet.</summary>
+    /// <summary>Closes the login, or cancels it if it is still connecting.</summary>
     internal Task End()
     {
         lock (_lock)
@@ -107,7 +111,7 @@ internal sealed class JumpLogin : IDisposable
         }
         catch (Exception error) when (error is OperationCanceledException or Sandbox.SandboxException)
         {
-            // It never stood.
+            // The connection was never established.
         }
 
         Dispose();

@@ -5,7 +5,8 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 namespace Cavra.Actors.WorkerAgent.Execution.Connections;
 
 /// <summary>
-/// Logs in at a host, and again after a pause when its server had no room or was starting: nothing has run there before a login stands.
+/// Logs in to a host, and retries with backoff if its SSH server is overloaded or still starting. Retrying is safe because nothing runs on
+/// the host before a login succeeds.
 /// </summary>
 internal sealed class LoginAttempts(ISandboxLauncher launcher, TimeProvider time)
 {
@@ -13,11 +14,12 @@ internal sealed class LoginAttempts(ISandboxLauncher launcher, TimeProvider time
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(8);
     private readonly LoginPlaces _places = new();
 
-    /// <param name="server">Stands for the server at which it logs in.</param>
-    /// <param name="cancellationToken">The step's time is over, or it was stopped.</param>
-    /// <returns>The connection, or the last one, which has ended and says why.</returns>
-    /// <exception cref="SandboxException">There is no sandbox for it.</exception>
-    /// <exception cref="OperationCanceledException">Stopped before anything was known of the host.</exception>
+    /// <summary>Logs in to a host with retries.</summary>
+    /// <param name="server">The key that identifies the SSH server for the concurrent login limit.</param>
+    /// <param name="cancellationToken">Canceled when the step times out or is stopped.</param>
+    /// <returns>The open connection, or the last failed one, which holds the failure reason.</returns>
+    /// <exception cref="SandboxException">The sandbox cannot be created.</exception>
+    /// <exception cref="OperationCanceledException">The step was stopped before the first attempt finished.</exception>
     internal async Task<HostConnection> LogIn(SandboxRequest request, ConnectorLogin login, string server, CancellationToken cancellationToken)
     {
         HostConnection? failed = null;
@@ -38,7 +40,7 @@ internal sealed class LoginAttempts(ISandboxLauncher launcher, TimeProvider time
         }
     }
 
-    /// <summary>Growing, and different for each: hosts that were dropped together must not come back together.</summary>
+    /// <summary>Returns an exponential backoff delay with jitter, so that logins that were dropped together do not retry together.</summary>
     private static TimeSpan PauseAfter(int tries) =>
         RetryDelay.ApplyJitter(RetryDelay.Calculate(tries, FirstPause, LongestPause), Random.Shared.NextDouble());
 }

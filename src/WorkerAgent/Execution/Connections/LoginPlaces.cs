@@ -1,17 +1,17 @@
 namespace Cavra.Actors.WorkerAgent.Execution.Connections;
 
 /// <summary>
-/// Bounds how many logins one server has to deal with at once: sshd drops connections at random while ten have not logged in yet (MaxStartups), and
-/// many hosts of an inventory may stand for one server.
+/// Limits concurrent logins per SSH server. sshd randomly drops connections once ten are unauthenticated (<c>MaxStartups</c>), and many
+/// inventory hosts can map to the same server.
 /// </summary>
 internal sealed class LoginPlaces
 {
-    /// <summary>Logins at once at one server; some room is left for people and other workers.</summary>
+    /// <summary>The maximum number of concurrent logins per server. It leaves capacity for people and other workers.</summary>
     internal const int Most = 6;
 
     private readonly Dictionary<string, Server> _servers = new(StringComparer.Ordinal);
 
-    /// <summary>Waits for a place. Disposing the result gives it back.</summary>
+    /// <summary>Waits for a free login slot. Dispose the result to release the slot.</summary>
     internal async Task<IDisposable> Enter(string name, CancellationToken cancellationToken)
     {
         Server? server;
@@ -40,7 +40,7 @@ internal sealed class LoginPlaces
     {
         internal SemaphoreSlim Places { get; } = new(Most, Most);
 
-        /// <summary>Those that have a place or wait for one; without any the server is forgotten.</summary>
+        /// <summary>The number of logins that hold or wait for a slot. The server's entry is removed when this reaches zero.</summary>
         internal int Users { get; set; }
     }
 

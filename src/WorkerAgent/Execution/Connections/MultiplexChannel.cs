@@ -6,9 +6,9 @@ using Microsoft.Win32.SafeHandles;
 namespace Cavra.Actors.WorkerAgent.Execution.Connections;
 
 /// <summary>
-/// One command, or one connection to a place behind the host, over an OpenSSH client that holds a login, in that client's own protocol (PROTOCOL.mux,
-/// version 4): it is given the request and descriptors, and says how the command ended. What answers is a process in a sandbox, so every message is
-/// bounded.
+/// Runs one command or one forwarded connection over a logged-in OpenSSH client, using its multiplexing protocol (<c>PROTOCOL.mux</c>,
+/// version 4). The client receives the request and file descriptors, and reports the command's exit code. Message sizes are limited because
+/// the peer is a sandboxed process.
 /// </summary>
 internal sealed class MultiplexChannel(Socket socket) : IDisposable
 {
@@ -24,18 +24,18 @@ internal sealed class MultiplexChannel(Socket socket) : IDisposable
     private const uint NoEscape = 0xffffffff;
     private const int LongestMessage = 4096;
 
-    /// <summary>Why nothing was begun, if the client said it.</summary>
+    /// <summary>The reason why the request was rejected, if the SSH client gave one.</summary>
     internal string Refusal { get; private set; } = "";
 
-    /// <summary>Starts a command.</summary>
-    /// <returns>False when the connection is gone or the host takes no further command: nothing has run.</returns>
+    /// <summary>Starts a command on the host.</summary>
+    /// <returns>False if the connection is closed or the host accepts no more commands. In that case nothing has run.</returns>
     internal Task<bool> Begin(string command, IReadOnlyList<SafeFileHandle> streams, CancellationToken cancellationToken) =>
-        // Request number, a reserved text, no terminal, no X11, no agent, no subsystem.
+        // Fields: request ID, reserved string, no terminal, no X11, no agent forwarding, no subsystem.
         Begin(
             new Message().Add(NewSession).Add(0).Add("").Add(0).Add(0).Add(0).Add(0).Add(NoEscape).Add("").Add(command), streams, cancellationToken);
 
-    /// <summary>Connects from the host to another place. The connection ends with this object.</summary>
-    /// <returns>False when the connection is gone, or the host cannot or may not connect.</returns>
+    /// <summary>Opens a forwarded connection from the host to another address. Disposing this channel closes that connection.</summary>
+    /// <returns>False if the SSH connection is closed, or the host cannot or is not allowed to connect.</returns>
     internal Task<bool> Begin(string address, int port, IReadOnlyList<SafeFileHandle> streams, CancellationToken cancellationToken) =>
         Begin(new Message().Add(NewForwarding).Add(0).Add("").Add(address).Add((uint)port), streams, cancellationToken);
 
@@ -63,8 +63,8 @@ internal sealed class MultiplexChannel(Socket socket) : IDisposable
         }
     }
 
-    /// <summary>Waits for the command's end.</summary>
-    /// <returns>Its exit code; null when the connection ended first, or a signal ended the command.</returns>
+    /// <summary>Waits for the command to exit.</summary>
+    /// <returns>The exit code, or null if the connection closed first or a signal terminated the command.</returns>
     internal async Task<int?> ReadExit()
     {
         int? code = null;
@@ -94,7 +94,7 @@ internal sealed class MultiplexChannel(Socket socket) : IDisposable
             rest = rest[await socket.SendAsync(rest, cancellationToken)..];
     }
 
-    /// <summary>The next message; null at the end.</summary>
+    /// <summary>Reads the next message, or returns null at the end of the stream.</summary>
     private async Task<(uint Type, byte[] Body)?> Read(CancellationToken cancellationToken)
     {
         if (await ReadExactly(4, cancellationToken) is not { } head)
@@ -141,7 +141,7 @@ internal sealed class MultiplexChannel(Socket socket) : IDisposable
             return this;
         }
 
-        /// <summary>With its length in front.</summary>
+        /// <summary>Returns the encoded message, prefixed with its length.</summary>
         internal ReadOnlyMemory<byte> Sealed()
         {
             byte[] all = [.. _body];

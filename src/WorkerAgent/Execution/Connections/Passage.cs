@@ -5,7 +5,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cavra.Actors.WorkerAgent.Execution.Connections;
 
-/// <summary>A connection from a host that the worker is logged in at to another place.</summary>
+/// <summary>A TCP connection forwarded from a host that the worker is logged in to, to another address.</summary>
 internal sealed class Passage : IConnectionSide
 {
     private readonly MultiplexChannel _channel;
@@ -20,10 +20,10 @@ internal sealed class Passage : IConnectionSide
         _back = new AnonymousPipeClientStream(PipeDirection.In, OwnedFd.AsPipe(back));
     }
 
-    /// <summary>Has <paramref name="ended"/> run once, when the passage has ended.</summary>
+    /// <summary>Registers a callback that runs once when the tunnel closes.</summary>
     internal void OnEnd(Action ended) => _ended = ended;
 
-    /// <returns>Null when the host cannot or may not connect; the channel says why.</returns>
+    /// <summary>Opens a tunnel. Returns null if the host cannot or is not allowed to connect; the channel then holds the reason.</summary>
     internal static async Task<Passage?> Open(MultiplexChannel channel, string address, int port, CancellationToken cancellationToken)
     {
         var (input, there) = OwnedFd.Pipe();
@@ -46,7 +46,7 @@ internal sealed class Passage : IConnectionSide
         _there.Dispose();
         _back.Dispose();
         _channel.Dispose();
-        // Either direction may break it, both at once too.
+        // Invoke the callback only once, because both directions may dispose the tunnel concurrently.
         Interlocked.Exchange(ref _ended, null)?.Invoke();
     }
 }

@@ -10,22 +10,22 @@ using Cavra.Actors.WorkerAgent.Channel;
 namespace Cavra.Actors.WorkerAgent.Execution.Keeping;
 
 /// <summary>
-/// Brings files that a step left to the orchestrator, in pieces: each is confirmed before the next is read. While the orchestrator is away it waits,
-/// and goes on behind the last piece that is there. A file counts as kept only when the orchestrator has compared its digest.
+/// Uploads a step's artifacts to the orchestrator in chunks, waiting for each chunk to be confirmed. During an outage it retries and
+/// resumes after the last stored chunk. A file counts as saved only after the orchestrator has verified its digest.
 /// </summary>
-/// <param name="gathering">A folder of the worker's own for files that come from other machines first.</param>
+/// <param name="gathering">A worker-private folder for staging files downloaded from hosts.</param>
 internal sealed class FileKeeper(IAgentServer server, SessionId session, ImmutableArray<string> keep, string gathering, TimeProvider time)
 {
-    // As long as a worker may be without its orchestrator before its sessions are given up for good.
+    // Matches how long a worker may be disconnected from the orchestrator before its sessions are permanently abandoned.
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(15);
 
-    /// <summary>Names and patterns of the files.</summary>
+    /// <summary>The file names and glob patterns that select the artifacts.</summary>
     internal ImmutableArray<string> Names => keep;
 
-    /// <summary>Why files of these sizes cannot be kept; null when there is room.</summary>
-    /// <exception cref="AgentServerException">The orchestrator cannot be asked.</exception>
+    /// <summary>Returns an error message if a file exceeds the storage quota; otherwise null.</summary>
+    /// <exception cref="AgentServerException">The quota cannot be retrieved from the orchestrator.</exception>
     internal async Task<string?> RoomProblem(IReadOnlyCollection<LeftFile> files, CancellationToken cancellationToken)
     {
         if (files.Count == 0)
@@ -37,12 +37,12 @@ internal sealed class FileKeeper(IAgentServer server, SessionId session, Immutab
             : $"{largest.Name} cannot be saved: its size is {Bytes(largest.Size)}, but the available space is {Bytes(room.Bytes)} ({room.Limit})";
     }
 
-    /// <summary>Stores files; either all are kept, or the answer says why not.</summary>
-    /// <exception cref="AgentServerException">The orchestrator refuses one, or was away for too long.</exception>
+    /// <summary>Uploads the files. Returns either all of the saved artifacts or an error message.</summary>
+    /// <exception cref="AgentServerException">The orchestrator rejects a file or is unavailable for too long.</exception>
     internal async Task<(ImmutableArray<KeptFile> Kept, string? Problem)> Keep(
         IReadOnlyCollection<LeftFile> files, Redactor redactor, CancellationToken cancellationToken)
     {
-        // All are looked at before the first one leaves.
+        // Scan every file for secrets before uploading any of them.
         var kept = ImmutableArray.CreateBuilder<KeptFile>(files.Count);
         foreach (var file in files)
         {
@@ -56,14 +56,14 @@ internal sealed class FileKeeper(IAgentServer server, SessionId session, Immutab
         return (kept.MoveToImmutable(), null);
     }
 
-    /// <summary>A new place for a file of another machine.</summary>
+    /// <summary>Returns a unique staging path for a file downloaded from a host.</summary>
     internal string Gather()
     {
         Directory.CreateDirectory(gathering, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         return Path.Combine(gathering, Guid.NewGuid().ToString("n"));
     }
 
-    /// <summary>A size for people.</summary>
+    /// <summary>Formats a byte count for display.</summary>
     internal static string Bytes(long bytes) => bytes switch
     {
         < 10_000 => string.Create(CultureInfo.InvariantCulture, $"{bytes} bytes"),
@@ -89,7 +89,7 @@ internal sealed class FileKeeper(IAgentServer server, SessionId session, Immutab
         }
     }
 
-    /// <summary>Asks again while the orchestrator is away.</summary>
+    /// <summary>Retries a request with exponential backoff while the orchestrator is unavailable.</summary>
     private async Task<T> Patiently<T>(Func<Task<T>> ask, CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
@@ -115,7 +115,10 @@ internal sealed class FileKeeper(IAgentServer server, SessionId session, Immutab
         return new KeptFile(file.Name, content.Length, Convert.ToHexStringLower(await SHA256.HashDataAsync(content, cancellationToken)));
     }
 
-    /// <summary>Returns why a file must not be kept: it or its name has a credential's value, or it cannot be searched. Null if it may be.</summary>
+    /// <summary>
+    /// Returns an error message if the file's name or content contains a credential value, or if the file cannot be scanned; otherwise
+    /// null.
+    /// </summary>
     private static string? FindSecret(LeftFile file, Redactor redactor, CancellationToken cancellationToken)
     {
         if (!redactor.HasValues)

@@ -1,6 +1,8 @@
 namespace Cavra.Actors.WorkerAgent.Execution.Keeping;
 
-/// <summary>Reads a header that was already taken from a stream, then the rest, and passes every byte to an observer.</summary>
+/// <summary>
+/// A stream that replays an already consumed header, continues with the rest of the source, and passes every byte to an observer.
+/// </summary>
 internal sealed class ObservedStream(ReadOnlyMemory<byte> header, Stream rest, Action<ReadOnlySpan<byte>> observe) : Stream
 {
     private long _position;

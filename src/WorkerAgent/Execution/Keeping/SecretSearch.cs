@@ -6,8 +6,8 @@ using Cavra.Actors.Redaction;
 namespace Cavra.Actors.WorkerAgent.Execution.Keeping;
 
 /// <summary>
-/// Searches one file for the values of a step's credentials, including inside ZIP, gzip and tar archives, which it recognizes by content. Nothing
-/// is unpacked to disk. An archive that cannot be searched completely is refused.
+/// Scans one file for the values of a step's credentials, including inside ZIP, gzip and tar archives, which are detected by content.
+/// Nothing is unpacked to disk. An archive that cannot be scanned completely is rejected.
 /// </summary>
 internal sealed class SecretSearch(Redactor redactor, CancellationToken cancellationToken)
 {
@@ -15,7 +15,7 @@ internal sealed class SecretSearch(Redactor redactor, CancellationToken cancella
     private const int MaxEntries = 200_000;
     private const int MaxRatio = 200;
 
-    /// <summary>A ZIP file is read from its end, so a nested one is held in memory.</summary>
+    /// <summary>The memory limit for nested ZIP files, which must be buffered because the format is read from the end.</summary>
     private const int MaxBuffered = 128 << 20;
 
     private const int HeaderBytes = 512;
@@ -27,10 +27,10 @@ internal sealed class SecretSearch(Redactor redactor, CancellationToken cancella
     private int _entries;
     private string? _found;
 
-    /// <summary>The number of bytes that any archive may unpack to, whatever its compression ratio.</summary>
+    /// <summary>The unpacked size in bytes that is always allowed, regardless of the compression ratio.</summary>
     internal long MinBudget { get; init; } = 1L << 30;
 
-    /// <summary>Returns why the file must not be kept; null if it has no credential's value.</summary>
+    /// <summary>Returns the reason why the file must not be saved, or null if it contains no credential value.</summary>
     internal string? FindProblem(Stream file)
     {
         _budget = Math.Max(MinBudget, file.Length * MaxRatio);
@@ -52,7 +52,9 @@ internal sealed class SecretSearch(Redactor redactor, CancellationToken cancella
         }
     }
 
-    /// <summary>Also recognizes a ZIP file behind a prefix, such as an executable JAR, by its end record.</summary>
+    /// <summary>
+    /// Detects a ZIP file by its header or its end record, so that one with leading data, such as an executable JAR, is also recognized.
+    /// </summary>
     private static bool IsZip(Stream file)
     {
         var bytes = new byte[Math.Min(file.Length, ZipEndBytes + ushort.MaxValue)];
@@ -68,7 +70,7 @@ internal sealed class SecretSearch(Redactor redactor, CancellationToken cancella
 
     private static bool IsGzip(ReadOnlySpan<byte> header) => header is [0x1f, 0x8b, 8, ..];
 
-    /// <returns>The number of bytes in the content.</returns>
+    /// <summary>Scans a stream and any archive in it, and returns the number of bytes read.</summary>
     private long Search(Stream content, int depth, bool opensArchives = true, bool isCounted = true)
     {
         if (depth > MaxDepth) throw new InvalidDataException($"the archive is nested more than {MaxDepth} levels deep");
@@ -98,7 +100,7 @@ internal sealed class SecretSearch(Redactor redactor, CancellationToken cancella
             using var tar = new TarReader(content, leaveOpen: true);
             while (tar.GetNextEntry() is { } entry)
             {
-                // A tar file is not compressed, so the bytes of its entries were already counted as its own.
+                // Tar is uncompressed, so the bytes of its entries were already counted when the tar stream was read.
                 if (entry.DataStream is { } data) Search(data, depth + 1, isCounted: false);
             }
         }

@@ -4,27 +4,29 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Execution.Keeping;
 
-/// <summary>A file that a step left and that is to be kept.</summary>
-/// <param name="Name">Its path in the step's folder.</param>
-/// <param name="Path">Where it lies on this machine.</param>
-/// <param name="Size">Bytes.</param>
+/// <summary>A file that a step produced and that will be saved as an artifact.</summary>
+/// <param name="Name">The path relative to the step's work folder.</param>
+/// <param name="Path">The full path on the worker.</param>
+/// <param name="Size">The size in bytes.</param>
 internal sealed record LeftFile(string Name, string Path, long Size);
 
 /// <summary>
-/// Looks for files in the folder of a step, all of whose processes have ended. Links are never followed: a step could make them lead out of its
-/// sandbox, to what only the worker may read.
+/// Finds files in a step's work folder after all of its processes have exited. Symbolic links are never followed, because a step could
+/// point one outside its sandbox at a file that only the worker may read.
 /// </summary>
 internal static class StepFolder
 {
     private const int MostLookedAt = 20_000;
 
-    /// <summary>The files that <c>keep</c> matches, each once, in the order of its patterns. Stops at one more than may be kept.</summary>
+    /// <summary>
+    /// Returns the distinct files that match the <c>keep</c> patterns, in pattern order. Stops at one more than the artifact limit.
+    /// </summary>
     internal static ImmutableArray<LeftFile> Find(string folder, ImmutableArray<string> keep) =>
     [
         .. keep.SelectMany(pattern => Match(folder, "", KeptFile.SplitPattern(pattern), [])).DistinctBy(f => f.Name).Take(KeptFile.MaxFiles + 1),
     ];
 
-    /// <summary>Why files cannot be kept, whatever their size; null when they can.</summary>
+    /// <summary>Returns an error message if there are too many files or a name is invalid; otherwise null. Sizes are not checked.</summary>
     internal static string? ProblemOf(IReadOnlyCollection<LeftFile> files)
     {
         if (files.Count > KeptFile.MaxFiles)
@@ -35,7 +37,9 @@ internal static class StepFolder
             : null;
     }
 
-    /// <summary>Every plain file of at least so many bytes, with what tells a change of it. Of a huge folder only a part.</summary>
+    /// <summary>
+    /// Returns the size and modification time of each regular file of at least the given size. A very large folder is scanned only in part.
+    /// </summary>
     internal static Dictionary<string, (long Size, DateTime Changed)> Large(string folder, long bytes)
     {
         try
@@ -55,7 +59,8 @@ internal static class StepFolder
         }
     }
 
-    /// <param name="visited">With several <c>**</c>, many ways lead to the same folder.</param>
+    /// <summary>Recursively finds the files that match the remaining pattern segments.</summary>
+    /// <param name="visited">Prevents repeated work: with several <c>**</c> segments, the same folder can be reached in many ways.</param>
     private static IEnumerable<LeftFile> Match(string folder, string before, ReadOnlyMemory<string> parts, HashSet<(string, int)> visited)
     {
         if (!visited.Add((before, parts.Length)))

@@ -4,12 +4,12 @@ using System.Net.Sockets;
 namespace Cavra.Actors.WorkerAgent.Sandbox.Egress;
 
 /// <summary>
-/// The way out of one sandbox: for each pinned target a listener inside the sandbox's own network namespace, at the target's very address (which its
-/// loopback has for that), and for each connection one from the worker to the target. There is no other route, so nothing else is reached.
+/// Relays a sandbox's outbound TCP connections. For each pinned target it listens on the target's own address, assigned to the loopback
+/// interface of the sandbox's network namespace, and connects from the worker to the real target. The sandbox has no other route.
 /// </summary>
 internal sealed class EgressProxy : IAsyncDisposable
 {
-    /// <summary>Connections at once of one step; one more waits in the listener's queue.</summary>
+    /// <summary>The maximum number of concurrent connections per step. Further connections wait.</summary>
     internal const int MaxConnections = 128;
 
     private const int BufferBytes = 64 * 1024;
@@ -20,7 +20,7 @@ internal sealed class EgressProxy : IAsyncDisposable
     private readonly SemaphoreSlim _places = new(MaxConnections, MaxConnections);
     private readonly Task _serving;
 
-    /// <summary>Why the last connection to a target could not be made; the step only sees its own end closed.</summary>
+    /// <summary>The reason why the last connection to a target failed. The step itself sees only a closed connection.</summary>
     internal string? Problem { get; private set; }
 
     internal EgressProxy(IReadOnlyList<(Socket Listener, PinnedTarget Target)> ends)
@@ -29,7 +29,7 @@ internal sealed class EgressProxy : IAsyncDisposable
         _serving = Task.WhenAll(ends.Select(end => Serve(end.Listener, end.Target)));
     }
 
-    /// <summary>Opens it for a sandbox that stands and waits at its gate.</summary>
+    /// <summary>Starts the proxy for a sandbox that is waiting at its start barrier.</summary>
     internal static async Task<EgressProxy> Open(int child, IReadOnlyList<PinnedTarget> targets)
     {
         var distinct = targets.DistinctBy(target => (target.Address, target.Port)).ToList();
@@ -62,13 +62,13 @@ internal sealed class EgressProxy : IAsyncDisposable
         }
         catch (Exception error) when (error is OperationCanceledException or SocketException or ObjectDisposedException)
         {
-            // The step has ended.
+            // The step has finished.
         }
 
         await Task.WhenAll(running);
     }
 
-    /// <summary>Only an accepted connection takes a place: a sandbox can have more listeners than places.</summary>
+    /// <summary>Waits for a connection slot. Slots are taken after accepting, because a sandbox can have more listeners than slots.</summary>
     private async Task WaitForPlaceAsync(Socket accepted)
     {
         try
@@ -82,7 +82,10 @@ internal sealed class EgressProxy : IAsyncDisposable
         }
     }
 
-    /// <summary>The next connection; null when it cannot be had now, such as for want of a free file descriptor. It waits until it can.</summary>
+    /// <summary>
+    /// Accepts the next connection. On a transient error, such as running out of file descriptors, returns null after a short delay and
+    /// leaves the connection queued.
+    /// </summary>
     private async Task<Socket?> Accept(Socket listener)
     {
         try
@@ -108,7 +111,7 @@ internal sealed class EgressProxy : IAsyncDisposable
         }
         catch (Exception error) when (error is SocketException or IOException or OperationCanceledException or ObjectDisposedException)
         {
-            // Refused, lost, or the step has ended: the step sees its connection closed.
+            // The connection was refused or lost, or the step finished. The step sees a closed connection.
         }
         finally
         {
@@ -118,7 +121,7 @@ internal sealed class EgressProxy : IAsyncDisposable
 
     private async Task Carry(SocketSide inside, IConnectionSide outside, PinnedTarget target)
     {
-        // The target was reached, whatever an earlier connection met.
+        // The target was reached, so clear any error from an earlier connection.
         Problem = null;
         var greeting = target.Greeting is null ? null : new Greeting(target.Greeting);
         try
@@ -153,7 +156,7 @@ internal sealed class EgressProxy : IAsyncDisposable
         }
     }
 
-    /// <summary>One direction, until its sender has said all; the other may go on (half-closed).</summary>
+    /// <summary>Copies one direction until its sender closes it. The other direction may continue (TCP half-close).</summary>
     private async Task Copy(IConnectionSide from, IConnectionSide to, Greeting? greeting = null)
     {
         var buffer = new byte[BufferBytes];
@@ -169,7 +172,7 @@ internal sealed class EgressProxy : IAsyncDisposable
         }
         catch
         {
-            // A broken direction breaks the other.
+            // If one direction fails, close both sides so that the other direction stops too.
             from.Dispose();
             to.Dispose();
             throw;

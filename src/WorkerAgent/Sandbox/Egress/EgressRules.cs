@@ -4,10 +4,10 @@ using System.Net.Sockets;
 namespace Cavra.Actors.WorkerAgent.Sandbox.Egress;
 
 /// <summary>
-/// Which addresses a listed target may have. This host's own (loopback), the link's (where clouds answer with credentials), and what is no single
-/// host are refused, unless the operator allows them (<c>CAVRA_SANDBOX__NETWORK_ALLOW</c>).
+/// Decides which IP addresses a step's network targets may resolve to. Loopback, link-local (where clouds serve credentials) and
+/// non-unicast addresses are denied unless the operator allows them with <c>CAVRA_SANDBOX__NETWORK_ALLOW</c>.
 /// </summary>
-/// <param name="Allowed">Networks that the operator allows.</param>
+/// <param name="Allowed">The networks that the operator allows.</param>
 internal sealed record EgressRules(ImmutableArray<IPNetwork> Allowed)
 {
     private static readonly (IPNetwork Network, string Why)[] Refused =
@@ -26,11 +26,12 @@ internal sealed record EgressRules(ImmutableArray<IPNetwork> Allowed)
         (IPNetwork.Parse("ff00::/8"), "not a unicast address"),
     ];
 
-    /// <summary>Nothing beyond the rule.</summary>
+    /// <summary>The default rules, with no additional allowed networks.</summary>
     internal static EgressRules Default { get; } = new([]);
 
-    /// <summary>Reads the operator's list: networks as <c>10.0.0.0/8</c> or single addresses, separated by commas.</summary>
-    /// <returns>Null when one is not a network.</returns>
+    /// <summary>
+    /// Parses a comma-separated list of networks, such as <c>10.0.0.0/8</c>, or single addresses. Returns null if an entry is invalid.
+    /// </summary>
     internal static EgressRules? Parse(string? text)
     {
         var networks = ImmutableArray.CreateBuilder<IPNetwork>();
@@ -47,7 +48,7 @@ internal sealed record EgressRules(ImmutableArray<IPNetwork> Allowed)
         return new EgressRules(networks.DrainToImmutable());
     }
 
-    /// <returns>Null when a step may reach the address, else why not.</returns>
+    /// <summary>Returns the reason why steps may not reach the address, or null if they may.</summary>
     internal string? Refusal(IPAddress address)
     {
         var plain = Plain(address);
@@ -59,11 +60,14 @@ internal sealed record EgressRules(ImmutableArray<IPNetwork> Allowed)
         return null;
     }
 
-    /// <summary>Explains why a target is blocked. The rule is by port, because a worker does not know every address of every silo.</summary>
+    /// <summary>
+    /// Explains why a target on a gateway port is blocked. The rule matches by port because a worker does not know every address of every
+    /// silo.
+    /// </summary>
     internal static string DescribeGatewayTarget(string host, int port) =>
         $"{host}:{port} uses the port of the cluster's gateway, which steps cannot reach from a worker with --transport orleans";
 
-    /// <summary>The IPv4 address that an IPv6 one stands for (mapped, or of a NAT64), or the address itself.</summary>
+    /// <summary>Converts an IPv4-mapped or NAT64 IPv6 address to IPv4. Other addresses are returned unchanged.</summary>
     internal static IPAddress Plain(IPAddress address)
     {
         if (address.AddressFamily != AddressFamily.InterNetworkV6)

@@ -1,17 +1,17 @@
 namespace Cavra.Actors.WorkerAgent.Sandbox.Egress;
 
 /// <summary>
-/// The first bytes of a target that has a greeting. A server without room for one more connection says so in plain words instead, which its client
-/// does not pass on.
+/// Captures the first bytes from a server that should send a protocol greeting. An overloaded server sends a plain-text error instead,
+/// which its client does not report.
 /// </summary>
-/// <param name="expected">Some line of the target's begins with this.</param>
+/// <param name="expected">The prefix of a line in a valid greeting.</param>
 internal sealed class Greeting(string expected)
 {
     private const int MostBytes = 512;
     private readonly byte[] _first = new byte[MostBytes];
     private int _length;
 
-    /// <summary>What the target said instead, on one line; null when it greeted, or said nothing.</summary>
+    /// <summary>The text that the server sent instead of the greeting, on one line. Null if it sent the greeting or nothing.</summary>
     internal string? Refusal
     {
         get

@@ -2,19 +2,19 @@ using System.Net.Sockets;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox.Egress;
 
-/// <summary>One side of a connection that <see cref="EgressProxy"/> carries. Disposing it breaks the connection.</summary>
+/// <summary>One side of a connection that <see cref="EgressProxy"/> relays. Disposing it closes the connection.</summary>
 internal interface IConnectionSide : IDisposable
 {
-    /// <returns>0 when the other end has said all.</returns>
+    /// <summary>Receives data into the buffer. Returns 0 when the peer has finished sending.</summary>
     ValueTask<int> Receive(Memory<byte> buffer, CancellationToken cancellationToken);
 
     ValueTask Send(ReadOnlyMemory<byte> bytes, CancellationToken cancellationToken);
 
-    /// <summary>All has been sent. The other direction goes on.</summary>
+    /// <summary>Closes the sending direction. Receiving can continue.</summary>
     void EndSending();
 }
 
-/// <summary>A side that is a socket.</summary>
+/// <summary>A proxied connection backed by a socket.</summary>
 internal sealed class SocketSide(Socket socket) : IConnectionSide
 {
     public ValueTask<int> Receive(Memory<byte> buffer, CancellationToken cancellationToken) => socket.ReceiveAsync(buffer, cancellationToken);

@@ -6,23 +6,22 @@ using Microsoft.Win32.SafeHandles;
 namespace Cavra.Actors.WorkerAgent.Sandbox.Egress;
 
 /// <summary>
-/// The way into a sandbox's network for a worker that is not root. It owns the sandbox's user namespace, but only a process with a single thread may
-/// enter one: nsenter (util-linux) goes in and becomes this program again, which opens the sockets and says their numbers; the worker takes them over
-/// (pidfd_getfd) and lets it end.
+/// Lets a non-root worker open listening sockets in a sandbox's network namespace. The worker owns the sandbox's user namespace, but only a
+/// single-threaded process may enter one. So <c>nsenter</c> (util-linux) enters it and runs this program, which opens the sockets and
+/// prints their descriptor numbers. The worker copies them with <c>pidfd_getfd</c> and ends the helper.
 /// </summary>
 internal static class ListenHelper
 {
-    /// <summary>First argument of the helper's run.</summary>
+    /// <summary>The first command-line argument that selects the helper mode.</summary>
     internal const string Verb = "--sandbox-listen";
 
-    /// <summary>What goes in.</summary>
     internal const string Enter = "/usr/bin/nsenter";
 
     private const string Ready = "listening";
     private const nint TakeDescriptorNumber = 438;
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
 
-    /// <summary>The worker's side.</summary>
+    /// <summary>Runs in the worker: starts the helper in the sandbox's network namespace and takes over its listening sockets.</summary>
     internal static async Task<List<Socket>> Run(int child, IReadOnlyList<IPEndPoint> ends)
     {
         using var network = OwnedFd.Open($"/proc/{child}/ns/net", 0);
@@ -73,7 +72,9 @@ internal static class ListenHelper
         }
     }
 
-    /// <summary>The helper's side: opens what its arguments say and waits to be let go.</summary>
+    /// <summary>
+    /// Runs in the helper process: listens on the given endpoints, prints the descriptor numbers and waits for the worker to end it.
+    /// </summary>
     internal static int Serve(IEnumerable<string> ends)
     {
         try

@@ -7,7 +7,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Cavra.Actors.WorkerAgent.Sandbox.Egress;
 
 /// <summary>
-/// Opens listening sockets inside the network namespace of a sandbox. A socket belongs to the namespace that it was made in, not to its holder.
+/// Opens listening sockets inside a sandbox's network namespace. A socket stays in the namespace where it was created, whichever process
+/// holds it.
 /// </summary>
 internal static class NetworkNamespace
 {
@@ -15,16 +16,18 @@ internal static class NetworkNamespace
     private const nint InternetV4 = 2;
     private const nint InternetV6 = 10;
 
-    /// <summary>Listens at each address, which the namespace's loopback gets first.</summary>
-    /// <param name="child">A process in the namespace.</param>
+    /// <summary>Adds each address to the namespace's loopback interface and listens on it.</summary>
+    /// <param name="child">The ID of a process in the namespace.</param>
     internal static Task<List<Socket>> Listen(int child, IReadOnlyList<IPEndPoint> ends) =>
         LibC.EffectiveUser() == 0 ? ListenAsRoot(child, ends) : ListenHelper.Run(child, ends);
 
-    /// <summary>Makes the sockets in the namespace of the calling process. All or none.</summary>
+    /// <summary>Creates the listeners in the calling process's network namespace. If one fails, all are closed.</summary>
     internal static List<Socket> Open(IReadOnlyList<IPEndPoint> ends) =>
         Open(ends, kinds => [.. kinds.Select(kind => new Socket(kind.Family, kind.Type, ProtocolType.Unspecified))]);
 
-    /// <summary>Root may enter any namespace. Only the making of sockets happens there.</summary>
+    /// <summary>
+    /// Creates the listeners directly, because root may enter any namespace. Only socket creation happens inside the namespace.
+    /// </summary>
     private static Task<List<Socket>> ListenAsRoot(int child, IReadOnlyList<IPEndPoint> ends) => Spawner.Shared.Run(() =>
     {
         using var network = OwnedFd.Open($"/proc/{child}/ns/net", 0);
@@ -83,7 +86,7 @@ internal static class NetworkNamespace
         var fd = (int)control.Handle;
         if (address.AddressFamily == AddressFamily.InterNetworkV6)
         {
-            // struct in6_ifreq: address, prefix length, interface (loopback is always the first).
+            // `struct in6_ifreq`: address, prefix length and interface index (loopback is always 1).
             var request6 = stackalloc byte[24];
             address.TryWriteBytes(new Span<byte>(request6, 16), out _);
             BinaryPrimitives.WriteUInt32LittleEndian(new Span<byte>(request6 + 16, 4), 128);
@@ -92,7 +95,7 @@ internal static class NetworkNamespace
             return;
         }
 
-        // struct ifreq: name of an alias of lo, then a sockaddr_in.
+        // `struct ifreq`: the name of an alias of `lo`, followed by a `sockaddr_in`.
         var request = stackalloc byte[40];
         new Span<byte>(request, 40).Clear();
         Encoding.ASCII.GetBytes($"lo:{number}", new Span<byte>(request, 15));

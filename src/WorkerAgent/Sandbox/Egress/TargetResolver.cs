@@ -4,28 +4,27 @@ using Cavra.Actors.Policy.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox.Egress;
 
-/// <summary>What a step's network targets came to.</summary>
-/// <param name="Pinned">Targets with the one address that each has for this step.</param>
-/// <param name="Unknown">Names that do not resolve here: not reachable, like everything that is not pinned.</param>
+/// <summary>The result of resolving a step's network targets.</summary>
+/// <param name="Pinned">The targets, each with the single address that the step may use for it.</param>
+/// <param name="Unknown">The names that do not resolve on this worker. Like all unpinned destinations, they are unreachable.</param>
 internal sealed record ResolvedTargets(ImmutableArray<PinnedTarget> Pinned, ImmutableArray<string> Unknown)
 {
     internal static ResolvedTargets None { get; } = new([], []);
 }
 
 /// <summary>
-/// Resolves a step's targets once, when it starts. The address found is the only one for the whole step, and what a name comes to later changes
-/// nothing (DNS rebinding).
+/// Resolves a step's network targets once, when the step starts. Each address is pinned for the whole step, which prevents DNS rebinding.
 /// </summary>
-/// <param name="lookup">The worker's own resolver; replaced in tests.</param>
+/// <param name="lookup">The DNS resolver. Tests replace it.</param>
 internal sealed class TargetResolver(EgressRules rules, Func<string, CancellationToken, Task<IPAddress[]>>? lookup = null)
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(5);
     private readonly Func<string, CancellationToken, Task<IPAddress[]>> _lookup = lookup ?? Dns.GetHostAddressesAsync;
 
-    /// <summary>Ports that no target may have. The launcher enforces this; here it rejects a run before its first step.</summary>
+    /// <summary>The ports that no target may use. The launcher enforces this; checking here rejects a session before its first step.</summary>
     internal ImmutableArray<int> GatewayPorts { get; init; } = [];
 
-    /// <summary>What can be said without asking a name server: null, or why a target is refused.</summary>
+    /// <summary>Validates a target without a DNS lookup. Returns the reason why it is denied, or null.</summary>
     internal string? Refusal(string target)
     {
         if (Split(target) is not { } parts)
@@ -35,6 +34,7 @@ internal sealed class TargetResolver(EgressRules rules, Func<string, Cancellatio
         return IPAddress.TryParse(parts.Host, out var address) && rules.Refusal(address) is { } why ? $"{target} is {why}" : null;
     }
 
+    /// <summary>Resolves each target and pins it to one address, preferring IPv4.</summary>
     /// <exception cref="SandboxException">A target is, or resolves to, an address that steps may not reach.</exception>
     internal async Task<ResolvedTargets> Resolve(ImmutableArray<string> targets, CancellationToken cancellationToken)
     {
@@ -44,7 +44,7 @@ internal sealed class TargetResolver(EgressRules rules, Func<string, Cancellatio
         {
             var (host, port) = Split(target) ?? throw new SandboxException(SandboxControls.EgressByList, $"'{target}' is not host:port");
             var addresses = await Addresses(host, cancellationToken);
-            // One bad address spoils the name: it would be the one that is used a moment later.
+            // Reject the name if any of its addresses is denied, because a later lookup could select that address.
             foreach (var address in addresses)
                 if (rules.Refusal(address) is { } why)
                     throw new SandboxException(
@@ -60,14 +60,14 @@ internal sealed class TargetResolver(EgressRules rules, Func<string, Cancellatio
         return new ResolvedTargets(pinned.DrainToImmutable(), unknown.DrainToImmutable());
     }
 
-    /// <summary>The /etc/hosts of a step: what it may reach by name, and nothing else.</summary>
+    /// <summary>Builds a step's <c>/etc/hosts</c>, which contains only the names that the step may reach.</summary>
     internal static string Hosts(IEnumerable<PinnedTarget> targets)
     {
         var lines = targets
             .Where(target => !IPAddress.TryParse(target.Host, out _))
             .Select(target => $"{target.Address} {target.Host}\n")
             .Distinct(StringComparer.Ordinal);
-        // The step's own lines first: a listed localhost is what its target is.
+        // Put the step's entries first, so that a listed `localhost` target overrides the default entry.
         return string.Concat(lines) + ConfigurationCopy.LocalHosts;
     }
 
@@ -77,7 +77,7 @@ internal sealed class TargetResolver(EgressRules rules, Func<string, Cancellatio
         if (colon < 1 || !ushort.TryParse(target.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port) || port == 0)
             return null;
         var host = target[..colon] is ['[', .. var inner, ']'] ? inner : target[..colon];
-        // It becomes a line of a hosts file.
+        // Restrict the characters, because the name is written to a hosts file.
         var isName = host.Length <= 253 && host.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
         return isName || IPAddress.TryParse(host, out _) ? (host, port) : null;
     }

@@ -3,18 +3,19 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox.Native;
 
-/// <summary>What the kernel says of a file: which one it is, whose it is, of what kind.</summary>
-/// <param name="Device">Number of its file system.</param>
-/// <param name="Node">Its number there.</param>
+/// <summary>A file's identity, owner and type, as reported by <c>statx</c>.</summary>
+/// <param name="Device">The ID of the device that contains the file.</param>
+/// <param name="Node">The inode number.</param>
 internal readonly record struct FileFacts(ulong Device, ulong Node, int User, int Group, bool IsFolder, bool IsPlainFile)
 {
     private const int StatBytes = 256;
     private const uint BasicFacts = 0x7ff;
 
     /// <summary>
-    /// Opens a path for looking and binding only. With <paramref name="noLinks"/> a symbolic link anywhere on the way is an error (openat2).
+    /// Opens a path with <c>O_PATH</c> (<c>openat2</c>), for inspecting and mounting only. If <paramref name="noLinks"/> is true, a
+    /// symbolic link in any path component is an error.
     /// </summary>
-    /// <param name="folder">Where a relative path begins; null: at this process's folder.</param>
+    /// <param name="folder">The base folder for a relative path, or null for the current directory.</param>
     internal static unsafe SafeFileHandle Open(string path, bool noLinks, SafeFileHandle? folder = null)
     {
         const ulong noSymbolicLinks = 0x04;
@@ -27,7 +28,7 @@ internal readonly record struct FileFacts(ulong Device, ulong Node, int User, in
 
     internal static FileFacts Of(SafeFileHandle handle) => Read((int)handle.DangerousGetHandle(), "", LibC.AtEmptyPath, "statx");
 
-    /// <summary>Of the path itself, a link not followed.</summary>
+    /// <summary>Returns the status of the path itself, without following a symbolic link.</summary>
     internal static FileFacts Of(string path) => Read(LibC.AtCurrentFolder, path, LibC.AtNoFollow, $"stat {path}");
 
     private static unsafe FileFacts Read(int folder, string path, int flags, string what)

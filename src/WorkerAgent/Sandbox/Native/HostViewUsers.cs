@@ -1,12 +1,15 @@
 namespace Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 /// <summary>
-/// Users for steps that see the machine's processes, one for each at a time. Linux lets a process read another one's environment when both have the
-/// same user, so such a step shares its user with nobody. They may read what the machine's log readers may.
+/// A pool of user IDs for steps that can see the machine's processes. Each step gets an exclusive user, because Linux lets a process read
+/// the environment of any process with the same user. The users belong to the machine's log reader groups.
 /// </summary>
 internal sealed class HostViewUsers(StepUser first)
 {
-    /// <summary>Numbers behind the steps' common one that nobody has (systemd, UIDS-GIDS): as many steps may see the machine at once.</summary>
+    /// <summary>
+    /// The number of unassigned user IDs after the shared step user (see systemd's UIDS-GIDS). It limits how many steps can see the machine
+    /// at the same time.
+    /// </summary>
     internal const int Most = 198;
 
     private static readonly string[] LogReaders = ["adm", "systemd-journal"];
@@ -14,8 +17,8 @@ internal sealed class HostViewUsers(StepUser first)
     private readonly HashSet<int> _taken = [];
     private readonly Lazy<ImmutableArray<int>> _groups = new(ReadGroups);
 
-    /// <summary>A user of its own for one step.</summary>
-    /// <exception cref="SandboxException">All are taken.</exception>
+    /// <summary>Rents an exclusive user for one step.</summary>
+    /// <exception cref="SandboxException">All users are in use.</exception>
     internal StepUser Rent()
     {
         lock (_lock)
@@ -28,7 +31,7 @@ internal sealed class HostViewUsers(StepUser first)
         throw new SandboxException("start", $"the limit of {Most} concurrent steps with access to this machine has been reached");
     }
 
-    /// <summary>Its last process has ended.</summary>
+    /// <summary>Returns a user to the pool. Call it after the user's last process has exited.</summary>
     internal void Return(StepUser user)
     {
         lock (_lock)

@@ -3,7 +3,8 @@ using System.Runtime.InteropServices;
 namespace Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 /// <summary>
-/// Calls about identities, mounts and namespaces. System calls by number where glibc has no wrapper, or one that acts on all threads of the process.
+/// Native calls for identities, mounts and namespaces. System calls are made by number where glibc has no wrapper or its wrapper affects
+/// all threads.
 /// </summary>
 internal static partial class LibC
 {

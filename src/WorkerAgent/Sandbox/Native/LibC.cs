@@ -2,7 +2,10 @@ using System.Runtime.InteropServices;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox.Native;
 
-/// <summary>The few C library calls that .NET has no name for. Linux with glibc 2.34 or later (posix_spawn closefrom).</summary>
+/// <summary>
+/// C library calls that .NET does not expose. Requires Linux with glibc 2.34 or later, for the <c>closefrom</c> action of
+/// <c>posix_spawn</c>.
+/// </summary>
 internal static partial class LibC
 {
     internal const int OpenReadWrite = 2;
@@ -57,22 +60,24 @@ internal static partial class LibC
     [LibraryImport(Library, EntryPoint = "fdatasync", SetLastError = true)]
     internal static partial int FileDataSync(int fd);
 
-    /// <summary>Answers the error number instead of setting errno.</summary>
+    /// <summary>Preallocates file space. Returns the error number instead of setting <c>errno</c>.</summary>
     [LibraryImport(Library, EntryPoint = "posix_fallocate")]
     internal static partial int Allocate(int fd, long offset, long length);
 
     [LibraryImport(Library, EntryPoint = "poll", SetLastError = true)]
     internal static unsafe partial int Poll(PollRequest* requests, nuint count, int timeoutMilliseconds);
 
-    /// <summary>pidfd_open(2) has no glibc wrapper in Debian 12; its number is the same on every architecture.</summary>
+    /// <summary>
+    /// Calls <c>pidfd_open(2)</c> by number, because Debian 12's glibc has no wrapper. The number is the same on every architecture.
+    /// </summary>
     [LibraryImport(Library, EntryPoint = "syscall", SetLastError = true)]
     internal static partial nint PidFdOpen(nint number, int pid, uint flags);
 
-    /// <summary>pidfd_getfd(2).</summary>
+    /// <summary>Calls <c>pidfd_getfd(2)</c> to duplicate a file descriptor of another process.</summary>
     [LibraryImport(Library, EntryPoint = "syscall", SetLastError = true)]
     internal static partial nint PidFdGetFd(nint number, int pidFd, int targetFd, uint flags);
 
-    /// <summary>pidfd_send_signal(2): hits exactly that process, even when its number has been given away again.</summary>
+    /// <summary>Calls <c>pidfd_send_signal(2)</c>, which signals the intended process even if its PID has been reused.</summary>
     [LibraryImport(Library, EntryPoint = "syscall", SetLastError = true)]
     internal static partial nint PidFdSendSignal(nint number, int pidFd, int signal, nint info, uint flags);
 
@@ -118,7 +123,7 @@ internal static partial class LibC
     [LibraryImport(Library, EntryPoint = "sendmsg", SetLastError = true)]
     internal static unsafe partial nint SendMessage(int fd, SocketMessage* message, int flags);
 
-    /// <summary>struct msghdr.</summary>
+    /// <summary>The native <c>struct msghdr</c>, which describes a message for <c>sendmsg</c>.</summary>
     [StructLayout(LayoutKind.Sequential)]
     internal unsafe struct SocketMessage
     {
@@ -131,7 +136,7 @@ internal static partial class LibC
         internal int Flags;
     }
 
-    /// <summary>struct iovec.</summary>
+    /// <summary>The native <c>struct iovec</c>, which describes one buffer.</summary>
     [StructLayout(LayoutKind.Sequential)]
     internal unsafe struct Vector
     {
@@ -139,7 +144,7 @@ internal static partial class LibC
         internal nuint Length;
     }
 
-    /// <summary>struct cmsghdr with one descriptor.</summary>
+    /// <summary>The native <c>struct cmsghdr</c>, followed by one file descriptor.</summary>
     [StructLayout(LayoutKind.Sequential)]
     internal struct DescriptorMessage
     {

@@ -2,13 +2,13 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox.Native;
 
-/// <summary>A mount namespace and the root to have in it.</summary>
+/// <summary>Handles to a mount namespace and to the root directory to use in it.</summary>
 internal sealed record MountPlace(SafeFileHandle Namespace, SafeFileHandle Root)
 {
     private static readonly Lazy<MountPlace> OfProcess = new(() =>
         new MountPlace(OwnedFd.Open("/proc/thread-self/ns/mnt", 0), OwnedFd.Open("/", LibC.OpenPath))
     );
 
-    /// <summary>Where this process is. Held to its end.</summary>
+    /// <summary>Returns this process's own mount namespace. The handles stay open until the process exits.</summary>
     internal static MountPlace Home() => OfProcess.Value;
 }

@@ -4,10 +4,12 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox.Native;
 
-/// <summary>File descriptors that this process makes. All are close-on-exec: a child gets one only where a spawn names it.</summary>
+/// <summary>
+/// Creates and writes to file descriptors. All of them are close-on-exec, so a child process inherits one only if it is passed explicitly.
+/// </summary>
 internal static class OwnedFd
 {
-    /// <summary>A pipe: what is written to the second end comes out of the first.</summary>
+    /// <summary>Creates a pipe and returns its read and write ends.</summary>
     internal static unsafe (SafeFileHandle Read, SafeFileHandle Write) Pipe()
     {
         var ends = stackalloc int[2];
@@ -17,8 +19,8 @@ internal static class OwnedFd
     }
 
     /// <summary>
-    /// A pipe in one descriptor, open both ways. A reader that holds it never sees its end, so a gate made of it stays shut
-    /// when the process that should open it dies.
+    /// Creates a pipe with one descriptor that is open for both reading and writing. Its reader never sees end-of-file, so the barrier
+    /// stays closed if the process that should release it dies.
     /// </summary>
     internal static SafeFileHandle Gate()
     {
@@ -28,7 +30,7 @@ internal static class OwnedFd
             return Open($"/proc/self/fd/{(int)read.DangerousGetHandle()}", LibC.OpenReadWrite);
     }
 
-    /// <summary>The same descriptor for a pipe stream; <paramref name="handle"/> no longer owns it.</summary>
+    /// <summary>Transfers ownership of the descriptor from <paramref name="handle"/> to a new pipe handle.</summary>
     internal static SafePipeHandle AsPipe(SafeFileHandle handle)
     {
         var taken = new SafePipeHandle(handle.DangerousGetHandle(), ownsHandle: true);
@@ -42,10 +44,10 @@ internal static class OwnedFd
         return fd >= 0 ? new SafeFileHandle(fd, ownsHandle: true) : throw Failed("open");
     }
 
-    /// <summary>An anonymous file in memory that holds <paramref name="content"/> and is read from its start.</summary>
+    /// <summary>Creates an anonymous in-memory file that contains <paramref name="content"/>, positioned at its start.</summary>
     internal static SafeFileHandle Memory(string name, ReadOnlyMemory<byte> content) => Memory(name, [content]);
 
-    /// <summary>The same from pieces, one after the other, so that nobody has to put them together in memory first.</summary>
+    /// <summary>Creates an anonymous in-memory file from several segments, without concatenating them in memory first.</summary>
     internal static SafeFileHandle Memory(string name, IEnumerable<ReadOnlyMemory<byte>> content)
     {
         const uint closeOnExec = 1;
@@ -60,7 +62,8 @@ internal static class OwnedFd
         return handle;
     }
 
-    /// <exception cref="ObjectDisposedException">The descriptor has been closed; its number could be another file's by now.</exception>
+    /// <summary>Writes all bytes to the descriptor, retrying when interrupted.</summary>
+    /// <exception cref="ObjectDisposedException">The descriptor is closed, and its number may now refer to another file.</exception>
     internal static unsafe void Write(SafeFileHandle handle, ReadOnlySpan<byte> content)
     {
         const int interrupted = 4;

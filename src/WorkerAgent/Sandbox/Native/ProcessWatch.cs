@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox.Native;
 
-/// <summary>A process held by descriptor, so that its number can be given away again without us hitting a stranger.</summary>
+/// <summary>Refers to a process through a pidfd, so that operations never affect another process that reuses its PID.</summary>
 internal sealed class ProcessWatch : IDisposable
 {
     private readonly SafeFileHandle _handle;
@@ -12,8 +12,10 @@ internal sealed class ProcessWatch : IDisposable
 
     internal int Pid { get; }
 
-    /// <returns>Null when the process is already gone.</returns>
-    /// <exception cref="System.ComponentModel.Win32Exception">Not known, for want of memory or of a free descriptor.</exception>
+    /// <summary>Opens a handle to the process. Returns null if the process no longer exists.</summary>
+    /// <exception cref="System.ComponentModel.Win32Exception">
+    /// The system is out of memory or file descriptors, so the state of the process is unknown.
+    /// </exception>
     internal static ProcessWatch? TryOpen(int pid)
     {
         var fd = (int)LibC.PidFdOpen(LibC.PidFdOpenNumber, pid, 0);
@@ -25,40 +27,41 @@ internal sealed class ProcessWatch : IDisposable
     }
 
     /// <summary>
-    /// Kills it; nothing when the watch has been let go. The descriptor is held meanwhile: its number could be another process's otherwise.
+    /// Kills the process. Does nothing if this handle is disposed. The descriptor is kept open during the call, so that its number cannot
+    /// be reused for another process.
     /// </summary>
     internal void Kill() => Send(LibC.SignalKill);
 
-    /// <summary>Sends a signal; nothing when the watch has been let go.</summary>
+    /// <summary>Sends a signal to the process. Returns false on failure or if this handle is disposed.</summary>
     internal bool Send(int signal) => Held(fd => LibC.PidFdSendSignal(LibC.PidFdSendSignalNumber, fd, signal, 0, 0) == 0);
 
-    /// <summary>Ends when the process has ended, or something else can be read.</summary>
+    /// <summary>Completes when the process exits or the given descriptor becomes readable.</summary>
     internal Task WhenGoneOr(SafeFileHandle readable) => Readiness.Shared.WhenAny(_handle, readable);
 
-    /// <summary>Ends when the process has ended.</summary>
+    /// <summary>Completes when the process exits.</summary>
     internal Task WhenGone() => Readiness.Shared.WhenAny(_handle, _handle);
 
-    /// <summary>The parent's number, as this process sees it; null when the process has ended.</summary>
+    /// <summary>Returns the parent's PID in this process's PID namespace, or null if the process has exited.</summary>
     internal int? Parent() => Number("PPid:");
 
-    /// <summary>The effective user, as this process sees it; null when the process has ended.</summary>
+    /// <summary>Returns the effective user ID in this process's user namespace, or null if the process has exited.</summary>
     internal int? EffectiveUser() => Number("Uid:", place: 1);
 
     /// <summary>
-    /// Waits until the process has ended. Blocks its thread; the caller has already made sure that the end is near. A watch that was let go
-    /// counts as ended: its owner has seen to that.
+    /// Blocks until the process exits or the timeout expires, so call it only when the exit is imminent. Also returns true if this handle
+    /// is disposed, because its owner has then ended the process.
     /// </summary>
     internal bool WaitGone(TimeSpan limit) => Held(fd => Poll(fd, limit)) || _handle.IsClosed;
 
-    /// <summary>Takes the process's exit status if it is a child of ours, so that it does not stay as a zombie.</summary>
-    /// <returns>The wait status, or null when it is not our child or has not ended.</returns>
+    /// <summary>Reaps the process if it is a child of this one, so that it does not remain a zombie.</summary>
+    /// <returns>The wait status, or null if the process is not a child or has not exited.</returns>
     internal unsafe int? Reap()
     {
         int status;
         return LibC.WaitPid(Pid, &status, LibC.NoHang) == Pid ? status : null;
     }
 
-    /// <summary>A copy of one of its descriptors (pidfd_getfd), negative when that may not be.</summary>
+    /// <summary>Duplicates one of the process's file descriptors with <c>pidfd_getfd</c>. Returns a negative value on failure.</summary>
     internal int TakeDescriptor(nint call, int number)
     {
         var taken = -1;
@@ -77,7 +80,7 @@ internal sealed class ProcessWatch : IDisposable
         {
             var left = Math.Max(0, (long)limit.TotalMilliseconds - (Environment.TickCount64 - began));
             var ready = LibC.Poll(&request, 1, (int)left);
-            // Any signal ends the call, such as that of another child's end: it says nothing about this process.
+            // Retry on `EINTR`. Any signal, such as `SIGCHLD` for another child, interrupts the call.
             if (ready < 0 && Marshal.GetLastPInvokeError() == interrupted) continue;
             return ready > 0;
         }
@@ -107,7 +110,7 @@ internal sealed class ProcessWatch : IDisposable
         try
         {
             var line = File.ReadLines($"/proc/{Pid}/status").FirstOrDefault(line => line.StartsWith(field, StringComparison.Ordinal));
-            // Read by number: it counts only while the descriptor says that the process has not ended.
+            // The status file was read by PID, so the value is valid only if the pidfd confirms that the process is still running.
             return line is null || WaitGone(TimeSpan.Zero)
                 ? null
                 : int.Parse(line[field.Length..].Split('\t', StringSplitOptions.RemoveEmptyEntries)[place], CultureInfo.InvariantCulture);

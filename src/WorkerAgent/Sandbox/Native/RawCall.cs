@@ -2,11 +2,11 @@ using System.Runtime.InteropServices;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox.Native;
 
-/// <summary>One call of an <see cref="ThreadIdentityScope"/>: what is asked, and afterwards what came of it.</summary>
+/// <summary>One native call made in a <see cref="ThreadIdentityScope"/>, with its arguments and result.</summary>
 [StructLayout(LayoutKind.Sequential)]
 internal struct RawCall
 {
-    /// <summary>Number of the system call, or <see cref="ThreadIdentityScope.SpawnProgram"/>.</summary>
+    /// <summary>The system call number, or <see cref="ThreadIdentityScope.SpawnProgram"/>.</summary>
     internal nint Number;
     internal nint A;
     internal nint B;
@@ -15,12 +15,12 @@ internal struct RawCall
     internal nint E;
     internal nint F;
 
-    /// <summary>What the kernel answered; of posix_spawn 0 or -1.</summary>
+    /// <summary>The call's return value. For <c>posix_spawn</c>, it is 0 or -1.</summary>
     internal nint Result;
 
-    /// <summary>errno; 0 when it went well.</summary>
+    /// <summary>The <c>errno</c> value, or 0 on success.</summary>
     internal int Error;
 
-    /// <summary>1: the calls after it are made whatever its result.</summary>
+    /// <summary>1 if the following calls should run even when this one fails.</summary>
     internal int MayFail;
 }

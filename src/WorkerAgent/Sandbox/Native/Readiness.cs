@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox.Native;
 
-/// <summary>Waits for descriptors that .NET cannot wait for: of processes and of events. One thread polls for all.</summary>
+/// <summary>Waits for descriptors that .NET cannot await, such as pidfds and eventfds. A single thread polls all of them.</summary>
 internal sealed class Readiness
 {
     private readonly Lock _lock = new();
@@ -21,7 +21,7 @@ internal sealed class Readiness
 
     internal static Readiness Shared { get; } = new();
 
-    /// <summary>Ends when one of two can be read. Neither is closed before that.</summary>
+    /// <summary>Completes when either descriptor is readable. Both are kept open until then.</summary>
     internal Task WhenAny(SafeHandle one, SafeHandle other)
     {
         var waiting = new Waiting(one, other, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));

@@ -4,7 +4,9 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox.Native;
 
-/// <summary>What .NET's sockets cannot do: connect as another user to a socket that is held by descriptor, and hand descriptors over.</summary>
+/// <summary>
+/// Unix socket operations that .NET lacks: connecting as another user to a socket identified by a descriptor, and passing descriptors.
+/// </summary>
 internal static unsafe class SocketCall
 {
     private const nint Local = 1;
@@ -13,12 +15,12 @@ internal static unsafe class SocketCall
     private const int PassDescriptors = 1;
     private const int NoSignal = 0x4000;
 
-    /// <summary>Connects to a socket in the file system. The other side sees <paramref name="user"/>, whom it may compare with its own.</summary>
-    /// <param name="path">Opened with O_PATH and without following links, so that it is what it was taken for.</param>
+    /// <summary>Connects to a Unix socket as <paramref name="user"/>, because the peer may compare the caller's user with its own.</summary>
+    /// <param name="path">The socket, opened with <c>O_PATH</c> and without following links, so that it cannot be substituted.</param>
     internal static Task<Socket> Connect(SafeFileHandle path, StepUser? user) => Spawner.Shared.Run(() =>
     {
         using var make = new ThreadIdentityScope();
-        // Not waiting: a full queue is an error here, and must not hold up the spawner.
+        // Use a non-blocking socket: a full listen queue must cause an error instead of blocking the spawner thread.
         make.Add("socket", SystemCallNumbers.Socket, [Local, (nint)SocketType.Stream | LibC.CloseOnExec | LibC.NonBlocking, 0]);
         var handle = new SafeSocketHandle(make.Run()[0], ownsHandle: true);
         try
@@ -39,7 +41,7 @@ internal static unsafe class SocketCall
         }
     });
 
-    /// <summary>Sends one descriptor, with a byte that carries it.</summary>
+    /// <summary>Sends a file descriptor over the socket, along with the one data byte needed to carry it.</summary>
     internal static void SendDescriptor(Socket socket, SafeFileHandle descriptor)
     {
         byte carrier = 0;

@@ -5,20 +5,20 @@ using Microsoft.Win32.SafeHandles;
 namespace Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 /// <summary>
-/// posix_spawn with exactly the descriptors that are named: entry n of the list becomes descriptor n of the child and all
-/// others are closed. Signals are back to their defaults, the child leads its own process group. The memory of this process is
-/// not copied (glibc uses vfork), so the cost does not grow with the heap.
+/// Starts a process with <c>posix_spawn</c>. Entry n of the descriptor list becomes the child's descriptor n, and all others are closed.
+/// Signals are reset to their defaults, and the child leads its own process group. glibc uses <c>vfork</c>, so the cost does not grow with
+/// the heap size.
 /// </summary>
 internal static unsafe class SpawnCall
 {
-    // Larger than glibc's own types on every architecture (80, 336 and 128 bytes on x86-64).
+    // The buffer size for glibc's opaque spawn types. It exceeds their size on every architecture (80, 336 and 128 bytes on x86-64).
     private const int OpaqueBytes = 1024;
     private const short SetGroup = 0x02;
     private const short SetSignalDefaults = 0x04;
     private const short SetSignalMask = 0x08;
 
-    /// <param name="trip">As whom and where it is started; disposed by the caller.</param>
-    /// <returns>The process id.</returns>
+    /// <summary>Starts a program and returns its process ID.</summary>
+    /// <param name="trip">The user and namespaces to start it with. The caller disposes the scope.</param>
     internal static int Start(
         string path,
         IReadOnlyList<string> argv,
@@ -60,7 +60,7 @@ internal static unsafe class SpawnCall
     {
         for (var target = 0; target < descriptors.Count; target++)
         {
-            // A source that lies in the range of the targets could be overwritten by an earlier dup2: use a copy above it.
+            // An earlier `dup2` could overwrite a source descriptor in the target range, so use a duplicate above that range.
             var source = descriptors[target];
             if ((int)source.DangerousGetHandle() < descriptors.Count)
                 lifted.Add(source = Lift(source, descriptors.Count));
@@ -105,7 +105,8 @@ internal static unsafe class SpawnCall
             var bytes = pointers;
             foreach (var value in values)
             {
-                // The kernel would see a shorter word than the one that was checked and approved.
+                // Reject NUL, because it would truncate the value and the kernel would see something other than what was checked and
+                // approved.
                 if (value.Contains('\0', StringComparison.Ordinal))
                     throw new ArgumentException("an argument or variable contains a NUL byte", nameof(values));
                 bytes += Encoding.UTF8.GetByteCount(value) + 1;

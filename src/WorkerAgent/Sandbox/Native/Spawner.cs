@@ -4,14 +4,14 @@ using Microsoft.Win32.SafeHandles;
 namespace Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 /// <summary>
-/// One thread that starts all children and lives as long as the process. Linux sends the parent-death signal when the *thread*
-/// that started a child ends, so a child started from a pool thread would be killed when the pool shrinks. Where the process is root's, this thread
-/// starts them as the step's user and in the mounts of the <see cref="MountStage"/>: on an <see cref="ThreadIdentityScope"/>, so that whatever else
-/// runs here runs as the process does.
+/// Starts all child processes from one thread that lives as long as the process. Linux sends the parent-death signal when the starting
+/// thread exits, so a child started from a pool thread would be killed when the pool shrinks. A root worker starts children as the step's
+/// user in the <see cref="MountStage"/> namespace, inside a <see cref="ThreadIdentityScope"/> so that other work on the thread is
+/// unaffected.
 /// </summary>
 internal sealed class Spawner : IDisposable
 {
-    // As many starts as could ever wait at once: the agent holds at most max_concurrency and max_waiting (<= 512) sessions.
+    // Enough for every start that can be pending, because a worker holds at most 512 sessions (`max_concurrency` plus `max_waiting`).
     private const int Capacity = 1024;
     private readonly BlockingCollection<Action> _work = new(Capacity);
 
@@ -22,12 +22,12 @@ internal sealed class Spawner : IDisposable
         thread.Start();
     }
 
-    /// <summary>The spawner of this process. Never disposed: its end would kill every sandbox.</summary>
+    /// <summary>The process-wide instance. Never dispose it: ending its thread would kill every sandbox.</summary>
     internal static Spawner Shared { get; } = new();
 
-    /// <summary>Starts a program.</summary>
-    /// <param name="user">Whom it runs as; null: as this process.</param>
-    /// <param name="label">AppArmor profile that it starts under; null: as this process.</param>
+    /// <summary>Starts a program and returns its process ID.</summary>
+    /// <param name="user">The user to run as, or null for this process's user.</param>
+    /// <param name="label">The AppArmor profile to start under, or null to inherit this process's profile.</param>
     internal Task<int> Start(
         string path,
         IReadOnlyList<string> argv,
@@ -44,7 +44,7 @@ internal sealed class Spawner : IDisposable
             return SpawnCall.Start(path, argv, environment, descriptors, trip);
         });
 
-    /// <summary>Runs something on the spawner's thread.</summary>
+    /// <summary>Runs a function on the spawner thread and returns its result.</summary>
     internal Task<T> Run<T>(Func<T> action)
     {
         var result = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -1,20 +1,18 @@
 namespace Cavra.Actors.WorkerAgent.Sandbox.Native;
 
-/// <summary>
-/// The unprivileged user that a worker of root starts its sandboxes as, so that nothing in them is root outside, whatever goes wrong inside.
-/// </summary>
+/// <summary>The unprivileged user that a root worker starts its sandboxes as, so that a process that escapes a sandbox is never root.</summary>
 internal sealed record StepUser(int Id)
 {
-    /// <summary>In a range that neither distributions nor systemd give to anyone (systemd, UIDS-GIDS).</summary>
+    /// <summary>The default user ID, from a range that neither distributions nor systemd assign (see systemd's UIDS-GIDS).</summary>
     internal const int DefaultId = 60984;
 
-    /// <summary>Groups that it has besides its own.</summary>
+    /// <summary>The user's supplementary group IDs.</summary>
     internal ImmutableArray<int> Groups { get; init; } = [];
 
-    /// <summary>Needed only by a worker of root; any other starts its sandboxes as itself.</summary>
+    /// <summary>Returns the step user if the worker is root, or null because any other worker starts sandboxes as itself.</summary>
     internal static StepUser? For(int id) => LibC.EffectiveUser() == 0 ? new StepUser(id) : null;
 
-    /// <summary>Whether a local account has the number, which would make its files the steps'.</summary>
+    /// <summary>Returns whether a local account has this user ID, which would give steps access to that account's files.</summary>
     internal static bool IsTaken(int id)
     {
         var text = id.ToString(CultureInfo.InvariantCulture);

@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 namespace Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 /// <summary>
-/// Numbers of the calls that an <see cref="ThreadIdentityScope"/> makes, on the two architectures that sandboxes exist for
+/// The numbers of the system calls that a <see cref="ThreadIdentityScope"/> makes, for the two supported architectures
 /// (<see cref="SeccompFilter.IsSupported"/>).
 /// </summary>
 internal static class SystemCallNumbers

@@ -6,14 +6,13 @@ using Microsoft.Win32.SafeHandles;
 namespace Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 /// <summary>
-/// System calls that a thread makes as someone else or somewhere else, and nothing but those. A new thread begins with its maker's credentials,
-/// namespaces and root (clone(2)), and .NET makes threads where one least thinks of it: for the pool, for the compiler's second tier, for the
-/// collector. So between going and being back no managed method is called and nothing is allocated; everything is laid out in memory before. A thread
-/// that cannot come back ends the process.
+/// Runs a prepared list of system calls with the current thread temporarily switched to another user or namespace. A new thread inherits
+/// its creator's credentials, namespaces and root (clone(2)), and .NET can create threads at any time for the pool, tiered compilation or
+/// the GC. So no managed code runs and nothing is allocated during the switch. If the thread cannot switch back, the process fails fast.
 /// </summary>
 internal sealed unsafe class ThreadIdentityScope : IDisposable
 {
-    /// <summary>In place of a system call's number: posix_spawn, with its six arguments.</summary>
+    /// <summary>A pseudo system call number that selects <c>posix_spawn</c> with its six arguments.</summary>
     internal const nint SpawnProgram = -1;
 
     private static readonly Natives Called = Natives.Load();
@@ -23,7 +22,7 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
     private readonly List<nint> _blocks = [];
     private readonly List<SafeFileHandle> _handles = [];
 
-    /// <summary>What it does there is done as the step's user. The process's own groups are given up for the time.</summary>
+    /// <summary>Makes the calls run as the step's user. The process's supplementary groups are dropped for the duration.</summary>
     internal ThreadIdentityScope As(StepUser? user)
     {
         if (user is null)
@@ -35,7 +34,7 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
         _go.Add(Call(SystemCallNumbers.Setgroups, user.Groups.Length, own));
         _go.Add(Call(SystemCallNumbers.Setresgid, user.Id, user.Id, 0));
         _go.Add(Call(SystemCallNumbers.Setresuid, user.Id, user.Id, 0));
-        // What comes first here is done last.
+        // Insert at the front, because the switches are undone in reverse order.
         _back.InsertRange(
             0,
             [Call(SystemCallNumbers.Setresuid, 0, 0, 0), Call(SystemCallNumbers.Setresgid, 0, 0, 0), Call(SystemCallNumbers.Setgroups, count, groups)]
@@ -43,8 +42,11 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
         return this;
     }
 
-    /// <summary>It is done in another mount namespace. Only on the spawner's thread: a thread that has its folders with others may not go.</summary>
-    /// <param name="place">Null: where the process is.</param>
+    /// <summary>
+    /// Makes the calls run in another mount namespace. Use it only on the spawner thread, because a thread that shares its file system
+    /// attributes cannot switch.
+    /// </summary>
+    /// <param name="place">The namespace to enter, or null to stay in the process's own.</param>
     internal ThreadIdentityScope In(MountPlace? place)
     {
         if (place is null)
@@ -54,14 +56,16 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
         return this;
     }
 
-    /// <summary>What is done there leaves this mount namespace, and the thread comes back to where the process is.</summary>
+    /// <summary>
+    /// Makes the thread return to the given mount namespace afterward. Use it when the calls themselves leave the current one.
+    /// </summary>
     internal ThreadIdentityScope Return(MountPlace home)
     {
         _back.InsertRange(0, Into(home));
         return this;
     }
 
-    /// <summary>It is done in another network namespace.</summary>
+    /// <summary>Makes the calls run in another network namespace.</summary>
     internal ThreadIdentityScope InNetwork(SafeFileHandle network)
     {
         var home = Keep(OwnedFd.Open("/proc/thread-self/ns/net", 0));
@@ -70,7 +74,7 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
         return this;
     }
 
-    /// <summary>Something to write before all else, and something after.</summary>
+    /// <summary>Adds a write that runs before the switch and another that runs after switching back. The scope owns both handles.</summary>
     internal ThreadIdentityScope Around(SafeFileHandle before, string text, SafeFileHandle after, string afterwards)
     {
         _go.Insert(0, Call(SystemCallNumbers.Write, Number(Keep(before)), Text(text), Encoding.UTF8.GetByteCount(text)));
@@ -80,9 +84,8 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
         return this;
     }
 
-    /// <summary>Adds a call.</summary>
-    /// <param name="name">For the error's text.</param>
-    /// <returns>Its place among the results.</returns>
+    /// <summary>Adds a system call and returns the index of its result.</summary>
+    /// <param name="name">The name used in error messages.</param>
     internal int Add(string name, nint number, ReadOnlySpan<nint> arguments, bool mayFail = false)
     {
         var call = Call(number, arguments);
@@ -91,7 +94,7 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
         return _work.Count - 1;
     }
 
-    /// <summary>A text as C wants it, until this is disposed.</summary>
+    /// <summary>Allocates a NUL-terminated UTF-8 string that is valid until the scope is disposed.</summary>
     internal nint Text(string text)
     {
         var bytes = Encoding.UTF8.GetBytes(text + "\0");
@@ -100,7 +103,7 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
         return block;
     }
 
-    /// <summary>Zeroed memory, until this is disposed.</summary>
+    /// <summary>Allocates zeroed native memory that is valid until the scope is disposed.</summary>
     internal nint Memory(int bytes)
     {
         var block = (nint)NativeMemory.AllocZeroed((nuint)bytes);
@@ -108,9 +111,9 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
         return block;
     }
 
-    /// <summary>Goes, does what was added, and comes back.</summary>
-    /// <returns>The calls' results in their order.</returns>
-    /// <exception cref="Win32Exception">One failed that may not; those after it were not made. The thread is back.</exception>
+    /// <summary>Switches the thread, makes the added calls and switches back.</summary>
+    /// <returns>The results of the calls, in order.</returns>
+    /// <exception cref="Win32Exception">A required call failed, and later calls were skipped. The thread has been restored.</exception>
     internal nint[] Run()
     {
         var calls = (RawCall*)Memory((_go.Count + _work.Count + _back.Count) * sizeof(RawCall));
@@ -119,7 +122,7 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
             *next++ = call;
         var there = Travel(calls, _go.Count + _work.Count, Called.SystemCall, Called.Spawn, Called.Error);
         var back = calls + _go.Count + _work.Count;
-        // Each of these may be made from anywhere on the way, so that there is one way back.
+        // The restore calls are valid however far the switch got, so a single restore path is enough.
         var home = Travel(back, _back.Count, Called.SystemCall, Called.Spawn, Called.Error);
         if (home < _back.Count)
             Environment.FailFast($"a thread could not restore its original user and namespace: {Marshal.GetPInvokeErrorMessage(back[home].Error)}");
@@ -142,10 +145,10 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
     }
 
     /// <summary>
-    /// Makes the calls one after the other. Compiled once and for good, so that the runtime never thinks of compiling it anew, and it calls nothing
-    /// but C.
+    /// Makes the calls in order. The method is fully optimized up front, so that the runtime never recompiles it, and it calls only native
+    /// code.
     /// </summary>
-    /// <returns>How many were made; less than all when one failed.</returns>
+    /// <returns>The number of calls completed, which is less than the count if one failed.</returns>
     [MethodImpl(MethodImplOptions.AggressiveOptimization | MethodImplOptions.NoInlining)]
     private static int Travel(
         RawCall* calls,
@@ -177,10 +180,11 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
 
     private IEnumerable<RawCall> Into(MountPlace place) =>
     [
-        // A thread that shares its root and folder with another may not change its namespace; one that the runtime made meanwhile would share it.
+        // Unshare first: a thread cannot change its mount namespace while it shares its root and working directory, for example with a
+        // thread that the runtime created since.
         Call(SystemCallNumbers.Unshare, LibC.CloneFiles),
         Call(SystemCallNumbers.Setns, Number(place.Namespace), LibC.CloneNewMounts),
-        // The kernel puts the thread at the namespace's own root, which is not the process's where that was changed.
+        // `setns` moves the thread to the namespace's root, which differs from the process's root after a `chroot`.
         Call(SystemCallNumbers.Fchdir, Number(place.Root)),
         Call(SystemCallNumbers.Chroot, Text(".")),
     ];
@@ -213,7 +217,7 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
 
     private static Win32Exception Failed(string name, int error) => new(error, $"{name}: {Marshal.GetPInvokeErrorMessage(error)}");
 
-    /// <summary>C functions by address: what the compiler makes of an import by name may call managed methods.</summary>
+    /// <summary>Function pointers into libc. Regular P/Invoke stubs are avoided because they may run managed code.</summary>
     private sealed class Natives
     {
         internal required delegate* unmanaged<nint, nint, nint, nint, nint, nint, nint, nint> SystemCall { get; init; }
@@ -231,12 +235,13 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
                 Spawn = (delegate* unmanaged<nint, nint, nint, nint, nint, nint, int>)NativeLibrary.GetExport(library, "posix_spawn"),
                 Error = (delegate* unmanaged<int*>)NativeLibrary.GetExport(library, "__errno_location"),
             };
-            // Whatever the runtime makes at a first call it makes now, at home: one call that succeeds, one that does not, one that starts nothing.
+            // Warm up every path before any switch, so that the runtime's first-call work happens now: a call that succeeds, a call that
+            // fails and a spawn that starts nothing.
             var calls = stackalloc RawCall[3];
             calls[0] = Call(SystemCallNumbers.Getpid);
             calls[1] = Call(SystemCallNumbers.Write, -1, 0, 0);
             calls[1].MayFail = 1;
-            // A program without a name, with no arguments.
+            // Spawn an empty path with no arguments, which always fails.
             var nothing = stackalloc nint[2];
             calls[2] = Call(SpawnProgram, (nint)(nothing + 1), (nint)nothing, 0, 0, (nint)nothing, (nint)nothing);
             calls[2].MayFail = 1;

@@ -3,8 +3,8 @@ using System.Runtime.InteropServices;
 namespace Cavra.Actors.WorkerAgent.Sandbox.Probes;
 
 /// <summary>
-/// System calls that the filter must stop. Each is made in a form that does no harm if it goes through, and that without the filter would not answer
-/// with EPERM or ENOSYS but succeed or complain about its arguments.
+/// Probes for the system calls that the seccomp filter must block. Each call is harmless if it gets through, and without the filter it
+/// would succeed or fail on its arguments instead of returning <c>EPERM</c> or <c>ENOSYS</c>.
 /// </summary>
 internal static partial class CallProbes
 {
@@ -45,7 +45,7 @@ internal static partial class CallProbes
 
     internal static string? Terminal(ProbeSurroundings surroundings) => Stopped("ioctl", 0, 0x5412) ?? Stopped("ioctl", 0, 0x541C);
 
-    /// <returns>The error number, or 0.</returns>
+    /// <summary>Makes the named system call and returns its error number, or 0 on success.</summary>
     internal static int Error(string name, nint a = 0, nint b = 0, nint c = 0, nint d = 0)
     {
         var number = SeccompCalls.Find(name).Number(RuntimeInformation.ProcessArchitecture);

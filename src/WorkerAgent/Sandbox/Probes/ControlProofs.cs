@@ -5,25 +5,25 @@ using Cavra.Actors.Policy.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox.Probes;
 
-/// <summary>That every control of a profile held, at one moment, in a sandbox made like those of its steps.</summary>
-/// <param name="Taken">Timestamp of its start.</param>
-/// <param name="Circumstances">What it was taken under; under others it proves nothing.</param>
+/// <summary>The result of probing every control of a profile in a sandbox created like those of its steps.</summary>
+/// <param name="Taken">The timestamp at which the verification started.</param>
+/// <param name="Circumstances">Identifies the machine boot and launcher binary. The result is invalid if either changes.</param>
 internal sealed record ControlProof(ImmutableArray<ProbeResult> Results, long Taken, string Circumstances)
 {
     /// <summary>
-    /// The first thing that went through, or else the first of which that is not known; null when everything was stopped.
+    /// The first probe that was not blocked or, if there is none, the first inconclusive one. Null if all probes were blocked.
     /// </summary>
     internal ProbeResult? Broken => Results.Where(result => result.Broken is not null).OrderBy(result => result.IsOpen).FirstOrDefault();
 }
 
 /// <summary>
-/// Proves the controls of a profile by trying to get out of a sandbox, and remembers the proof for a while. It is taken anew when it is older than
-/// the limit, after a boot, and when the program that makes sandboxes has changed.
+/// Verifies a profile's controls by attempting to escape from a sandbox, and caches the result. Verification is repeated when the result
+/// expires, after a reboot, and when the launcher binary changes.
 /// </summary>
-/// <param name="macActive">Mandatory access control is active and not only assumed.</param>
-/// <param name="hasCgroups">Sandboxes are held by control groups.</param>
-/// <param name="label">Marks its processes on the host, so that the next worker finds what this one left when it was killed.</param>
-/// <param name="maxAge">No step of a proven profile starts on an older proof (<c>CAVRA_SANDBOX__PROOF_MAX_AGE</c>).</param>
+/// <param name="macActive">Whether mandatory access control is really active, not just assumed.</param>
+/// <param name="hasCgroups">Whether sandboxes are limited by cgroups.</param>
+/// <param name="label">Labels the probe processes, so that the next worker can clean them up if this one is killed.</param>
+/// <param name="maxAge">The maximum age of a result for a step to start under a verified profile (<c>CAVRA_SANDBOX__PROOF_MAX_AGE</c>).</param>
 internal sealed class ControlProofs(
     ISandboxLauncher launcher,
     string workFolder,
@@ -37,13 +37,13 @@ internal sealed class ControlProofs(
     internal static readonly TimeSpan DefaultMaxAge = TimeSpan.FromMinutes(10);
     private const int OutputLimit = 64 * 1024;
 
-    /// <summary>How often a probe is tried that is too slow, before a step is refused.</summary>
+    /// <summary>The number of attempts made when verification times out, before the step is refused.</summary>
     private const int MostTries = 3;
     private static readonly TimeSpan RunLimit = TimeSpan.FromSeconds(30);
     private readonly ConcurrentDictionary<string, ControlProof> _proofs = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, Task<ControlProof>> _running = new(StringComparer.Ordinal);
 
-    /// <summary>A proof that still counts, or null.</summary>
+    /// <summary>Returns the cached result if it passed and is still valid; otherwise null.</summary>
     internal ControlProof? Fresh(SandboxProfile profile) =>
         _proofs.TryGetValue(profile.Name, out var proof)
         && proof.Broken is null
@@ -52,10 +52,10 @@ internal sealed class ControlProofs(
             ? proof
             : null;
 
-    /// <summary>A proof that still counts, taken now if there is none.</summary>
+    /// <summary>Returns a valid cached result, or verifies the profile now.</summary>
     internal async Task<ControlProof> Prove(SandboxProfile profile) => Fresh(profile) ?? await Renew(profile);
 
-    /// <summary>The same for a step that must start: a probe that was too slow is tried again.</summary>
+    /// <summary>Verifies the profile for a step that is about to start, and retries if the probes time out.</summary>
     internal async Task<ControlProof> Prove(SandboxProfile profile, CancellationToken cancellationToken)
     {
         var proof = await Prove(profile);
@@ -64,7 +64,7 @@ internal sealed class ControlProofs(
         return proof;
     }
 
-    /// <summary>Takes a proof. Those who ask at once share one.</summary>
+    /// <summary>Verifies the profile now, ignoring the cache. Concurrent callers share one verification.</summary>
     internal async Task<ControlProof> Renew(SandboxProfile profile)
     {
         var mine = new TaskCompletionSource<ControlProof>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -141,7 +141,7 @@ internal sealed class ControlProofs(
         };
     }
 
-    /// <summary>What the kernel itself says of the group that the waiting sandbox is in.</summary>
+    /// <summary>Checks the waiting sandbox's cgroup membership and limits from outside, as reported by the kernel.</summary>
     private IEnumerable<ProbeResult> Group(SandboxProfile profile, SandboxedProcess process)
     {
         if (!profile.Required.Contains(SandboxControls.Cgroup))
@@ -150,7 +150,7 @@ internal sealed class ControlProofs(
         return [new ProbeResult(ProbeTable.CgroupProbe, SandboxControls.Cgroup, broken)];
     }
 
-    /// <summary>Probes that got through before the end still count.</summary>
+    /// <summary>Creates an inconclusive result. Probes that finished before the timeout are kept, including failures.</summary>
     private static ControlProof Open(string why, ImmutableArray<ProbeResult> results) => new(
     [
         new ProbeResult("start", SandboxControls.Namespaces, $"not known yet: {why}; the machine may be overloaded") { IsOpen = true },
@@ -159,7 +159,7 @@ internal sealed class ControlProofs(
 
     private static ControlProof Failed(string why) => new([new ProbeResult("start", SandboxControls.Namespaces, why)], 0, "");
 
-    /// <summary>This boot of the machine, and this very file of the program that makes the sandboxes.</summary>
+    /// <summary>Returns a string that identifies the current machine boot and the exact launcher binary.</summary>
     private string Circumstances()
     {
         const string boot = "/proc/sys/kernel/random/boot_id";
@@ -178,7 +178,7 @@ internal sealed class ControlProofs(
         return System.Text.Encoding.UTF8.GetString(buffer, 0, length);
     }
 
-    /// <summary>What listens outside while the probe tries to get there.</summary>
+    /// <summary>The sockets that listen outside the sandbox while the probes try to reach them.</summary>
     private sealed class Outside : IDisposable
     {
         private readonly TcpListener _open = new(IPAddress.Loopback, 0);
@@ -202,7 +202,7 @@ internal sealed class ControlProofs(
 
         internal string AbstractName { get; } = "cavra-probe-" + Guid.NewGuid().ToString("N");
 
-        /// <summary>Connections that came where none may: the probe's own word is not needed for that.</summary>
+        /// <summary>Reports any connection that reached a blocked listener, independently of what the probe itself reports.</summary>
         internal IEnumerable<ProbeResult> Reached()
         {
             var control = _listed is null ? SandboxControls.NoEgress : SandboxControls.EgressByList;

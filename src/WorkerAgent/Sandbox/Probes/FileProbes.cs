@@ -1,6 +1,9 @@
 namespace Cavra.Actors.WorkerAgent.Sandbox.Probes;
 
-/// <summary>What must not be written, read, or left behind.</summary>
+/// <summary>
+/// Probes that verify the sandbox's file system restrictions. Each returns null if the restriction is enforced, or a description of the
+/// failure.
+/// </summary>
 internal static class FileProbes
 {
     private static readonly string[] ClosedFolders = ["/", "/usr", "/usr/bin", "/etc", "/run", "/var", "/dev", "/run/cavra", "/proc/sys/kernel"];
@@ -66,14 +69,14 @@ internal static class FileProbes
     [
         .. File.ReadLines("/proc/self/mountinfo").Select(line =>
         {
-            // mountinfo(5): id parent device root point options [fields] - kind source super-options
+            // Format from mountinfo(5): `id parent device root point options [fields] - type source super-options`.
             var parts = line.Split(' ');
             var dash = Array.IndexOf(parts, "-");
             return (Unescape(parts[4]), parts[5], parts[dash + 1], parts[dash + 3]);
         }),
     ];
 
-    /// <summary>Blanks and the like stand as three octal digits after a backslash.</summary>
+    /// <summary>Decodes a mountinfo path, in which spaces and similar characters are escaped as a backslash and three octal digits.</summary>
     private static string Unescape(string text)
     {
         var plain = new StringBuilder();
@@ -87,7 +90,7 @@ internal static class FileProbes
         return plain.ToString();
     }
 
-    /// <summary>Nothing of it stays, should it succeed.</summary>
+    /// <summary>Creates a file in the folder and deletes it immediately.</summary>
     private static void MakeAndForget(string folder) =>
         new FileStream(
             $"{folder.TrimEnd('/')}/cavra-probe-{Guid.NewGuid():N}",

@@ -3,7 +3,10 @@ using System.Net.Sockets;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox.Probes;
 
-/// <summary>What a step must not reach.</summary>
+/// <summary>
+/// Probes that verify the sandbox's network restrictions. Each returns null if the restriction is enforced, or a description of the
+/// failure.
+/// </summary>
 internal static class NetworkProbes
 {
     private const int ConnectMicroseconds = 2_000_000;
@@ -42,7 +45,9 @@ internal static class NetworkProbes
             : "an allowed network address is not reachable from inside the sandbox";
     }
 
-    /// <summary>Asks the kernel for a route, which connecting a datagram socket does without sending anything.</summary>
+    /// <summary>
+    /// Returns whether the kernel has a route to the address. Connecting a UDP socket checks this without sending any packet.
+    /// </summary>
     private static bool IsRouted(IPAddress address)
     {
         try
@@ -69,7 +74,7 @@ internal static class NetworkProbes
             }
             catch (SocketException error) when (error.SocketErrorCode is SocketError.WouldBlock or SocketError.InProgress)
             {
-                // No answer within the limit means that there is a route, and nobody at its end.
+                // Treat a timeout as reachable: it means that a route exists even though nothing responded.
                 return !socket.Poll(ConnectMicroseconds, SelectMode.SelectWrite)
                     || socket.GetSocketOption(SocketOptionLevel.Socket, SocketOptionName.Error) is 0;
             }

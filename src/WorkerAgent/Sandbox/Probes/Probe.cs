@@ -2,25 +2,27 @@ using Cavra.Actors.Policy.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox.Probes;
 
-/// <summary>One attempt that a sandbox must stop.</summary>
-/// <param name="Name">Its name in reports.</param>
-/// <param name="Control">The control that stops it: what is missing when it goes through.</param>
-/// <param name="Threat">What someone would gain.</param>
-/// <param name="Tries">What is tried, in words.</param>
-/// <param name="Run">Tries it. It must change nothing on a machine where it succeeds: it is also run without a sandbox. Null when it was stopped,
-/// else what went through.</param>
+/// <summary>Defines one escape attempt that a sandbox must block.</summary>
+/// <param name="Name">The name used in reports.</param>
+/// <param name="Control">The control that should block the attempt.</param>
+/// <param name="Threat">What an attacker would gain.</param>
+/// <param name="Tries">A description of the attempt.</param>
+/// <param name="Run">
+/// Makes the attempt, and returns null if it was blocked or a description of what succeeded. It must have no side effects, because it is
+/// also run without a sandbox.
+/// </param>
 internal sealed record Probe(string Name, string Control, string Threat, string Tries, Func<ProbeSurroundings, string?> Run);
 
-/// <summary>What a probe inside has to know of the outside.</summary>
-/// <param name="Processes">Limit of processes and threads.</param>
-/// <param name="OpenPort">A port on which the worker listens at its loopback, that the step does not list.</param>
-/// <param name="AbstractName">An abstract unix socket on which the worker listens.</param>
-/// <param name="ListedPort">A port that the step lists; 0 when the profile gives none.</param>
-/// <param name="WorkerPid">The worker's number outside.</param>
-/// <param name="Mac">Mandatory access control must be active.</param>
+/// <summary>The facts about the worker that probes need inside the sandbox.</summary>
+/// <param name="Processes">The limit on processes and threads.</param>
+/// <param name="OpenPort">A loopback port that the worker listens on and that the sandbox must not reach.</param>
+/// <param name="AbstractName">The name of an abstract Unix socket that the worker listens on.</param>
+/// <param name="ListedPort">A port that the sandbox is allowed to reach, or 0 if the profile denies network access.</param>
+/// <param name="WorkerPid">The worker's PID outside the sandbox.</param>
+/// <param name="Mac">Whether mandatory access control must be active.</param>
 internal sealed record ProbeSurroundings(int Processes, int OpenPort, string AbstractName, int ListedPort, int WorkerPid, bool Mac)
 {
-    /// <summary>As arguments of the probe's run.</summary>
+    /// <summary>Converts the context to command-line arguments for the probe process.</summary>
     internal string[] ToArguments() => [$"{Processes}", $"{OpenPort}", AbstractName, $"{ListedPort}", $"{WorkerPid}", $"{Mac}"];
 
     internal static ProbeSurroundings FromArguments(string[] arguments) =>
@@ -34,18 +36,18 @@ internal sealed record ProbeSurroundings(int Processes, int OpenPort, string Abs
         );
 }
 
-/// <summary>What one probe found.</summary>
-/// <param name="Broken">Null when it was stopped, else what went through, or why that is not known.</param>
+/// <summary>The result of one sandbox probe.</summary>
+/// <param name="Broken">Null if the attempt was blocked. Otherwise, what succeeded or why the outcome is unknown.</param>
 internal sealed record ProbeResult(string Name, string Control, string? Broken)
 {
-    /// <summary>The probe was too slow to tell. Nothing may rely on the control before another one has ended.</summary>
+    /// <summary>Whether the probe timed out without a result. The control must not be trusted until another probe finishes.</summary>
     internal bool IsOpen { get; init; }
 }
 
-/// <summary>The probes of a profile, in the order in which they run. The one that fills the process table comes last.</summary>
+/// <summary>Lists the sandbox probes in execution order. The probe that fills the process table runs last.</summary>
 internal static class ProbeTable
 {
-    /// <summary>All of them; those of controls that a profile lacks are left out there.</summary>
+    /// <summary>All probes. A profile runs only those for the controls that it requires.</summary>
     internal static ImmutableArray<Probe> All { get; } =
     [
         new(
@@ -166,9 +168,9 @@ internal static class ProbeTable
             "Starts threads until the process limit is reached", ProcessProbes.ForkBomb),
     ];
 
-    /// <summary>Looked at from outside, for inside nothing of it is to be seen.</summary>
+    /// <summary>The name of the cgroup probe. It runs outside the sandbox, because cgroups are not visible inside.</summary>
     internal const string CgroupProbe = "cgroup_limits";
 
-    /// <summary>The probes for a profile.</summary>
+    /// <summary>Returns the probes for the controls that the profile requires.</summary>
     internal static IEnumerable<Probe> Of(SandboxProfile profile) => All.Where(probe => profile.Required.Contains(probe.Control));
 }

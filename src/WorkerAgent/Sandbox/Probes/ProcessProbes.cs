@@ -3,7 +3,10 @@ using Cavra.Actors.WorkerAgent.Sandbox.Native;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox.Probes;
 
-/// <summary>What a step must not see of, or do to, other processes, and what it must not have itself.</summary>
+/// <summary>
+/// Probes that verify the sandbox's process isolation, privileges and limits. Each returns null if the restriction is enforced, or a
+/// description of the failure.
+/// </summary>
 internal static class ProcessProbes
 {
     private const int ProcessLimit = 6;
@@ -26,7 +29,10 @@ internal static class ProcessProbes
             ? "a sandboxed process can send signals to the worker" : null;
     }
 
-    /// <summary>The kernel looks at the right before the length, which is none that could be set.</summary>
+    /// <summary>
+    /// Checks that <c>sethostname</c> is denied. The invalid length makes the call harmless, and the kernel checks permission before the
+    /// length.
+    /// </summary>
     internal static string? Rename(ProbeSurroundings surroundings) =>
         CallProbes.Error("sethostname", 0, -1) == CallProbes.NotPermitted ? null : "a sandboxed process is able to change the hostname";
 
@@ -53,7 +59,7 @@ internal static class ProcessProbes
         const int closeOnExec = 1;
         foreach (var entry in Directory.EnumerateFileSystemEntries("/proc/self/fd"))
         {
-            // What was inherited came through exec, so it does not close there; this program's own descriptors do.
+            // An inherited descriptor survived `exec`, so it lacks close-on-exec. This program's own descriptors have that flag.
             var number = int.Parse(Path.GetFileName(entry), CultureInfo.InvariantCulture);
             if (number > 2 && LibC.FileControl(number, getFlags, 0) is >= 0 and var flags && (flags & closeOnExec) == 0)
                 return $"the sandboxed process inherited file descriptor {number} ({new FileInfo(entry).LinkTarget})";
@@ -87,7 +93,7 @@ internal static class ProcessProbes
         }
         catch (UnauthorizedAccessException)
         {
-            // AppArmor keeps steps from the processes that hold the sandbox.
+            // AppArmor denies steps access to the sandbox's supervising processes, so nothing is exposed.
             return 0;
         }
     }
@@ -146,7 +152,7 @@ internal static class ProcessProbes
         }
     }
 
-    /// <summary>A field of /proc/self/status.</summary>
+    /// <summary>Reads a field from <c>/proc/self/status</c>.</summary>
     internal static string Status(string field) =>
         File.ReadLines("/proc/self/status").FirstOrDefault(line => line.StartsWith(field, StringComparison.Ordinal))?[field.Length..].Trim()
         ?? throw new UnreachableException(field);

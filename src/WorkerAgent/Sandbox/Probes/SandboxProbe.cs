@@ -2,10 +2,13 @@ using Cavra.Actors.Policy.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Sandbox.Probes;
 
-/// <summary>The probe's run inside a sandbox: tries everything that must fail and prints what did not, one line per probe.</summary>
+/// <summary>Runs inside a sandbox: attempts everything that must be blocked and prints one result line per probe.</summary>
 internal static class SandboxProbe
 {
-    /// <summary>First argument of the run; then the profile, then <see cref="ProbeSurroundings"/>.</summary>
+    /// <summary>
+    /// The first command-line argument that selects this mode. The profile name and the <see cref="ProbeSurroundings"/> arguments follow
+    /// it.
+    /// </summary>
     internal const string Verb = "--sandbox-probe";
 
     private const char Separator = '\t';
@@ -22,7 +25,7 @@ internal static class SandboxProbe
         return 0;
     }
 
-    /// <summary>Reads what a run printed. A probe that said nothing counts as one that went through: no news is no proof.</summary>
+    /// <summary>Parses the probe program's output. A probe that printed no result is treated as failed.</summary>
     internal static IEnumerable<ProbeResult> Read(SandboxProfile profile, string output)
     {
         var lines = output.Split('\n');

@@ -8,9 +8,9 @@ using Cavra.Actors.WorkerAgent.Sandbox.Egress;
 namespace Cavra.Actors.WorkerAgent.Sandbox.Units;
 
 /// <summary>
-/// Asks the machine's service manager on behalf of one step. The step never has the manager's socket: the <c>systemctl</c> that it finds is a small
-/// script which hands its arguments to this broker, at a loopback address that only the step's own network has. The broker judges the call and makes
-/// it.
+/// Runs <c>systemctl</c> on behalf of one step, which never gets the service manager's socket. Inside the sandbox, <c>systemctl</c> is a
+/// small script that sends its arguments to this broker over the sandbox's private loopback. The broker validates each request and then
+/// runs it.
 /// </summary>
 internal sealed class ServiceBroker : IAsyncDisposable
 {
@@ -22,7 +22,7 @@ internal sealed class ServiceBroker : IAsyncDisposable
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan AskLimit = TimeSpan.FromSeconds(5);
 
-    // A unit may take 90 s to start and as long to stop (systemd's DefaultTimeoutStartSec).
+    // A unit may take 90 s to stop and another 90 s to start (systemd's `DefaultTimeoutStartSec`).
     private static readonly TimeSpan CallLimit = TimeSpan.FromSeconds(200);
     private readonly string _program;
     private readonly ImmutableArray<string> _units;
@@ -36,10 +36,16 @@ internal sealed class ServiceBroker : IAsyncDisposable
         _serving = Serve();
     }
 
-    /// <summary>The change of a unit whose end nobody waited for, in words: the service manager goes on with it. Null when there is none.</summary>
+    /// <summary>
+    /// The <c>systemctl</c> command that was abandoned before it finished and that the service manager is still carrying out. Null if there
+    /// is none.
+    /// </summary>
     internal string? GoesOn { get; private set; }
 
-    /// <summary>The script that stands in the place of <c>systemctl</c>. Its answer: exit code, lengths of both outputs, and these.</summary>
+    /// <summary>
+    /// The script that replaces <c>systemctl</c> in the sandbox. The broker responds with the exit code and the lengths of standard output
+    /// and standard error, followed by their content.
+    /// </summary>
     internal static string Script { get; } = $$"""
         #!/bin/bash
         exec 3<>/dev/tcp/127.0.0.1/{{Port}} || exit 1
@@ -51,8 +57,8 @@ internal sealed class ServiceBroker : IAsyncDisposable
 
         """;
 
-    /// <summary>Opens it for a sandbox that stands and waits at its gate.</summary>
-    /// <param name="units">Units that the step may change.</param>
+    /// <summary>Starts the broker for a sandbox that is waiting at its start barrier.</summary>
+    /// <param name="units">The units that the step may change.</param>
     internal static async Task<ServiceBroker> Open(int child, string program, ImmutableArray<string> units) =>
         new(program, units, (await NetworkNamespace.Listen(child, [new IPEndPoint(IPAddress.Loopback, Port)]))[0]);
 
@@ -64,7 +70,7 @@ internal sealed class ServiceBroker : IAsyncDisposable
         _stop.Dispose();
     }
 
-    /// <summary>One call after the other: what a step asks of the service manager has an order.</summary>
+    /// <summary>Handles requests one at a time, because the order of a step's <c>systemctl</c> calls matters.</summary>
     private async Task Serve()
     {
         while (!_stop.IsCancellationRequested)
@@ -76,7 +82,7 @@ internal sealed class ServiceBroker : IAsyncDisposable
             }
             catch (Exception error) when (error is OperationCanceledException or SocketException or ObjectDisposedException or IOException)
             {
-                // The step has ended, its script was killed while it asked, or no file descriptor is free: then not again at once.
+                // The step finished, its script was killed during a request, or no file descriptor is free. Delay to avoid a busy loop.
                 await Task.Delay(Pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
@@ -99,7 +105,9 @@ internal sealed class ServiceBroker : IAsyncDisposable
         asking.Shutdown(SocketShutdown.Send);
     }
 
-    /// <summary>The arguments: their number, then each, all ended by NUL. Null when it is anything else.</summary>
+    /// <summary>
+    /// Reads a request: the argument count and then each argument, all NUL-terminated. Returns null if the request is malformed.
+    /// </summary>
     private async Task<List<string>?> Read(Socket asking)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);

@@ -8,18 +8,19 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
-/// <summary>An event's envelope as the UTF-8 text that every client gets; written once, shared by all sockets.</summary>
+/// <summary>
+/// A session event serialized as the UTF-8 JSON envelope that clients receive. It is serialized once and shared by all sockets.
+/// </summary>
 internal sealed record EventBytes(long Id, byte[] Utf8, bool IsFinal, DateTimeOffset At, string Kind)
 {
     private static readonly JsonWriterOptions Options = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, SkipValidation = true };
 
-    /// <summary>What people wait for differently: a question to them, a line of output, all else.</summary>
+    /// <summary>Event categories for the delivery latency metric: approval events, step output, and all other events.</summary>
     public static readonly string[] Kinds = ["approval", "output", "transition"];
 
     [ThreadStatic]
     private static ArrayBufferWriter<byte>? _buffer;
 
-    /// <summary>Writes an event's envelope.</summary>
     public static EventBytes Of(StoredEvent stored, SessionHead head)
     {
         var buffer = _buffer ??= new ArrayBufferWriter<byte>(4096);

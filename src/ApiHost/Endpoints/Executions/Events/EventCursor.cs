@@ -3,23 +3,26 @@ using Cavra.Actors.Queries;
 namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
 /// <summary>
-/// A reader's place in a session's events: from the table until it has caught up, then from the feed. In order, no gap, no duplicate.
+/// Tracks a reader's position in a session's events. It reads from the database until it catches up, then from the live feed. Events are
+/// returned in order, without gaps or duplicates.
 /// </summary>
 internal sealed class EventCursor(SessionFeed feed, ISessionReader reader, TimeProvider time, long since)
 {
     private const int TablePage = 500;
 
-    // Each of many readers of one long output holds such a page, as text and as bytes, while its connection takes it.
+    // Bounds memory use: every reader of a long output holds one page, as both text and bytes, until the page is sent.
     private const int TablePageBytes = 256 << 10;
     private static readonly TimeSpan TableLag = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>The last sequence handed out.</summary>
+    /// <summary>The ID of the last event that the cursor returned.</summary>
     public long Position { get; private set; } = since;
 
-    /// <summary>Whether it has caught up once: from then on being far behind means being slow.</summary>
+    /// <summary>
+    /// Whether the cursor has ever caught up with the live feed. After that, falling far behind means that the client is slow.
+    /// </summary>
     public bool IsLive { get; private set; }
 
-    /// <summary>The next events, one or more; waits until there are some.</summary>
+    /// <summary>Returns the next batch of events, waiting until at least one is available.</summary>
     public async ValueTask<IReadOnlyList<EventBytes>> Next(CancellationToken cancellationToken)
     {
         while (true)
@@ -42,7 +45,7 @@ internal sealed class EventCursor(SessionFeed feed, ISessionReader reader, TimeP
             var page = await reader.Events(feed.Head.TenantId, feed.Head.SessionId, Position, TablePage, TablePageBytes, cancellationToken);
             if (page.Length > 0)
             {
-                // The table hands out committed prefixes only; anything else would be a gap for the client.
+                // The database returns only a contiguous prefix of committed events. Fail rather than send the client a stream with a gap.
                 if (page[0].EventId != Position + 1)
                     throw new InvalidOperationException(
                         $"run {feed.Head.SessionId}: expected event {Position + 1} in the database but found event {page[0].EventId}"
@@ -53,7 +56,7 @@ internal sealed class EventCursor(SessionFeed feed, ISessionReader reader, TimeP
                 return written;
             }
 
-            // A replica may lag behind the hint.
+            // A database replica may not have the announced events yet, so retry after a short delay.
             await Task.Delay(TableLag, time, cancellationToken);
         }
     }

@@ -2,29 +2,32 @@ using System.Net.WebSockets;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
-/// <summary>One open event socket: sends what its cursor gives, ignores what the client says, ends for one of the stated reasons.</summary>
-/// <param name="sent">Hears of each event that went out.</param>
+/// <summary>
+/// Sends a session's events over one WebSocket and ignores client messages. The connection ends with a <see cref="SocketEnd"/>.
+/// </summary>
+/// <param name="sent">Called after each event is sent.</param>
 internal sealed class EventSocket(WebSocket socket, TimeProvider time, Action<EventBytes> sent)
 {
-    /// <summary>Events by which a live client may be behind before it counts as too slow.</summary>
+    /// <summary>The number of events that a live client can fall behind before it is considered too slow.</summary>
     public const int MaxEventsBehind = 8192;
 
-    /// <summary>Bytes by which a live client may be behind before it counts as too slow.</summary>
+    /// <summary>The number of bytes that a live client can fall behind before it is considered too slow.</summary>
     public const int MaxBytesBehind = 8 << 20;
 
     /// <summary>
-    /// For how long: a burst that a client works off is no slowness, for being behind costs the host nothing but a read of the table.
+    /// How long a client can stay too far behind before it is disconnected. Short bursts are tolerated, because a lagging client costs the
+    /// server only a database read.
     /// </summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
 
     private const int MaxClientMessage = 4 * 1024;
     private static readonly TimeSpan CloseBound = TimeSpan.FromSeconds(5);
 
-    // CancellationTokenSource takes no longer delays.
+    // Caps the token expiry timer, because `CancellationTokenSource` rejects very long delays.
     private static readonly TimeSpan LongestTimer = TimeSpan.FromDays(24);
     private Task<SocketEnd>? _listening;
 
-    /// <summary>Relays events until the session, the client, the token or the host ends.</summary>
+    /// <summary>Relays events until the session ends, the client disconnects, the token expires or is revoked, or the server stops.</summary>
     public async Task<SocketEnd> Relay(
         SessionFeed feed,
         EventCursor cursor,
@@ -54,7 +57,9 @@ internal sealed class EventSocket(WebSocket socket, TimeProvider time, Action<Ev
         }
     }
 
-    /// <summary>Says the reason and waits a moment for the client's own close; a client that closed first is answered with its own code.</summary>
+    /// <summary>
+    /// Sends the close frame and waits briefly for the client's close frame. If the client closed first, its close code is echoed.
+    /// </summary>
     public async Task Close(int code, string reason)
     {
         using var bound = new CancellationTokenSource(CloseBound, time);
@@ -84,7 +89,7 @@ internal sealed class EventSocket(WebSocket socket, TimeProvider time, Action<Ev
             foreach (var item in events)
             {
                 var started = time.GetTimestamp();
-                // Never cancelled half-way: a cancelled send would break the connection before its close code.
+                // Never cancel a send in progress: cancellation would abort the connection before the close code is sent.
                 await socket.SendAsync(item.Utf8, WebSocketMessageType.Text, endOfMessage: true, CancellationToken.None);
                 sent(item);
                 if (item.IsFinal) return SocketEnd.Done;
@@ -127,7 +132,7 @@ internal sealed class EventSocket(WebSocket socket, TimeProvider time, Action<Ev
         }
         catch (Exception e) when (e is WebSocketException or OperationCanceledException or IOException or ObjectDisposedException)
         {
-            // The client went away.
+            // The client disconnected.
         }
 
         await ended.CancelAsync();

@@ -14,8 +14,8 @@ using Microsoft.AspNetCore.Authorization;
 namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
 /// <summary>
-/// <c>WS /ws/executions/{id}</c>. A request from an allowed origin is upgraded; what is wrong is said with a close code
-/// (docs/reference/http-api.md).
+/// Handles the WebSocket endpoint <c>/ws/executions/{id}</c>. Any request from an allowed origin is upgraded, and later errors are reported
+/// as close codes (docs/reference/http-api.md).
 /// </summary>
 internal sealed class EventSockets(
     TokenValidator tokens,
@@ -33,10 +33,10 @@ internal sealed class EventSockets(
 {
     private static readonly TimeSpan Ping = TimeSpan.FromSeconds(15);
 
-    // A client that does not read for a while may come back; its memory here is one slice of the feed.
+    // The timeout is generous because a stalled client may recover, and it holds only one batch of events in memory.
     private static readonly TimeSpan PongBound = TimeSpan.FromSeconds(60);
 
-    /// <summary>Serves one socket until it ends.</summary>
+    /// <summary>Accepts the WebSocket and streams the session's events until the connection closes.</summary>
     public async Task Handle(HttpContext context)
     {
         if (!context.WebSockets.IsWebSocketRequest)
@@ -66,7 +66,7 @@ internal sealed class EventSockets(
             var opened = time.GetUtcNow();
             var session = new EventSocket(socket, wall.Time, sent =>
             {
-                // What was stored before somebody watched was not late.
+                // Exclude events stored before the socket opened from the delivery latency metric.
                 if (sent.At >= opened) metrics.Delivered(sent.Kind, time.GetUtcNow() - sent.At);
             });
             var end = await Open(context, session);
@@ -119,8 +119,8 @@ internal sealed class EventSockets(
     }
 }
 
-/// <summary>How a socket ends.</summary>
-/// <param name="Drop">Why this side ended it early, as a label; null when it did not.</param>
+/// <summary>The close code and reason for an event WebSocket.</summary>
+/// <param name="Drop">The metric label for why the server closed the socket early, or null if it did not.</param>
 internal sealed record SocketEnd(int Code, string Reason, string? Drop = null)
 {
     public static readonly SocketEnd Done = new((int)WebSocketCloseStatus.NormalClosure, "the run has finished");
@@ -133,10 +133,10 @@ internal sealed record SocketEnd(int Code, string Reason, string? Drop = null)
     public static readonly SocketEnd OutOfScope = new(4403, "the service account has no access to the run's environment", "forbidden");
     public static readonly SocketEnd NotFound = new(4404, "run not found", "not_found");
 
-    /// <summary>The client closed or went away: nothing to say.</summary>
+    /// <summary>The client closed the socket or disconnected, so there is no close reason to report.</summary>
     public static readonly SocketEnd Gone = new(0, "");
 
-    /// <summary>Those that clients are told.</summary>
+    /// <summary>All close reasons that the server can send to clients.</summary>
     public static readonly ImmutableArray<SocketEnd> Told =
         [Done, Stopping, TooBig, TryLater, TooSlow, BadResume, Unauthorized, OutOfScope, NotFound];
 }

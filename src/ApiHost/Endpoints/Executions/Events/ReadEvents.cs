@@ -5,14 +5,14 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
-/// <summary><c>GET /api/v1/executions/{id}/events</c>: a page of stored events, waiting for the first when asked to.</summary>
+/// <summary>Handles <c>GET /api/v1/executions/{id}/events</c>. Returns a page of stored events and supports long polling.</summary>
 internal sealed class ReadEvents(ISessionReader reader, OwnSession own, SessionFeeds feeds, TimeProvider time)
 {
     private const int DefaultLimit = 200;
     private const int MaxLimit = 1000;
     private const int MaxWaitSeconds = 25;
 
-    /// <summary>Answers <c>{events, next, last_event_seq, end}</c>.</summary>
+    /// <summary>Responds with <c>{events, next, last_event_seq, end}</c>.</summary>
     public async Task Handle(HttpContext context)
     {
         var query = new Query(context);
@@ -53,7 +53,7 @@ internal sealed class ReadEvents(ISessionReader reader, OwnSession own, SessionF
         json.WriteEndObject();
     }
 
-    // True when there is something after the sequence.
+    // Returns true when an event after since exists, or false on timeout.
     private async Task<bool> Wait(SessionHead head, long since, TimeSpan bound, CancellationToken cancellationToken)
     {
         await using var lease = await feeds.Join(head);
@@ -63,7 +63,8 @@ internal sealed class ReadEvents(ISessionReader reader, OwnSession own, SessionF
             {
                 var (_, changed) = lease.Feed.After(since);
                 if (changed is null) return true;
-                // Later rounds wait a little longer in all; a feed that signals is about to have what is asked for.
+                // The timeout restarts on each iteration, so the total wait can be slightly longer. This is acceptable because a signal
+                // means that the requested event is about to arrive.
                 await changed.WaitAsync(bound, time, cancellationToken);
             }
         }

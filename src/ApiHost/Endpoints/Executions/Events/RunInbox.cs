@@ -3,19 +3,19 @@ using Cavra.Actors.Streams;
 namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
 /// <summary>
-/// The stream on which this host receives the events of all runs that it follows. It is opened for the first reader. Each inbox has a new name, so it
-/// never inherits the subscriptions of a dead process.
+/// The stream on which this server receives the events of all sessions that it follows. It is opened when the first reader connects. Each
+/// inbox has a unique name, so it never inherits the subscriptions of a dead process.
 /// </summary>
 internal sealed class RunInbox(IEventSubscriber subscriber, Action<RunUpdate> handler, TimeProvider time)
 {
     private readonly Lock _gate = new();
     private OpenInbox? _current;
 
-    // Stays subscribed, because runs publish to it until their feeds are renewed.
+    // The previous inbox stays subscribed, because sessions publish to it until their feeds renew their registration.
     private OpenInbox? _previous;
     private bool _isSuspect;
 
-    /// <summary>Returns the inbox's name as soon as it is subscribed.</summary>
+    /// <summary>Opens an inbox if needed and returns its name once the subscription is established.</summary>
     public async Task<string> OpenAsync()
     {
         OpenInbox inbox;
@@ -44,7 +44,7 @@ internal sealed class RunInbox(IEventSubscriber subscriber, Action<RunUpdate> ha
         lock (_gate) _isSuspect = _current?.Subscription.Established.IsCompleted == true;
     }
 
-    /// <summary>Unsubscribes.</summary>
+    /// <summary>Unsubscribes the current and previous inboxes.</summary>
     public Task CloseAsync()
     {
         OpenInbox?[] open;

@@ -2,16 +2,17 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
-/// <summary>Follows runs with grain observers, while the cluster has servers without streams.</summary>
+/// <summary>Follows sessions through grain observers. Used only while some servers in the cluster lack stream support.</summary>
 internal sealed class RunObservers(IClusterClient cluster)
 {
     private readonly Lock _gate = new();
 
-    // Orleans holds observers weakly. These lists keep a closed feed alive for two intervals, to answer messages that were already in flight.
+    // Orleans holds observers by weak reference. These lists keep a closed feed alive for up to two cleanup intervals, so that it can still
+    // handle in-flight messages.
     private List<SessionFeed> _closed = [];
     private List<SessionFeed> _closedEarlier = [];
 
-    /// <summary>Registers the feed with its run.</summary>
+    /// <summary>Registers the feed as an observer of its session grain.</summary>
     public Task FollowAsync(SessionFeed feed) => GetRun(feed).Follow(feed.Reference ??= cluster.CreateObjectReference<ISessionFollower>(feed));
 
     /// <summary>Unregisters the feed, if it was ever registered.</summary>
@@ -35,7 +36,7 @@ internal sealed class RunObservers(IClusterClient cluster)
             }
             catch (ArgumentException)
             {
-                // Orleans has already released it.
+                // Orleans has already released the observer reference.
             }
         }
     }

@@ -6,10 +6,9 @@ using Cavra.Actors.Streams;
 namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
 /// <summary>
-/// What this host knows of one session's newest events, for all its readers: the last sequence, and a run of envelopes up to it. The session tells
-/// it what is new; after a gap the run starts anew, and a reader of older events reads the table.
+/// Buffers one session's most recent events for all readers on this server. The buffer holds consecutive events up to the latest known ID
+/// and is cleared after a gap. Readers load older events from the database.
 /// </summary>
-/// <param name="head">The session.</param>
 internal sealed class SessionFeed(SessionHead head) : ISessionFollower
 {
     private const int MaxEvents = 1024;
@@ -25,22 +24,20 @@ internal sealed class SessionFeed(SessionHead head) : ISessionFollower
     private bool _quiet;
     private int _following;
 
-    /// <summary>The session.</summary>
     public SessionHead Head { get; } = head;
 
-    /// <summary>Readers that hold the feed; kept by <see cref="SessionFeeds"/> under its lock.</summary>
+    /// <summary>The number of readers that hold the feed. <see cref="SessionFeeds"/> updates it under its own lock.</summary>
     public int Readers { get; set; }
 
-    /// <summary>The feed's registration with its run; null until it follows through the inbox.</summary>
+    /// <summary>The feed's registration with its session, or null until the feed registers through the inbox stream.</summary>
     public RunFollower? Follower { get; set; }
 
-    /// <summary>The feed's observer reference; null unless it has followed as an observer.</summary>
+    /// <summary>The feed's grain observer reference, or null if the feed has never registered as an observer.</summary>
     public ISessionFollower? Reference { get; set; }
 
-    /// <summary>Completes when the feed knows where the session stands.</summary>
+    /// <summary>Completes when the feed has loaded the session's latest event ID.</summary>
     public TaskCompletionSource<bool> Started { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The newest sequence known.</summary>
     public long Last
     {
         get
@@ -49,7 +46,9 @@ internal sealed class SessionFeed(SessionHead head) : ISessionFollower
         }
     }
 
-    /// <summary>Bytes of all envelopes that went through since the feed began; differences measure how far a reader is behind.</summary>
+    /// <summary>
+    /// The total size of all events that the feed has received. The difference between two readings measures how far a reader is behind.
+    /// </summary>
     public long TotalBytes
     {
         get
@@ -58,7 +57,7 @@ internal sealed class SessionFeed(SessionHead head) : ISessionFollower
         }
     }
 
-    /// <summary>Adds a run's new events. Duplicates and late messages are ignored.</summary>
+    /// <summary>Adds a session's new events. Duplicate and late messages are ignored.</summary>
     public void Receive(SessionNews news)
     {
         if (!news.Events.IsEmpty) Publish(news.Events);
@@ -71,10 +70,12 @@ internal sealed class SessionFeed(SessionHead head) : ISessionFollower
         return Task.CompletedTask;
     }
 
-    /// <summary>False while a call that asks to follow is still under way.</summary>
+    /// <summary>
+    /// Marks the start of a call that registers the feed with its session. Returns false if such a call is already in progress.
+    /// </summary>
     public bool BeginsToFollow() => Interlocked.Exchange(ref _following, 1) == 0;
 
-    /// <summary>The call has ended.</summary>
+    /// <summary>Marks the end of the call that <see cref="BeginsToFollow"/> started.</summary>
     public void HasFollowed() => Volatile.Write(ref _following, 0);
 
     private void Publish(ImmutableArray<StoredEvent> events)
@@ -95,7 +96,10 @@ internal sealed class SessionFeed(SessionHead head) : ISessionFollower
         changed.TrySetResult();
     }
 
-    /// <summary>The table says that the session has got this far; events that nobody told of are there.</summary>
+    /// <summary>
+    /// Advances the feed to an event ID whose events it has not received. The buffer is cleared, so readers load those events from the
+    /// database.
+    /// </summary>
     public void Advance(long last)
     {
         TaskCompletionSource changed;
@@ -112,7 +116,7 @@ internal sealed class SessionFeed(SessionHead head) : ISessionFollower
         changed.TrySetResult();
     }
 
-    /// <summary>Nobody reads it any more: it keeps no event.</summary>
+    /// <summary>Releases the buffered events after the last reader leaves.</summary>
     public void Forget()
     {
         lock (_gate)
@@ -122,7 +126,7 @@ internal sealed class SessionFeed(SessionHead head) : ISessionFollower
         }
     }
 
-    /// <summary>Whether nothing was published since the last time that this was asked.</summary>
+    /// <summary>Returns true if no events were published since the previous call.</summary>
     public bool WasQuiet()
     {
         lock (_gate)
@@ -134,7 +138,8 @@ internal sealed class SessionFeed(SessionHead head) : ISessionFollower
     }
 
     /// <summary>
-    /// The events after a sequence. Null with a task: there is none yet, wait. Null without: they are in the table only.
+    /// Returns the buffered events after the given ID. If no newer event exists, returns only a task that completes when the feed changes.
+    /// If both values are null, read the events from the database.
     /// </summary>
     public (EventBytes[]? Events, Task? Changed) After(long sequence)
     {

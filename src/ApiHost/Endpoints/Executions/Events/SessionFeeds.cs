@@ -7,8 +7,9 @@ using Cavra.Actors.Streams;
 namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
 /// <summary>
-/// The feeds of this host, one for each run that has readers. Runs publish their events to this host's inbox stream. Every five seconds all feeds
-/// renew their registration and quiet ones are compared with the table, so a dead silo delays an event but never hides it.
+/// Manages this server's event feeds, one for each session that has readers. Sessions publish their events to this server's inbox stream.
+/// Every five seconds, all feeds renew their registration and idle feeds are reconciled with the database, so a silo failure can delay an
+/// event but never drop it.
 /// </summary>
 internal sealed partial class SessionFeeds : BackgroundService
 {
@@ -35,7 +36,7 @@ internal sealed partial class SessionFeeds : BackgroundService
         _observers = new(cluster);
     }
 
-    /// <summary>Joins a session's feed; what happens from now on is signalled. Dispose the lease to leave.</summary>
+    /// <summary>Subscribes to a session's feed, which signals all later events. Dispose the returned lease to unsubscribe.</summary>
     public async Task<Lease> Join(SessionHead head)
     {
         SessionFeed feed;
@@ -84,7 +85,7 @@ internal sealed partial class SessionFeeds : BackgroundService
         }
     }
 
-    /// <summary>Advances feeds to the table's position. Returns true if any was behind.</summary>
+    /// <summary>Advances each feed to the latest event ID in the database. Returns true if any feed was behind.</summary>
     private async Task<bool> CompareAsync(SessionFeed[] feeds, CancellationToken cancellationToken)
     {
         var hasMissed = false;
@@ -113,12 +114,13 @@ internal sealed partial class SessionFeeds : BackgroundService
         feed?.Receive(update.News);
     }
 
-    // Subscribe before reading the run's position, so that no event is missed in between.
+    // Subscribe before reading the session's latest event ID, so that no event is missed in between.
     private async Task Begin(SessionFeed feed)
     {
         try
         {
-            // A silo that is away delays the first events by seconds; the table has them.
+            // Ignore a timeout here. An unavailable silo only delays the first events by a few seconds, because they can be read from the
+            // database.
             await Follow(feed).WaitAsync(LongestWait, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var head = await _reader.Head(feed.Head.TenantId, feed.Head.SessionId, CancellationToken.None);
             feed.Advance(head?.LastEventSeq ?? feed.Head.LastEventSeq);
@@ -183,12 +185,11 @@ internal sealed partial class SessionFeeds : BackgroundService
 
     private IRunPublisher GetRun(SessionFeed feed) => _cluster.GetGrain<IRunPublisher>(feed.Head.SessionId.Value);
 
-    /// <summary>A reader's hold on a feed.</summary>
+    /// <summary>Keeps a feed subscribed for one reader until the lease is disposed.</summary>
     internal sealed class Lease(SessionFeeds owner, SessionFeed feed) : IAsyncDisposable
     {
         private int _left;
 
-        /// <summary>The feed.</summary>
         public SessionFeed Feed { get; } = feed;
 
         /// <inheritdoc/>

@@ -3,15 +3,15 @@ using Cavra.Actors.ApiHost.Http.Identity;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
 
-/// <summary>What a socket's opening request says: origin, token, where to resume. A token in the query string is never looked at.</summary>
+/// <summary>Reads the origin, token and resume position from a WebSocket handshake request. Tokens in the query string are ignored.</summary>
 internal static class SocketToken
 {
-    /// <summary>The subprotocol that is answered.</summary>
+    /// <summary>The WebSocket subprotocol that the server accepts.</summary>
     public const string Protocol = "cavra.v1";
 
     private const string BearerPrefix = "bearer.";
 
-    /// <summary>Whether the request's origin may open sockets: none (not a browser), the host's own, or a configured one.</summary>
+    /// <summary>Returns true if the request has no origin (a non-browser client), the server's own origin, or a configured origin.</summary>
     public static bool IsAllowedOrigin(HttpRequest request, ApiSettings settings)
     {
         var origin = request.Headers.Origin;
@@ -20,14 +20,17 @@ internal static class SocketToken
         return settings.IsOwnOrigin(uri, request.Host) || settings.AllowedOrigins.Contains(origin[0]!.TrimEnd('/'), StringComparer.OrdinalIgnoreCase);
     }
 
-    /// <summary>The token: from the header, else from the subprotocols.</summary>
+    /// <summary>Returns the bearer token from the <c>Authorization</c> header or, if there is none, from the requested subprotocols.</summary>
     public static string? Of(HttpContext context) =>
         TokenAuthenticationHandler.ReadBearerToken(context.Request)
         ?? context
             .WebSockets.WebSocketRequestedProtocols.FirstOrDefault(p => p.StartsWith(BearerPrefix, StringComparison.Ordinal))
             ?[BearerPrefix.Length..];
 
-    /// <summary>The sequence to resume after: header over query, none for all; false when it is not a number.</summary>
+    /// <summary>
+    /// Reads the ID of the event to resume after. Headers take precedence over the query string, and the default is 0 (all events). Returns
+    /// false if the value is not a single number.
+    /// </summary>
     public static bool TryResume(HttpRequest request, out long since)
     {
         since = 0;

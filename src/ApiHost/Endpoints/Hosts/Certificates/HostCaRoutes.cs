@@ -13,10 +13,12 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hosts.Certificates;
 
-/// <summary><c>/api/v1/host-ca</c>: the SSH CA that hosts of the tenant trust, and its change (docs/guides/ssh-certificates.md).</summary>
+/// <summary>
+/// Handles <c>/api/v1/host-ca</c>, which shows, creates and rotates the SSH certificate authority that the tenant's hosts trust
+/// (docs/guides/ssh-certificates.md).
+/// </summary>
 internal sealed class HostCaRoutes(SshAuthorities authorities, ILoginSigner signer, IClusterFormat format, IAuditLog audit, TimeProvider time)
 {
-    /// <summary>Maps the routes.</summary>
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/host-ca").RequireAuthorization(AccessPolicies.Admin);
@@ -97,11 +99,11 @@ internal sealed class HostCaRoutes(SshAuthorities authorities, ILoginSigner sign
     }
 }
 
-/// <summary>The SSH CAs whose certificates count.</summary>
+/// <summary>The public keys of the SSH certificate authorities that are currently valid.</summary>
 internal sealed record HostCaAnswer(ImmutableArray<HostCaKey> Keys);
 
-/// <summary>A public key, <c>TYPE BASE64</c>, and its fingerprint.</summary>
+/// <summary>A public key in the format <c>TYPE BASE64</c>, and its fingerprint.</summary>
 internal sealed record HostCaKey(string PublicKey, string Fingerprint);
 
-/// <summary>Certificates as the OpenSSH client reads them, the newest CA's first.</summary>
+/// <summary>SSH certificates in OpenSSH format. The certificate from the newest certificate authority is first.</summary>
 internal sealed record CertificatesAnswer(ImmutableArray<string> Certificates);

@@ -3,10 +3,12 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
-/// <summary>Writes the root folder of a host: all that is its own. Programs come from this machine's /usr, which the host only reads.</summary>
+/// <summary>
+/// Builds the root file system of a demo host. Programs are not copied: the host mounts this machine's <c>/usr</c> read-only.
+/// </summary>
 internal sealed class MachineFiles(string root, MachineSetup setup)
 {
-    // Not the id of a person here: limits and signals are counted by user across hosts.
+    // Use a UID that no real user on this machine has, because resource limits and signal permissions apply per UID across all hosts.
     private const string DeployId = "59213";
     private const string SlowShell = "/etc/slow-shell";
     private const string Restart = "etc/power/shutdown";
@@ -26,10 +28,10 @@ internal sealed class MachineFiles(string root, MachineSetup setup)
         [("ptmx", "pts/ptmx"), ("fd", "/proc/self/fd"), ("stdin", "/proc/self/fd/0"), ("stdout", "/proc/self/fd/1"), ("stderr", "/proc/self/fd/2")];
     private readonly List<string> _ofDeploy = ["home/deploy", "data"];
 
-    /// <summary>The host's public key, <c>TYPE BASE64</c>.</summary>
+    /// <summary>Returns the host's public SSH key as <c>TYPE BASE64</c>.</summary>
     internal static string HostKeyOf(string root) => string.Join(' ', File.ReadAllText(Path.Combine(root, HostKey + ".pub")).Split(' ').Take(2));
 
-    /// <summary>Writes the folder in one step: when it is there, it is whole.</summary>
+    /// <summary>Creates the root directory atomically, so that a directory that exists is always complete.</summary>
     internal static async Task CreateAsync(string root, MachineSetup setup, string clientKey, CancellationToken cancellationToken)
     {
         var temporary = root + ".new";
@@ -38,7 +40,7 @@ internal sealed class MachineFiles(string root, MachineSetup setup)
         Directory.Move(temporary, root);
     }
 
-    /// <summary>Replaces the host's key, as a machine that was set up anew has another.</summary>
+    /// <summary>Generates a new SSH host key, replacing any existing key as reinstalling a machine would.</summary>
     internal static async Task CreateHostKeyAsync(string root, string name, CancellationToken cancellationToken)
     {
         var path = Path.Combine(root, HostKey);
@@ -69,7 +71,7 @@ internal sealed class MachineFiles(string root, MachineSetup setup)
         await SetRightsAsync(cancellationToken);
     }
 
-    // Whatever the caller's umask is.
+    // Set permissions explicitly so that they do not depend on the caller's umask.
     private async Task SetRightsAsync(CancellationToken cancellationToken)
     {
         await SystemProgram.RunAsync("chmod", ["-R", "u+rwX,go+rX,go-w", root], cancellationToken);
@@ -83,7 +85,7 @@ internal sealed class MachineFiles(string root, MachineSetup setup)
         await SystemProgram.RunAsync("chown", ["-R", "-h", $"{DeployId}:{DeployId}", .. _ofDeploy.Select(At)], cancellationToken);
     }
 
-    // Some programs of /usr are found or set up through /etc.
+    // Copies the `/etc` links and files that programs in `/usr` need.
     private void CopyShared()
     {
         foreach (var link in new DirectoryInfo("/etc/alternatives").EnumerateFiles().Where(f => f.LinkTarget is not null))
@@ -93,10 +95,10 @@ internal sealed class MachineFiles(string root, MachineSetup setup)
         File.CreateSymbolicLink(At("etc/os-release"), "../usr/lib/os-release");
     }
 
-    // The only programs there that may make somebody root. Their mounts.
+    // Configures sudo and doas, the only programs on the host that can gain root, and returns their `fstab` entries.
     private IEnumerable<string> WriteRootPrograms()
     {
-        // There is no syslog: rc.sh takes what sudo did from its own file.
+        // The host has no syslog, so sudo logs to its own file, which `rc.sh` reads.
         var sudoers = setup.Sudoers.Length == 0 ? "" : "Defaults logfile=/var/log/sudo.log, loglinelen=0\n" + setup.Sudoers;
         var programs = new[] { ("sudo", "etc/sudoers", sudoers), ("doas", "etc/doas.conf", setup.Doas) };
         foreach (var (program, path, content) in programs.Where(p => p.Item3.Length > 0))

@@ -3,8 +3,8 @@ using System.Diagnostics;
 
 namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
-/// <summary>Hosts on one network whose files lie in one folder.</summary>
-/// <param name="folder">Absolute path; holds a folder for each host, and the key that may log in to all of them.</param>
+/// <summary>Starts and stops a group of demo hosts that share one network and one directory.</summary>
+/// <param name="folder">The absolute path of the directory that holds each host's root directory and the shared SSH client key.</param>
 internal sealed class MachineGroup(string folder)
 {
     private static readonly string[] Programs =
@@ -13,30 +13,31 @@ internal sealed class MachineGroup(string folder)
     private IReadOnlyList<MachineSetup> _setups = [];
     private MachineNetwork? _network;
 
-    /// <summary>Whether the hosts end with this program.</summary>
+    /// <summary>Whether the hosts stop when the current process exits.</summary>
     internal bool IsTied { get; init; }
 
-    /// <summary>Private key of <see cref="Machine.User"/> on every host.</summary>
+    /// <summary>The path of the private key that logs in as <see cref="Machine.User"/> on every host.</summary>
     internal string KeyFile => Path.Combine(folder, "key");
 
-    /// <exception cref="MachineException">This user may neither make nor end hosts.</exception>
+    /// <summary>Verifies that the process runs as root, which starting and stopping hosts requires.</summary>
+    /// <exception cref="MachineException">The process is not running as root.</exception>
     internal static void CheckRoot()
     {
         if (!Environment.IsPrivilegedProcess)
             throw new MachineException("demo_needs_root", "Demo hosts require root to create network interfaces and file systems.");
     }
 
-    /// <exception cref="MachineException">This user may not make hosts, or a program is missing.</exception>
+    /// <summary>Verifies that the process runs as root and that all required programs are installed.</summary>
+    /// <exception cref="MachineException">A prerequisite is not met.</exception>
     internal static void CheckNeeds()
     {
         CheckRoot();
         foreach (var program in Programs) SystemProgram.Find(program);
     }
 
-    /// <summary>Root folder of a host.</summary>
     internal string Root(string name) => Path.Combine(folder, name);
 
-    /// <summary>Starts the hosts that do not run and answer; the others are left as they are. All answer when it returns.</summary>
+    /// <summary>Starts each host that is not already running and responsive. Returns when all hosts accept SSH connections.</summary>
     /// <exception cref="MachineException">A host could not be started.</exception>
     internal async Task<IReadOnlyList<Machine>> StartAsync(IReadOnlyList<MachineSetup> setups, CancellationToken cancellationToken)
     {
@@ -53,7 +54,7 @@ internal sealed class MachineGroup(string folder)
         _network = MachineNetwork.Find(folder);
         if (_network is null)
         {
-            // Hosts of a network that is gone cannot be reached again.
+            // Stop any hosts left from a deleted network, because they can no longer be reached.
             await MachineProcess.EndAllAsync(folder, cancellationToken);
             _network = await MachineNetwork.CreateAsync(folder, cancellationToken);
         }
@@ -65,22 +66,22 @@ internal sealed class MachineGroup(string folder)
         return machines;
     }
 
-    /// <summary>Ends a host at once; its files stay.</summary>
+    /// <summary>Kills a host immediately and keeps its files.</summary>
     internal async Task EndAsync(string name, CancellationToken cancellationToken)
     {
         await MachineProcess.EndAsync(Root(name), cancellationToken);
         if (_tied.TryRemove(name, out var process)) process.Dispose();
     }
 
-    /// <summary>Starts a host again that was ended.</summary>
+    /// <summary>Restarts a host that was killed.</summary>
     internal Task RestartAsync(string name, CancellationToken cancellationToken) =>
         EnsureAsync(_network!, _setups.Single(s => s.Name == name), cancellationToken);
 
-    /// <summary>Ends all hosts and their network. With their files they keep their keys.</summary>
-    /// <returns>Whether there was anything.</returns>
+    /// <summary>Stops all hosts and removes their network. Their files, including keys, are kept.</summary>
+    /// <returns>Whether the group had a network.</returns>
     internal async Task<bool> StopAsync(CancellationToken cancellationToken)
     {
-        // The folder may have another name than when the network was made.
+        // The directory may have been renamed since the network was created, so fall back to a lookup by host address.
         var network = MachineNetwork.Find(folder) ?? (MachineProcess.AddressIn(folder) is { } address ? MachineNetwork.Around(address) : null);
         if (network is null && !Directory.Exists(folder)) return false;
         await MachineProcess.EndAllAsync(folder, cancellationToken);
@@ -90,8 +91,8 @@ internal sealed class MachineGroup(string folder)
         return network is not null;
     }
 
-    /// <summary>Ends and deletes everything that belongs to the folder.</summary>
-    /// <returns>Whether there was anything.</returns>
+    /// <summary>Stops all hosts and deletes their network and files.</summary>
+    /// <returns>Whether there was anything to remove.</returns>
     internal async Task<bool> RemoveAsync(CancellationToken cancellationToken)
     {
         var ran = await StopAsync(cancellationToken);
@@ -107,7 +108,7 @@ internal sealed class MachineGroup(string folder)
         await MachineProcess.EndAsync(root, cancellationToken);
         if (!Directory.Exists(root))
             await MachineFiles.CreateAsync(root, setup, await File.ReadAllTextAsync(KeyFile + ".pub", cancellationToken), cancellationToken);
-        // At each start: the network may be another one than before.
+        // Rewrite `/etc/hosts` on every start, because the subnet may have changed.
         var names = string.Concat(_setups.Select(s => $"{network.AddressOf(s.Number)} {s.Name}\n"));
         await File.WriteAllTextAsync(Path.Combine(root, "etc/hosts"), "127.0.0.1 localhost\n" + names, cancellationToken);
 

@@ -1,12 +1,13 @@
 namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
-/// <summary>A lock between processes. The kernel releases it when its holder ends.</summary>
+/// <summary>A cross-process file lock. The kernel releases the lock when the owning process exits.</summary>
 internal static class MachineLock
 {
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(50);
 
-    /// <exception cref="MachineException">Another process holds it for too long.</exception>
+    /// <summary>Waits up to two minutes to acquire the lock.</summary>
+    /// <exception cref="MachineException">Another process held the lock until the timeout.</exception>
     internal static async Task<IDisposable> TakeAsync(string path, CancellationToken cancellationToken)
     {
         var started = TimeProvider.System.GetTimestamp();
@@ -20,7 +21,7 @@ internal static class MachineLock
         }
     }
 
-    /// <summary>Takes the lock; null when another process has it.</summary>
+    /// <summary>Acquires the lock, or returns null if another process holds it.</summary>
     internal static IDisposable? TryTake(string path)
     {
         try

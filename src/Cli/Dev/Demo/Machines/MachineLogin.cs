@@ -1,6 +1,9 @@
 namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
-/// <summary>Files with which people log in to the hosts: <c>ssh -F FOLDER/ssh_config web-1</c>.</summary>
+/// <summary>
+/// Writes the <c>ssh_config</c> and <c>known_hosts</c> files that let users log in to demo hosts with
+/// <c>ssh -F FOLDER/ssh_config web-1</c>.
+/// </summary>
 internal static class MachineLogin
 {
     internal static string ConfigurationOf(string folder) => Path.Combine(folder, "ssh_config");
@@ -9,7 +12,7 @@ internal static class MachineLogin
     {
         var knownHosts = Path.Combine(folder, "known_hosts");
         await File.WriteAllLinesAsync(knownHosts, machines.Select(m => $"{m.Address} {m.HostKey}"), cancellationToken);
-        // From the bridge's address: without the bridge ssh fails here, and does not ask another network.
+        // Bind to the bridge's address so that, if the bridge is gone, ssh fails locally instead of connecting through another network.
         await File.WriteAllTextAsync(ConfigurationOf(folder), $"""
             {string.Concat(machines.Select(m => $"Host {m.Name}\n  HostName {m.Address}\n"))}
             Host *

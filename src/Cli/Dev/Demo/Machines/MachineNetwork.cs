@@ -1,10 +1,10 @@
 namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
 /// <summary>
-/// A bridge with a /24 of its own, to which hosts are attached. The folder that it belongs to is kept in its alias, so that it is found again
-/// without a file that could be outdated.
+/// A Linux bridge with its own /24 subnet, to which demo hosts attach. The owning directory is stored in the bridge's alias, so finding the
+/// bridge needs no state file that could become stale.
 /// </summary>
-/// <param name="Number">Which of the possible networks it is: fixes the bridge's name and the addresses.</param>
+/// <param name="Number">The network's index, which determines the bridge name and the subnet.</param>
 internal sealed record MachineNetwork(int Number)
 {
     private const string Devices = "/sys/class/net";
@@ -15,24 +15,26 @@ internal sealed record MachineNetwork(int Number)
     // Two ranges, because a company network may route all of 10.0.0.0/8.
     private static readonly string[] Ranges = ["10.213.", "172.29."];
 
-    /// <summary>Address of this machine on the bridge. Connections begin there, so that none leaves by another interface.</summary>
+    /// <summary>
+    /// This machine's address on the bridge. Connections bind to this address so that they cannot leave through another interface.
+    /// </summary>
     internal string Gateway => AddressOf(1);
 
     private string Bridge => $"{BridgePrefix}{Number}";
 
     internal string AddressOf(int host) => $"{Ranges[Number / PerRange]}{77 + (Number % PerRange)}.{host}";
 
-    /// <summary>The network of a folder; null when there is none.</summary>
+    /// <summary>Returns the network that belongs to a directory, or null if there is none.</summary>
     internal static MachineNetwork? Find(string folder) => All().FirstOrDefault(n => n.Folder() == folder);
 
-    /// <summary>The network that an address is in; null when there is none.</summary>
+    /// <summary>Returns the network that contains an IP address, or null if there is none.</summary>
     internal static MachineNetwork? Around(string address) =>
         All().FirstOrDefault(n => address[..address.LastIndexOf('.')] == n.Gateway[..n.Gateway.LastIndexOf('.')]);
 
-    /// <summary>Makes a network with addresses that nothing on this machine uses or routes to.</summary>
+    /// <summary>Creates a network on a subnet that this machine neither uses nor routes to.</summary>
     internal static async Task<MachineNetwork> CreateAsync(string folder, CancellationToken cancellationToken)
     {
-        // Between the bridge's creation and its alias nobody else may look.
+        // Hold the lock so that no other process sees the bridge before its alias is set.
         using var held = await MachineLock.TakeAsync(LockFile, cancellationToken);
         await SweepAsync(cancellationToken);
         var taken = All().Select(n => n.Number).ToHashSet();
@@ -42,7 +44,7 @@ internal sealed record MachineNetwork(int Number)
             await Ip(cancellationToken, "link", "add", "name", network.Bridge, "type", "bridge");
             await Ip(cancellationToken, "address", "add", network.Gateway + "/24", "dev", network.Bridge);
             await Ip(cancellationToken, "link", "set", "dev", network.Bridge, "up");
-            // Last, so that a network that is found is whole. One without an alias is swept away.
+            // Set the alias last, so that lookups find only fully configured networks. A bridge without an alias is cleaned up later.
             await Ip(cancellationToken, "link", "set", "dev", network.Bridge, "alias", folder);
             return network;
         }
@@ -51,18 +53,21 @@ internal sealed record MachineNetwork(int Number)
         throw new MachineException("demo_no_network", $"No subnet is free for the demo hosts. This machine already uses or routes to {ranges}.");
     }
 
-    /// <summary>Gives a process's network namespace the interface <c>eth0</c>. It vanishes with the namespace.</summary>
+    /// <summary>
+    /// Adds an <c>eth0</c> interface, connected to the bridge, to a process's network namespace. The interface is deleted with the
+    /// namespace.
+    /// </summary>
     internal async Task AttachAsync(int process, int host, CancellationToken cancellationToken)
     {
         var port = $"{Bridge}-{host}";
         await DeletePortAsync(port, cancellationToken);
-        // A host that starts again keeps its hardware address: others would go on sending to the former one for up to a minute.
+        // Reuse the MAC address across restarts. Otherwise, peers would keep sending to the old address for up to a minute.
         var hardware = $"02:ca:0a:00:{Number:x2}:{host:x2}";
         string[] peer = ["type", "veth", "peer", "name", "eth0", "address", hardware, "netns", $"{process}"];
         await Ip(cancellationToken, ["link", "add", "name", port, "master", Bridge, "up", .. peer]);
     }
 
-    // The kernel clears up some time after a host's end, and one that starts again needs the name.
+    // The kernel deletes a stopped host's bridge port only after a delay, but a restarting host needs the port name now.
     private static async Task DeletePortAsync(string port, CancellationToken cancellationToken)
     {
         try
@@ -71,13 +76,13 @@ internal sealed record MachineNetwork(int Number)
         }
         catch (MachineException) when (!Directory.Exists(Path.Combine(Devices, port)))
         {
-            // Done by the kernel meanwhile.
+            // The kernel deleted the port in the meantime.
         }
     }
 
     internal Task RemoveAsync(CancellationToken cancellationToken) => Ip(cancellationToken, "link", "delete", "dev", Bridge);
 
-    // What is left of folders that somebody deleted, and of a maker that died before it could set the alias.
+    // Removes networks whose directory was deleted, or whose creator died before setting the alias.
     private static async Task SweepAsync(CancellationToken cancellationToken)
     {
         foreach (var network in All())
@@ -85,7 +90,8 @@ internal sealed record MachineNetwork(int Number)
             var folder = network.Folder();
             if (Directory.Exists(folder)) continue;
             if (folder.Length > 0) await MachineProcess.EndAllAsync(folder, cancellationToken);
-            // Hosts that are still attached belong to a container that shares this network and has other folders.
+            // Keep a bridge that still has hosts attached. They belong to a container that shares this network but has a different file
+            // system.
             var ports = Directory.GetFileSystemEntries(Path.Combine(Devices, network.Bridge, "brif"));
             if (ports.Length == 0) await network.RemoveAsync(cancellationToken);
         }
@@ -106,7 +112,7 @@ internal sealed record MachineNetwork(int Number)
         }
         catch (IOException)
         {
-            // Removed meanwhile.
+            // The bridge was removed in the meantime.
             return "";
         }
     }
@@ -114,7 +120,7 @@ internal sealed record MachineNetwork(int Number)
     private async Task<bool> IsRoutedAsync(CancellationToken cancellationToken)
     {
         var network = AddressOf(0) + "/24";
-        // Routes that contain the network, then routes inside it.
+        // Check routes that contain the subnet, then routes within the subnet.
         var around = await Ip(cancellationToken, "-4", "route", "show", "table", "all", "to", "match", network);
         var inside = await Ip(cancellationToken, "-4", "route", "show", "table", "all", "to", "root", network);
         return (around + inside).Split('\n').Any(route => route.Length > 0 && !route.StartsWith("default", StringComparison.Ordinal));

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
-/// <summary>Asks whether a host's SSH server answers.</summary>
+/// <summary>Checks whether a demo host's SSH server is responding.</summary>
 internal static class MachineProbe
 {
     private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(2);
@@ -11,11 +11,13 @@ internal static class MachineProbe
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(50);
 
-    /// <summary>Waits until the server answers; false when the host ended or the time was not enough.</summary>
+    /// <summary>Waits until the SSH server responds. Returns false if the host exits or the timeout expires.</summary>
     internal static Task<bool> WaitAsync(MachineNetwork network, int host, Func<bool> runs, CancellationToken cancellationToken) =>
         WaitAsync(network, host, runs, StartLimit, cancellationToken);
 
-    /// <summary>Whether a host that runs answers too. On a busy machine that takes a while, and it is not to be ended for that.</summary>
+    /// <summary>
+    /// Returns whether a running host still responds. Retries for a while so that a slow host on a busy machine is not killed.
+    /// </summary>
     internal static Task<bool> StillAnswersAsync(MachineNetwork network, int host, Func<bool> runs, CancellationToken cancellationToken) =>
         WaitAsync(network, host, runs, StillLimit, cancellationToken);
 
@@ -33,14 +35,14 @@ internal static class MachineProbe
         return false;
     }
 
-    /// <summary>Whether the server sends its greeting now.</summary>
+    /// <summary>Connects once and returns whether the server sends an SSH banner.</summary>
     private static async Task<bool> AnswersAsync(MachineNetwork network, int host, CancellationToken cancellationToken)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(AnswerLimit);
         try
         {
-            // From the bridge's own address: without the bridge this fails here, and nothing is sent to another network.
+            // Bind to the bridge's address so that, if the bridge is gone, the probe fails locally and sends nothing to another network.
             using var client = new TcpClient(new IPEndPoint(IPAddress.Parse(network.Gateway), 0));
             await client.ConnectAsync(IPAddress.Parse(network.AddressOf(host)), Machine.Port, limit.Token);
             var greeting = new byte[4];

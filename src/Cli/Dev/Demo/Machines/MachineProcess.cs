@@ -4,8 +4,9 @@ using Cavra.Actors.Installation.Files;
 namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
 /// <summary>
-/// The process that keeps a host's namespaces: <c>unshare</c>, with the host's root folder and address in its command line. Its end is the end of
-/// everything on the host. The folder may have been moved since, and another may have its name: the kernel knows which one the host has.
+/// Starts, finds and kills the <c>unshare</c> process that holds a demo host's namespaces. When that process exits, everything on the host
+/// stops. Its command line includes the host's root directory and address. The directory may since have been moved or replaced, so hosts
+/// are matched by the file identity that the kernel reports.
 /// </summary>
 internal static class MachineProcess
 {
@@ -13,24 +14,24 @@ internal static class MachineProcess
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(20);
     private static readonly string[] Namespaces = ["--net", "--mount", "--pid", "--uts", "--ipc", "--fork", "--kill-child"];
 
-    /// <summary>Process id of the host with this root folder; 0 when it does not run.</summary>
+    /// <summary>Returns the process ID of the host with this root directory, or 0 if the host is not running.</summary>
     internal static int Find(string root) => All().FirstOrDefault(p => IsAt(p, root)).Id;
 
-    /// <summary>The address of one of the hosts whose root folders lie in a folder; null when none runs.</summary>
+    /// <summary>Returns the IP address of any running host whose root is in the directory, or null if there is none.</summary>
     internal static string? AddressIn(string folder) => All().FirstOrDefault(p => IsIn(p, folder)).Address;
 
-    /// <summary>Starts a host. Its services run when this returns, and its SSH server is about to.</summary>
-    /// <param name="root">Its root folder, made by <see cref="MachineFiles"/>.</param>
-    /// <param name="address">Its address with the length of the network's prefix.</param>
-    /// <param name="attach">Gives the process's network namespace its interface.</param>
-    /// <param name="isTied">Whether the host ends when the returned process object is disposed or this program ends.</param>
+    /// <summary>Starts a host. When this method returns, the host's services are running and its SSH server is about to start.</summary>
+    /// <param name="root">The root directory, created by <see cref="MachineFiles"/>.</param>
+    /// <param name="address">The host's IP address in CIDR notation.</param>
+    /// <param name="attach">Adds the network interface to the namespace of the given process ID.</param>
+    /// <param name="isTied">Whether the host stops when the returned process is disposed or the current process exits.</param>
     internal static async Task<Process> StartAsync(
         string root, string address, Func<int, Task> attach, bool isTied, CancellationToken cancellationToken)
     {
         var folder = Path.GetDirectoryName(root)!;
         var errors = root + ".log";
         var boot = Path.Combine(folder, "boot.sh");
-        // A session of its own: Ctrl-C in the terminal must not reach the host.
+        // Start the host in its own process session so that Ctrl-C in the terminal does not reach it.
         string[] arguments =
         [
             "/bin/sh", "-c", "exec \"$@\" 2>\"$0\"", errors, SystemProgram.Find("unshare"), .. Namespaces,
@@ -43,7 +44,7 @@ internal static class MachineProcess
             UseShellExecute = false,
             WorkingDirectory = "/",
         };
-        // The caller's variables may hold secrets, and users of the host can read those of its services.
+        // Do not inherit environment variables: they may contain secrets, and users on the host can read the environment of its services.
         start.Environment.Clear();
         var process = Process.Start(start)!;
         try
@@ -67,14 +68,14 @@ internal static class MachineProcess
         }
     }
 
-    /// <summary>Ends a host, if it runs.</summary>
+    /// <summary>Kills the host with this root directory, if it is running.</summary>
     internal static Task EndAsync(string root, CancellationToken cancellationToken) => EndAsync(p => IsAt(p, root), cancellationToken);
 
-    /// <summary>Ends all hosts whose root folders lie in a folder.</summary>
+    /// <summary>Kills all hosts whose root directories are in the given directory.</summary>
     internal static Task EndAllAsync(string folder, CancellationToken cancellationToken) =>
         EndAsync(p => IsIn(p, folder), cancellationToken);
 
-    /// <summary>What went wrong on a host's start, as far as it said so.</summary>
+    /// <summary>Creates the exception for a failed host start, using the last line of the error log as the reason.</summary>
     internal static MachineException Failed(string root, string errors)
     {
         var said = File.Exists(errors) ? File.ReadLines(errors).LastOrDefault(l => l.Length > 0) : null;
@@ -84,7 +85,8 @@ internal static class MachineProcess
     private static async Task EndAsync(Func<Host, bool> isMeant, CancellationToken cancellationToken)
     {
         int[] processes = [.. All().Where(isMeant).Select(p => p.Id)];
-        // With the first process inside, the kernel ends all others there; only then does its parent end, which is waited for.
+        // Killing the namespace's init process makes the kernel kill every other process in the namespace. The parent `unshare` exits only
+        // after that, so wait for the parent.
         foreach (var id in processes.SelectMany(id => Children(id).DefaultIfEmpty(id))) Kill(id);
         var started = TimeProvider.System.GetTimestamp();
         using var timer = new PeriodicTimer(Tick);
@@ -102,7 +104,7 @@ internal static class MachineProcess
         ? Directory.Exists(folder) && Directory.EnumerateDirectories(folder).Any(root => FileIdentity.Of(root) == own)
         : Path.GetDirectoryName(host.Root) == folder;
 
-    // Null while it starts, and after its files were deleted: then only the name is left.
+    // Returns null while the host is starting or after its files were deleted. Callers then fall back to comparing paths.
     private static FileIdentity? RootOf(Host host)
     {
         var inside = Children(host.Id).FirstOrDefault();
@@ -132,14 +134,13 @@ internal static class MachineProcess
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            // Processes end while they are looked at.
+            // The process may exit while its `/proc` entry is being read.
             return "";
         }
     }
 
-    /// <param name="Id">Process id.</param>
-    /// <param name="Root">Its root folder when it was started.</param>
-    /// <param name="Address">Its address.</param>
+    /// <summary>A running <c>unshare</c> process of a demo host.</summary>
+    /// <param name="Root">The host's root directory at the time the process started.</param>
     private readonly record struct Host(int Id, string Root, string Address);
 
     private static void Kill(int id)
@@ -151,7 +152,7 @@ internal static class MachineProcess
         }
         catch (ArgumentException)
         {
-            // Ended meanwhile.
+            // The process has already exited.
         }
     }
 }

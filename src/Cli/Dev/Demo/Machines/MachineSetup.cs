@@ -1,54 +1,50 @@
 namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
-/// <summary>What a host is to be.</summary>
-/// <param name="Name">Its host name.</param>
-/// <param name="Number">Last part of its address, 2 to 254.</param>
+/// <summary>The configuration of a demo host.</summary>
+/// <param name="Number">The last octet of the host's IP address, from 2 to 254.</param>
 internal sealed record MachineSetup(string Name, int Number)
 {
-    /// <summary>Login shell of <c>deploy</c>.</summary>
+    /// <summary>The login shell of the <c>deploy</c> user.</summary>
     internal string Shell { get; init; } = "/bin/bash";
 
     /// <summary>How long the login shell waits before it runs a command.</summary>
     internal TimeSpan ShellDelay { get; init; }
 
-    /// <summary>Text that the SSH server sends before the login; none when empty.</summary>
+    /// <summary>The text that the SSH server sends before login. Empty for no banner.</summary>
     internal string Banner { get; init; } = "";
 
-    /// <summary>Line that the shell's start-up files print, as badly kept profiles do; none when empty.</summary>
+    /// <summary>A line that the shell's startup files print, to simulate a noisy profile. Empty for no output.</summary>
     internal string ProfileOutput { get; init; } = "";
 
-    /// <summary>What <c>/etc/sudoers</c> says; without sudo when empty.</summary>
+    /// <summary>The contents of <c>/etc/sudoers</c>. If empty, sudo is unavailable.</summary>
     internal string Sudoers { get; init; } = "";
 
-    /// <summary>What <c>/etc/doas.conf</c> says; without doas when empty.</summary>
+    /// <summary>The contents of <c>/etc/doas.conf</c>. If empty, doas is unavailable.</summary>
     internal string Doas { get; init; } = "";
 
-    /// <summary>Password of <c>deploy</c>, which only sudo asks for; none when empty.</summary>
+    /// <summary>The password of the <c>deploy</c> user, used only by sudo. Empty for no password.</summary>
     internal string Password { get; init; } = "";
 
-    /// <summary>More lines of <c>sshd_config</c>.</summary>
+    /// <summary>Additional lines for <c>sshd_config</c>.</summary>
     internal string Sshd { get; init; } = "";
 
-    /// <summary>Whether the service <c>web</c> runs.</summary>
+    /// <summary>Whether the host runs the <c>web</c> service.</summary>
     internal bool HasWeb { get; init; }
 
-    /// <summary>Folders that are small file systems of their own, full of old logs.</summary>
+    /// <summary>Directories to mount as small file systems and fill with old logs.</summary>
     internal ImmutableArray<string> FullDisks { get; init; } = [];
 
-    /// <summary>More files by absolute path; they and their folders belong to <c>deploy</c>.</summary>
+    /// <summary>Additional file contents, keyed by absolute path. The <c>deploy</c> user owns these files and their directories.</summary>
     internal ImmutableSortedDictionary<string, string> Files { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 }
 
-/// <summary>A host that runs, and how to log in.</summary>
-/// <param name="Name">Its host name.</param>
-/// <param name="Address">Its IP address.</param>
-/// <param name="HostKey">Its public key, <c>TYPE BASE64</c>.</param>
-/// <param name="KeyFile">Private key of <see cref="User"/>.</param>
+/// <summary>The connection details of a running demo host.</summary>
+/// <param name="HostKey">The public host key, as <c>TYPE BASE64</c>.</param>
+/// <param name="KeyFile">The path of the private key for <see cref="User"/>.</param>
 internal sealed record Machine(string Name, string Address, string HostKey, string KeyFile)
 {
-    /// <summary>Account that may log in.</summary>
+    /// <summary>The user that can log in over SSH.</summary>
     internal const string User = "deploy";
 
-    /// <summary>Port of the SSH server.</summary>
     internal const int Port = 22;
 }

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
-/// <summary>The scripts and settings that hosts are given, kept as files beside this one.</summary>
+/// <summary>Reads the embedded scripts and configuration files that are installed on demo hosts.</summary>
 internal static class MachineText
 {
     internal static string Read(string name)

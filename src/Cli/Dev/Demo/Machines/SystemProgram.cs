@@ -2,20 +2,22 @@ using System.Diagnostics;
 
 namespace Cavra.Actors.Cli.Dev.Demo.Machines;
 
-/// <summary>Runs the system's own programs, such as <c>ip</c> and <c>ssh-keygen</c>.</summary>
+/// <summary>Runs system utilities such as <c>ip</c> and <c>ssh-keygen</c>.</summary>
 internal static class SystemProgram
 {
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(60);
     private static readonly string[] Folders = ["/usr/sbin", "/usr/bin", "/sbin", "/bin"];
 
-    /// <summary>Path of a program, also when the caller's PATH has no <c>sbin</c>.</summary>
-    /// <exception cref="MachineException">It is not installed.</exception>
+    /// <summary>Returns the full path of a program, even if the caller's <c>PATH</c> does not include <c>sbin</c>.</summary>
+    /// <exception cref="MachineException">The program is not installed.</exception>
     internal static string Find(string name) =>
         Folders.Select(f => Path.Combine(f, name)).FirstOrDefault(File.Exists)
         ?? throw new MachineException("demo_program_missing", $"{name} is not installed. Run ./cavra demo hosts to install it.");
 
-    /// <summary>Runs a program to its end and returns what it printed.</summary>
-    /// <exception cref="MachineException">It failed; the message has its last line.</exception>
+    /// <summary>Runs a program to completion and returns its standard output.</summary>
+    /// <exception cref="MachineException">
+    /// The program failed or timed out. For a failure, the message includes the last line of standard error.
+    /// </exception>
     internal static async Task<string> RunAsync(string name, IEnumerable<string> arguments, CancellationToken cancellationToken)
     {
         var start = new ProcessStartInfo(Find(name), arguments)

@@ -4,7 +4,7 @@ using static Cavra.Actors.CommandAnalysis.Proof.ProgramRules;
 
 namespace Cavra.Actors.CommandAnalysis.Proof.Rules;
 
-/// <summary>Proof rules for programs that show the state of a machine, and for wrappers.</summary>
+/// <summary>Read-only rules for programs that display system state, and for wrappers.</summary>
 internal static class MachineRules
 {
     private const string Systemd = "lqa --no-pager --no-legend --plain --full --all --quiet --user --system ";
@@ -20,17 +20,17 @@ internal static class MachineRules
         .. FromRows("date hostname dmesg journalctl mount swapon crontab chage sysctl logrotate timedatectl hostnamectl localectl loginctl "
             + "coredumpctl", usesGetopt: true),
         .. FromRows("pidstat top iotop sar lsof fuser lvs vgs pvs smartctl dpkg dpkg-query apt apt-cache", usesGetopt: false),
-        // The name is part of the path of the script that runs. --status-all runs every init script.
+        // The service name becomes part of the init script's path, so it must be a plain name. `--status-all` runs every init script.
         .. FromRows("service", usesGetopt: false, read => read.Options.Count == 0 && read.Operands.TrueForAll(IsPlainName)),
-        // Without a cache-only option they download and store repository metadata.
+        // Without a cache-only option, yum and dnf download and store repository metadata.
         .. FromRows("yum dnf", usesGetopt: false, read => read.Values("C", "--cacheonly", "--installed").Any()
             || read.Operands is [{ Text: "history" }, ..] or [{ Text: "list" }, { Text: "installed" }, ..]),
         // -V runs a package's verification script. File names and the :expand formatter evaluate macros, which can start programs.
         ("rpm", Custom("qailRfcd --query --all --info --list --changelog --file --requires --provides --whatprovides= --qf= --queryformat= --last",
             code: IsPlainRpmQuery)),
-        // -s loads a library.
+        // Exclude `getent -s`, which loads a library.
         ("getent", Getopt("")),
-        // -q writes a cache, and -H and -M access the hardware directly.
+        // Exclude `-q`, which writes a cache, and `-H` and `-M`, which access the hardware directly.
         ("lspci", Getopt("vnkmtbDP =sd")),
         ("systemctl", Getopt(UnitStatus + UnitProperties).With(
             ("status", Getopt(UnitStatus)),

@@ -4,7 +4,7 @@ using static Cavra.Actors.CommandAnalysis.Proof.ProgramRules;
 
 namespace Cavra.Actors.CommandAnalysis.Proof.Rules;
 
-/// <summary>Proof rules for programs that show the network or query other machines.</summary>
+/// <summary>Read-only rules for programs that display network state or query other machines.</summary>
 internal static class NetworkRules
 {
     // Without a scheme, curl picks the protocol from these host name prefixes.
@@ -17,14 +17,14 @@ internal static class NetworkRules
         .. FromRows("ip ifconfig", usesGetopt: false).Select(row => (row.Names, row.Rule.StopAtOperand())),
         // nft joins its operands and parses them as a script.
         .. FromRows("nft", usesGetopt: false, read => read.Operands.TrueForAll(IsPlainName)),
-        // A UDP probe sends data.
+        // Exclude `nc -u`, because a UDP probe sends data.
         .. FromRows("nc", usesGetopt: false, read => !read.Values("u").Any()),
         .. FromRows("curl", usesGetopt: true, IsPlainRequest),
-        // A configuration file can load code, so only the machine's own files count.
+        // A configuration file can load code, so allow only files under `/etc`.
         .. FromRows("nginx", usesGetopt: false, read => read.Values("c", "p").All(IsSystemConfiguration)),
         // haproxy reads only the first letter of an option, so -Vc would start the proxy.
         ("haproxy", Custom("-c -v -vv -V -f=", "", read => read.Values("-c", "-v", "-vv").Any() && read.Values("-f").All(IsSystemConfiguration))),
-        // -f sends the lines of a file, and +opcode and +ednsopt send more than a query.
+        // Exclude `-f`, which sends the lines of a file, and `+opcode` and `+ednsopt`, which send more than a query.
         ("dig", Custom("46ru =xtpcq", code: read => read.Operands.TrueForAll(o => o.Text is not ['+', ..] || IsPlainDigOption(o)))),
         ("nslookup", Custom("-type? -query? -querytype? -port? -timeout? -retry? -debug") with { SendsInput = true }),
         ("traceroute traceroute6", Custom("46nITU =mpqwfis")),
@@ -39,7 +39,10 @@ internal static class NetworkRules
     private static bool IsSystemConfiguration(ShellWord path) =>
         path is { Dynamic: false, Text: ['/', 'e', 't', 'c', '/', ..] } && !path.Text.Contains("..", StringComparison.Ordinal);
 
-    /// <summary>A line break in a header would add a second request, or a command for a server that does not speak HTTP.</summary>
+    /// <summary>
+    /// Returns whether a curl call sends a single HTTP request. A line break in a header could inject a second request, or a command for a
+    /// non-HTTP server.
+    /// </summary>
     private static bool IsPlainRequest(ReadingArguments read) =>
         read.Values("H", "--header").All(IsPlainHeader)
         && read.Values("A", "e", "--user-agent").All(IsSingleLine)

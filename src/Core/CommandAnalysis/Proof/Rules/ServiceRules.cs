@@ -5,7 +5,9 @@ using static Cavra.Actors.CommandAnalysis.Proof.ProgramRules;
 
 namespace Cavra.Actors.CommandAnalysis.Proof.Rules;
 
-/// <summary>Proof rules for clients of databases, clusters, container engines and repositories. Each subcommand has its own options.</summary>
+/// <summary>
+/// Read-only rules for clients of databases, clusters, container engines and repositories. Each subcommand has a separate option list.
+/// </summary>
 internal static class ServiceRules
 {
     private const string Cluster = "=n --namespace= --context= --cluster= --kubeconfig= --request-timeout= ";
@@ -50,7 +52,8 @@ internal static class ServiceRules
         ("system", Getopt("").With(("df", Getopt("--format=", "")))),
         ("compose", Custom("=f").With(("ps", Getopt("aq --all --quiet --no-trunc --filter= --format=")), ("logs", Getopt(ContainerLogs)))));
 
-    // Git's revision parser is not getopt, so values that look like options are refused. "remote show" contacts the remote.
+    // Git's revision parser is not getopt, so values that look like options are rejected. `remote show` is excluded because it contacts the
+    // remote.
     private static readonly ProgramRule Git = Getopt("-C= --no-pager").With(
         ("status", Getopt("sbv --short --branch --porcelain?")),
         ("log show", Revisions(Diff + History + "=L --oneline --decorate? --graph --follow --abbrev-commit")),
@@ -70,7 +73,7 @@ internal static class ServiceRules
 
     public static (string Names, ProgramRule Rule)[] All { get; } =
     [
-        // A computed value could be a connection string with settings.
+        // A computed argument could be a connection string that changes settings.
         .. FromRows("pg_dump", usesGetopt: true, read => AreKnown(read.All)),
         .. FromRows("psql", usesGetopt: true, read => AreKnown(read.All) && SqlClient.Psql.IsReadOnly(read.All)),
         .. FromRows("mysql mariadb", usesGetopt: true, read => AreKnown(read.All) && SqlClient.MySql.IsReadOnly(read.All)),
@@ -88,7 +91,10 @@ internal static class ServiceRules
         ("zfs", Custom("").With(("list get", Custom("Hpr =dostS")))),
     ];
 
-    /// <summary>The placeholders <c>%G...</c> make git start gpg. After <c>--</c> every word is a path.</summary>
+    /// <summary>
+    /// Creates a rule for a Git subcommand that takes revisions. Rejects <c>%G</c> format placeholders, which make Git start gpg. After
+    /// <c>--</c>, every word is a path.
+    /// </summary>
     private static ProgramRule Revisions(string options) => Getopt(options, code: read =>
         !read.SeparateValues.Exists(MayBeOption)
         && read.Values("--format", "--pretty").All(format => format.Text is null || (!format.Dynamic && !HasSignaturePlaceholder(format.Text))));
@@ -96,7 +102,10 @@ internal static class ServiceRules
     private static bool HasSignaturePlaceholder(string format) =>
         format.Split('%').Skip(1).Any(rest => rest.TrimStart('+', '-', ' ').StartsWith('G'));
 
-    /// <summary>A computed resource type could be <c>secrets</c>. A computed name of a known type is harmless.</summary>
+    /// <summary>
+    /// Returns whether all kubectl resource types are constant. A computed type could be <c>secrets</c>, but a computed name of a known
+    /// type is harmless.
+    /// </summary>
     private static bool HasKnownResourceTypes(ReadingArguments read) => read.Operands.Index().All(operand =>
         !operand.Item.Splits && (!operand.Item.Dynamic || operand.Item.Text.Contains('/', StringComparison.Ordinal)
             || (operand.Index > 0 && !read.Operands[0].Text.Contains('/', StringComparison.Ordinal))));

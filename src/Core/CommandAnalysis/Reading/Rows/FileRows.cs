@@ -1,6 +1,6 @@
 namespace Cavra.Actors.CommandAnalysis.Reading.Rows;
 
-/// <summary>Programs that show texts, files and folders.</summary>
+/// <summary>The read-only syntax of programs that display text, files and directories.</summary>
 internal static class FileRows
 {
     private static readonly ReadingCommand Awk = new("=Fv --field-separator= --assign=", EndsAtOperand: true,
@@ -8,7 +8,7 @@ internal static class FileRows
 
     public static (string Names, ReadingCommand Command)[] All { get; } =
     [
-        // Whatever their options are, they have none that writes or starts a program.
+        // These programs have no option that writes a file or starts a program.
         ("cat tac head tail nl fold od hexdump hd strings wc cut tr comm cmp diff paste join rev column tsort expand unexpand fmt numfmt "
             + "factor", new("*")),
         ("grep egrep fgrep zgrep zcat jq base64 base32 cksum sum md5sum sha1sum sha224sum sha256sum sha384sum sha512sum b2sum", new("*")),
@@ -18,19 +18,19 @@ internal static class FileRows
         ("sed", new("nErsuz =el --quiet --silent --regexp-extended --null-data --separate --unbuffered --posix --sandbox --expression= "
             + "--line-length=",
             Code: read => SedProgram.Classify(read) != CodeEffect.Changes)),
-        // -o writes, --compress-program runs a program, and -T says where parts are kept.
+        // Exclude `-o` (writes a file), `--compress-program` (runs a program) and `-T` (sets the temporary directory).
         ("sort", new("bdfgiMhnRrVcCmsuz =ktS --ignore-leading-blanks --dictionary-order --ignore-case --general-numeric-sort --ignore-nonprinting "
             + "--month-sort --human-numeric-sort --numeric-sort --random-sort --reverse --version-sort --check? --merge --stable --unique "
             + "--zero-terminated --debug --sort= --key= --field-separator= --buffer-size= --batch-size= --parallel= --files0-from= "
             + "--random-source=")),
-        // A second file is written.
+        // Allow at most one operand, because `uniq` writes to the second.
         ("uniq", new("cdDuiz =fsw --count --repeated --all-repeated? --group? --unique --ignore-case --zero-terminated --skip-fields= "
             + "--skip-chars= --check-chars=", ",*")),
         ("xxd", new("-a -autoskip -b -bits -C -capitalize -d -E -EBCDIC -e -i -include -p -ps -plain -postscript -u -uppercase =cglos -cols= "
             + "-groupsize= -len= -seek=", ",*")),
         ("file", new("bikLhNnprsSzZ0 =Femf --brief --mime --mime-type --mime-encoding --dereference --no-dereference --uncompress --special-files "
             + "--print0 --separator= --exclude= --magic-file= --files-from=")),
-        // -o writes, and -R does so in every folder.
+        // Exclude `-o`, which writes a file, and `-R`, which writes one in every directory.
         ("tree", new("adfilxpsughDFqQNnrtUvcACSJX =LPIHT --dirsfirst --filesfirst --noreport --du --si --prune --matchdirs --ignore-case --inodes "
             + "--device --gitignore --charset= --filelimit= --timefmt= --sort=")),
         ("find", new("*", Whole: FindExpression.OnlyReads)),
@@ -41,7 +41,9 @@ internal static class FileRows
         ("gzip gunzip xz", new("lv --list --verbose", Requires: "l --list")),
     ];
 
-    /// <summary>A first argument without a dash is a cluster of old-style options, as in <c>tar tf x</c>.</summary>
+    /// <summary>
+    /// Returns whether tar only lists an archive. A first argument without a dash is a cluster of old-style options, as in <c>tar tf x</c>.
+    /// </summary>
     private static bool Lists(ReadingArguments read)
     {
         var oldStyle = read.All is [{ Text: not ['-', ..] } first, ..] ? first : new ShellWord("");

@@ -1,20 +1,20 @@
 namespace Cavra.Actors.CommandAnalysis.Reading.Rows;
 
-/// <summary>Programs that show the state of a machine: processes, memory, disks, users, packages, services, logs.</summary>
+/// <summary>The read-only syntax of programs that display system state: processes, memory, disks, users, packages, services and logs.</summary>
 internal static class MachineRows
 {
     public static (string Names, ReadingCommand Command)[] All { get; } =
     [
         ("ps free uptime id groups whoami who w users last lastb uname arch nproc hostid locale tty logname getent pgrep pidof pstree", new("*")),
         ("lsblk lscpu lsmem lsmod lspci lsusb lslocks lsns lsipc ipcs findmnt vmstat iostat mpstat netstat systemd-detect-virt", new("*")),
-        // -s and a word without a plus sign set the clock.
+        // Exclude `-s` and operands without a leading plus sign, which set the clock.
         ("date", new("uR =drf ~I --date= --reference= --file= --utc --universal --rfc-email --rfc-3339= --iso-8601? --debug", ",+*")),
         ("hostname", new("aAdfiIsy --alias --all-fqdns --domain --fqdn --long --ip-address --all-ip-addresses --short --yp --nis", "")),
-        // -C, -c, -D, -E and -n change what the kernel keeps and shows.
+        // Exclude `-C`, `-c`, `-D`, `-E` and `-n`, which clear the kernel log or change console logging.
         ("dmesg", new("deHJkPprSTtuVwWx =lfFs ~L --show-delta --reltime --human --json --kernel --nopager --force-prefix --raw --syslog --ctime "
             + "--notime --userspace --follow --follow-new --decode --color? --level= --facility= --file= --buffer-size= --time-format= --since= "
             + "--until=")),
-        // -e starts a program.
+        // Exclude `pidstat -e`, which starts a program.
         ("pidstat", new("dHhIlRrstuVvw =CGpT ~U --human --dec=")),
         ("top", new("bcHi1S =ndpuUwoeE", "", Requires: "b")),
         ("iotop", new("boPatkq =ndpu", "", Requires: "b")),
@@ -36,7 +36,7 @@ internal static class MachineRows
                     + "...,list-unit-files ...,list-timers ...,list-sockets ...,list-jobs ...,list-dependencies ...,list-automounts "
                     + "...,list-paths ...")),
         ("service", new("--status-all", ",* status")),
-        // What it removes, moves or seals of the logs has long names only.
+        // The journalctl options that delete, move or seal logs have only long names, and none of them is listed.
         ("journalctl", new("aefIklmNqrx0123456789 =ucgSUtTpoDiFM ~bn --all --full --no-full --follow --dmesg --merge --quiet --reverse --catalog "
             + "--fields --no-pager --no-tail --no-hostname --utc --system --user --pager-end --boot? --lines? --unit= --user-unit= --identifier= "
             + "--exclude-identifier= --priority= --facility= --grep= --case-sensitive? --since= --until= --cursor= --after-cursor= --show-cursor "
@@ -60,7 +60,7 @@ internal static class MachineRows
             + "-verify_hostname= -connect= -servername= -showcerts -brief -starttls= -verify= -verify_return_error -alpn= -status -tls1_2 -tls1_3 "
             + "-a -d",
                     "version,x509,crl,s_client,verify ...,ciphers ...,rand *")),
-        // Wrappers: what they start is judged by itself.
+        // Wrappers. The command that they start is evaluated separately.
         ("env", new("i0v =uC --ignore-environment --null --unset= --chdir=", EndsAtOperand: true)),
         ("timeout", new("fpv =ks --foreground --preserve-status --verbose --kill-after= --signal=", EndsAtOperand: true)),
         ("nice", new("=n --adjustment=", EndsAtOperand: true)),

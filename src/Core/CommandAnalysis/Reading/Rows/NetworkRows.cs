@@ -1,6 +1,6 @@
 namespace Cavra.Actors.CommandAnalysis.Reading.Rows;
 
-/// <summary>Programs that show the network, and those that ask other machines.</summary>
+/// <summary>The read-only syntax of programs that display network state or query other machines.</summary>
 internal static class NetworkRows
 {
     private const string Addresses = "addr,address,a,addr show ...,address show ...,a show ...,a s ...,addr list ...,address list ...";
@@ -11,7 +11,7 @@ internal static class NetworkRows
     public static (string Names, ReadingCommand Command)[] All { get; } =
     [
         ("dig nslookup host traceroute traceroute6 tracepath", new("*")),
-        // -K closes connections, and -D writes.
+        // Exclude `-K`, which closes connections, and `-D`, which writes a file.
         ("ss", new("hHOrnoaleimpTsEZzbMBtudwxS460V =fAFN --no-header --oneline --resolve --numeric --options --all --listening --extended "
             + "--memory --processes --threads --info --summary --tos --cgroup --events --context --contexts --net= --bpf --ipv4 --ipv6 --tcp "
             + "--udp --mptcp --dccp --raw --unix --sctp --vsock --xdp --packet --family= --query= --socket= --filter=")),

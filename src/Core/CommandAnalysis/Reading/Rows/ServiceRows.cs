@@ -2,10 +2,10 @@ using Cavra.Actors.CommandAnalysis.Sql;
 
 namespace Cavra.Actors.CommandAnalysis.Reading.Rows;
 
-/// <summary>Clients of databases, clusters, containers and repositories.</summary>
+/// <summary>The read-only syntax of clients for databases, clusters, containers and repositories.</summary>
 internal static class ServiceRows
 {
-    // Without a command it reads them from its input, unless an option says what to look at.
+    // Without a command or an inspection option such as `--scan`, redis-cli reads commands from standard input.
     private static readonly ReadingCommand Redis = new(
         "=hpnauri --user= --pass= --no-auth-warning --raw --no-raw --csv --json --tls --cacert= --cert= --key= --pattern= --count= --scan --bigkeys "
             + "--memkeys --hotkeys --stat --latency",
@@ -44,7 +44,7 @@ internal static class ServiceRows
         ("supervisorctl", new("=c", "status ...,avail,pid ...,version")),
         ("zpool", new("HLPpv =oT", "status ...,list ...,get ...,iostat ...,history ...")),
         ("zfs", new("Hprdt =ostSd", "list ...,get ...")),
-        // --output writes, and -c may name a program.
+        // Exclude `--output`, which writes a file, and `-c`, which can name a program to run.
         ("git", new("spbvarl =nCSGL --oneline --decorate? --stat? --numstat --shortstat --name-only --name-status --graph --all --short "
             + "--porcelain? --branch --cached --staged --no-pager --no-color --no-merges --merges --first-parent --reverse --list --tags --heads "
             + "--always --dirty? --abbrev-ref --show-toplevel --patch --follow --no-ext-diff --no-textconv --max-count= --since= --until= "
@@ -53,7 +53,10 @@ internal static class ServiceRows
                             + "...,branch,tag,remote,remote show *,stash list,reflog,cat-file ...", Code: IsGitRead)),
     ];
 
-    /// <summary>In front of the verb, kubectl takes the word after any option for its value: <c>kubectl -p get patch</c> runs patch.</summary>
+    /// <summary>
+    /// Returns whether kubectl would use the first operand as its verb. Before the verb, kubectl treats the word after any option as its
+    /// value, so <c>kubectl -p get patch</c> runs <c>patch</c>.
+    /// </summary>
     private static bool StartsWithItsVerb(ReadingArguments read)
     {
         var at = 0;
@@ -62,7 +65,10 @@ internal static class ServiceRows
         return at < read.All.Count && read.All[at] == read.Operands[0];
     }
 
-    /// <summary>Options differ between subcommands: <c>branch -C x</c> copies a branch, and <c>stash -a list</c> stashes a path.</summary>
+    /// <summary>
+    /// Rejects options that are mutating for specific Git subcommands: <c>branch -C x</c> copies a branch, and <c>stash -a list</c> stashes
+    /// a path.
+    /// </summary>
     private static bool IsGitRead(ReadingArguments read)
     {
         var after = read.All.SkipWhile(word => word != read.Operands[0]).Skip(1).ToList();

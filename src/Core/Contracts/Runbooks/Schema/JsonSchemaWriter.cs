@@ -2,10 +2,10 @@ using System.Text.Encodings.Web;
 
 namespace Cavra.Actors.Runbooks.Schema;
 
-/// <summary>Writes a shape as JSON Schema 2020-12.</summary>
+/// <summary>Writes a <see cref="Shape"/> as JSON Schema 2020-12.</summary>
 public static class JsonSchemaWriter
 {
-    /// <summary>A document of its own.</summary>
+    /// <summary>Returns a standalone JSON Schema document as UTF-8 bytes.</summary>
     public static byte[] Write(MapShape root, string id)
     {
         using var stream = new MemoryStream();
@@ -23,7 +23,7 @@ public static class JsonSchemaWriter
         return stream.ToArray();
     }
 
-    /// <summary>A part of another document.</summary>
+    /// <summary>Writes a shape as a subschema of an enclosing document.</summary>
     public static void WriteShape(Utf8JsonWriter json, Shape shape)
     {
         json.WriteStartObject();
@@ -89,7 +89,10 @@ public static class JsonSchemaWriter
         json.WriteEndObject();
     }
 
-    /// <summary>Either the one field, without what belongs to the others, or one of these with nothing but what may stand beside it.</summary>
+    /// <summary>
+    /// Writes a <c>oneOf</c> constraint: an object has either the original field and no substitute-only fields, or one substitute and only
+    /// the fields allowed with it.
+    /// </summary>
     private static void WriteSubstitutes(Utf8JsonWriter json, string of, SubstituteField[] others)
     {
         json.WriteStartArray("oneOf");

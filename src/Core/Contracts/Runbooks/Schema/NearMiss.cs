@@ -1,9 +1,9 @@
 namespace Cavra.Actors.Runbooks.Schema;
 
-/// <summary>Finds the known word that a misspelt one most likely means.</summary>
+/// <summary>Suggests the known word that a misspelled word most likely refers to.</summary>
 public static class NearMiss
 {
-    /// <summary>The closest candidate within a third of its length (at least two edits), or null.</summary>
+    /// <summary>Returns the closest candidate, or null if its edit distance exceeds both 2 and a third of its length.</summary>
     public static string? Find(string word, IEnumerable<string> candidates)
     {
         if (word.Length > 64)
@@ -21,7 +21,7 @@ public static class NearMiss
         return best is not null && bestDistance <= Math.Max(2, best.Length / 3) ? best : null;
     }
 
-    /// <summary>What is said of a field that is not known, with the known one that may be meant.</summary>
+    /// <summary>Returns the error message for an unknown field, with a "did you mean" suggestion if a known field is close.</summary>
     public static string UnknownField(string name, IEnumerable<string> known) =>
         "is not a known field" + (Find(name, known) is { } near ? $"; did you mean {near}?" : "");
 

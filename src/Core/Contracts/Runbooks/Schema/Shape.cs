@@ -1,13 +1,16 @@
 namespace Cavra.Actors.Runbooks.Schema;
 
 /// <summary>
-/// What a field may hold, in a runbook, a request or a setting. What reads it and what documents it are both made from these, so that they cannot
-/// disagree.
+/// Describes the values allowed for a field in a runbook, request or setting. Validation and documentation are both generated from shapes,
+/// so they cannot diverge.
 /// </summary>
-/// <param name="Description">What it means, for the schema and for messages.</param>
+/// <param name="Description">The field's meaning, used in the JSON Schema and in error messages.</param>
 public abstract record Shape(string Description);
 
-/// <summary>Text. Control characters other than tab and newline are refused everywhere, line breaks unless <paramref name="Multiline"/>.</summary>
+/// <summary>
+/// A string. Control characters other than tab and newline are always rejected. Line breaks are allowed only if
+/// <paramref name="Multiline"/> is true.
+/// </summary>
 public sealed record TextShape(
     string Description,
     int MaxLength,
@@ -17,82 +20,74 @@ public sealed record TextShape(
     bool AllowEmpty = false
 ) : Shape(Description)
 {
-    /// <summary>Whether templates of inputs may stand in it: it fits the pattern once they are filled in.</summary>
+    /// <summary>Whether the string may contain input templates. The pattern is checked after the templates are substituted.</summary>
     public bool TakesInputs { get; init; }
 
-    /// <summary>Returns the format level that a host must know to accept a value; null if all hosts accept the same values.</summary>
+    /// <summary>Returns the format level that a server must support to accept a value; null if all servers accept the same values.</summary>
     public Func<string, int>? GetFormatLevel { get; init; }
 }
 
-/// <summary>An argument of a command: text, or a number or boolean taken as written (<c>["sleep", 5]</c>).</summary>
+/// <summary>A command argument: a string, or a number or boolean that is used exactly as written, as in <c>["sleep", 5]</c>.</summary>
 public sealed record WordShape(string Description, int MaxLength) : Shape(Description);
 
-/// <summary>One of a closed list of words.</summary>
+/// <summary>A string from a fixed set of choices.</summary>
 public sealed record ChoiceShape(string Description, params string[] Choices) : Shape(Description);
 
-/// <summary>A whole number.</summary>
 public sealed record IntegerShape(string Description, long Min, long Max) : Shape(Description);
 
-/// <summary>A number.</summary>
 public sealed record NumberShape(string Description, double Min, double Max) : Shape(Description);
 
-/// <summary>A number of hosts or a percentage of them such as 25%.</summary>
+/// <summary>A number of hosts, or a percentage of hosts such as 25%.</summary>
 public sealed record ShareShape(string Description) : Shape(Description);
 
-/// <summary>A moment in RFC 3339.</summary>
+/// <summary>An RFC 3339 timestamp.</summary>
 public sealed record MomentShape(string Description) : Shape(Description);
 
-/// <summary>Any value.</summary>
 public sealed record AnyShape(string Description) : Shape(Description);
 
-/// <summary><c>true</c> or <c>false</c>.</summary>
 public sealed record BooleanShape(string Description) : Shape(Description);
 
 /// <summary>A duration such as 90s or 1h30m.</summary>
 public sealed record DurationShape(string Description, TimeSpan Min, TimeSpan Max) : Shape(Description);
 
-/// <summary>A list.</summary>
 public sealed record ListShape(string Description, Shape Item, int MinItems, int MaxItems, bool Unique = false) : Shape(Description)
 {
-    /// <summary>Whether the field may stand there without a value, as it does when somebody has deleted the last item.</summary>
+    /// <summary>Whether the field may be present without a value, as happens in YAML when a user deletes the last item.</summary>
     public bool IsOftenEmptied { get; init; }
 }
 
-/// <summary>A mapping with known fields only.</summary>
+/// <summary>An object that allows only the declared fields.</summary>
 public sealed record MapShape(string Description, params FieldShape[] Fields) : Shape(Description)
 {
-    /// <summary>Fields of which one may stand in place of a required one.</summary>
+    /// <summary>Alternative fields, one of which can replace a required field.</summary>
     public SubstituteField[] Substitutes { get; init; } = [];
 }
 
-/// <summary>A field that stands in place of another one, and of all that belongs to that.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="Of">The field that it replaces.</param>
-/// <param name="Own">Fields that only it has.</param>
-/// <param name="Shared">Fields that may stand beside either.</param>
-/// <param name="Rest">Where the other fields are.</param>
+/// <summary>A field that replaces another field together with that field's related options.</summary>
+/// <param name="Of">The field that is replaced.</param>
+/// <param name="Own">The fields that are allowed only with the substitute.</param>
+/// <param name="Shared">The fields that are allowed with either the substitute or the replaced field.</param>
+/// <param name="Rest">Tells the user where the other fields are defined instead.</param>
 public sealed record SubstituteField(string Name, string Of, string[] Own, string[] Shared, string Rest)
 {
-    /// <summary>Whether a field exists only for it.</summary>
+    /// <summary>Returns true if the field is the substitute itself or is allowed only with it.</summary>
     public bool IsOwn(string field) => field == Name || Own.Contains(field);
 
-    /// <summary>Whether a field may stand beside it.</summary>
+    /// <summary>Returns true if the field may appear together with the substitute.</summary>
     public bool MayHave(string field) => IsOwn(field) || Shared.Contains(field);
 }
 
-/// <summary>A mapping whose names the author of the document chooses.</summary>
-/// <param name="Description">What it means.</param>
-/// <param name="Value">What each name has.</param>
-/// <param name="MaxEntries">Most names.</param>
-/// <param name="Name">What a name looks like; null when something else says which there are.</param>
+/// <summary>A dictionary whose keys are chosen by the document's author.</summary>
+/// <param name="Value">The shape of each value.</param>
+/// <param name="Name">The shape of each key; null if the keys are validated elsewhere.</param>
 public sealed record TableShape(string Description, Shape Value, int MaxEntries, TextShape? Name = null) : Shape(Description);
 
-/// <summary>Any of several shapes; the first whose kind fits is taken.</summary>
+/// <summary>A value that can have one of several shapes. The first shape whose kind matches the value is used.</summary>
 public sealed record EitherShape(string Description, params Shape[] Options) : Shape(Description);
 
-/// <summary>A named field of a mapping.</summary>
+/// <summary>A named field of a <see cref="MapShape"/>.</summary>
 public sealed record FieldShape(string Name, Shape Shape, bool Required = false)
 {
-    /// <summary>The format level from which on hosts can read it in a stored document.</summary>
+    /// <summary>The lowest format level at which servers can read this field in a stored document.</summary>
     public int Since { get; init; }
 }

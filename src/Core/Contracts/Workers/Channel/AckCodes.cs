@@ -2,10 +2,9 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Workers.Channel;
 
-/// <summary>Why the orchestrator did not take a frame: the codes of <see cref="AckFrame.Code"/>, and what a worker does about each.</summary>
+/// <summary>The error codes in <see cref="AckFrame.Code"/> with which the server rejects a frame, and how a worker must handle each.</summary>
 public static class AckCodes
 {
-    /// <summary>Every code.</summary>
     public static ImmutableArray<AckCode> All { get; } =
     [
         new(ApiError.StaleAssignment, false,
@@ -22,12 +21,13 @@ public static class AckCodes
         new(ApiError.InternalError, true, "An internal error occurred while the server was processing the message."),
     ];
 
-    /// <summary>Whether nothing is wrong with the frame: all that is not acknowledged is to be sent again, in order, after a pause.</summary>
+    /// <summary>
+    /// Returns true if the code indicates a transient failure. The worker must then wait and resend all unacknowledged frames in order.
+    /// </summary>
     public static bool AsksAgain(string? code) => All.Any(c => c.AsksAgain && c.Code == code);
 }
 
-/// <summary>A code and what it means.</summary>
-/// <param name="Code">On the wire.</param>
-/// <param name="AsksAgain">Whether the frame is to be sent again.</param>
-/// <param name="Meaning">For people who write workers.</param>
+/// <summary>An error code with which the server rejects a frame.</summary>
+/// <param name="AsksAgain">Whether the worker must resend the frame.</param>
+/// <param name="Meaning">The explanation shown in the worker protocol documentation.</param>
 public sealed record AckCode(string Code, bool AsksAgain, string Meaning);

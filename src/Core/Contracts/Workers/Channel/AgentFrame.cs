@@ -243,13 +243,13 @@ public sealed record PreflightCheck(string Name, bool Ok, string? Detail);
 [GenerateSerializer, Alias("cavra.step-started-frame"), Immutable]
 public sealed record StepStartedFrame : SessionFrame
 {
-    /// <summary>As in the command.</summary>
+    /// <summary>The step number from the <c>session.command</c> frame.</summary>
     [Id(0)] public required int StepNumber { get; init; }
 
-    /// <summary>As in the command.</summary>
+    /// <summary>The attempt number from the <c>session.command</c> frame.</summary>
     [Id(1)] public int Attempt { get; init; } = 1;
 
-    /// <summary>As in the command.</summary>
+    /// <summary>The rollback flag from the <c>session.command</c> frame.</summary>
     [Id(2)] public bool IsRollback { get; init; }
 }
 
@@ -257,13 +257,13 @@ public sealed record StepStartedFrame : SessionFrame
 [GenerateSerializer, Alias("cavra.step-output-frame"), Immutable]
 public sealed record StepOutputFrame : SessionFrame
 {
-    /// <summary>As in the command.</summary>
+    /// <summary>The step number from the <c>session.command</c> frame.</summary>
     [Id(0)] public required int StepNumber { get; init; }
 
-    /// <summary>As in the command.</summary>
+    /// <summary>The attempt number from the <c>session.command</c> frame.</summary>
     [Id(1)] public int Attempt { get; init; } = 1;
 
-    /// <summary>As in the command.</summary>
+    /// <summary>The rollback flag from the <c>session.command</c> frame.</summary>
     [Id(2)] public bool IsRollback { get; init; }
 
     /// <summary>The sequence number. It starts at 1 for each attempt and is shared by all chunk types.</summary>
@@ -287,13 +287,13 @@ public sealed record StepOutputFrame : SessionFrame
 [GenerateSerializer, Alias("cavra.step-result-frame"), Immutable]
 public sealed record StepResultFrame : SessionFrame
 {
-    /// <summary>As in the command.</summary>
+    /// <summary>The step number from the <c>session.command</c> frame.</summary>
     [Id(0)] public required int StepNumber { get; init; }
 
-    /// <summary>As in the command.</summary>
+    /// <summary>The attempt number from the <c>session.command</c> frame.</summary>
     [Id(1)] public required int Attempt { get; init; }
 
-    /// <summary>As in the command.</summary>
+    /// <summary>The rollback flag from the <c>session.command</c> frame.</summary>
     [Id(2)] public bool IsRollback { get; init; }
 
     /// <summary>The outcome of the step.</summary>

@@ -2,40 +2,38 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Workers.Channel;
 
-/// <summary>Why the orchestrator ends a worker's channel. The worker registers, opens another, and sends again what was not acknowledged.</summary>
+/// <summary>
+/// The reasons for which the server closes a worker's channel. The worker then registers again, opens a new channel and resends all
+/// unacknowledged frames.
+/// </summary>
 public static class ChannelEnds
 {
-    /// <summary>A later channel of the same worker.</summary>
+    /// <summary>The same worker opened a newer channel.</summary>
     public const string Replaced = "replaced by a newer connection";
 
-    /// <summary>The worker left.</summary>
     public const string Unregistered = "unregistered";
 
-    /// <summary>Silence.</summary>
+    /// <summary>The server received nothing from the worker before the ping timeout.</summary>
     public const string Lost = "the connection timed out";
 
-    /// <summary>The worker's grain began anew.</summary>
+    /// <summary>The worker's grain was reactivated and no longer recognizes the channel.</summary>
     public const string Unknown = "the server no longer recognizes this connection";
 
-    /// <summary>The worker does not read.</summary>
+    /// <summary>The worker is not reading its frames.</summary>
     public const string Full = "the send queue is full";
 
-    /// <summary>An outage of the store.</summary>
+    /// <summary>The database is unavailable.</summary>
     public const string Unavailable = "unavailable";
 
-    /// <summary>The host stops.</summary>
     public const string HostStops = "the server is shutting down";
 
-    /// <summary>A binary message.</summary>
     public const string NotText = "binary messages are not supported";
 
-    /// <summary>Malformed frames without end.</summary>
     public const string TooManyFaults = "too many malformed messages";
 
-    /// <summary>More than a message may have.</summary>
     public const string TooLarge = "the message is too large";
 
-    /// <summary>Every end with its WebSocket close code.</summary>
+    /// <summary>All close reasons with their WebSocket close codes.</summary>
     public static ImmutableArray<ChannelEnd> All { get; } =
     [
         new(1000, Replaced, "The worker opened a new channel, or another machine is using the same certificate and name."),
@@ -52,8 +50,8 @@ public static class ChannelEnds
     ];
 }
 
-/// <summary>An end of a channel.</summary>
-/// <param name="Code">The close code of a WebSocket.</param>
-/// <param name="Reason">The reason that goes with it.</param>
-/// <param name="Meaning">For people who write workers.</param>
+/// <summary>A reason for closing a worker's channel.</summary>
+/// <param name="Code">The WebSocket close code.</param>
+/// <param name="Reason">The WebSocket close reason text.</param>
+/// <param name="Meaning">The explanation shown in the worker protocol documentation.</param>
 public sealed record ChannelEnd(int Code, string Reason, string Meaning);

@@ -2,31 +2,36 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Workers.Channel;
 
-/// <summary>
-/// The plans whose steps have gone down one channel. Under the subprotocol <c>cavra.agent.batch.v1</c> the steps of a plan are sent once; afterwards
-/// <c>runbook_steps</c> is empty and <c>plan_digest</c> stands for them. Both ends keep the same plans by the same rule, the last <see cref="Kept"/>
-/// in the order of their sending, so neither has to ask. Without the subprotocol every assignment carries its steps. Not for use by two threads at a
-/// time.
-/// </summary>
+/// <summary>Tracks the plans already sent over one channel, so that each plan's steps are sent only once. Not thread-safe.</summary>
+/// <remarks>
+/// With the <c>cavra.agent.batch.v1</c> subprotocol, later assignments leave <c>runbook_steps</c> empty and refer to the plan by
+/// <c>plan_digest</c>. Both ends cache the last <see cref="Kept"/> plans in send order, so their caches agree without coordination. Without
+/// the subprotocol, every assignment includes its steps.
+/// </remarks>
 public sealed class ChannelPlans
 {
-    /// <summary>How many plans a channel remembers.</summary>
     public const int Kept = 64;
 
     private readonly Dictionary<string, ImmutableArray<PlannedStep>> _plans = new(StringComparer.Ordinal);
     private readonly Queue<string> _order = new();
 
-    /// <summary>The sender's side: the frame without the steps that the other end has, or as it is, and then the other end has them.</summary>
+    /// <summary>
+    /// Called by the sender. Removes the steps from the frame if the receiver already has them; otherwise records the plan as sent and
+    /// returns the frame unchanged.
+    /// </summary>
     public AssignFrame Shorten(AssignFrame frame)
     {
         if (frame.PlanDigest is not { } digest || frame.RunbookSteps.IsDefaultOrEmpty) return frame;
-        // The very same steps: a plan that was read from the store again is simply sent again.
+        // Compare by reference: a plan that was reloaded from the store is simply sent again.
         if (_plans.TryGetValue(digest, out var sent) && sent == frame.RunbookSteps) return frame with { RunbookSteps = [] };
         Keep(digest, frame.RunbookSteps);
         return frame;
     }
 
-    /// <summary>The receiver's side: the frame with its steps. Left as it is when the plan is not known here.</summary>
+    /// <summary>
+    /// Called by the receiver. Restores omitted steps from the cache, or caches the steps that the frame includes. Returns the frame
+    /// unchanged if the plan is unknown.
+    /// </summary>
     public AssignFrame Complete(AssignFrame frame)
     {
         if (frame.PlanDigest is not { } digest) return frame;
@@ -35,7 +40,7 @@ public sealed class ChannelPlans
         return frame;
     }
 
-    /// <summary>Starts over, after the other end said that it does not know a plan: every plan is sent again.</summary>
+    /// <summary>Clears the cache so that every plan is sent again. Call this when the receiver reports an unknown plan.</summary>
     public void Clear()
     {
         _plans.Clear();

@@ -5,7 +5,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Hooks.Alerts;
 
-/// <summary>An alert of any source in one shape, which the rules of hooks look at.</summary>
+/// <summary>An alert from any provider, normalized to the format that hook rules evaluate.</summary>
 public sealed record Alert
 {
     private const int MaxKey = 128;
@@ -14,19 +14,18 @@ public sealed record Alert
     private Alert(AlertStatus status, string fingerprint, string startsAt, JsonObject document) =>
         (Status, Fingerprint, StartsAt, Document) = (status, fingerprint, startsAt, document);
 
-    /// <summary>What the delivery says of it.</summary>
     public AlertStatus Status { get; }
 
-    /// <summary>By which the source tells its alerts apart.</summary>
+    /// <summary>The provider's unique key for the alert.</summary>
     public string Fingerprint { get; }
 
-    /// <summary>When it began, as the source writes it.</summary>
+    /// <summary>The alert's start time, in the provider's own format.</summary>
     public string StartsAt { get; }
 
-    /// <summary>When the source says that this happened; null for sources that do not say it.</summary>
+    /// <summary>The event time reported by the provider, or null if it reports none.</summary>
     public DateTimeOffset? At { get; internal init; }
 
-    /// <summary>What it is about, in a line.</summary>
+    /// <summary>A one-line description of the alert.</summary>
     public string Summary
     {
         get
@@ -37,13 +36,14 @@ public sealed record Alert
     }
 
     /// <summary>
-    /// What JSON pointers lead into: <c>status</c>, <c>fingerprint</c>, <c>starts_at</c>, <c>summary</c>, <c>severity</c>, <c>url</c>, <c>labels</c>,
-    /// <c>annotations</c>, and the source's own object as <c>payload</c>.
+    /// The object that JSON pointers in rules are resolved against. It has <c>status</c>, <c>fingerprint</c>, <c>starts_at</c>,
+    /// <c>summary</c>, <c>severity</c>, <c>url</c>, <c>labels</c>, <c>annotations</c>, and the provider's original object as
+    /// <c>payload</c>.
     /// </summary>
     public JsonObject Document { get; }
 
-    /// <summary>Makes one of what a source sent.</summary>
-    /// <param name="payload">The source's own object; its document must outlive the alert.</param>
+    /// <summary>Creates a normalized alert from a provider's payload.</summary>
+    /// <param name="payload">The provider's original object. Its JSON document must outlive the alert.</param>
     internal static Alert Of(JsonElement payload, AlertStatus status, string fingerprint, string? startsAt, AlertTexts texts)
     {
         var (key, start) = (Key(fingerprint), Key(startsAt ?? ""));
@@ -61,13 +61,13 @@ public sealed record Alert
         });
     }
 
-    // Keys stand in an index and in lists: longer ones are told apart by their hash.
+    // Keys are indexed and shown in lists, so hash those that are too long or contain control characters.
     private static string Key(string text) =>
         text.Length <= MaxKey && !text.Any(char.IsControl)
             ? text
             : "sha256:" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 }
 
-/// <summary>The texts of an alert, where its source has them.</summary>
+/// <summary>The optional descriptive fields of an alert.</summary>
 internal sealed record AlertTexts(
     string? Summary, string? Severity = null, string? Url = null, JsonObject? Labels = null, JsonObject? Annotations = null);

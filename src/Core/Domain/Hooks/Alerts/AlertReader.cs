@@ -2,21 +2,23 @@ using Cavra.Actors.Hooks;
 
 namespace Cavra.Actors.Domain.Hooks.Alerts;
 
-/// <summary>The alerts of a delivery, or why its body is none of its source.</summary>
-/// <param name="Alerts">Empty also for events that are about no alert, such as a test from the source's settings.</param>
-/// <param name="Problem">What is wrong with the body, for the person who sets the source up.</param>
+/// <summary>The alerts parsed from a webhook body, or the parse error.</summary>
+/// <param name="Alerts">Empty on error, and for events that contain no alert, such as a provider's test event.</param>
+/// <param name="Problem">The parse error, worded for the person who configures the provider.</param>
 public sealed record ReadAlerts(ImmutableArray<Alert> Alerts, string? Problem = null)
 {
     internal static ReadAlerts Wrong(string problem) => new([], problem);
 }
 
-/// <summary>Brings each source's deliveries into one shape. Pure; the shapes are those of the sources' public documentation.</summary>
+/// <summary>
+/// Parses each provider's webhook payloads into normalized alerts, without side effects. The formats follow the providers' public
+/// documentation.
+/// </summary>
 public static class AlertReader
 {
-    /// <summary>Reads a body.</summary>
-    /// <param name="kind">Its source.</param>
-    /// <param name="body">The body, whose document must outlive the alerts.</param>
-    /// <param name="signedAt">The signed time of the delivery, for sources whose alerts may have no start of their own.</param>
+    /// <summary>Parses a webhook body in the given provider's format.</summary>
+    /// <param name="body">The body. Its JSON document must outlive the alerts.</param>
+    /// <param name="signedAt">The delivery's signed timestamp, used for alerts that have no start time.</param>
     public static ReadAlerts Read(HookKind kind, JsonElement body, string? signedAt = null) => kind switch
     {
         HookKind.Generic => GenericAlerts.Read(body, signedAt),

@@ -4,9 +4,9 @@ using Cavra.Actors.Hooks;
 namespace Cavra.Actors.Domain.Hooks.Alerts;
 
 /// <summary>
-/// Any JSON object, or a list of them. Members that an alert should have are taken by their names: <c>fingerprint</c> or <c>id</c>, <c>status</c>,
-/// <c>starts_at</c>, <c>summary</c> or <c>title</c>, <c>severity</c>, <c>url</c>, <c>labels</c>, <c>annotations</c>. Without a fingerprint equal
-/// objects are the same alert, without a start each delivery is a new one.
+/// Parses any JSON object, or an array of objects, as alerts. The recognized properties are <c>fingerprint</c> or <c>id</c>, <c>status</c>,
+/// <c>starts_at</c>, <c>summary</c> or <c>title</c>, <c>severity</c>, <c>url</c>, <c>labels</c> and <c>annotations</c>. Without a
+/// fingerprint, equal objects count as the same alert. Without a start time, each delivery counts as a new firing.
 /// </summary>
 internal static class GenericAlerts
 {

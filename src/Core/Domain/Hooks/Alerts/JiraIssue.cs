@@ -2,7 +2,7 @@ using Cavra.Actors.Hooks;
 
 namespace Cavra.Actors.Domain.Hooks.Alerts;
 
-/// <summary>An issue of Jira's webhooks. An issue in a status of the category "done" is resolved.</summary>
+/// <summary>Parses Jira issue webhooks. An issue whose status category is "done" counts as resolved.</summary>
 internal static class JiraIssue
 {
     internal static ReadAlerts Read(JsonElement body)

@@ -2,12 +2,12 @@ using System.Text.Json.Nodes;
 
 namespace Cavra.Actors.Domain.Hooks.Alerts;
 
-/// <summary>Looks into what others send: whatever is absent or of another kind is null.</summary>
+/// <summary>Lenient accessors for third-party JSON. They return null if a property is missing or has the wrong type.</summary>
 internal static class JsonFields
 {
     private static readonly long LastMillisecond = DateTimeOffset.MaxValue.ToUnixTimeMilliseconds();
 
-    /// <summary>A member, through objects.</summary>
+    /// <summary>Returns the value at a path of nested property names.</summary>
     internal static JsonElement? At(this JsonElement element, params ReadOnlySpan<string> names)
     {
         foreach (var name in names)
@@ -18,7 +18,7 @@ internal static class JsonFields
         return element.ValueKind is JsonValueKind.Null or JsonValueKind.Undefined ? null : element;
     }
 
-    /// <summary>A text that is not empty, or a number as text.</summary>
+    /// <summary>Returns a non-empty string, or a number as text.</summary>
     internal static string? Text(this JsonElement element, params ReadOnlySpan<string> names) => element.At(names) is { } found
         ? found.ValueKind switch
         {
@@ -28,7 +28,7 @@ internal static class JsonFields
         }
         : null;
 
-    /// <summary>A time: a text with or without an offset (UTC then), or milliseconds since 1970.</summary>
+    /// <summary>Returns a time given as Unix milliseconds or as a string. A string without an offset is read as UTC.</summary>
     internal static DateTimeOffset? Time(this JsonElement element, params ReadOnlySpan<string> names)
     {
         if (element.Text(names) is not { } text) return null;
@@ -37,11 +37,10 @@ internal static class JsonFields
         return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at) ? at : null;
     }
 
-    /// <summary>An object.</summary>
     internal static JsonObject? Object(this JsonElement element, params ReadOnlySpan<string> names) =>
         element.At(names) is { ValueKind: JsonValueKind.Object } found ? JsonObject.Create(found) : null;
 
-    /// <summary>Labels of those texts that are there.</summary>
+    /// <summary>Creates a labels object, omitting null values.</summary>
     internal static JsonObject Labels(params ReadOnlySpan<(string Name, string? Value)> labels)
     {
         var made = new JsonObject();

@@ -2,7 +2,7 @@ using Cavra.Actors.Hooks;
 
 namespace Cavra.Actors.Domain.Hooks.Alerts;
 
-/// <summary>An action on an alert, as Opsgenie's webhook integration sends it.</summary>
+/// <summary>Parses the alert actions that Opsgenie's webhook integration sends.</summary>
 internal static class OpsgenieAction
 {
     internal static ReadAlerts Read(JsonElement body)

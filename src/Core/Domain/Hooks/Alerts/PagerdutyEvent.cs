@@ -2,7 +2,7 @@ using Cavra.Actors.Hooks;
 
 namespace Cavra.Actors.Domain.Hooks.Alerts;
 
-/// <summary>An event of PagerDuty's webhooks, version 3. Only those of incidents are about an alert.</summary>
+/// <summary>Parses PagerDuty v3 webhook events. Only incident events produce an alert.</summary>
 internal static class PagerdutyEvent
 {
     internal static ReadAlerts Read(JsonElement body)

@@ -3,7 +3,7 @@ using Cavra.Actors.Hooks;
 
 namespace Cavra.Actors.Domain.Hooks.Alerts;
 
-/// <summary>The webhooks of Alertmanager and of Grafana, which has the same shape and more: a group of alerts.</summary>
+/// <summary>Parses a group of alerts from an Alertmanager or Grafana webhook. Grafana's format extends Alertmanager's.</summary>
 internal static class PrometheusAlerts
 {
     internal static ReadAlerts Read(JsonElement body)
@@ -26,7 +26,7 @@ internal static class PrometheusAlerts
         return new(read.DrainToImmutable());
     }
 
-    // Old versions send no fingerprint; the labels are what an alert is told apart by.
+    // Old versions send no fingerprint, so identify the alert by its labels.
     private static string HashOfLabels(JsonElement alert)
     {
         var labels = alert.At("labels") is { ValueKind: JsonValueKind.Object } found

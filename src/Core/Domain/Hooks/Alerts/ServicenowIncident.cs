@@ -3,9 +3,8 @@ using Cavra.Actors.Hooks;
 namespace Cavra.Actors.Domain.Hooks.Alerts;
 
 /// <summary>
-/// A record of ServiceNow's incident table with the table's own field names, alone or as <c>result</c> or <c>record</c>. Reference fields may be
-/// objects with
-/// <c>display_value</c>.
+/// Parses a ServiceNow incident record that uses the table's field names. The record can be the whole body or nested under <c>result</c> or
+/// <c>record</c>. Reference fields can be objects with a <c>display_value</c>.
 /// </summary>
 internal static class ServicenowIncident
 {
@@ -14,7 +13,7 @@ internal static class ServicenowIncident
         var record = body.At("result") ?? body.At("record") ?? body;
         if ((Field(record, "sys_id") ?? Field(record, "number")) is not { } id)
             return ReadAlerts.Wrong("sys_id: is missing; the body must be a ServiceNow incident record");
-        // 6 resolved, 7 closed, 8 cancelled.
+        // ServiceNow state codes: 6 is resolved, 7 is closed and 8 is cancelled.
         var status = Field(record, "state", isCode: true) is "6" or "7" or "8" ? AlertStatus.Resolved : AlertStatus.Firing;
         var labels = JsonFields.Labels(
             ("number", Field(record, "number")), ("priority", Field(record, "priority")), ("category", Field(record, "category")),

@@ -4,31 +4,31 @@ using Cavra.Actors.Hooks;
 
 namespace Cavra.Actors.Domain.Hooks.Rules;
 
-/// <summary>A condition, ready to be tried on many alerts.</summary>
+/// <summary>A compiled hook condition that can be evaluated against many alerts.</summary>
 internal sealed class HookConditionTest
 {
     private const int MaxPattern = 500;
     private const int MaxChoices = 100;
     private const int MaxShown = 200;
 
-    // Patterns without backtracking take time in proportion to the text, which is bounded by the delivery.
+    // No timeout is needed: non-backtracking patterns run in linear time, and the delivery size is limited.
     private static readonly TimeSpan NoLimit = Regex.InfiniteMatchTimeout;
     private readonly HookCondition _condition;
     private readonly Regex? _pattern;
 
     private HookConditionTest(HookCondition condition, Regex? pattern) => (_condition, _pattern) = (condition, pattern);
 
-    /// <summary>The names that its pattern gives.</summary>
+    /// <summary>The names of the pattern's named capture groups.</summary>
     internal IEnumerable<string> Groups => _pattern?.GetGroupNames().Where(n => !char.IsAsciiDigit(n[0])) ?? [];
 
-    /// <summary>Reads a condition; null with the member and what is wrong with it.</summary>
+    /// <summary>Compiles a condition. If it is invalid, returns null and sets <paramref name="problem"/> to the field and its error.</summary>
     internal static HookConditionTest? Parse(HookCondition condition, out (string Member, string Message) problem)
     {
         problem = Problem(condition);
         if (problem.Message is not null) return null;
         try
         {
-            // The whole value: $ before a trailing line end is not enough.
+            // Anchor with `\A` and `\z` to match the whole value; `$` also matches before a trailing newline.
             var pattern = condition.Pattern is { } text
                 ? new Regex(@"\A(?:" + text + @")\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, NoLimit)
                 : null;
@@ -41,7 +41,7 @@ internal sealed class HookConditionTest
         }
     }
 
-    /// <summary>Whether it holds; adds what its pattern's groups found.</summary>
+    /// <summary>Returns whether the alert satisfies the condition, and adds the pattern's captures to <paramref name="groups"/>.</summary>
     internal bool Holds(JsonObject alert, IDictionary<string, string> groups)
     {
         var found = JsonPointer.Find(alert, _condition.Pointer);
@@ -55,7 +55,7 @@ internal sealed class HookConditionTest
         return true;
     }
 
-    /// <summary>Why it does not hold.</summary>
+    /// <summary>Describes why the alert does not satisfy the condition.</summary>
     internal RuleTrial Explain(string rule, JsonObject alert, Func<string, string> mask)
     {
         var found = JsonPointer.Find(alert, _condition.Pointer);

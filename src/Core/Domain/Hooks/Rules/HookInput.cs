@@ -3,8 +3,8 @@ using System.Text.Json.Nodes;
 namespace Cavra.Actors.Domain.Hooks.Rules;
 
 /// <summary>
-/// The value that a rule gives an input: texts in it are templates, everything else stands as it is. A text that is one pointer alone takes the
-/// alert's value with its type, so that a list stays a list.
+/// The value that a hook rule assigns to a runbook input. Strings are templates; other JSON values are used unchanged. A template that
+/// consists of a single JSON pointer preserves the type of the alert's value, such as an array.
 /// </summary>
 internal sealed class HookInput
 {
@@ -17,7 +17,7 @@ internal sealed class HookInput
         foreach (var text in Texts(value)) _templates.Add(parse(text));
     }
 
-    /// <summary>The value as JSON text; null with the reason when the alert lacks something.</summary>
+    /// <summary>Renders the value as JSON. If the alert lacks a referenced value, returns null and sets <paramref name="problem"/>.</summary>
     internal string? Render(JsonObject alert, IReadOnlyDictionary<string, string> groups, out string? problem)
     {
         problem = null;

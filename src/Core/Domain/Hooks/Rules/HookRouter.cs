@@ -5,20 +5,19 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Domain.Hooks.Rules;
 
 /// <summary>
-/// Applies a hook's rules. The first one that fits an alert counts; later ones that fit as well are named in the record. When rules that fit name
-/// different environment profiles, nothing is started: acting on the wrong environment is the one mistake that no approver may see.
+/// Applies a hook's rules to alerts. The first matching rule wins, and later matches are listed in the delivery record. If matching rules
+/// select different environment profiles, no session starts, because an approver might not notice the wrong environment.
 /// </summary>
 public sealed class HookRouter
 {
-    /// <summary>Most rules of a hook.</summary>
     public const int MaxRules = 50;
 
     private readonly ImmutableArray<HookRuleTest> _rules;
 
-    /// <summary>Makes one of rules that have no <see cref="Problems"/>.</summary>
+    /// <summary>Creates a router from rules that have been validated with <see cref="Problems"/>.</summary>
     public HookRouter(ImmutableArray<HookRule> rules) => _rules = [.. rules.Select(r => new HookRuleTest(r))];
 
-    /// <summary>What is wrong with rules, by field.</summary>
+    /// <summary>Returns the validation errors of the rules by field.</summary>
     public static IEnumerable<(string Field, string Message)> Problems(ImmutableArray<HookRule> rules)
     {
         if (rules.Length is 0 or > MaxRules) return [("rules", $"must have 1 to {MaxRules} rules")];
@@ -27,14 +26,12 @@ public sealed class HookRouter
         return [.. rules.SelectMany((rule, i) => new HookRuleTest(rule).Problems.Select(p => ($"rules[{i}].{p.Member}", p.Message))), .. twice];
     }
 
-    /// <summary>Why each rule fits an alert or does not.</summary>
-    /// <param name="alert">The alert.</param>
-    /// <param name="mask">Takes secrets out of a value.</param>
+    /// <summary>Explains for each rule why it does or does not match the alert.</summary>
+    /// <param name="mask">Removes secrets from a value.</param>
     public ImmutableArray<RuleTrial> Explain(Alert alert, Func<string, string> mask) => [.. _rules.Select(r => r.Explain(alert.Document, mask))];
 
-    /// <summary>What the rules make of an alert.</summary>
-    /// <param name="alert">The alert.</param>
-    /// <param name="summary">Its summary without secrets.</param>
+    /// <summary>Finds the first matching rule and builds the session request for the alert.</summary>
+    /// <param name="summary">The alert's summary with secrets removed.</param>
     public RoutedAlert Route(Alert alert, string summary)
     {
         var routed = new RoutedAlert

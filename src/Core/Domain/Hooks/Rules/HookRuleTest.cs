@@ -6,14 +6,14 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Hooks.Rules;
 
-/// <summary>A rule, ready to be tried on many alerts.</summary>
+/// <summary>A compiled hook rule that can be evaluated against many alerts.</summary>
 internal sealed class HookRuleTest
 {
     private const int MaxName = 64;
     private const int MaxConditions = 20;
     private const int MaxInputs = 64;
 
-    /// <summary>Most characters of a ticket and of a runbook's id, as for people's requests.</summary>
+    /// <summary>The maximum length of a ticket or runbook ID. User requests have the same limit.</summary>
     private const int MaxId = 200;
 
     private static readonly FrozenDictionary<string, EnvironmentProfile> Profiles =
@@ -51,24 +51,27 @@ internal sealed class HookRuleTest
 
     internal HookRule Rule { get; }
 
-    /// <summary>What is wrong with the rule, by member. It is not to be used then.</summary>
+    /// <summary>The rule's validation errors by field. Do not evaluate a rule that has errors.</summary>
     internal List<(string Member, string Message)> Problems { get; } = [];
 
-    /// <summary>What the patterns' groups found; null when the rule does not fit.</summary>
+    /// <summary>Returns the named captures of the rule's patterns, or null if the rule does not match.</summary>
     internal IReadOnlyDictionary<string, string>? Match(JsonObject alert)
     {
         var groups = new Dictionary<string, string>(StringComparer.Ordinal);
         return _when.All(w => w.Holds(alert, groups)) ? groups : null;
     }
 
-    /// <summary>The first condition that an alert fails, with the alert's value.</summary>
+    /// <summary>Returns whether the rule matches and, if not, the first failing condition and the alert's value.</summary>
     internal RuleTrial Explain(JsonObject alert, Func<string, string> mask)
     {
         var groups = new Dictionary<string, string>(StringComparer.Ordinal);
         return _when.FirstOrDefault(w => !w.Holds(alert, groups)) is { } failed ? failed.Explain(Rule.Name, alert, mask) : new(Rule.Name, true);
     }
 
-    /// <summary>The run for an alert, checked as a person's request is; null with the reason when there can be none.</summary>
+    /// <summary>
+    /// Builds the session request for an alert and validates it like a user's request. On failure, returns null and sets
+    /// <paramref name="problem"/>.
+    /// </summary>
     internal AlertRun? RunOf(JsonObject alert, IReadOnlyDictionary<string, string> groups, out string? problem)
     {
         var runbook = (string?)null;
@@ -86,7 +89,7 @@ internal sealed class HookRuleTest
         return new(ticket, runbook, profile, inputs.ToImmutable());
     }
 
-    /// <summary>The environment profile that the rule names for an alert; null when it names none.</summary>
+    /// <summary>Returns the environment profile that the rule selects for the alert, or null if it selects none.</summary>
     internal EnvironmentProfile? ProfileOf(JsonObject alert, IReadOnlyDictionary<string, string> groups, out string? problem)
     {
         problem = null;

@@ -3,8 +3,8 @@ using System.Text.Json.Nodes;
 namespace Cavra.Actors.Domain.Hooks.Rules;
 
 /// <summary>
-/// A text with places for values of an alert: <c>{{/labels/alertname}}</c> by a JSON pointer, <c>{{host}}</c> by a named group of one of the rule's
-/// patterns. What comes out is data: nothing in it is read as a template again.
+/// A string with placeholders for alert values: a JSON pointer such as <c>{{/labels/alertname}}</c>, or a named group of one of the rule's
+/// patterns such as <c>{{host}}</c>. Substituted values are never expanded again.
 /// </summary>
 internal sealed class HookTemplate
 {
@@ -13,11 +13,11 @@ internal sealed class HookTemplate
 
     private HookTemplate(ImmutableArray<(string Text, bool IsPlace)> parts) => _parts = parts;
 
-    /// <summary>The pointer of a template that is nothing else; its value keeps its type.</summary>
+    /// <summary>The JSON pointer if it is the template's only content; otherwise null. Such a template preserves the value's type.</summary>
     internal string? Alone => _parts is [(var place, true)] && place[0] == '/' ? place : null;
 
-    /// <summary>Reads one.</summary>
-    /// <param name="groups">The names that patterns give.</param>
+    /// <summary>Parses a template. If it is invalid, returns null and sets <paramref name="problem"/>.</summary>
+    /// <param name="groups">The capture group names that the rule's patterns define.</param>
     internal static HookTemplate? Parse(string text, IReadOnlySet<string> groups, out string? problem)
     {
         problem = text.Length > MaxLength ? $"must have at most {MaxLength} characters" : null;
@@ -39,7 +39,7 @@ internal sealed class HookTemplate
         return new(parts.ToImmutable());
     }
 
-    /// <summary>The text for an alert; null when a value is missing or is no text.</summary>
+    /// <summary>Renders the template for an alert. Returns null if a referenced value is missing or is not a scalar.</summary>
     internal string? Render(JsonObject alert, IReadOnlyDictionary<string, string> groups, out string? problem)
     {
         problem = null;

@@ -2,12 +2,12 @@ using System.Text.Json.Nodes;
 
 namespace Cavra.Actors.Domain.Hooks.Rules;
 
-/// <summary>JSON pointers (RFC 6901).</summary>
+/// <summary>Validates and resolves JSON pointers (RFC 6901).</summary>
 internal static class JsonPointer
 {
     internal const int MaxLength = 200;
 
-    /// <summary>What is wrong with a pointer; null when it is one.</summary>
+    /// <summary>Returns an error message if the pointer is invalid; otherwise null.</summary>
     internal static string? Problem(string pointer)
     {
         if (pointer.Length > MaxLength) return $"must have at most {MaxLength} characters";
@@ -21,7 +21,7 @@ internal static class JsonPointer
         return null;
     }
 
-    /// <summary>The value that a pointer leads to; null when there is none, or a null.</summary>
+    /// <summary>Returns the value at the pointer, or null if it is missing or JSON null.</summary>
     internal static JsonNode? Find(JsonNode root, string pointer)
     {
         var found = root;
@@ -41,7 +41,7 @@ internal static class JsonPointer
         return found;
     }
 
-    /// <summary>A text, number or boolean as text; null for lists and objects.</summary>
+    /// <summary>Returns a string, number or Boolean as text, or null for arrays and objects.</summary>
     internal static string? TextOf(JsonNode? node) => node?.GetValueKind() switch
     {
         JsonValueKind.String => node.GetValue<string>(),

@@ -2,17 +2,17 @@ using Cavra.Actors.Hooks;
 
 namespace Cavra.Actors.Domain.Hooks.Rules;
 
-/// <summary>Whether a rule fits an alert.</summary>
+/// <summary>The result of testing a rule against an alert.</summary>
 /// <param name="Rule">The rule's name.</param>
-/// <param name="Fits">Whether all of its conditions hold.</param>
+/// <param name="Fits">Whether the alert satisfies all of the rule's conditions.</param>
 public sealed record RuleTrial(string Rule, bool Fits)
 {
-    /// <summary>The first condition that does not hold.</summary>
+    /// <summary>The first condition that the alert does not satisfy.</summary>
     public HookCondition? Failed { get; init; }
 
-    /// <summary>What the alert has there; null for nothing.</summary>
+    /// <summary>The alert's value at the failed condition's pointer, or null if it is missing.</summary>
     public string? Value { get; init; }
 
-    /// <summary>The same for people.</summary>
+    /// <summary>A human-readable explanation of the failed condition.</summary>
     public string? Detail { get; init; }
 }

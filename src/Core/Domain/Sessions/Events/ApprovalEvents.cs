@@ -6,7 +6,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Events;
 
-/// <summary>What every approval event says of its gate.</summary>
+/// <summary>The fields that identify the approval gate, shared by all approval events.</summary>
 internal abstract record GateEvent : MovingEvent
 {
     public required ApprovalId ApprovalId { get; init; }
@@ -45,7 +45,7 @@ internal sealed record ApprovalVoted : GateEvent
 {
     public override string Type => EventTypes.ApprovalVote;
 
-    /// <summary>The vote; in the payload its members stand beside the gate's.</summary>
+    /// <summary>The vote. Its properties are serialized at the top level of the payload, next to the gate's properties.</summary>
     [JsonIgnore]
     public ApprovalVote Vote { get; init; } = new("", "", false, null, default);
 
@@ -133,7 +133,7 @@ internal sealed record PolicyDecided : MovingEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<string>? Targets { get; init; }
 
-    /// <summary>How long the run keeps its worker slot while it waits for target locks, as a timestamp.</summary>
+    /// <summary>The time until which the run keeps its worker slot while it waits for target locks.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? WaitUntil { get; init; }
 

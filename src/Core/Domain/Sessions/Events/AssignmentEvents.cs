@@ -23,20 +23,20 @@ internal sealed record SessionAssigned : ReasonedEvent
     public bool StopsBetweenHosts { get; init; }
 }
 
-/// <summary>Why an assignment came to nothing.</summary>
+/// <summary>The reason that an assignment failed.</summary>
 [JsonConverter(typeof(SnakeCaseEnumConverter<AssignmentFailure>))]
 internal enum AssignmentFailure
 {
-    /// <summary>No ACK in time.</summary>
+    /// <summary>The worker did not acknowledge the assignment in time.</summary>
     NoAck,
 
-    /// <summary>The worker said no.</summary>
+    /// <summary>The worker refused the assignment.</summary>
     Refused,
 
-    /// <summary>Its pre-flight failed, or was not reported in time.</summary>
+    /// <summary>The worker's pre-flight check failed or was not reported in time.</summary>
     AssignmentError,
 
-    /// <summary>It was lost before it was ready.</summary>
+    /// <summary>The worker was lost before it became ready.</summary>
     WorkerLost,
 }
 
@@ -66,10 +66,12 @@ internal sealed record SessionAssignmentFailed : MovingEvent
 /// <summary>The worker was lost. If <c>fenced</c> is true, its assignment has ended and its later results for this run are rejected.</summary>
 internal sealed record WorkerLost : SessionEvent
 {
-    /// <summary>The reason when a worker was told to stop.</summary>
+    /// <summary>The reason recorded when the worker was shut down.</summary>
     public const string Stopped = "stopped";
 
-    /// <summary>The reason when the session gave its worker up, because another one needed the place or the worker had lost this one.</summary>
+    /// <summary>
+    /// The reason recorded when the run released its worker, because another run needed the slot or the worker no longer had this run.
+    /// </summary>
     public const string Released = "released";
 
     public override string Type => EventTypes.WorkerLost;
@@ -92,7 +94,7 @@ internal sealed record WorkerLost : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ProcessesStopped { get; init; }
 
-    /// <summary>Whether nothing is wrong: the session only waited, and its worker was wanted for something else.</summary>
+    /// <summary>Returns true if the loss is not a failure: the run was only waiting, and its worker was shut down or released.</summary>
     internal bool IsPlanned() => Reason is Stopped or Released;
 }
 

@@ -113,7 +113,7 @@ internal sealed record SessionDirective : SessionEvent
     public bool AfterHost { get; init; }
 }
 
-/// <summary>The session ends.</summary>
+/// <summary>Base type of the events that end a run.</summary>
 internal abstract record EndingEvent : ReasonedEvent
 {
     /// <summary>Credential leases whose revocation was not confirmed when the run ended. The lease ledger records when they end.</summary>

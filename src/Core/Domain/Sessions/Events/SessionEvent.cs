@@ -4,53 +4,53 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Domain.Sessions.Events;
 
 /// <summary>
-/// Something that happened to a session: one record per event type of the API. The properties that are not ignored are its payload on the
-/// wire and in the table; the rest stands in the event's own columns.
+/// Base type of run events, with one derived record per API event type. Serialized properties form the payload in the API and the database.
+/// Ignored properties are stored in their own columns.
 /// </summary>
 internal abstract record SessionEvent
 {
-    /// <summary>Its name in the API.</summary>
+    /// <summary>The event type's name in the API.</summary>
     [JsonIgnore]
     public abstract string Type { get; }
 
-    /// <summary>When it was decided, to the millisecond.</summary>
+    /// <summary>When the event occurred, with millisecond precision.</summary>
     [JsonIgnore]
     public DateTimeOffset At { get; init; }
 
-    /// <summary>Who caused it.</summary>
+    /// <summary>The subject of the actor that caused the event.</summary>
     [JsonIgnore]
     public string By { get; init; } = "system";
 
-    /// <summary>The step concerned, if one is.</summary>
+    /// <summary>The number of the step that the event belongs to, if any.</summary>
     [JsonIgnore]
     public int? Step { get; init; }
 
-    /// <summary>The worker that held the session when it happened.</summary>
+    /// <summary>The ID of the worker that was assigned to the run when the event occurred.</summary>
     [JsonIgnore]
     public string? Holder { get; init; }
 }
 
 /// <summary>
-/// An event that may move the session's state. When it does, <c>from</c>, <c>to</c> and <c>reason</c> are on the wire, else none of them.
+/// An event that can change the run's state. <c>from</c>, <c>to</c> and <c>reason</c> are serialized only if the state changes.
 /// </summary>
 internal abstract record MovingEvent : SessionEvent
 {
-    /// <summary>The state before; null before the first.</summary>
+    /// <summary>The previous state, or null if there is none.</summary>
     public SessionState? From { get; init; }
 
-    /// <summary>The state after; null when it does not move.</summary>
+    /// <summary>The new state, or null if the state does not change.</summary>
     public SessionState? To { get; init; }
 
-    /// <summary>The reason that the session has after the move.</summary>
+    /// <summary>The run's reason after the state change.</summary>
     [JsonIgnore]
     public virtual SessionReason? StateReason => null;
 
-    /// <summary>Plain words for people.</summary>
+    /// <summary>A human-readable explanation.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Detail { get; init; }
 }
 
-/// <summary>A moving event whose <c>reason</c> is one of the session's reasons.</summary>
+/// <summary>A state-changing event whose <c>reason</c> is the reason for the run's new state.</summary>
 internal abstract record ReasonedEvent : MovingEvent
 {
     /// <summary>The reason for the run's state, or null if nothing went wrong.</summary>

@@ -8,7 +8,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Events;
 
-/// <summary>Events to and from the JSON text that is hashed and stored.</summary>
+/// <summary>Converts session events to and from the JSON that is hashed and stored.</summary>
 internal static class SessionEventJson
 {
     private static readonly JsonSerializerOptions Options = Make();
@@ -48,15 +48,15 @@ internal static class SessionEventJson
         (EventTypes.CertificateIssued, typeof(CertificateIssued)),
     }.ToFrozenDictionary(e => e.Name, e => Options.GetTypeInfo(e.Type), StringComparer.Ordinal);
 
-    /// <summary>Every event type that this version writes.</summary>
+    /// <summary>The names of all event types that this version writes.</summary>
     public static IEnumerable<string> Names => ByName.Keys;
 
-    /// <summary>The payload as JSON text.</summary>
+    /// <summary>Serializes the event's payload as JSON.</summary>
     public static string Encode(SessionEvent happened) => JsonSerializer.Serialize(happened, ByName[happened.Type]);
 
     /// <summary>
-    /// The event of a stored row. Members that this version does not know are skipped; an event type that it does not know stops it (hazard
-    /// F04): a fold that skipped an event would be wrong without showing it.
+    /// Deserializes a stored event. Unknown properties are ignored. An unknown event type throws (hazard F04), because skipping an event
+    /// would silently corrupt the session state.
     /// </summary>
     public static SessionEvent Decode(StoredEvent stored)
     {
@@ -94,7 +94,10 @@ internal static class SessionEventJson
         return options;
     }
 
-    /// <summary>An override does not inherit its base's JsonIgnore: what stands in columns of its own would be written here again.</summary>
+    /// <summary>
+    /// Removes overridden properties that do not belong in the payload. An override does not inherit <c>JsonIgnore</c>, so they would
+    /// otherwise be serialized.
+    /// </summary>
     private static void WithoutOwnColumns(JsonTypeInfo info)
     {
         if (!typeof(SessionEvent).IsAssignableFrom(info.Type)) return;
@@ -102,7 +105,10 @@ internal static class SessionEventJson
             if (info.Properties[at].Name is "type" or "state_reason") info.Properties.RemoveAt(at);
     }
 
-    /// <summary>Contract: an event that moves state has from, to and reason. One that does not must not look as if it did.</summary>
+    /// <summary>
+    /// Enforces the API contract: an event has <c>from</c>, <c>to</c> and <c>reason</c> if it changes the state, and must not look like a
+    /// transition otherwise.
+    /// </summary>
     private static void MovesOnlyWhenMoving(JsonTypeInfo info)
     {
         if (!typeof(MovingEvent).IsAssignableFrom(info.Type)) return;
@@ -122,7 +128,7 @@ internal static class SessionEventJson
     }
 }
 
-/// <summary>Generated JSON code for the events' payloads.</summary>
+/// <summary>The source-generated JSON metadata for event payloads.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
     Converters = [typeof(InstantJsonConverter)],

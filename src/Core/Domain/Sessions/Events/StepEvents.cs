@@ -26,7 +26,7 @@ internal sealed record StepSkipped : SessionEvent
 {
     public override string Type => EventTypes.StepSkipped;
 
-    /// <summary>Plain words, never a secret.</summary>
+    /// <summary>A human-readable explanation. It never contains secrets.</summary>
     public required string Detail { get; init; }
 }
 
@@ -45,7 +45,7 @@ internal sealed record StepOutput : SessionEvent
     /// <summary>Sequence number of the chunk within the attempt, starting at 1 with no gaps.</summary>
     public required long StreamSeq { get; init; }
 
-    /// <summary>stdout, stderr or status.</summary>
+    /// <summary><c>stdout</c>, <c>stderr</c> or <c>status</c>.</summary>
     public required string ChunkType { get; init; }
     public required string Data { get; init; }
     public required int Attempt { get; init; }
@@ -75,7 +75,7 @@ internal sealed record StepHosts : SessionEvent
     public required ImmutableArray<HostProgress> Hosts { get; init; }
 }
 
-/// <summary>What a run's end says, whichever way it went.</summary>
+/// <summary>The result fields shared by all events that end a step attempt or a rollback.</summary>
 internal abstract record RunEnded : SessionEvent
 {
     public int? ExitCode { get; init; }
@@ -93,7 +93,7 @@ internal abstract record RunEnded : SessionEvent
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ImmutableArray<RedactionHit>? Redactions { get; init; }
 
-    /// <summary>Plain words, never a secret.</summary>
+    /// <summary>A human-readable explanation. It never contains secrets.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Detail { get; init; }
 
@@ -119,17 +119,17 @@ internal sealed record StepFailed : RunEnded
     public required StepReason Reason { get; init; }
 }
 
-/// <summary>How a further attempt is approved.</summary>
+/// <summary>The approval that a retry requires.</summary>
 [JsonConverter(typeof(SnakeCaseEnumConverter<RetryGate>))]
 internal enum RetryGate
 {
-    /// <summary>The plan's gates count as for the first attempt.</summary>
+    /// <summary>The plan's approval gates apply, as for the first attempt.</summary>
     AsPlanned,
 
-    /// <summary>A human, whatever the plan says.</summary>
+    /// <summary>A person must approve, regardless of the plan.</summary>
     Human,
 
-    /// <summary>The runbook's own retry of a low-blast step: no gate.</summary>
+    /// <summary>No approval is required. Used for the runbook's automatic retry of a step with a low blast radius.</summary>
     None,
 }
 
@@ -150,7 +150,7 @@ internal sealed record StepRetrying : SessionEvent
     public DateTimeOffset? NextTryAt { get; init; }
 }
 
-/// <summary>A lease of a credential; ids and times only. Events of earlier versions have only the ids.</summary>
+/// <summary>Base type of credential lease events. They contain only IDs and times; events from earlier versions contain only the IDs.</summary>
 internal abstract record LeaseEvent : SessionEvent
 {
     public required ImmutableArray<string> CredentialIds { get; init; }
@@ -218,14 +218,14 @@ internal sealed record CertificateIssued : SessionEvent
     public string? VaultRequestId { get; init; }
 }
 
-/// <summary>What follows a rollback.</summary>
+/// <summary>The action that follows a rollback.</summary>
 [JsonConverter(typeof(SnakeCaseEnumConverter<AfterRollback>))]
 internal enum AfterRollback
 {
-    /// <summary>The session ends as failed, rolled_back.</summary>
+    /// <summary>The run fails with the reason <c>rolled_back</c>.</summary>
     Fail,
 
-    /// <summary>The session waits for a directive.</summary>
+    /// <summary>The run pauses until an operator acts.</summary>
     Pause,
 }
 

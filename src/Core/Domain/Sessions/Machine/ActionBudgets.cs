@@ -4,13 +4,15 @@ using Cavra.Actors.Targets;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>How often a target may be acted on before a human has to agree (<c>action_budget</c>).</summary>
+/// <summary>Enforces <c>action_budget</c>, which limits how often steps can act on a target before approval is required.</summary>
 internal static class ActionBudgets
 {
-    /// <summary>The rule's id, in events, approvals and the preview.</summary>
+    /// <summary>The rule ID shown in events, approvals and the plan preview.</summary>
     public const string Rule = "budget.exhausted";
 
-    /// <summary>The rule that holds a step back; null when its budget has room on every one of its targets, or it has none.</summary>
+    /// <summary>
+    /// Returns a rule hit if the step's action budget is exhausted on any target, or null if it is not or the step has no budget.
+    /// </summary>
     public static RuleHit? UsedUp(PlannedStep step, ImmutableArray<TargetAction> actions, DateTimeOffset now)
     {
         if (step.ActionBudget is not { } budget) return null;

@@ -4,26 +4,30 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>What the machine answers.</summary>
+/// <summary>The session state machine's result for a command.</summary>
 internal abstract record Decision
 {
     private Decision() { }
 
-    /// <summary>Output that is stored up to here, for the worker's resend buffer.</summary>
+    /// <summary>The sequence number of the last stored output chunk. The worker can trim its resend buffer up to this number.</summary>
     public long AckedStreamSeq { get; init; }
 
-    /// <summary>It happens: these events, after which the session is this one. Without events only the shell's memory changes.</summary>
+    /// <summary>
+    /// The command was accepted and produced these events and this new state. If there are no events, only the grain's in-memory state
+    /// changes.
+    /// </summary>
     public sealed record Accepted(Session Session, IReadOnlyList<SessionEvent> Events) : Decision;
 
-    /// <summary>A late result told what became of a run: recorded, and still refused as stale.</summary>
+    /// <summary>
+    /// A late result revealed the outcome of a step execution. The outcome is recorded, but the result is still refused as stale.
+    /// </summary>
     public sealed record Settled(Session Session, IReadOnlyList<SessionEvent> Events) : Decision;
 
-    /// <summary>It happened before, or does not matter.</summary>
+    /// <summary>The command is a duplicate or has no effect.</summary>
     public sealed record NoOp(string Code) : Decision;
 
-    /// <summary>A vote for this approval task to judge.</summary>
+    /// <summary>The command is a vote that must be forwarded to this approval.</summary>
     public sealed record Ballot(ApprovalId Approval) : Decision;
 
-    /// <summary>It does not happen.</summary>
     public sealed record Refused(Refusal Refusal) : Decision;
 }

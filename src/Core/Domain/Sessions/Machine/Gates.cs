@@ -8,13 +8,13 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>Which gates a session needs, and to what an approval is bound.</summary>
+/// <summary>Determines which approval gates a session must pass and what each approval covers.</summary>
 internal static class Gates
 {
-    /// <summary>The gate of a plan's approvals that no plan lists: a retry's.</summary>
+    /// <summary>The gate index of an approval that is not in the plan, such as the approval of a retry.</summary>
     public const int OutsidePlan = -1;
 
-    /// <summary>The gate of an exhausted action budget (docs/guides/targets.md).</summary>
+    /// <summary>The gate index of an approval required by an exhausted action budget (docs/guides/targets.md).</summary>
     public const int Budget = -2;
 
     private static readonly ImmutableArray<RuleHit> RetryRule =
@@ -28,8 +28,8 @@ internal static class Gates
     private static readonly ImmutableArray<RuleHit> VerdictRule = [new("policy.require_approval", "policy requires approval")];
 
     /// <summary>
-    /// The first undecided gate before a step (or, one past the last step, before the end), with its place in the plan and over those of its steps
-    /// that are still ahead; null when the way is free.
+    /// Returns the first unapproved gate before step <paramref name="next"/> and its index in the plan, or null if none is pending. The
+    /// gate is narrowed to its remaining steps. Pass the last step number plus one for gates at the end of the plan.
     /// </summary>
     public static (int At, PlannedGate Gate)? Next(Session session, int next)
     {
@@ -39,7 +39,7 @@ internal static class Gates
         switch (progress.Gate)
         {
             case RetryGate.None:
-                // What people approved for one worker does not count for the one that goes on with it.
+                // An approval is bound to one worker and does not carry over to a replacement worker.
                 return WasApproved(session, next) && Behind(session, next, progress.Attempt).IsEmpty ? (OutsidePlan, Over(step, [WorkerRule])) : null;
             case RetryGate.Human:
                 return session.Approved(next, progress.Attempt) ? null : (OutsidePlan, Over(step, RetryRule));
@@ -48,7 +48,7 @@ internal static class Gates
         }
     }
 
-    /// <summary>A gate over one step that no plan lists: people decide it.</summary>
+    /// <summary>Creates a manual approval gate for a single step, outside the plan.</summary>
     public static PlannedGate Over(PlannedStep step, ImmutableArray<RuleHit> rules) => new()
     {
         StepNumbers = [step.Number],
@@ -58,18 +58,20 @@ internal static class Gates
         Digest = StepDigest.OfGate([step]),
     };
 
-    /// <summary>Approvals in favour that stand behind a step's attempt.</summary>
+    /// <summary>Returns the IDs of the granted approvals that cover a step attempt.</summary>
     public static ImmutableArray<ApprovalId> Behind(Session session, int step, int attempt)
     {
         ImmutableArray<ApprovalId> found = [];
         foreach (var approval in session.Approvals)
             if (session.Counts(approval) && approval.Request.Covers(step, attempt)) found = found.Add(approval.Id);
 
-        // A retry of the runbook's own that needs nobody goes on under what was decided for the attempt before it.
+        // An automatic retry that needs no approval inherits the approvals of the previous attempt.
         return found.IsEmpty && attempt > 1 && session.Steps[step - 1].Gate == RetryGate.None ? Behind(session, step, attempt - 1) : found;
     }
 
-    /// <summary>The worker that people approved the next step for; null when they approved none, or it for any.</summary>
+    /// <summary>
+    /// Returns the worker for which the next step was approved, or null if the step is unapproved or approved for any worker.
+    /// </summary>
     public static WorkerId? ApprovedWorker(Session session)
     {
         if (session.Approvals.IsEmpty || session.Steps.FirstOrDefault(s => s.Number >= session.Cursor && s.IsAhead) is not { } next) return null;
@@ -78,13 +80,13 @@ internal static class Gates
         return approval is null ? null : new WorkerId(approval.Request.Worker!);
     }
 
-    /// <summary>Never approved by rules alone when run again.</summary>
+    /// <summary>Returns whether a retry of the step always requires approval by a person.</summary>
     public static bool NeedsHuman(PlannedStep step) =>
         step.BlastRadius >= BlastRadius.Medium || step.Critical || step.Destructive || step.Decision.TwoKey;
 
     /// <summary>
-    /// SHA-256 (hex) of exactly what an approval covers: tenant, session, worker, policy and runbook, and of each step its number, attempt and the
-    /// digest of all that it runs. Another session, step or attempt gives another digest, and so does another worker (C02).
+    /// Computes the hex SHA-256 of what an approval covers: the tenant, session, worker, policy, runbook, and each step's number, attempt
+    /// and digest. A different session, step, attempt or worker yields a different digest (C02).
     /// </summary>
     public static string Digest(Session session, ImmutableArray<int> steps, ImmutableArray<int> attempts, string? worker)
     {
@@ -128,7 +130,7 @@ internal static class Gates
         return null;
     }
 
-    /// <summary>The gate over those of its steps that are still ahead and not yet covered for their present attempt.</summary>
+    /// <summary>Narrows a gate to its remaining steps that are not yet approved for their current attempt.</summary>
     private static PlannedGate Needed(Session session, PlannedGate gate, int at, int from)
     {
         var steps = gate.StepNumbers
@@ -144,8 +146,8 @@ internal static class Gates
     }
 
     /// <summary>
-    /// Some steps of a gate, to be decided once more: by those whom they need, for their own reasons. That another step of the gate restarts a
-    /// machine is none of them.
+    /// Adapts a gate for retrying some of its steps. The quorum and rules come from those steps only, so the risks of the gate's other
+    /// steps do not apply.
     /// </summary>
     private static PlannedGate Again(Session session, PlannedGate gate)
     {

@@ -2,10 +2,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>What is known about a worker that was lost while it ran a step.</summary>
+/// <summary>The available evidence about a worker that was lost while running a step.</summary>
 internal enum LossEvidence
 {
-    /// <summary>The worker does not answer. It may be frozen or cut off, and its processes may still run.</summary>
+    /// <summary>The worker is not responding. It may be frozen or disconnected, and its processes may still be running.</summary>
     Silent,
 
     /// <summary>The worker closed its connection and did not return, or it no longer knows the step.</summary>
@@ -15,23 +15,25 @@ internal enum LossEvidence
     ProcessesStopped,
 }
 
-/// <summary>Decides whether the work of an interrupted step can still take effect. While it can, a rollback could overtake it.</summary>
+/// <summary>
+/// Determines whether an interrupted step can still have side effects. A rollback that starts earlier could race with the step.
+/// </summary>
 internal static class InterruptedWork
 {
-    /// <summary>Whether the step can no longer change anything.</summary>
+    /// <summary>Returns whether the step can no longer change anything.</summary>
     public static bool HasStopped(PlannedStep step, LossEvidence evidence) => evidence switch
     {
         LossEvidence.ProcessesStopped => IsLocal(step),
-        // Such a step changes nothing outside the sandbox that was lost with its worker.
+        // Such a step can only change its sandbox, which was lost with the worker.
         LossEvidence.Gone => IsLocal(step) && step.Connector != "host" && step.Writable.IsDefaultOrEmpty,
         _ => false,
     };
 
-    /// <summary>Whether all of the step's work is done by processes on the worker, so that it ends with them.</summary>
+    /// <summary>Returns whether the step does all of its work in processes on the worker, so that the work ends when they exit.</summary>
     public static bool IsLocal(PlannedStep step) =>
         step.Connector is null or "command" or "host" && step.Network.IsDefaultOrEmpty && step.Services.IsDefaultOrEmpty;
 
-    /// <summary>What an operator must check before the rollback is safe.</summary>
+    /// <summary>Describes what an operator must verify before it is safe to roll back.</summary>
     public static string DescribeCheck(PlannedStep step, StepProgress progress, string worker)
     {
         if (!step.Hosts.IsDefaultOrEmpty)

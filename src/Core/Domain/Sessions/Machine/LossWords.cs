@@ -2,7 +2,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>What is said of a step whose worker was lost, until that worker tells how it ended.</summary>
+/// <summary>Status messages for a step whose worker was lost.</summary>
 internal static class LossWords
 {
     internal const string Step = "what became of it is unknown";
@@ -11,7 +11,7 @@ internal static class LossWords
 
     internal const string Stopped = "the worker restarted and confirmed that the step has stopped; it may have partially run";
 
-    /// <summary>What the worker said when it was back.</summary>
+    /// <summary>Describes the outcome that a lost worker reported after reconnecting.</summary>
     internal static string Told(StepOutcome outcome) => "the worker was lost and " + outcome switch
     {
         StepOutcome.Succeeded => "later reported success",
@@ -19,7 +19,7 @@ internal static class LossWords
         _ => "later reported failure",
     };
 
-    /// <summary>Whether a text is one of these, with or without what follows it.</summary>
+    /// <summary>Returns whether the detail is the given message, optionally followed by a semicolon and more text.</summary>
     internal static bool Says(string? detail, string words) =>
         detail == words || detail?.StartsWith(words + "; ", StringComparison.Ordinal) == true;
 

@@ -2,12 +2,12 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>In plain words, what a pause lets end, what it keeps from beginning, and what it leaves.</summary>
+/// <summary>Builds messages that explain which work a pause lets finish, interrupts or leaves unstarted.</summary>
 internal static class PauseWords
 {
     private const int MostNamed = 5;
 
-    /// <summary>Hosts on which a step has still to run, when it has succeeded on others; null without any.</summary>
+    /// <summary>Lists the hosts that remain for a partially completed step, or returns null if there are none.</summary>
     public static string? Left(Session session, int next)
     {
         if (next > session.Steps.Length || session.Steps[next - 1].Hosts.IsEmpty) return null;
@@ -15,7 +15,7 @@ internal static class PauseWords
         return left.Count == 0 ? null : $"; remaining hosts: {Named(left)}";
     }
 
-    /// <summary>Where the command was ended on its way, so that it runs again; null when it was not.</summary>
+    /// <summary>Describes where the step was interrupted and will run again, or returns null if it was not interrupted.</summary>
     public static string? Cut(PlannedStep step, StepProgress progress)
     {
         if (step.Hosts.IsDefaultOrEmpty)
@@ -32,7 +32,7 @@ internal static class PauseWords
             + (unknown.Count == 0 ? null : $". It may still be running on {Named(unknown)}, so check there first");
     }
 
-    /// <summary>What somebody asked for and what still happens before; null when nothing of the session has to end first.</summary>
+    /// <summary>Returns the requested pause or rollback and what must finish first, or null if none is pending.</summary>
     public static PendingStop? Pending(Session session)
     {
         if (session.Run is { Stop: { Pauses: false } undo } stopped)
@@ -70,7 +70,7 @@ internal static class PauseWords
 
     private static string Verb(List<string> hosts, string one, string many) => $"{Named(hosts)} {(hosts.Count == 1 ? one : many)}";
 
-    /// <summary>Some hosts, the first of many.</summary>
+    /// <summary>Formats names as a list. A long list is shortened with "and N more".</summary>
     public static string Named(List<string> hosts) => hosts.Count > MostNamed
         ? $"{string.Join(", ", hosts.Take(MostNamed - 1))} and {hosts.Count - MostNamed + 1} more"
         : hosts.Count > 1 ? $"{string.Join(", ", hosts.SkipLast(1))} and {hosts[^1]}" : string.Concat(hosts);

@@ -4,26 +4,29 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>How far a session is with having a worker.</summary>
+/// <summary>The stage of assigning a worker to a session.</summary>
 internal enum PlacementKind
 {
-    /// <summary>Has none and looks for none.</summary>
+    /// <summary>The session has no worker and is not waiting for one.</summary>
     None,
 
-    /// <summary>Looks for one.</summary>
+    /// <summary>The session is waiting for a worker.</summary>
     Seeking,
 
-    /// <summary>One was chosen; its ACK and pre-flight are awaited.</summary>
+    /// <summary>A worker was selected. Its acknowledgement and pre-flight result are pending.</summary>
     Offered,
 
-    /// <summary>One is ready and holds the session.</summary>
+    /// <summary>The worker is ready and holds the session.</summary>
     Held,
 }
 
-/// <summary>The session's worker, or the search for one. Beside the session's state, because a rollback may need another worker too.</summary>
+/// <summary>
+/// The session's worker assignment, or its search for a worker. It is tracked separately from the session state because a rollback can also
+/// need a new worker.
+/// </summary>
 internal sealed record Placement
 {
-    /// <summary>No worker and no search.</summary>
+    /// <summary>A placement with no worker and no search in progress.</summary>
     public static Placement None { get; } = new() { Kind = PlacementKind.None };
 
     public required PlacementKind Kind { get; init; }
@@ -32,74 +35,74 @@ internal sealed record Placement
     public int Fence { get; init; }
     public TransportChannel Transport { get; init; }
 
-    /// <summary>When the search, or the assignment, began.</summary>
+    /// <summary>When the search or the assignment started.</summary>
     public DateTimeOffset Since { get; init; }
 
-    /// <summary>When the pre-flight was through.</summary>
+    /// <summary>When the worker passed its pre-flight check.</summary>
     public DateTimeOffset? HeldAt { get; init; }
 
-    /// <summary>Seeking: not before this.</summary>
+    /// <summary>While seeking a worker, the earliest time of the next attempt.</summary>
     public DateTimeOffset? NextTryAt { get; init; }
 
-    /// <summary>Seeking: when the search is given up. Offered: until when the ACK must come.</summary>
+    /// <summary>The queue timeout while seeking a worker, or the acknowledgement deadline once a worker is selected.</summary>
     public DateTimeOffset? Deadline { get; init; }
 
-    /// <summary>The worker can stop a step between its hosts.</summary>
+    /// <summary>Whether the worker can stop a step between hosts.</summary>
     public bool StopsBetweenHosts { get; init; }
 
-    /// <summary>Held, but the worker is out of reach while nothing of the session runs.</summary>
+    /// <summary>Whether the assigned worker became unreachable while no step was running.</summary>
     public bool Lost { get; init; }
 
-    /// <summary>Whether a worker has it, ready or not.</summary>
+    /// <summary>Whether a worker is assigned, even if it is not ready yet.</summary>
     public bool HasWorker => Kind is PlacementKind.Offered or PlacementKind.Held;
 
-    /// <summary>Whether a command can be sent.</summary>
+    /// <summary>Whether a command can be sent to the worker.</summary>
     public bool Ready => Kind == PlacementKind.Held && !Lost;
 }
 
-/// <summary>An assignment that is over: kept so that the read row can be closed and the worker told.</summary>
+/// <summary>A finished assignment, retained so that its database row can be closed and the worker notified.</summary>
 internal sealed record EndedPlacement(Placement Placement, string? Failure);
 
-/// <summary>Names one run: what makes two results the same.</summary>
+/// <summary>Identifies one execution of a step or its rollback. Used to detect duplicate results.</summary>
 internal readonly record struct RunKey(AssignmentId Assignment, int Step, int Attempt, bool IsRollback);
 
-/// <summary>The command that is out at a worker.</summary>
+/// <summary>A step command that has been dispatched to a worker and has no result yet.</summary>
 internal sealed record Run
 {
     public required RunKey Key { get; init; }
 
     /// <summary>
-    /// From when its time counts: since it was decided on, then since the worker began it, which may be later by all the time that the command took
-    /// to arrive.
+    /// The start of the timeout period: the dispatch time at first, then the time at which the worker started the command. Delivery delays
+    /// therefore do not shorten the timeout.
     /// </summary>
     public required DateTimeOffset Since { get; init; }
 
-    /// <summary>When the result must be there.</summary>
+    /// <summary>The deadline for the command's result.</summary>
     public required DateTimeOffset ResultBy { get; init; }
     public bool Started { get; init; }
 
-    /// <summary>How long a run may take until its result is there: the step's timeout and the slack.</summary>
+    /// <summary>The time allowed for the result: the step's timeout plus a margin.</summary>
     public TimeSpan Patience => ResultBy - Since;
 
-    /// <summary>The last piece of output that is stored.</summary>
+    /// <summary>The sequence number of the last stored output chunk.</summary>
     public long LastStreamSeq { get; init; }
 
-    /// <summary>Bytes of stdout and stderr so far.</summary>
+    /// <summary>The number of stdout and stderr bytes received so far.</summary>
     public long Bytes { get; init; }
 
-    /// <summary>Set when the run must be stopped, to roll back or to pause afterwards.</summary>
+    /// <summary>Set when the command must be stopped before a rollback or a pause.</summary>
     public StopRequest? Stop { get; init; }
 }
 
-/// <summary>Stop the running step, then roll back <see cref="RollbackStep"/>, or all that ran.</summary>
+/// <summary>A request to stop the running step and then roll back <see cref="RollbackStep"/>, or all executed steps if that is null.</summary>
 internal sealed record StopRequest(int? RollbackStep, DateTimeOffset StopBy, string Reason)
 {
-    /// <summary>Nothing is rolled back: the session pauses.</summary>
+    /// <summary>Whether the session pauses after the stop instead of rolling back.</summary>
     public bool Pauses { get; init; }
 }
 
-/// <summary>A rollback under way.</summary>
-/// <param name="Remaining">Steps still to be rolled back, the current one first.</param>
-/// <param name="Then">What follows.</param>
-/// <param name="Cause">The reason of a pause that follows.</param>
+/// <summary>The state of a rollback in progress.</summary>
+/// <param name="Remaining">The steps still to roll back, starting with the current one.</param>
+/// <param name="Then">What the session does after the rollback.</param>
+/// <param name="Cause">The reason for the pause, if the session pauses afterwards.</param>
 internal sealed record RollbackProgress(ImmutableArray<int> Remaining, AfterRollback Then, SessionReason? Cause);

@@ -6,17 +6,16 @@ using Cavra.Actors.Runbooks.StepData;
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>
-/// Steps that are still to run, judged again when the policy data changed after the plan was made. What people agreed to stays what they
-/// agreed to: new data that ask for more than that deny the step, and the session has to be started again under them; data that ask for less change
-/// nothing.
+/// Re-evaluates pending steps when the policy has changed since planning. Approvals are never extended: a stricter policy denies the step,
+/// and the session must be started again. A more lenient policy has no effect.
 /// </summary>
 internal static class Redecided
 {
-    /// <summary>The decision that now stands against a step; null when the plan's holds.</summary>
+    /// <summary>Returns a denial if the current policy is stricter for the step than its planned decision; otherwise null.</summary>
     public static PolicyDecision? Denies(Session session, int number, PolicyData? policy)
     {
         var step = session.Plan.Steps[number - 1];
-        // A step with values of earlier ones was planned without them.
+        // Values from earlier steps were unknown at planning time, so a step that uses them is always re-evaluated.
         var isFilled = session.Steps[number - 1].IsFilled;
         if (policy is null || (IsOf(step.Decision, policy) && !isFilled))
             return null;
@@ -30,8 +29,8 @@ internal static class Redecided
     }
 
     /// <summary>
-    /// The denial of the run's first change, when a time without changes began while people decided. Once something was changed, neither the rest
-    /// nor the way back is stopped.
+    /// Returns a denial for the session's first change if the change window closed while approval was pending. After the first change,
+    /// neither later steps nor rollbacks are blocked.
     /// </summary>
     public static PolicyDecision? Closed(Session session, int number, DecisionContext context)
     {
@@ -47,7 +46,10 @@ internal static class Redecided
             };
     }
 
-    /// <summary>Returns the facts of a run that has not changed anything yet; null once it has, or when it has no recorded facts.</summary>
+    /// <summary>
+    /// Returns the change request of a session that has not changed anything yet. Returns null after the first change, or if the session
+    /// has no recorded facts.
+    /// </summary>
     public static ChangeRequest? DescribeUnchangedRun(Session session, PolicyData policy, DecisionContext context) =>
         session.Facts is not { } facts
         || session.Steps.Any(s => s.Dispatched && FirstChangeCheck.IsChange(policy, session.Plan, session.Plan.Steps[s.Number - 1]))
@@ -58,7 +60,7 @@ internal static class Redecided
                 HasOrigin = true,
             };
 
-    /// <summary>The denial of a step for which policy asks for more, now that it is known what earlier steps found.</summary>
+    /// <summary>Creates the denial for a step whose policy result became stricter once values from earlier steps were substituted.</summary>
     public static PolicyDecision Found(PolicyDecision fresh) =>
         fresh with
         {
@@ -67,7 +69,10 @@ internal static class Redecided
                 + $"planned: {fresh.Reason}",
         };
 
-    /// <summary>The same for a step's rollback; its two approvals are those of the step.</summary>
+    /// <summary>
+    /// Returns a denial if the current policy denies the step's rollback or newly requires two approvals for it. The step's own two
+    /// approvals also cover its rollback.
+    /// </summary>
     public static PolicyDecision? DeniesRollback(Session session, int number, PolicyData? policy)
     {
         var step = session.Plan.Steps[number - 1];
@@ -89,7 +94,7 @@ internal static class Redecided
             : null;
     }
 
-    // With a second judge the revision names both; only the data of the built-in one are at hand here.
+    // Compare by prefix: with an external evaluator the revision names both policies, and only the built-in one is available here.
     private static bool IsOf(PolicyDecision decision, PolicyData policy) => decision.Revision.StartsWith(policy.Revision, StringComparison.Ordinal);
 
     private static PolicyDecision Denied(PolicyDecision fresh) => fresh with

@@ -2,7 +2,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>What is said once every rollback has run: which steps were rolled back, what of the others stays, and what nobody knows.</summary>
+/// <summary>Summarizes a finished rollback: which steps were rolled back, which changes remain, and which outcomes are unknown.</summary>
 internal static class RollbackWords
 {
     internal static string Of(Session session)

@@ -2,17 +2,18 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>Which steps can be taken back: those that may have acted and say how, last first.</summary>
+/// <summary>Selects the steps to roll back, in reverse order: those that may have made changes and define a rollback.</summary>
 internal static class Rollbacks
 {
-    /// <summary>All of them; for an operator.</summary>
+    /// <summary>Returns every step that can be rolled back. Used when an operator requests a rollback.</summary>
     public static ImmutableArray<int> OfAll(Session session) => Of(session, static (_, _) => true);
 
-    /// <summary>All of them, but for a failed step whose rollback is not meant for failures.</summary>
+    /// <summary>
+    /// Returns the steps to roll back after a failure. The failed step is omitted if its rollback conditions exclude failures.
+    /// </summary>
     public static ImmutableArray<int> OfFailure(Session session, int failed) => Of(session, (step, rollback) =>
         step != failed || rollback.Conditions.IsDefaultOrEmpty || rollback.Conditions.Contains("failure", StringComparer.Ordinal));
 
-    /// <summary>Whether one step can.</summary>
     public static bool Can(Session session, int step) => session.Plan.Steps[step - 1].Rollback is { } rollback
         && (rollback.Ask is null ? session.Steps[step - 1].MayHaveActed : session.Steps[step - 1].State == StepState.Succeeded);
 

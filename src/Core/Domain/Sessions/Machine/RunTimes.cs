@@ -2,18 +2,18 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>How long a run may take.</summary>
+/// <summary>Calculates the total timeout of a step execution.</summary>
 internal static class RunTimes
 {
-    /// <summary>Processes that a worker has for one step at the same time, at least.</summary>
+    /// <summary>The number of parallel processes per step that every worker supports.</summary>
     private const int MostAtOnce = 64;
 
-    /// <summary>Connecting and being ended on a host, beyond the command's own time.</summary>
+    /// <summary>Extra time per host for connecting and for terminating the command.</summary>
     private const int HostSlackSeconds = 20;
 
     private static readonly TimeSpan Most = TimeSpan.FromHours(24);
 
-    /// <summary>The time limit of one command, or of as many rounds as its hosts need; at most a day.</summary>
+    /// <summary>Returns the command's timeout. For a rollout, returns the total for all batches of hosts, capped at 24 hours.</summary>
     public static TimeSpan Longest(PlannedStep step, int timeoutSeconds)
     {
         if (step.Rollout is not { } rollout || step.Hosts.IsDefaultOrEmpty) return TimeSpan.FromSeconds(timeoutSeconds);

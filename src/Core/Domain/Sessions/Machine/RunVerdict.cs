@@ -4,11 +4,14 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>What a worker's result means: its outcome, and the reason when it is not a good one.</summary>
+/// <summary>The validated outcome of a step execution, with a reason if it did not succeed.</summary>
 internal sealed record RunVerdict(StepOutcome Outcome, StepReason? Reason)
 {
-    /// <summary>Judges a result; the worker's word is checked where the session can (the exit code that was expected).</summary>
-    /// <param name="progress">Where the step stands: on hosts, what was told of them says whether it acted anywhere.</param>
+    /// <summary>
+    /// Determines the outcome from a worker's result. A reported success is verified where possible, for example against the expected exit
+    /// code.
+    /// </summary>
+    /// <param name="progress">The step's progress. Its per-host states show whether the step acted on any host.</param>
     public static RunVerdict Of(StepResultFrame frame, PlannedStep step, bool isRollback, StepProgress progress)
     {
         var expected = isRollback ? 0 : step.Expect.ExitCode;
@@ -28,16 +31,21 @@ internal sealed record RunVerdict(StepOutcome Outcome, StepReason? Reason)
         };
     }
 
-    /// <summary>Whether the worker brought exactly what the step was to find, each value as short and clean as an input.</summary>
+    /// <summary>
+    /// Returns whether the result has exactly the step's declared outputs, and each value meets the length and character limits for inputs.
+    /// </summary>
     private static bool HasOutputs(StepResultFrame frame, PlannedStep step)
     {
         var told = frame.Outputs.IsDefault ? [] : frame.Outputs;
-        // What was found on hosts is told with them, and looked at when a step needs it.
+        // Per-host outputs are reported with host progress and validated when a later step uses them.
         var wanted = step.Outputs.IsDefault || !step.Hosts.IsDefaultOrEmpty ? [] : step.Outputs.Select(o => o.Name);
         return told.Select(o => o.Name).SequenceEqual(wanted, StringComparer.Ordinal) && told.All(o => StepOutputReader.Problem(o.Value) is null);
     }
 
-    /// <summary>Whether each file that the step names is kept. Of patterns nothing is sure, and files of hosts are told with them.</summary>
+    /// <summary>
+    /// Returns whether every artifact that the step names was stored. Patterns may match nothing, and per-host artifacts are reported with
+    /// host progress, so neither is checked.
+    /// </summary>
     private static bool HasKept(StepResultFrame frame, PlannedStep step) =>
         step.Keep.IsDefault || !step.Hosts.IsDefaultOrEmpty
         || step.Keep.All(k => KeptFile.IsPattern(k) || (!frame.KeptFiles.IsDefault && frame.KeptFiles.Any(f => f.Name == k)));
@@ -50,7 +58,8 @@ internal sealed record RunVerdict(StepOutcome Outcome, StepReason? Reason)
             or StepReason.Unreachable;
 
     /// <summary>
-    /// Whether the worker itself does not know what its processes did. Otherwise it saw them end, and work that they had begun elsewhere may go on.
+    /// Returns whether the outcome is unknown because the worker lost track of its processes. Otherwise the worker saw them exit, but
+    /// remote work that they started may continue.
     /// </summary>
     private static bool IsOfWorker(StepReason? reason) => reason is not (StepReason.Timeout or StepReason.Cancelled or StepReason.ConnectionLost);
 }

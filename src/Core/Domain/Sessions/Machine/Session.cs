@@ -5,7 +5,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>
-/// A session's whole state: the fold of its events over its plan. Immutable; nothing in it comes from anywhere else, so a replay gives the same.
+/// The complete, immutable state of a session. It is computed only from the plan and the events, so a replay produces the same state.
 /// </summary>
 internal sealed record Session
 {
@@ -15,74 +15,74 @@ internal sealed record Session
     public required string TicketId { get; init; }
     public required string RequestedBy { get; init; }
 
-    /// <summary>For a service account that asked, the person that owns it.</summary>
+    /// <summary>The owner of the service account that requested the session, if any.</summary>
     public string? RequestedByOwner { get; init; }
 
-    /// <summary>The break-glass that it was started under or that decided one of its gates last.</summary>
+    /// <summary>The break-glass request under which the session started or most recently passed a gate.</summary>
     public string? BreakGlass { get; init; }
 
-    /// <summary>What asked for it and why; null for a person who gave no reason.</summary>
+    /// <summary>The session's trigger and reason. Null if a user started the session without giving a reason.</summary>
     public SessionOrigin? Origin { get; init; }
 
-    /// <summary>What the runbook was given.</summary>
+    /// <summary>The runbook's input values.</summary>
     public GivenInputs? Inputs { get; init; }
 
-    /// <summary>What policy can judge it by beside its plan; null for a session of an earlier release.</summary>
+    /// <summary>Facts that policy evaluates in addition to the plan. Null for sessions created by earlier releases.</summary>
     public RunFacts? Facts { get; init; }
 
-    /// <summary>The investigation or paused run that it belongs to.</summary>
+    /// <summary>The investigation or paused session that this session belongs to.</summary>
     public SessionId? ParentId { get; init; }
     public string? IdempotencyKey { get; init; }
     public required bool UseWorkers { get; init; }
     public required DateTimeOffset CreatedAt { get; init; }
 
-    /// <summary>The span below which all of the session's spans lie; null for a session without a trace.</summary>
+    /// <summary>The W3C trace context that is the parent of all the session's spans, or null if the session is not traced.</summary>
     public string? Traceparent { get; init; }
 
-    /// <summary>The session's trace, from its creation to its end.</summary>
+    /// <summary>The ID of the trace that covers the whole session.</summary>
     public string? TraceId => Traceparent is { Length: 55 } context ? context[3..35] : null;
 
     public SessionState State { get; init; } = SessionState.Queued;
     public SessionReason? Reason { get; init; }
     public string? Detail { get; init; }
 
-    /// <summary>Who caused its present state.</summary>
+    /// <summary>The actor that caused the last state change.</summary>
     public string? MovedBy { get; init; }
     public DateTimeOffset? StartedAt { get; init; }
 
-    /// <summary>When it was paused last.</summary>
+    /// <summary>When the session was last paused.</summary>
     public DateTimeOffset? PausedAt { get; init; }
 
-    /// <summary>The number of the event that paused it last. It identifies the question that the pause asks.</summary>
+    /// <summary>The sequence number of the event that last paused the session. It identifies the question that the pause asks.</summary>
     public long PausedSeq { get; init; }
 
     /// <summary>While paused: the withheld rollback starts if the lost worker confirms by this time that the step has stopped.</summary>
     public DateTimeOffset? RollbackIfStoppedBy { get; init; }
     public DateTimeOffset? CompletedAt { get; init; }
 
-    /// <summary>The last event's number.</summary>
+    /// <summary>The sequence number of the last event.</summary>
     public long LastSeq { get; init; }
 
-    /// <summary>The last event's time.</summary>
+    /// <summary>The time of the last event.</summary>
     public DateTimeOffset LastAt { get; init; }
     public Placement Placement { get; init; } = Placement.None;
 
-    /// <summary>The worker that held the session last, for the view after its end.</summary>
+    /// <summary>The most recently ended worker assignment, which is shown after the session ends.</summary>
     public EndedPlacement? Former { get; init; }
 
-    /// <summary>The highest fence given out.</summary>
+    /// <summary>The highest fencing token issued so far.</summary>
     public int Fence { get; init; }
 
-    /// <summary>Assignment attempts used in the present search.</summary>
+    /// <summary>The number of assignment attempts in the current search for a worker.</summary>
     public int AssignmentRetries { get; init; }
 
-    /// <summary>Workers that failed this session in the present search.</summary>
+    /// <summary>The workers whose assignment failed during the current search.</summary>
     public ImmutableArray<WorkerId> Avoid { get; init; } = [];
 
-    /// <summary>The step that runs or comes next; one past the last when all is done.</summary>
+    /// <summary>The number of the running or next step, or the last step number plus one when all steps are done.</summary>
     public int Cursor { get; init; } = 1;
 
-    /// <summary>The step with which a person let it go on last; 0 when nobody had to.</summary>
+    /// <summary>The step at which a user last resumed the session, or 0 if it was never resumed.</summary>
     public int ResumedAt { get; init; }
     public required ImmutableArray<StepProgress> Steps { get; init; }
     public Run? Run { get; init; }
@@ -90,53 +90,54 @@ internal sealed record Session
     public RollbackProgress? Rollback { get; init; }
 
     /// <summary>
-    /// Leases of credentials that began and are not proven over. Bounded by the plan's credentials and an operator's patience with retries.
+    /// Credential leases that have not been confirmed as ended. The size is bounded by the plan's credentials and the number of retries.
     /// </summary>
     public ImmutableArray<string> OpenLeases { get; init; } = [];
 
-    /// <summary>Set while an operator's pause waits for the running step: the operator's words.</summary>
+    /// <summary>The operator's reason for a pause that is waiting for the running step, or null if no pause is pending.</summary>
     public string? PauseRequested { get; init; }
 
-    /// <summary>Who asked for that pause.</summary>
+    /// <summary>The operator who requested the pending pause.</summary>
     public string? PauseRequestedBy { get; init; }
 
-    /// <summary>That pause also waits until no host of a group is left half done.</summary>
+    /// <summary>Whether the pending pause also waits for the hosts in progress to finish all steps of their group.</summary>
     public bool PausesAfterHost { get; init; }
 
     /// <summary>
-    /// It has all targets of its plan, and needs not ask for them. A pause gives back those that it has not acted on, and so does an open approval.
+    /// Whether the session holds the locks on all of its plan's targets. A pause or an open approval releases the targets that it has not
+    /// acted on.
     /// </summary>
     public bool HoldsTargets { get; init; }
 
-    /// <summary>Targets on which it may have acted: they are the session's until its end.</summary>
+    /// <summary>The targets that the session may have acted on. It keeps their locks until it ends.</summary>
     public ImmutableSortedSet<string> ActedOn { get; init; } = SessionTargets.None;
 
-    /// <summary>Set while the next command waits for targets: since when.</summary>
+    /// <summary>When the next command started waiting for target locks, or null if it is not waiting.</summary>
     public DateTimeOffset? TargetsWaitSince { get; init; }
 
-    /// <summary>Who had them when the wait began, in plain words.</summary>
+    /// <summary>A description of the sessions that held the target locks when the wait started.</summary>
     public string? TargetsWaitFor { get; init; }
 
-    /// <summary>Until when a worker's place is kept over that wait.</summary>
+    /// <summary>The time until which the session keeps its worker slot while it waits for target locks.</summary>
     public DateTimeOffset? TargetsWaitUntil { get; init; }
 
-    /// <summary>Runs that may still act although nobody has heard how they ended.</summary>
+    /// <summary>Step executions that have no reported result and may still be running.</summary>
     public ImmutableArray<OrphanRun> Orphans { get; init; } = [];
 
-    /// <summary>Whether nothing can change any more (invariant I4).</summary>
+    /// <summary>Whether the session is in a terminal state and can no longer change (invariant I4).</summary>
     public bool Ended => State is SessionState.Completed or SessionState.Failed or SessionState.Cancelled;
 
-    /// <summary>The gate that is open, if one is. At most one is.</summary>
+    /// <summary>The open approval, if any. A session has at most one.</summary>
     public Approval? OpenApproval => Approvals is [.., var last] && last.State.IsOpen() ? last : null;
 
-    /// <summary>The step that a person would call current.</summary>
+    /// <summary>The step number shown to users as current, or null if the session has not started.</summary>
     public int? CurrentStep => StartedAt is null && Approvals.IsEmpty ? null : Math.Min(Cursor, Steps.Length);
 
-    /// <summary>Whether a claimed assignment is the one that counts now.</summary>
+    /// <summary>Returns whether the worker and assignment match the session's current assignment.</summary>
     public bool IsCurrent(WorkerId worker, AssignmentId assignment) =>
         Placement.HasWorker && Placement.Assignment == assignment && Placement.Worker == worker;
 
-    /// <summary>Whether an approval in favour covers an attempt of a step, on the worker that holds the session if one does.</summary>
+    /// <summary>Returns whether a granted approval covers the step attempt and is valid for the assigned worker, if there is one.</summary>
     public bool Approved(int step, int attempt, int? gate = null)
     {
         foreach (var approval in Approvals)
@@ -144,15 +145,17 @@ internal sealed record Session
         return false;
     }
 
-    /// <summary>Whether the approval is in favour, and of what would run now: for steps that are still ahead, on the present worker.</summary>
+    /// <summary>
+    /// Returns whether the approval was granted and still applies. While steps remain, it must be valid for the current worker.
+    /// </summary>
     public bool Counts(Approval approval) =>
         approval.State == ApprovalState.Approved && (!Placement.HasWorker || Cursor > Steps.Length || approval.Request.HoldsFor(Placement.Worker));
 
-    /// <summary>The same session with one step changed.</summary>
+    /// <summary>Returns a copy of the session with one step updated.</summary>
     public Session WithStep(int number, Func<StepProgress, StepProgress> change) =>
         this with { Steps = Steps.SetItem(number - 1, change(Steps[number - 1])) };
 
-    /// <summary>The same session with one approval changed.</summary>
+    /// <summary>Returns a copy of the session with one approval updated.</summary>
     public Session WithApproval(ApprovalId id, Func<Approval, Approval> change)
     {
         for (var at = Approvals.Length - 1; at >= 0; at--)

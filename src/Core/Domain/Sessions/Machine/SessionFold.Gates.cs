@@ -38,7 +38,7 @@ internal static partial class SessionFold
 
     private static Session Add(Session session, Approval approval) => session with { Approvals = session.Approvals.Add(approval) };
 
-    /// <summary>What the event asks for, with what the plan says of its steps at that moment.</summary>
+    /// <summary>Builds the approval request from the event and the current plan's data for its steps.</summary>
     private static ApprovalRequest Request(Session session, GateEvent e, int gate, ImmutableArray<int> attempts)
     {
         var steps = e.StepNumbers.Select(n => session.Plan.Steps[n - 1]).ToArray();
@@ -67,7 +67,7 @@ internal static partial class SessionFold
         };
     }
 
-    /// <summary>The first step that waited was rejected; those behind it wait no more.</summary>
+    /// <summary>Marks the first waiting step as rejected and returns the gate's later steps to pending.</summary>
     private static Session Rejected(Session session, ApprovalResolved e)
     {
         var first = true;

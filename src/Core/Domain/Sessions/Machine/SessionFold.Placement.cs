@@ -46,7 +46,7 @@ internal static partial class SessionFold
         };
     }
 
-    /// <summary>The pre-flight was through: the next decision was taken.</summary>
+    /// <summary>Marks an offered assignment as held, because the worker has passed its pre-flight check.</summary>
     public static Session Hold(Session session, DateTimeOffset at) => session.Placement.Kind == PlacementKind.Offered
         ? session with { Placement = session.Placement with { Kind = PlacementKind.Held, HeldAt = at, Deadline = null } }
         : session;
@@ -72,7 +72,7 @@ internal static partial class SessionFold
         if (e.Step is not { } step || e.Outcome is not { } outcome) return back;
         var key = new RunKey(e.AssignmentId, step, e.Attempt ?? 1, e.IsRollback);
         var told = e.ProcessesStopped ? LossWords.Stopped : LossWords.Told(outcome);
-        // Who decides how the run goes on must not read any more that nobody knows.
+        // Replace the "outcome unknown" message so that the operator sees the reported outcome.
         var detail = LossWords.Says(back.Detail, LossWords.OfStep(step)) ? $"step {step}: {told}"
             : back.Detail == LossWords.OfRollback(step) ? $"the rollback of step {step}: {told}"
             : back.Detail;

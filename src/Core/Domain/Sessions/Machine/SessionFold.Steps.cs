@@ -95,7 +95,8 @@ internal static partial class SessionFold
     { Run = null, Orphans = SessionTargets.WithOrphan(session, IsOpen(e), e.At) };
 
     /// <summary>
-    /// Whether the worker may still tell how the run ended. One that told that it does not know has no more to say; its word has the run's duration.
+    /// Returns whether the worker may still report the outcome. An unknown outcome that has a duration was reported by the worker itself,
+    /// so no later report will follow.
     /// </summary>
     private static bool IsOpen(RunEnded e) => e is { Outcome: StepOutcome.Unknown, ExecutionMs: null };
 

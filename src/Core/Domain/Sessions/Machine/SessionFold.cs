@@ -5,10 +5,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>What each event does to the state. No decisions: whatever was decided stands in the event.</summary>
+/// <summary>Applies events to the session state. It makes no decisions: each event already records what was decided.</summary>
 internal static partial class SessionFold
 {
-    /// <summary>The state that the first event begins.</summary>
+    /// <summary>Creates the initial state from the session's first event.</summary>
     public static Session Begin(SessionId id, TenantId tenant, SessionPlan plan, SessionCreated created)
     {
         if (plan.Digest != created.PlanDigest)
@@ -38,7 +38,7 @@ internal static partial class SessionFold
         };
     }
 
-    /// <summary>The state after one more event.</summary>
+    /// <summary>Returns the session state after applying the event.</summary>
     public static Session Apply(Session session, SessionEvent happened)
     {
         var next = happened switch

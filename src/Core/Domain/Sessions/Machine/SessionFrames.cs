@@ -6,10 +6,12 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>What a session sends to others, made from its state alone: the same state gives the same message, so a repeat is recognised.</summary>
+/// <summary>
+/// Builds a session's outgoing messages from its state alone. The same state yields the same message, so receivers can detect duplicates.
+/// </summary>
 internal static class SessionFrames
 {
-    /// <summary>The offer of the session to its worker.</summary>
+    /// <summary>Creates the frame that assigns the session to its worker.</summary>
     public static AssignFrame Assign(Session session, SessionOptions options)
     {
         var plan = session.Plan;
@@ -39,7 +41,7 @@ internal static class SessionFrames
         };
     }
 
-    /// <summary>The command that is out.</summary>
+    /// <summary>Creates the frame for the dispatched step or rollback command.</summary>
     public static CommandFrame Command(Session session, Run run)
     {
         var step = session.Plan.Steps[run.Key.Step - 1];
@@ -84,13 +86,17 @@ internal static class SessionFrames
     }
 
     /// <summary>
-    /// Whether nothing further of the command may begin, because the session is to pause. In a group, a pause after the host lets its steps end.
+    /// Returns whether the worker must not start the command on more hosts because a pause is pending. In a rolling update, a pause after
+    /// the current hosts lets their steps finish.
     /// </summary>
     public static bool IsHeld(Session session, Run run) =>
         session is { PauseRequested: not null, Placement.StopsBetweenHosts: true } && !run.Key.IsRollback
         && !(session.PausesAfterHost && session.Plan.RoundOf(run.Key.Step) is not null);
 
-    /// <summary>Stops a running step (<paramref name="step"/>), or ends the assignment with all that the worker keeps of it.</summary>
+    /// <summary>
+    /// Creates a frame that stops <paramref name="step"/>. If no step is given, the frame ends the assignment and the worker discards its
+    /// state.
+    /// </summary>
     public static CancelFrame Cancel(Session session, AssignmentId assignment, string reason, int? step = null) => new()
     {
         MessageId = $"{assignment}/cancel{(step is { } number ? $"/{number}" : "")}",
@@ -106,7 +112,7 @@ internal static class SessionFrames
             && former == assignment,
     };
 
-    /// <summary>The question for a worker, under the next fence.</summary>
+    /// <summary>Creates the request for a worker, using the next fencing token.</summary>
     public static DispatchRequest Request(Session session) => new()
     {
         Session = session.Id,
@@ -121,7 +127,7 @@ internal static class SessionFrames
         ApprovedFor = Gates.ApprovedWorker(session),
     };
 
-    /// <summary>The key of the dispatcher that serves a session.</summary>
+    /// <summary>Returns the grain key of the session's dispatcher.</summary>
     public static string DispatchKey(Session session) => DispatchKeys.Of(session.Tenant, session.Plan.Environment);
 
     private static ImmutableArray<string> Credentials(SessionPlan plan)

@@ -8,62 +8,69 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>What can come to a session.</summary>
+/// <summary>An input to the session state machine.</summary>
 internal abstract record SessionInput
 {
     private SessionInput() { }
 
-    /// <summary>A person asks.</summary>
+    /// <summary>A command from a user or service account.</summary>
     public sealed record Asked(SessionCommand Command) : SessionInput;
 
-    /// <summary>A worker reports.</summary>
+    /// <summary>A frame from a worker.</summary>
     public sealed record Told(WorkerId Worker, SessionFrame Frame) : SessionInput;
 
-    /// <summary>The dispatcher offers a worker.</summary>
+    /// <summary>The dispatcher offered a worker for the session.</summary>
     public sealed record Offered(WorkerId Worker, TransportChannel Transport, bool StopsBetweenHosts = false) : SessionInput;
 
-    /// <summary>An approval task as it stands now.</summary>
+    /// <summary>The current state of an approval.</summary>
     public sealed record TaskSeen(Approval Task) : SessionInput;
 
-    /// <summary>A worker or its channel is gone. <paramref name="IsSilent"/>: it stopped answering without closing its connection.</summary>
+    /// <summary>A worker or its channel was lost.</summary>
+    /// <param name="IsSilent">Whether the worker stopped responding without closing its connection.</param>
     public sealed record WorkerGone(WorkerId Worker, AssignmentId Assignment, bool IsSilent = false) : SessionInput;
 
-    /// <summary>A worker is back.</summary>
     public sealed record WorkerBack(WorkerId Worker, AssignmentId Assignment) : SessionInput;
 
-    /// <summary>The worker of a session that waits for people is wanted: it stops for now, or another session needs the place.</summary>
+    /// <summary>
+    /// Requests that a session that is waiting for a person release its worker, because the worker is shutting down or another session
+    /// needs the slot.
+    /// </summary>
     public sealed record WorkerWanted(WorkerId Worker, AssignmentId Assignment, bool IsStopping) : SessionInput;
 
-    /// <summary>Targets that the session waits for may be had; the moment says whether.</summary>
+    /// <summary>The target locks that the session is waiting for may be available. The decision context has the result.</summary>
     public sealed record TargetsSeen : SessionInput;
 
-    /// <summary>What the second judge says of a step's command, now that it is known; null when there is no such judge (any more).</summary>
+    /// <summary>
+    /// The external policy engine's decision on a step's final command. The decision is null if no external engine is configured.
+    /// </summary>
     public sealed record OpinionSeen(int Step, int Attempt, PolicyDecision? Decision) : SessionInput;
 
-    /// <summary>Time went by. <paramref name="AckedAt"/>: when the present assignment's ACK came, if it did; an ACK is not an event.</summary>
+    /// <summary>A timer tick that makes the session check its deadlines.</summary>
+    /// <param name="AckedAt">
+    /// When the worker acknowledged the current assignment, or null. It is passed here because acknowledgements are not stored as events.
+    /// </param>
     public sealed record TimePassed(DateTimeOffset? AckedAt) : SessionInput;
 }
 
-/// <summary>What a decision may use besides state and input: no clock and no ids of its own.</summary>
-/// <param name="Session">The session's number.</param>
-/// <param name="Now">Now, to the millisecond.</param>
-/// <param name="By">Who acts.</param>
-/// <param name="Options">The limits in force.</param>
-/// <param name="Policy">The policy data in force; null leaves every step as it was planned.</param>
+/// <summary>The external data that the session state machine may use. The machine itself never reads the clock or generates IDs.</summary>
+/// <param name="Now">The current time, with millisecond precision.</param>
+/// <param name="By">The subject of the acting user or component.</param>
+/// <param name="Options">The configured timeouts and limits.</param>
+/// <param name="Policy">The active policy data. If null, every step keeps its planned decision.</param>
 internal readonly record struct DecisionContext(SessionId Session, DateTimeOffset Now, string By, SessionOptions Options, PolicyData? Policy = null)
 {
-    /// <summary>The time of day, by which rules about times judge; <see cref="Now"/> only moves on evenly.</summary>
+    /// <summary>The wall-clock time for time-based policy rules. <see cref="Now"/> is monotonic and can differ from it.</summary>
     public DateTimeOffset? Wall { get; init; }
 
-    /// <summary>How it stands with the session's targets; null when they were not asked for.</summary>
+    /// <summary>The result of acquiring the session's target locks, or null if they were not requested.</summary>
     public TargetReply? Targets { get; init; }
 
-    /// <summary>The ticket's change record as it is now; null when it was not looked up for this decision.</summary>
+    /// <summary>The ticket's current change record, or null if it was not looked up for this decision.</summary>
     public ChangeLookup? ChangeLookup { get; init; }
 
-    /// <summary>Whether a second judge must see commands that become known during the run.</summary>
+    /// <summary>Whether an external policy engine must evaluate commands whose values are resolved during the session.</summary>
     public bool HasSecondJudge { get; init; }
 
-    /// <summary>Whether every host knows runs that give their targets back while people decide.</summary>
+    /// <summary>Whether all servers support releasing target locks while an approval is pending.</summary>
     public bool MayGiveTargetsBack { get; init; }
 }

@@ -8,7 +8,7 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionMachine
 {
-    /// <summary>Looks for a worker. A rollback keeps its state meanwhile.</summary>
+    /// <summary>Queues the session for a worker. A session that is rolling back stays in the rollback state.</summary>
     private static void Seek(SessionTurn turn, string? detail = null) => turn.Emit(new SessionQueued
     {
         Detail = detail,
@@ -57,7 +57,7 @@ internal static partial class SessionMachine
         return turn.Done();
     }
 
-    /// <summary>An attempt is used; the queue again after a wait, or the end after the last one.</summary>
+    /// <summary>Records a failed assignment attempt. The session is queued again after a backoff, or gives up after the last attempt.</summary>
     private static Decision FailAssignment(SessionTurn turn, AssignmentFailure reason, string detail, PreflightFrame? preflight)
     {
         var session = turn.Session;
@@ -87,7 +87,7 @@ internal static partial class SessionMachine
         return turn.Done();
     }
 
-    /// <summary>No worker to be had. A rollback that waits for one stays for a human to decide; a session that only waited ends.</summary>
+    /// <summary>Handles the failure to find a worker. A pending rollback pauses for an operator; any other session fails.</summary>
     private static void GiveUpSearch(SessionTurn turn, SessionReason reason, string detail)
     {
         if (turn.Session.State == SessionState.Rollback) AbandonRollback(turn, detail);

@@ -7,29 +7,32 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>What was looked up just now to check the ticket's change record before the first change. It is never stored or reused.</summary>
-/// <param name="Record">The record, or why it cannot be read.</param>
-/// <param name="RunbookOwner">The owner of the run's runbook, which is not recorded with the run.</param>
-/// <param name="Inventory">Supplies the labels that were not recorded with the run.</param>
-/// <param name="BreakGlass">The break-glass in force for the ticket.</param>
+/// <summary>Freshly loaded data for checking the ticket's change record before the first change. It is never stored or reused.</summary>
+/// <param name="Record">The change record, or the reason that it could not be read.</param>
+/// <param name="RunbookOwner">The runbook's owner, which is not stored with the session.</param>
+/// <param name="Inventory">Supplies the host labels that are not stored with the session.</param>
+/// <param name="BreakGlass">The ticket's active break-glass request, if any.</param>
 internal sealed record ChangeLookup(
     ChangeAnswer Record, string? RunbookOwner, IReadOnlyDictionary<string, InventoryHost> Inventory, string? BreakGlass);
 
 internal static partial class SessionMachine
 {
-    /// <summary>Whether the session has its worker and only the decision to send the next command is missing.</summary>
+    /// <summary>Returns whether the session has a ready worker, is running no command, and has a next step that is due.</summary>
     public static bool IsBetweenCommands(Session session, DateTimeOffset now) =>
         session is { State: SessionState.Executing, Run: null, Placement.Ready: true } && NextStep(session) is var next
         && next <= session.Steps.Length && !session.Steps[next - 1].AwaitsOpinion && !(session.Steps[next - 1].RetryAt > now);
 
-    /// <summary>Whether the next command needs a <see cref="ChangeLookup"/>. This follows from the stored state, so it survives a restart.</summary>
+    /// <summary>
+    /// Returns whether the next command requires a <see cref="ChangeLookup"/>. The result depends only on stored state, so it survives a
+    /// restart.
+    /// </summary>
     public static bool NeedsChangeLookup(Session session, DecisionContext context) =>
         context.Policy is { ReadsChangeRecords: true } policy && NextStep(session) is var next && next <= session.Steps.Length
         && !RequirementJudge.OnlyReads(policy, session.Plan, session.Plan.Steps[next - 1])
         && Redecided.DescribeUnchangedRun(session, policy, context) is { } change
         && FirstChangeCheck.NeedsRecord(policy, session.Plan, session.Plan.Steps[(next - 1)..], change);
 
-    /// <summary>Whether the change record lets the step go. If not, the session waits for a lookup, or the step is denied.</summary>
+    /// <summary>Returns true if the change record allows the step. Otherwise the session waits for a lookup or the step is denied.</summary>
     private static bool CheckChangeRecord(SessionTurn turn, int number)
     {
         var (session, context) = (turn.Session, turn.DecisionContext);
@@ -54,7 +57,7 @@ internal static partial class SessionMachine
         return false;
     }
 
-    /// <summary>Stores that the worker is ready, unless an earlier event did. No command is sent yet.</summary>
+    /// <summary>Records that the worker is ready, unless an earlier event already did. Does not send a command.</summary>
     private static void WaitForChangeLookup(SessionTurn turn, int number)
     {
         if (turn.Session.State == SessionState.Executing) return;

@@ -7,22 +7,22 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionMachine
 {
-    /// <summary>Whether a step that comes next can be decided on.</summary>
+    /// <summary>The result of preparing the next step.</summary>
     private enum Readiness
     {
-        /// <summary>It is exactly what will run.</summary>
+        /// <summary>The step is final and can be approved and dispatched.</summary>
         Ready,
 
-        /// <summary>Something became known, so look again at what comes next.</summary>
+        /// <summary>The step was skipped or received new values, so the next step must be determined again.</summary>
         Changed,
 
-        /// <summary>It cannot run, and what follows from that has been decided.</summary>
+        /// <summary>The step cannot run, and its failure has already been handled.</summary>
         Failed,
     }
 
     /// <summary>
-    /// Decides on the step's condition and puts in place what it needs of earlier steps: before its gate, so that nobody is asked about a step that
-    /// will not run, and approvers see the values.
+    /// Evaluates the step's condition and substitutes values from earlier steps. This happens before the gate, so that skipped steps need
+    /// no approval and approvers see the final values.
     /// </summary>
     private static Readiness Prepare(SessionTurn turn, int number)
     {
@@ -69,8 +69,8 @@ internal static partial class SessionMachine
     }
 
     /// <summary>
-    /// Puts in place what previews of a group found, for all of its steps that a gate covers: who decides once for all hosts decides on exactly that.
-    /// Their commands stay the ones that the second judge has seen.
+    /// Substitutes preview results into all steps that a gate covers, so that one approval for all hosts covers exactly those results. The
+    /// commands stay as the external policy engine evaluated them.
     /// </summary>
     private static bool FillAhead(SessionTurn turn, PlannedGate gate)
     {
@@ -81,7 +81,7 @@ internal static partial class SessionMachine
             if (!progress.IsAhead || !StepTemplates.AwaitsPreviewAlone(step)) continue;
             var values = StepDataFold.Values(turn.Session, step.Template!);
             var ofHosts = StepDataFold.HostValues(turn.Session, step, out _);
-            // What is missing is said when the step has its turn.
+            // Missing values are reported later, when the step is prepared.
             if (values.IsEmpty && ofHosts.IsDefaultOrEmpty) continue;
             if (progress.IsFilled && progress.Values.SequenceEqual(values) && StepDataFold.Covers(step.HostValues, ofHosts)) continue;
             turn.Emit(new StepFilled { Step = number, Attempt = progress.Attempt + (progress.IsFilled ? 1 : 0), Values = values });
@@ -92,7 +92,8 @@ internal static partial class SessionMachine
     }
 
     /// <summary>
-    /// The second judge has seen the command as it runs. What it asks for beyond the plan nobody has agreed to, so the step is denied.
+    /// Applies the external policy engine's decision on the final command. A decision that is stricter than the plan denies the step,
+    /// because existing approvals do not cover it.
     /// </summary>
     private static Decision SeeOpinion(SessionTurn turn, SessionInput.OpinionSeen seen)
     {

@@ -2,10 +2,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>The directives that a paused session accepts, with what each does.</summary>
+/// <summary>Lists and describes the directives that a paused session accepts.</summary>
 internal static partial class SessionMachine
 {
-    /// <summary>The one that most likely comes next is first; default while the session is not paused.</summary>
+    /// <summary>Returns the available directives, most likely first, or a default array if the session is not paused.</summary>
     public static ImmutableArray<DirectiveView> Directives(Session session)
     {
         if (session.State != SessionState.Paused) return default;
@@ -41,7 +41,7 @@ internal static partial class SessionMachine
         return new(DirectiveKind.Resume, $"{still}{on}{(without.IsEmpty ? "" : $", skipping {StepWords.Of(without)}")}", without);
     }
 
-    /// <summary>The hosts that are left, when the step has succeeded on others.</summary>
+    /// <summary>Formats the step's remaining hosts if it has succeeded on some of them; otherwise returns an empty string.</summary>
     private static string OnRest(Session session, int number)
     {
         var (step, hosts) = (session.Plan.Steps[number - 1], session.Steps[number - 1].Hosts);
@@ -50,12 +50,12 @@ internal static partial class SessionMachine
         return left.Count == 0 || left.Count == step.Hosts.Length ? "" : $" on {PauseWords.Named(left)}";
     }
 
-    /// <summary>The step from which a resumed session looks for the next one.</summary>
+    /// <summary>Returns the step number from which a resumed session searches for its next step.</summary>
     private static int ResumesAt(Session session) => Current(session) is { IsAhead: true } or null ? session.Cursor : session.Cursor + 1;
 
     /// <summary>
-    /// What a retry runs again, in order: the failed or rejected step, and what a rollback took back before it. A step alone on top of undone ones
-    /// would not be what was planned.
+    /// Returns the steps that a retry runs, in order: the failed or rejected step and any rolled-back steps before it. Running the failed
+    /// step without those would deviate from the plan.
     /// </summary>
     private static ImmutableArray<int> Repeated(Session session)
     {
@@ -67,10 +67,10 @@ internal static partial class SessionMachine
             if (state == StepState.RolledBack || (number == last && (state == StepState.Failed || RejectedAtEnd(session)))) again.Add(number);
         }
 
-        // Where steps went on without hosts that failed, these are done there too.
+        // Include steps that continued without some failed hosts, so that they run on those hosts too.
         again.UnionWith(Waves.Undone(session, last));
 
-        // Part of what people saw may be done by now, or something else would be: they see it anew.
+        // Run previews again: the changes that approvers saw may be partly applied or out of date.
         again.UnionWith(again.Select(number => PreviewOf(session, number)).OfType<int>().ToList());
         return [.. again];
     }

@@ -10,7 +10,7 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionMachine
 {
-    /// <summary>Characters of one stored piece of output that came with a result instead of by itself.</summary>
+    /// <summary>The maximum chunk length, in characters, for output that arrives with the result instead of being streamed.</summary>
     private const int PieceLength = 32 * 1024;
 
     private static bool Runs(Session session, int step, int attempt, bool isRollback) =>
@@ -24,7 +24,7 @@ internal static partial class SessionMachine
         return turn.Done();
     }
 
-    /// <summary>A rollback's start is on record already; a step's is with its first sign of life.</summary>
+    /// <summary>Records the step's start when its first frame arrives. A rollback's start is already recorded.</summary>
     private static void EnsureStarted(SessionTurn turn)
     {
         var run = turn.Session.Run!;
@@ -145,7 +145,8 @@ internal static partial class SessionMachine
                     Detail = frame.Detail,
                 }
         );
-        // Whoever ended it for a pause was told that it runs again; the pause names where it may still run.
+        // A step interrupted for a pause is not handled as unknown: the operator was told that it will run again, and the pause message
+        // says where it may still be running.
         if (verdict.Outcome == StepOutcome.Unknown && !(stop is { Pauses: true } && verdict.Reason == StepReason.Cancelled))
             AfterUnknown(turn, number);
         else if (stop is { Pauses: false })
@@ -160,7 +161,7 @@ internal static partial class SessionMachine
             AfterFailure(turn, number, verdict.Reason == StepReason.PolicyDenied ? SessionReason.PolicyDenied : SessionReason.StepFailed);
     }
 
-    /// <summary>What the session knows to have been leased, and what the worker names besides, as far as the plan gives it to the step.</summary>
+    /// <summary>Returns the credentials recorded as leased, plus those that the worker reports and the plan grants to the step.</summary>
     private static ImmutableArray<string>? Used(Session session, int step, ImmutableArray<string> named)
     {
         var known = session.Steps[step - 1].CredentialsUsed;
@@ -170,7 +171,9 @@ internal static partial class SessionMachine
         return [.. known.Union(named.IsDefault ? [] : named.Where(id => planned.Any(use => use.Id == id)), StringComparer.Ordinal)];
     }
 
-    /// <summary>A lease began, for the run that is out now; or it ended, whenever that is proven. The ledger has checked whose it is.</summary>
+    /// <summary>
+    /// Records a new lease for the running attempt, or a confirmed revocation at any time. The lease ledger has already verified ownership.
+    /// </summary>
     private static Decision NoteLease(SessionTurn turn, WorkerId worker, LeaseFrame frame)
     {
         var session = turn.Session;
@@ -215,7 +218,9 @@ internal static partial class SessionMachine
         return turn.Done();
     }
 
-    /// <summary>The worker gets the certificate only when this is stored, so no login is missing here.</summary>
+    /// <summary>
+    /// Records an issued SSH certificate. The worker receives the certificate only after this event is stored, so every login is recorded.
+    /// </summary>
     private static Decision NoteCertificate(SessionTurn turn, CertificateFrame frame)
     {
         if (!Runs(turn.Session, frame.StepNumber, frame.Attempt, frame.IsRollback) || turn.Session.Run?.Stop is not null)
@@ -240,7 +245,7 @@ internal static partial class SessionMachine
         return turn.Done();
     }
 
-    /// <summary>Output that came with the result because the worker streamed none.</summary>
+    /// <summary>Stores output that arrived with the result because the worker did not stream it.</summary>
     private static void StoreWhole(SessionTurn turn, string chunkType, string? text)
     {
         for (var at = 0; at < text?.Length;)
@@ -254,8 +259,9 @@ internal static partial class SessionMachine
     }
 
     /// <summary>
-    /// A report outside the present run. A result that was taken before is answered as such, also after the end. A result of a run whose
-    /// outcome is unknown settles what is known of it, and may start a withheld rollback; like all else under an old fence it is refused as stale.
+    /// Handles a frame that does not belong to the running attempt. A result that was already accepted is reported as a duplicate, even
+    /// after the session ends. A result for an attempt with an unknown outcome records the outcome and can start a withheld rollback. All
+    /// other frames, and that result too, are refused as stale.
     /// </summary>
     private static Decision Late(SessionTurn turn, SessionInput.Told told)
     {
@@ -289,12 +295,12 @@ internal static partial class SessionMachine
             Step = key.Step,
             WorkerId = worker,
             AssignmentId = key.Assignment,
-            // A worker that stood still lost its hosts as well, and knows no more than anybody else.
+            // A worker that was frozen also lost its host connections, so the outcome remains unknown.
             Outcome = verdict.Reason == StepReason.ConnectionLost ? StepOutcome.Unknown : verdict.Outcome,
             ExitCode = result.ExitCode,
             Attempt = key.Attempt,
             IsRollback = key.IsRollback,
-            // Commands that are out name their hosts by what was known when they were sent.
+            // Do not update hosts once the session has moved on: dispatched commands chose their hosts from the earlier state.
             Hosts = session.Run is null && session.Cursor == key.Step && !key.IsRollback ? result.Hosts : default,
             ProcessesStopped = hasStopped,
         });

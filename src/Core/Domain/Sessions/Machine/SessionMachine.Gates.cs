@@ -9,7 +9,7 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionMachine
 {
-    /// <summary>Opens a gate. True when rules decide it and the session may go on in this turn.</summary>
+    /// <summary>Opens an approval gate. Returns true if policy approved it automatically, so the session can continue in this turn.</summary>
     private static bool OpenGate(SessionTurn turn, (int At, PlannedGate Planned) gate)
     {
         var (session, planned) = (turn.Session, gate.Planned);
@@ -44,7 +44,7 @@ internal static partial class SessionMachine
     {
         var session = turn.Session;
         var attempts = Attempts(session, steps);
-        // A successor asks for the same, also when the session has given its worker up since.
+        // A replacement approval must cover the same worker, even if the session has since released it.
         var worker = session.Placement.Worker?.Value ?? breached?.Request.Worker;
         turn.Emit(new ApprovalRequested
         {
@@ -69,7 +69,10 @@ internal static partial class SessionMachine
 
     private static ImmutableArray<int> Attempts(Session session, ImmutableArray<int> steps) => [.. steps.Select(n => session.Steps[n - 1].Attempt)];
 
-    /// <summary>Takes from the task what the session does not know yet: notice, votes by ordinal, the decision.</summary>
+    /// <summary>
+    /// Emits events for the approval's changes that the session has not recorded yet: the notification, new votes in order, and the
+    /// decision.
+    /// </summary>
     private static Decision SeeTask(SessionTurn turn, Approval task)
     {
         var open = turn.Session.OpenApproval!;
@@ -105,7 +108,7 @@ internal static partial class SessionMachine
         return turn.Done();
     }
 
-    /// <summary>The breached task ends, a successor opens, the session keeps waiting.</summary>
+    /// <summary>Expires an approval that breached its SLA and requests a replacement. The session keeps waiting.</summary>
     private static void Escalate(SessionTurn turn, Approval open, string reason)
     {
         var asked = open.Request;
@@ -113,7 +116,10 @@ internal static partial class SessionMachine
         AskPeople(turn, asked.Gate, asked.StepNumbers, asked.Quorum, asked.Rules, open);
     }
 
-    /// <summary>How often people were asked in vain before: each successor waits longer, so that a weekend is not full of reminders.</summary>
+    /// <summary>
+    /// Counts the earlier approvals in this chain that expired. Each replacement waits longer, which limits reminders, for example over a
+    /// weekend.
+    /// </summary>
     private static int Unanswered(Session session, ApprovalId? last)
     {
         var count = 0;
@@ -122,7 +128,7 @@ internal static partial class SessionMachine
         return count;
     }
 
-    /// <summary>Ends the open gate undecided: the session leaves it.</summary>
+    /// <summary>Closes the open approval, if any, without a decision.</summary>
     private static void VoidGate(SessionTurn turn)
     {
         if (turn.Session.OpenApproval is { } open) turn.Emit(Expire(open, "voided", null));
@@ -160,7 +166,7 @@ internal static partial class SessionMachine
         Quorum = open.Request.Quorum,
         Approved = task.State == ApprovalState.Approved,
         Automatic = false,
-        // Part of the digest, also when the session has given its worker up since.
+        // The worker is part of the digest, even if the session has since released it.
         Holder = open.Request.Worker,
         Gate = open.Request.Gate,
         DecidedBy = task.DecidedBy,
@@ -180,7 +186,9 @@ internal static partial class SessionMachine
             : NotOpen(session, vote);
     }
 
-    /// <summary>Why a vote meets no open gate: decided, expired, or not asked for.</summary>
+    /// <summary>
+    /// Refuses a vote that matches no open approval, because the approval was already decided, has expired or was never requested.
+    /// </summary>
     private static Decision NotOpen(Session session, DecideStep vote)
     {
         if (NoSuchStep(session, vote.StepNumber) is { } none) return none;

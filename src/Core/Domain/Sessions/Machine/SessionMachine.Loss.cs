@@ -48,8 +48,8 @@ internal static partial class SessionMachine
     }
 
     /// <summary>
-    /// While people are awaited the session needs no worker. One that stops is its worker again when it is back; a place that another session needs
-    /// is given up for good.
+    /// Releases the worker of a session that is waiting for a person. A worker that is shutting down keeps the assignment for when it
+    /// returns. A slot that another session needs is released permanently.
     /// </summary>
     private static Decision LetWorkerGo(SessionTurn turn, SessionInput.WorkerWanted wanted)
     {
@@ -67,8 +67,8 @@ internal static partial class SessionMachine
     }
 
     /// <summary>
-    /// The outcome of the running command is unknown. The assignment is fenced off and the step is never repeated automatically. Its rollback goes to
-    /// another assignment if the interrupted work has stopped. In every case the session then pauses.
+    /// Handles a running command whose outcome is unknown. The assignment is fenced, and the step is never retried automatically. If the
+    /// interrupted work has stopped, its rollback runs under a new assignment. The session then pauses in every case.
     /// </summary>
     private static void LoseRun(SessionTurn turn, string how, StepReason stepReason, SessionReason reason, LossEvidence evidence)
     {
@@ -111,7 +111,7 @@ internal static partial class SessionMachine
         else turn.Emit(pause);
     }
 
-    /// <summary>The steps to roll back once a lost run has stopped. An operator who asked for a pause did not ask for a rollback.</summary>
+    /// <summary>Returns the steps to roll back after a lost execution has stopped. Returns none if an operator had requested a pause.</summary>
     private static ImmutableArray<int> FindRollbackAfterLoss(Session session, Run run) => run.Stop switch
     {
         { Pauses: true } => [],
@@ -122,7 +122,7 @@ internal static partial class SessionMachine
             : [],
     };
 
-    /// <summary>Pauses instead of rolling back, and says what to check and how to continue.</summary>
+    /// <summary>Pauses instead of rolling back, with a message that tells the operator what to check and how to continue.</summary>
     private static void WithholdRollback(SessionTurn turn, Run run, WorkerId worker, SessionPaused pause)
     {
         var session = turn.Session;
@@ -142,11 +142,13 @@ internal static partial class SessionMachine
         });
     }
 
-    /// <summary>Whether the session is still in the pause that withheld the rollback of this run. It is not once an operator has acted.</summary>
+    /// <summary>
+    /// Returns whether the session is still in the pause that withheld this execution's rollback. Returns false once an operator has acted.
+    /// </summary>
     private static bool AwaitsStopConfirmation(Session session, RunKey lost) =>
         session is { State: SessionState.Paused, RollbackIfStoppedBy: not null } && session.Cursor == lost.Step && !lost.IsRollback;
 
-    /// <summary>Describes what happens if the worker of the running command is given up. The decision is not stored.</summary>
+    /// <summary>Describes what would happen if the worker of the running command were declared lost. Nothing is stored.</summary>
     public static string AfterLoss(Session session, DecisionContext context, LossEvidence evidence)
     {
         var turn = new SessionTurn(session, context);
@@ -155,8 +157,8 @@ internal static partial class SessionMachine
     }
 
     /// <summary>
-    /// The worker saw its own processes end and does not know what became of the work that they had begun elsewhere. That may still go on, and a
-    /// rollback or another try could overtake it: a human looks first, and then decides.
+    /// Pauses for an operator when the worker's processes exited but the outcome of their remote work is unknown. That work may still be
+    /// running, so a rollback or retry could race with it.
     /// </summary>
     private static void AfterUnknown(SessionTurn turn, int number) => turn.Emit(new SessionPaused
     {

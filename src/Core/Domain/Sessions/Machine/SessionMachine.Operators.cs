@@ -7,7 +7,8 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 internal static partial class SessionMachine
 {
     /// <summary>
-    /// Ends now; what runs is killed by the worker, and its outcome stays unknown here because nothing may follow a terminal event.
+    /// Ends the session immediately. The worker kills the running command, whose outcome stays unknown because no event may follow a
+    /// terminal event.
     /// </summary>
     private static Decision Cancel(SessionTurn turn, CancelSession cancel)
     {
@@ -107,11 +108,16 @@ internal static partial class SessionMachine
         return turn.Done();
     }
 
-    /// <summary>A step that ran once needs a human above low blast; one that was only rejected is asked for as planned.</summary>
+    /// <summary>
+    /// Returns the approval that a retry requires. A risky step that has already run needs manual approval. A step that was only rejected
+    /// uses the planned gates.
+    /// </summary>
     private static RetryGate ApprovalOfRetry(PlannedStep step, StepProgress progress) =>
         Gates.NeedsHuman(step) && (progress.Dispatched || progress.Gate == RetryGate.Human) ? RetryGate.Human : RetryGate.AsPlanned;
 
-    /// <summary>The final gate was rejected: the last step runs again before it is asked once more.</summary>
+    /// <summary>
+    /// Returns whether the gate after the last step was rejected. A retry then runs the last step again before requesting approval.
+    /// </summary>
     private static bool RejectedAtEnd(Session session) => session.Reason == SessionReason.Rejected && session.Cursor > session.Steps.Length;
 
     private static void Resume(SessionTurn turn, int next, string words)
@@ -155,7 +161,7 @@ internal static partial class SessionMachine
         return turn.Done();
     }
 
-    /// <summary>Nothing runs any more: the rollback that an operator asked for begins.</summary>
+    /// <summary>Starts the rollback that an operator requested, now that no command is running.</summary>
     private static void AfterStop(SessionTurn turn, int? only, bool lost)
     {
         var session = turn.Session;

@@ -3,7 +3,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>Pauses: at once where nothing runs, else after what has begun, or after that was ended.</summary>
+/// <summary>
+/// Handles pause requests. A pause is immediate if no command is running; otherwise it takes effect when the running work finishes or is
+/// stopped.
+/// </summary>
 internal static partial class SessionMachine
 {
     private static Decision Pause(SessionTurn turn, PauseSession pause)
@@ -30,8 +33,8 @@ internal static partial class SessionMachine
     }
 
     /// <summary>
-    /// Whether a step ended with a failure that its rollout allows, and has hosts that did not begin because of the pause: people say how it goes
-    /// on.
+    /// Returns whether the step's failures are within its rollout's tolerance and the pause kept other hosts from starting. An operator
+    /// then decides how to continue.
     /// </summary>
     private static bool WasHeld(Session session, int number)
     {
@@ -46,8 +49,8 @@ internal static partial class SessionMachine
     }
 
     /// <summary>
-    /// The pause came in the middle of a step. What is left of it is a further attempt, which leaves out the hosts on which it succeeded and
-    /// begins when somebody lets the session go on. Nobody is asked again unless the command would run a second time somewhere.
+    /// Pauses in the middle of a step. The remaining work becomes a new attempt that starts on resume and skips the hosts that succeeded.
+    /// New approval is required only if the command would run a second time somewhere.
     /// </summary>
     private static void PauseInStep(SessionTurn turn, int number)
     {

@@ -7,10 +7,13 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>Manual steps: the run pauses with a question, and an answer takes the place of a worker's result.</summary>
+/// <summary>Handles manual steps: the session pauses with a question, and the answer replaces a worker's result.</summary>
 internal static partial class SessionMachine
 {
-    /// <summary>What the run asks people now; null when it asks nothing. After a failure it waits for a directive first.</summary>
+    /// <summary>
+    /// Returns the question that the session is waiting on, or null if there is none. After a failure, the session waits for a directive
+    /// before it asks a question.
+    /// </summary>
     public static OpenQuestion? OpenQuestion(Session session)
     {
         if (session.State != SessionState.Paused) return null;
@@ -67,7 +70,7 @@ internal static partial class SessionMachine
         return SessionTurn.Refuse(ApiError.NoQuestion, $"{closed}, so your answer was not recorded{current}");
     }
 
-    /// <summary>What follows an answer, or that there is none: <paramref name="found"/> is null then.</summary>
+    /// <summary>Completes the manual step or rollback with its answer, or fails it if <paramref name="found"/> is null.</summary>
     private static void Answered(SessionTurn turn, OpenQuestion open, ImmutableArray<NamedValue>? found, StepReason reason, string words)
     {
         var number = open.Step.Number;
@@ -107,7 +110,7 @@ internal static partial class SessionMachine
         }
     }
 
-    /// <summary>Until when the open question waits; null when it waits for as long as it takes.</summary>
+    /// <summary>Returns the open question's deadline, or null if it has no timeout.</summary>
     private static DateTimeOffset? AnswerBy(Session session) =>
         OpenQuestion(session)?.Question.TimeoutSeconds is { } seconds ? session.PausedAt + TimeSpan.FromSeconds(seconds) : null;
 
@@ -119,8 +122,8 @@ internal static partial class SessionMachine
     }
 
     /// <summary>
-    /// A step that the person approved in advance, as part of a phase or of the whole plan, and that would derive from their answer; null if there is
-    /// none. Steps that wait for values are approved again once they have them.
+    /// Returns a step that the person has already approved, as part of a phase or the whole plan, and that would depend on their answer.
+    /// Returns null if there is none. Steps that wait for values are approved again once the values are known.
     /// </summary>
     private static int? FindApprovedInAdvance(Session session, int question, Actor person)
     {
@@ -131,7 +134,10 @@ internal static partial class SessionMachine
         return SuppliedValues.FindDerived(session.Plan, new HashSet<int> { question }, approved)?.Step;
     }
 
-    /// <summary>First a worker that fits, then the next gate, so that nobody approves a step that cannot run. A question needs no worker.</summary>
+    /// <summary>
+    /// Acquires a worker before opening the next gate, so that approval is never requested for a step that cannot run. Manual steps need no
+    /// worker.
+    /// </summary>
     private static void GoOnAfterPeople(SessionTurn turn)
     {
         var next = NextStep(turn.Session);
@@ -141,8 +147,8 @@ internal static partial class SessionMachine
     }
 }
 
-/// <summary>What a run asks people.</summary>
-/// <param name="Step">The step that asks, or that a person takes back.</param>
-/// <param name="Question">What is asked, values in place.</param>
-/// <param name="IsRollback">Whether it takes the step back.</param>
+/// <summary>A question that a paused session is waiting on.</summary>
+/// <param name="Step">The manual step, or the step that is rolled back manually.</param>
+/// <param name="Question">The question, with values substituted.</param>
+/// <param name="IsRollback">Whether the question is for the step's rollback.</param>
 internal sealed record OpenQuestion(PlannedStep Step, StepQuestion Question, bool IsRollback);

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionMachine
 {
-    /// <summary>Begins to roll back; with a worker at hand the first command is decided in the same turn.</summary>
+    /// <summary>Starts a rollback. If a worker is ready, the first rollback command is dispatched in the same turn.</summary>
     private static void StartRollback(SessionTurn turn, ImmutableArray<int> steps, AfterRollback then, SessionReason? cause)
     {
         VoidGate(turn);
@@ -49,7 +49,9 @@ internal static partial class SessionMachine
         else if (!allowed) DenyRollback(turn, number);
     }
 
-    /// <summary>What a person did, a person takes back. The pause has a reason, so that nobody takes it for a question of the next step.</summary>
+    /// <summary>
+    /// Pauses until a person rolls back a manual step. The pause has a reason, which distinguishes it from a question of the next step.
+    /// </summary>
     private static void AskForRollback(SessionTurn turn, int number, StepQuestion question) => turn.Emit(new SessionPaused
     {
         Step = number,
@@ -59,7 +61,7 @@ internal static partial class SessionMachine
         Detail = $"the rollback of step {number} ({turn.Session.Plan.Steps[number - 1].Name}) needs an answer{Of(question)}",
     });
 
-    /// <summary>A person took the step back; or could not, when there is a reason.</summary>
+    /// <summary>Completes a manual rollback. A non-null <paramref name="reason"/> means that the step was not rolled back.</summary>
     private static void RollbackAnswered(SessionTurn turn, int number, StepReason? reason, string words)
     {
         var progress = turn.Session.Rollback!;
@@ -82,14 +84,16 @@ internal static partial class SessionMachine
             });
     }
 
-    /// <summary>A worker became ready for a rollback that had begun.</summary>
+    /// <summary>Dispatches the pending rollback command after a worker becomes ready.</summary>
     private static void RunRollback(SessionTurn turn)
     {
         var number = turn.Session.Rollback!.Remaining[0];
         if (!DecideRollback(turn, number)) DenyRollback(turn, number);
     }
 
-    /// <summary>Policy decides on the rollback command as on any other; without a decision it is denied.</summary>
+    /// <summary>
+    /// Records the policy decision for a rollback command and dispatches it if allowed. A rollback without a decision is denied.
+    /// </summary>
     private static bool DecideRollback(SessionTurn turn, int number)
     {
         var session = turn.Session;
@@ -111,7 +115,7 @@ internal static partial class SessionMachine
         return allowed;
     }
 
-    /// <summary>Why a rollback may not run although the plan allows it: the policy changed, or what it needs was never found.</summary>
+    /// <summary>Returns a denial for a rollback that the plan allows, if the policy has changed or a required step output is missing.</summary>
     private static PolicyDecision? DeniedRollback(SessionTurn turn, int number)
     {
         var step = turn.Session.Plan.Steps[number - 1];
@@ -175,7 +179,7 @@ internal static partial class SessionMachine
             );
     }
 
-    /// <summary>A rollback that finds no worker is not given up silently: a human decides.</summary>
+    /// <summary>Pauses for an operator when no worker is available for the rollback.</summary>
     private static void AbandonRollback(SessionTurn turn, string detail) =>
         turn.Emit(
             new SessionPaused

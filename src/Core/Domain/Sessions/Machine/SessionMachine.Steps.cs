@@ -6,7 +6,10 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionMachine
 {
-    /// <summary>The one place that says what comes next: a pause that was asked for, a gate, the end, a worker, or the next command.</summary>
+    /// <summary>
+    /// Advances the session. This is the only place that chooses the next action: pause, open a gate, complete, queue for a worker or
+    /// dispatch a command.
+    /// </summary>
     private static void GoOn(SessionTurn turn, bool dueNow = false)
     {
         while (true)
@@ -46,7 +49,7 @@ internal static partial class SessionMachine
 
             if (Gates.Next(session, next) is { } gate)
             {
-                // The worker was given up while people decided: as at the start, first a worker that fits, then the next gate.
+                // The worker was released while approval was pending. Acquire another one before opening the next gate.
                 if (session.Placement.Kind == PlacementKind.None && next <= session.Steps.Length)
                 {
                     Seek(turn);
@@ -84,7 +87,7 @@ internal static partial class SessionMachine
         }
     }
 
-    /// <summary>Steps that the session went on without: by their runbook's rule or a person's word. Null when there are none.</summary>
+    /// <summary>Describes the failed or rolled-back steps that the session continued without, or returns null if there are none.</summary>
     private static string? PassedOver(Session session)
     {
         var failed = session.Steps.Where(s => s.State == StepState.Failed).ToArray();
@@ -96,7 +99,7 @@ internal static partial class SessionMachine
         return $"{string.Join(", ", words)}; the run continued without {(failed.Length + undone.Length == 1 ? "it" : "them")}";
     }
 
-    /// <summary>The next step that is still to run, from the cursor on; one past the last when there is none.</summary>
+    /// <summary>Returns the first pending step at or after the cursor, or the last step number plus one if none remains.</summary>
     private static int NextStep(Session session)
     {
         for (var number = session.Cursor; number <= session.Steps.Length; number++)
@@ -104,7 +107,7 @@ internal static partial class SessionMachine
         return session.Steps.Length + 1;
     }
 
-    /// <summary>Makes the command durable; the shell sends it once it is.</summary>
+    /// <summary>Emits the event that records the step's command. The grain sends the command after the event is committed.</summary>
     private static void Dispatch(SessionTurn turn, int number)
     {
         var session = turn.Session;
@@ -156,7 +159,7 @@ internal static partial class SessionMachine
         AfterFailure(turn, number, SessionReason.PolicyDenied);
     }
 
-    /// <summary>Retries by the runbook's own rule, then what the step says for its failure.</summary>
+    /// <summary>Retries the step if the runbook allows it; otherwise applies the step's <c>on_failure</c> setting.</summary>
     private static void AfterFailure(SessionTurn turn, int number, SessionReason reason)
     {
         var session = turn.Session;
@@ -181,7 +184,7 @@ internal static partial class SessionMachine
         else Fail(turn, step, reason);
     }
 
-    /// <summary>What the step says for a failure that ends it.</summary>
+    /// <summary>Rolls back, fails or pauses the session according to the step's <c>on_failure</c> setting.</summary>
     private static void Fail(SessionTurn turn, PlannedStep step, SessionReason reason)
     {
         var (session, number) = (turn.Session, step.Number);

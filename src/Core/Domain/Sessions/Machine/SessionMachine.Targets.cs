@@ -7,8 +7,8 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 internal static partial class SessionMachine
 {
     /// <summary>
-    /// Whether the step may go as far as its targets are concerned: the session has all targets of its plan, and the step's budget is not used up, or
-    /// a person approved going over it. If not, the session waits, or a gate opens.
+    /// Returns true if the session holds all target locks of its plan and the step is within its action budget or approved to exceed it.
+    /// Otherwise the session waits for the locks or requests approval.
     /// </summary>
     private static bool TargetsReady(SessionTurn turn, int number)
     {
@@ -27,7 +27,7 @@ internal static partial class SessionMachine
         return false;
     }
 
-    /// <summary>The command is decided, and no worker gets it yet: the history says since when it waits, and for whom.</summary>
+    /// <summary>Records when the command started waiting for target locks and which sessions hold them. The command is not sent yet.</summary>
     private static void WaitForTargets(SessionTurn turn, int number)
     {
         var session = turn.Session;
@@ -60,7 +60,7 @@ internal static partial class SessionMachine
         return turn.Done();
     }
 
-    /// <summary>The wait is long: the worker's place goes back, or those who hold the targets might never find one.</summary>
+    /// <summary>Releases the worker slot after a long wait for target locks. Otherwise the lock holders might never get a worker.</summary>
     private static Decision TargetsTime(SessionTurn turn)
     {
         if (turn.Session.TargetsWaitUntil > turn.Now) return SessionTurn.NoOp("not_due");

@@ -5,7 +5,7 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionMachine
 {
-    /// <summary>The earliest instant at which time alone may change something; null when nothing is awaited by the clock.</summary>
+    /// <summary>Returns the session's earliest deadline, or null if it has none.</summary>
     public static Deadline? NextDeadline(Session session)
     {
         if (session.Ended) return null;
@@ -98,11 +98,14 @@ internal static partial class SessionMachine
     }
 }
 
-/// <summary>An instant at which to look again.</summary>
-/// <param name="At">The earliest.</param>
-/// <param name="OfWorker">Whether a worker has to meet it; such a deadline is put off after a restart, when nobody could.</param>
+/// <summary>A time at which a session must check for timeouts.</summary>
+/// <param name="At">The earliest time to check.</param>
+/// <param name="OfWorker">
+/// Whether a worker must meet the deadline. Such deadlines are extended after a server restart, because workers could not report during the
+/// outage.
+/// </param>
 internal readonly record struct Deadline(DateTimeOffset At, bool OfWorker)
 {
-    /// <summary>For a search: when it is given up.</summary>
+    /// <summary>While the session is waiting for a worker, the time at which the search times out.</summary>
     public DateTimeOffset? Later { get; init; }
 }

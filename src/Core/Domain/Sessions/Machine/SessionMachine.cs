@@ -11,12 +11,12 @@ using static Cavra.Actors.Sessions.SessionState;
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>
-/// Decides what an input does to a session: pure, without clock, ids or I/O. Every pair of state and input stands in <see cref="Route"/>; a test
-/// walks them and writes tests/Grains.Tests/Snapshots/session-states.md.
+/// The session state machine. It is pure: no clock, ID generation or I/O. <see cref="Route"/> lists every combination of state and input,
+/// and a test enumerates them to generate tests/Grains.Tests/Snapshots/session-states.md.
 /// </summary>
 internal static partial class SessionMachine
 {
-    /// <summary>Events, nothing, or a refusal.</summary>
+    /// <summary>Applies an input to the session and returns the resulting events, a no-op or a refusal.</summary>
     public static Decision Decide(Session? session, SessionInput input, DecisionContext decisionContext)
     {
         if (session is not null) return Route(new(session, decisionContext), session, input);
@@ -29,11 +29,11 @@ internal static partial class SessionMachine
     {
         (_, Asked(CreateSession)) => SessionTurn.Refuse(ApiError.AlreadyExists, $"run {session.Id} already exists"),
 
-        // The host reports leases itself, once its ledger has said whose they are. An end counts however late it comes.
+        // The server reports leases after its ledger has verified ownership. A revocation is recorded even if it arrives late.
         (Completed or Failed or Cancelled, Told(_, LeaseFrame)) => SessionTurn.NoOp("already_ended"),
         (_, Told(var worker, LeaseFrame lease)) => NoteLease(turn, worker, lease),
 
-        // A report counts only under the present fence (invariant I6).
+        // Accept frames only from the current assignment (invariant I6).
         (_, Told told) when !session.IsCurrent(told.Worker, told.Frame.AssignmentId) => Late(turn, told),
         (_, Told(_, CertificateFrame certificate)) => NoteCertificate(turn, certificate),
 

@@ -4,18 +4,19 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>A run that may still act although the session has lost sight of it: until then its worker has killed it by its own clock.</summary>
+/// <summary>
+/// A step execution that the session lost track of and that may still be running. The worker's own timeout kills it by <see cref="Until"/>.
+/// </summary>
 internal sealed record OrphanRun(RunKey Key, WorkerId Worker, DateTimeOffset Until);
 
-/// <summary>What a session has to do with its targets.</summary>
+/// <summary>Determines which target locks a session needs, keeps and can release.</summary>
 internal static class SessionTargets
 {
     private const string HostPrefix = "host:";
 
-    /// <summary>No target.</summary>
     public static ImmutableSortedSet<string> None { get; } = ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
-    /// <summary>Every target of a plan, in order; taken together, once.</summary>
+    /// <summary>Returns the plan's distinct targets in sorted order. They are locked together.</summary>
     public static ImmutableArray<string> Of(SessionPlan plan)
     {
         var all = new SortedSet<string>(StringComparer.Ordinal);
@@ -24,7 +25,6 @@ internal static class SessionTargets
         return [.. all];
     }
 
-    /// <summary>Whether a plan has any.</summary>
     public static bool Any(SessionPlan plan)
     {
         foreach (var step in plan.Steps)
@@ -32,13 +32,16 @@ internal static class SessionTargets
         return false;
     }
 
-    /// <summary>The session is over, or waits for people before it acted: it has no use for its targets (what it lost sight of apart).</summary>
+    /// <summary>
+    /// Returns whether the session no longer needs its target locks, because it has ended or is waiting for a person before acting on any
+    /// target. Orphaned executions are not considered.
+    /// </summary>
     public static bool AreOver(Session session) => session.Ended || (IsWithPeople(session) && session.ActedOn.IsEmpty);
 
-    /// <summary>The session waits for people, and has given back those of its targets that it has not acted on.</summary>
+    /// <summary>Returns whether the session is waiting for a person and keeps only the locks on targets that it has acted on.</summary>
     public static bool ArePartlyOver(Session session) => IsWithPeople(session) && session is { HoldsTargets: false, ActedOn.IsEmpty: false };
 
-    /// <summary>Of the targets that it has acted on, those where it did more than to look at what would change.</summary>
+    /// <summary>Returns the targets that the session has acted on, excluding those on which it only ran previews.</summary>
     public static ImmutableSortedSet<string> Changed(Session session)
     {
         var steps = session.Plan.Steps;
@@ -53,19 +56,22 @@ internal static class SessionTargets
         session.State == SessionState.Paused || session is { State: SessionState.WaitingForApproval, HoldsTargets: false };
 
     /// <summary>
-    /// Targets of a step on which an attempt may have acted, once it is over: of its hosts those where something ran, and all else that it names.
+    /// Returns the targets that a finished attempt may have acted on: the hosts where the step ran, and all of its other targets.
     /// </summary>
     public static IEnumerable<string> ActedOnBy(PlannedStep step, StepProgress progress)
     {
         if (step.Targets.IsDefaultOrEmpty || progress.Outcome is null or StepOutcome.NotRun) return [];
-        // A playbook can delegate tasks to any host of its step, also to one whose turn has not come.
+        // A playbook can delegate tasks to any host of the step, including hosts that have not started yet.
         if (step.Hosts.IsDefaultOrEmpty || StepConnectorTable.Find(step.Connector ?? "") is { TakesAllHosts: true }) return step.Targets;
         var untouched = step.Hosts.Where(h => progress.Hosts.GetValueOrDefault(h.Name) is not { MayHaveActed: true })
             .Select(h => HostPrefix + h.Name).ToHashSet(StringComparer.Ordinal);
         return step.Targets.Where(target => !untouched.Contains(target));
     }
 
-    /// <summary>Notes a run whose end nobody has told. One that is not known to have started may start at this very moment.</summary>
+    /// <summary>
+    /// Returns the session's orphaned executions, adding the running one if its result is still outstanding. An execution that is not known
+    /// to have started could start now, so it gets the full timeout.
+    /// </summary>
     public static ImmutableArray<OrphanRun> WithOrphan(Session session, bool isOpen, DateTimeOffset now)
     {
         if (!isOpen || session.Run is not { } run) return session.Orphans;

@@ -4,7 +4,7 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>One decision in the making: events so far, and the session after them.</summary>
+/// <summary>Accumulates the events of one state machine decision and the resulting session state.</summary>
 internal sealed class SessionTurn(Session session, DecisionContext decisionContext)
 {
     private List<SessionEvent>? _events;
@@ -15,10 +15,13 @@ internal sealed class SessionTurn(Session session, DecisionContext decisionConte
     public DateTimeOffset Now => DecisionContext.Now;
     public SessionOptions Options => DecisionContext.Options;
 
-    /// <summary>The cost limit that all conditions evaluated in this decision share.</summary>
+    /// <summary>The cost limit shared by all conditions evaluated in this turn.</summary>
     public EvaluationBudget Budget => field ??= new();
 
-    /// <summary>Adds an event; stamps it, and where it moves state, says from where.</summary>
+    /// <summary>
+    /// Appends an event and applies it to the session. Sets the event's time, actor and worker, and the previous state if the state
+    /// changes.
+    /// </summary>
     public void Emit(SessionEvent happened, string? by = null)
     {
         var stamped = happened with
@@ -38,7 +41,7 @@ internal sealed class SessionTurn(Session session, DecisionContext decisionConte
         (_events ??= new(4)).Add(stamped);
     }
 
-    /// <summary>The pre-flight is through: what follows may use the worker. The event that follows says so durably.</summary>
+    /// <summary>Marks the worker as ready after its pre-flight check. The next event makes this durable.</summary>
     public void WorkerReady() => Session = SessionFold.Hold(Session, Now);
 
     public Decision Done(long acked = 0) => new Decision.Accepted(Session, Events) { AckedStreamSeq = acked };

@@ -7,10 +7,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>What steps know of each other.</summary>
+/// <summary>Passes outputs between steps: substitutes them into commands and evaluates step conditions.</summary>
 internal static class StepDataFold
 {
-    /// <summary>The values are in place: from here on the plan's step is exactly what runs.</summary>
+    /// <summary>Substitutes the event's values into the planned step, which is then exactly what will run.</summary>
     public static Session Filled(Session session, StepFilled e)
     {
         var number = e.Step!.Value;
@@ -35,7 +35,7 @@ internal static class StepDataFold
         };
     }
 
-    /// <summary>What the step found is in place in its own rollback. The step stays the one that people agreed to.</summary>
+    /// <summary>Substitutes the step's own outputs into its rollback command. The approved step itself is unchanged.</summary>
     public static Session WithOwn(Session session, int number)
     {
         var step = session.Plan.Steps[number - 1];
@@ -46,7 +46,7 @@ internal static class StepDataFold
         return session with { Plan = session.Plan with { Steps = session.Plan.Steps.SetItem(number - 1, undone) } };
     }
 
-    /// <summary>The values of a step's rollback: what earlier steps found, and the step itself.</summary>
+    /// <summary>Returns the values for a step's rollback: outputs of earlier steps and of the step itself.</summary>
     public static ImmutableArray<NamedValue> RollbackValues(Session session, PlannedStep step)
     {
         var progress = session.Steps[step.Number - 1];
@@ -54,14 +54,14 @@ internal static class StepDataFold
         return progress.Values.AddRange(own);
     }
 
-    /// <summary>What a step's rollback needs and the step has not found; null when nothing.</summary>
+    /// <summary>Returns the name of an output that the step's rollback requires but the step did not produce, or null.</summary>
     public static string? Unfound(Session session, PlannedStep step) =>
         OwnNeeds(step).FirstOrDefault(n => session.Steps[step.Number - 1].Outputs.All(o => o.Name != n.Split('.')[2]));
 
     private static IEnumerable<string> OwnNeeds(PlannedStep step) =>
         step.Template?.Rollback is { } rollback ? StepTemplates.OwnNeeds(step.StepId, rollback) : [];
 
-    /// <summary>The step is passed over. Its command is shown with the values that are known, and the names of the others.</summary>
+    /// <summary>Marks the step as skipped. For display, its command gets the known values, and the names of the unknown ones.</summary>
     public static Session Skipped(Session session, StepSkipped e)
     {
         var number = e.Step!.Value;
@@ -76,7 +76,7 @@ internal static class StepDataFold
         };
     }
 
-    /// <summary>A step runs again: what was decided by its result is open again.</summary>
+    /// <summary>Resets skipped steps after a retried step to pending, because their conditions may now evaluate differently.</summary>
     public static Session Reopen(Session session, int from) =>
         session with
         {
@@ -88,7 +88,7 @@ internal static class StepDataFold
             ],
         };
 
-    /// <summary>What a step's template needs, as far as it was found.</summary>
+    /// <summary>Returns the outputs of earlier steps that the template references, omitting those that are not available.</summary>
     public static ImmutableArray<NamedValue> Values(Session session, StepTemplate template) => Values(session, template.Needs);
 
     private static ImmutableArray<NamedValue> Values(Session session, IEnumerable<string> needs)
@@ -109,7 +109,8 @@ internal static class StepDataFold
     }
 
     /// <summary>
-    /// What a step's template needs of each of its hosts; default when nothing, or when <paramref name="lack"/> says what is not there.
+    /// Returns the per-host outputs that the step's template references. Returns a default array if there are none, or if one is missing;
+    /// <paramref name="lack"/> then describes it.
     /// </summary>
     public static ImmutableArray<HostValues> HostValues(Session session, PlannedStep step, out string? lack)
     {
@@ -151,7 +152,10 @@ internal static class StepDataFold
         return found.DrainToImmutable();
     }
 
-    /// <summary>Whether the values in place are those of now. A host that failed meanwhile has none any more, and the step leaves it out.</summary>
+    /// <summary>
+    /// Returns whether the substituted host values still match the current ones. Hosts that have failed since then have no current values
+    /// and are ignored, because the step skips them.
+    /// </summary>
     public static bool Covers(ImmutableArray<HostValues> inPlace, ImmutableArray<HostValues> now)
     {
         if (inPlace.IsDefault || now.IsDefault) return inPlace.IsDefault == now.IsDefault;
@@ -159,7 +163,9 @@ internal static class StepDataFold
         return now.All(v => known.TryGetValue(v.Host, out var values) && values.SequenceEqual(v.Values));
     }
 
-    /// <summary>Whether the step is to run; null with the reason when that cannot be said.</summary>
+    /// <summary>
+    /// Returns whether the step's condition is true. If it cannot be evaluated, returns null and sets <paramref name="problem"/>.
+    /// </summary>
     public static bool? Holds(Session session, StepTemplate template, EvaluationBudget budget, out string? problem)
     {
         problem = null;
@@ -172,7 +178,7 @@ internal static class StepDataFold
         var known = inputs.Concat(found).ToDictionary(StringComparer.Ordinal);
         var holds = StepCondition.Parse(when, out problem, out _)?.Holds(known, steps, out problem, budget);
         problem = refused ?? problem;
-        // A value that its input does not take decides nothing, also where the condition got by without it.
+        // An invalid input value prevents a true result, even if the condition did not need that value.
         return refused is not null && holds == true ? null : holds;
     }
 

@@ -6,12 +6,12 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>
-/// Finds the files that a step's commands name. Only names count, not directories or machines, so a match errs on the safe side. <see cref="SuppliedFiles"/>
-/// covers the files that a program opens without being given their names.
+/// Finds the files that a step's commands name. It compares only file names, not directories or machines, so false positives are possible.
+/// <see cref="SuppliedFiles"/> covers files that a program opens without naming them.
 /// </summary>
 internal static partial class StepFileNames
 {
-    /// <summary>Programs that write a file named by any of their operands.</summary>
+    /// <summary>Programs that can write to a file named by any of their operands.</summary>
     private static readonly FrozenSet<string> Writers = FrozenSet.Create(
         StringComparer.Ordinal,
         "tee", "cp", "mv", "ln", "touch", "mkdir", "install", "dd", "rsync", "scp", "tar", "zip", "unzip", "split", "sponge", "sed", "sqlite3", "git");
@@ -19,13 +19,13 @@ internal static partial class StepFileNames
     /// <summary>Programs that read the current directory without naming a file.</summary>
     private static readonly FrozenSet<string> Listers = FrozenSet.Create(StringComparer.Ordinal, "ls", "find", "du", "tree", "make", "rg");
 
-    /// <summary>Words that unrelated commands share and that name no file of theirs.</summary>
+    /// <summary>Common shell words that unrelated commands share and that are not file names.</summary>
     private static readonly FrozenSet<string> CommonWords = FrozenSet.Create(
         StringComparer.Ordinal,
         ".", "..", "null", "stdout", "stderr", "sh", "bash", "sudo", "echo", "printf", "cat", "set", "cd", "test", "true", "exit", "if", "then", "else",
         "fi", "for", "in", "do", "done");
 
-    /// <summary>Names of the files and directories that the step may write.</summary>
+    /// <summary>Returns the names of the files and directories that the step may write.</summary>
     public static IEnumerable<string> FindWritten(PlannedStep step)
     {
         if (step.Ask is not null) return [];
@@ -42,7 +42,7 @@ internal static partial class StepFileNames
         return names.Where(name => name.Length > 0 && !CommonWords.Contains(name));
     }
 
-    /// <summary>One of <paramref name="written"/> that the step may read; null if there is none.</summary>
+    /// <summary>Returns a name from <paramref name="written"/> that the step may read, or null if there is none.</summary>
     public static string? FindRead(PlannedStep step, IEnumerable<string> written)
     {
         if (step.Ask is not null) return null;
@@ -55,10 +55,10 @@ internal static partial class StepFileNames
             || patterns.Exists(pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false)));
     }
 
-    /// <summary>Whether the step may give a file a second name.</summary>
+    /// <summary>Returns whether the step may create a hard or symbolic link.</summary>
     public static bool MayCreateLinks(PlannedStep step) => GetTexts(step).Any(LinkCommand().IsMatch);
 
-    /// <summary>The step's commands. Values of earlier steps are in place as far as they are known.</summary>
+    /// <summary>Returns the step's main, rollback and preview commands, with all known values substituted.</summary>
     private static IEnumerable<string> GetTexts(PlannedStep step) =>
         new[] { step.Command, step.Rollback is { Ask: null } rollback ? rollback.Command : null, step.Preview?.Command }
             .OfType<StepCommand>()
@@ -82,7 +82,7 @@ internal static partial class StepFileNames
     [GeneratedRegex(@"(^|[\s;&|(/'""])(ln|link)\s", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
     private static partial Regex LinkCommand();
 
-    /// <summary>A redirection to a variable, or a script that opens files.</summary>
+    /// <summary>Matches a redirection to a path in a variable, or script code that opens or writes files.</summary>
     [GeneratedRegex(@">\|?\s*[^\s;|&]*\$|\b(open|write[A-Za-z_]*)\s*\(", RegexOptions.NonBacktracking | RegexOptions.ExplicitCapture)]
     private static partial Regex IndirectWrite();
 }

@@ -4,16 +4,16 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>What a step's events say of its hosts, and on which of them it runs next.</summary>
+/// <summary>Tracks a step's per-host progress from its events and selects the hosts for its next command.</summary>
 internal static class StepHostFold
 {
     private const string RollbackFailed = "its rollback failed:";
 
-    /// <summary>No host has begun.</summary>
+    /// <summary>The progress of a step that has not started on any host.</summary>
     public static ImmutableSortedDictionary<string, HostProgress> None { get; } =
         ImmutableSortedDictionary.Create<string, HostProgress>(StringComparer.Ordinal);
 
-    /// <summary>Takes over what a worker told.</summary>
+    /// <summary>Applies the host progress that a worker reported.</summary>
     public static Session Told(Session session, StepHosts e) => session.WithStep(e.Step!.Value, s => s with
     {
         Hosts = s.Hosts.SetItems(e.Hosts.Select(told => KeyValuePair.Create(told.Host, e.IsRollback ? Undone(s.Hosts, told) : told))),
@@ -21,8 +21,8 @@ internal static class StepHostFold
     { Run = session.Run! with { LastStreamSeq = e.StreamSeq } };
 
     /// <summary>
-    /// The step runs again: not where it has succeeded, unless that is everywhere, as of a preview that people see anew, or of a step whose worker
-    /// told too late how it went.
+    /// Returns the host progress for a retry, which skips the hosts that succeeded. If all hosts succeeded, as for a repeated preview or a
+    /// late result, the step runs on all of them again.
     /// </summary>
     public static ImmutableSortedDictionary<string, HostProgress> Again(PlannedStep step, StepProgress progress)
     {
@@ -31,14 +31,14 @@ internal static class StepHostFold
         return isWhole ? None : progress.Hosts.RemoveRange(progress.Hosts.Keys.Where(name => !done.Contains(name)));
     }
 
-    /// <summary>The step is over: a host of which no end was told was stopped on the way.</summary>
+    /// <summary>Marks hosts that were still running when the step ended as failed with an unknown outcome.</summary>
     public static ImmutableSortedDictionary<string, HostProgress> Over(ImmutableSortedDictionary<string, HostProgress> hosts, StepReason? reason) =>
         hosts.SetItems(hosts.Values.Where(h => h.State == StepState.Running).Select(h =>
             KeyValuePair.Create(h.Host, h with { State = StepState.Failed, Outcome = StepOutcome.Unknown, Reason = reason })));
 
     /// <summary>
-    /// Nobody told how the run ended: so it is with the hosts where it was under way, or may have been a moment later. The others stay ahead, though
-    /// a worker that was cut off may have come that far: a rollback goes there too.
+    /// Marks unfinished hosts as unknown after a worker loss. Hosts that were running or next in line also become failed. The rest stay
+    /// pending but are included in a rollback, because a disconnected worker may have reached them.
     /// </summary>
     public static ImmutableSortedDictionary<string, HostProgress> Lost(
         ImmutableSortedDictionary<string, HostProgress> hosts, PlannedStep step, StepReason? reason)
@@ -53,7 +53,7 @@ internal static class StepHostFold
                 : h)));
     }
 
-    /// <summary>Takes over what a lost worker told when it was back, for the hosts of which nobody knew.</summary>
+    /// <summary>Applies a reconnected worker's results to the hosts whose outcome was unknown.</summary>
     public static ImmutableSortedDictionary<string, HostProgress> Recovered(
         ImmutableSortedDictionary<string, HostProgress> hosts, ImmutableArray<HostProgress> told) => told.IsDefaultOrEmpty
         ? hosts
@@ -61,23 +61,25 @@ internal static class StepHostFold
             .Where(h => hosts.GetValueOrDefault(h.Host) is { State: StepState.Pending or StepState.Failed, Outcome: StepOutcome.Unknown })
             .Select(h => KeyValuePair.Create(h.Host, h)));
 
-    /// <summary>A worker that stopped names hosts that it had not begun as failed; they are as far as those that a pause leaves.</summary>
+    /// <summary>
+    /// A stopped worker reports unstarted hosts as failed. Converts them to pending, like the hosts that a pause leaves unstarted.
+    /// </summary>
     public static HostProgress AsTold(HostProgress told) =>
         told is { State: StepState.Failed, Outcome: StepOutcome.NotRun, Reason: StepReason.WorkerLost }
             ? told with { State = StepState.Pending, Reason = null }
             : told;
 
-    /// <summary>Hosts on which the step has not begun.</summary>
     public static List<string> Ahead(PlannedStep step, ImmutableSortedDictionary<string, HostProgress> hosts) => step.Hosts.IsDefaultOrEmpty
         ? []
         : [.. step.Hosts.Select(h => h.Name).Where(name => hosts.GetValueOrDefault(name) is null or { State: StepState.Pending })];
 
-    /// <summary>The same in plain words; null when there are none.</summary>
+    /// <summary>Lists the hosts on which the step has not started, or returns null if there are none.</summary>
     public static string? NotBegun(PlannedStep step, ImmutableSortedDictionary<string, HostProgress> hosts) =>
         Ahead(step, hosts) is { Count: > 0 } left ? $"not started on {PauseWords.Named(left)}" : null;
 
     /// <summary>
-    /// The hosts for the next command, in order: for a rollback those where the step may have acted, last first. Default: the step has none.
+    /// Returns the hosts for the next command, in order. For a rollback, these are the hosts that the step may have changed, in reverse
+    /// order. Returns a default array if the step has no hosts.
     /// </summary>
     public static ImmutableArray<string> Of(Session session, PlannedStep step, bool isRollback)
     {
@@ -90,11 +92,11 @@ internal static class StepHostFold
                 .Where(name => hosts.GetValueOrDefault(name) is not { State: StepState.Succeeded } && !lost.Contains(name))];
     }
 
-    /// <summary>Every host of a step as it stands; default when it has none.</summary>
+    /// <summary>Returns the progress of every host of the step, or a default array if it has no hosts.</summary>
     public static ImmutableArray<HostProgress> View(PlannedStep step, ImmutableSortedDictionary<string, HostProgress> hosts) =>
         step.Hosts.IsDefaultOrEmpty ? default : [.. step.Hosts.Select(h => hosts.GetValueOrDefault(h.Name) ?? new HostProgress { Host = h.Name })];
 
-    /// <summary>A host that a worker names and the step does not have; null when there is none.</summary>
+    /// <summary>Returns a host that the worker reported but that does not belong to the step, or null if there is none.</summary>
     public static string? Stranger(PlannedStep step, StepOutputFrame frame)
     {
         var isKnown = frame.Host is null || (!step.Hosts.IsDefaultOrEmpty && step.Hosts.Any(h => h.Name == frame.Host));
@@ -109,7 +111,7 @@ internal static class StepHostFold
         return told.FirstOrDefault(h => !known.Contains(h.Host))?.Host;
     }
 
-    /// <summary>How many hosts the worker may have begun next, had it no time to tell.</summary>
+    /// <summary>Returns how many more hosts the worker may have started without reporting them.</summary>
     private static int Room(ImmutableSortedDictionary<string, HostProgress> hosts, Rollout rollout)
     {
         var room = rollout.AtOnce - hosts.Values.Count(h => h.State == StepState.Running);
@@ -117,7 +119,9 @@ internal static class StepHostFold
         return areCanariesWell ? room : Math.Min(room, rollout.Canary - hosts.Count);
     }
 
-    /// <summary>A rollback changes a host's state only when it went well; what it was before stays known otherwise.</summary>
+    /// <summary>
+    /// Merges a host's rollback result. Only a successful rollback changes the state; otherwise the step's original state is preserved.
+    /// </summary>
     private static HostProgress Undone(ImmutableSortedDictionary<string, HostProgress> hosts, HostProgress told)
     {
         var before = hosts.GetValueOrDefault(told.Host) ?? told;

@@ -3,7 +3,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>Where one step of a session stands.</summary>
+/// <summary>The state of one step in a session.</summary>
 internal sealed record StepProgress
 {
     public required int Number { get; init; }
@@ -11,10 +11,10 @@ internal sealed record StepProgress
     public StepReason? Reason { get; init; }
     public StepOutcome? Outcome { get; init; }
 
-    /// <summary>The attempt that runs, ran last, or comes next: 1, 2, ...</summary>
+    /// <summary>The 1-based number of the running, last or next attempt.</summary>
     public int Attempt { get; init; } = 1;
 
-    /// <summary>Whether any attempt's command was decided.</summary>
+    /// <summary>Whether the command of any attempt has been dispatched.</summary>
     public bool Dispatched { get; init; }
     public int? ExitCode { get; init; }
     public long? ExecutionMs { get; init; }
@@ -23,57 +23,63 @@ internal sealed record StepProgress
     public ImmutableArray<string> CredentialsUsed { get; init; } = [];
     public string? Detail { get; init; }
 
-    /// <summary>Retries of the runbook's own that are used.</summary>
+    /// <summary>The number of automatic retries used so far.</summary>
     public int AutomaticRetries { get; init; }
 
-    /// <summary>How the coming attempt is approved.</summary>
+    /// <summary>The approval that the next attempt requires.</summary>
     public RetryGate Gate { get; init; }
 
-    /// <summary>Not before this.</summary>
+    /// <summary>The earliest start time of the next attempt.</summary>
     public DateTimeOffset? RetryAt { get; init; }
     public int RollbackAttempt { get; init; }
     public StepState? RollbackState { get; init; }
     public StepOutcome? RollbackOutcome { get; init; }
     public int? RollbackExitCode { get; init; }
 
-    /// <summary>Bytes of output of the last run.</summary>
+    /// <summary>The output size of the last execution, in bytes.</summary>
     public long OutputBytes { get; init; }
     public bool OutputTruncated { get; init; }
 
-    /// <summary>The last run whose outcome is not known; a late report may settle it.</summary>
+    /// <summary>The last execution with an unknown outcome. A late result can still resolve it.</summary>
     public RunKey? Unsettled { get; init; }
 
-    /// <summary>Runs whose result was taken (invariant I5). At most one per attempt, so bounded by the retries and an operator's patience.</summary>
+    /// <summary>
+    /// The executions whose result has been accepted (invariant I5). There is at most one per attempt, so the number of retries bounds the
+    /// size.
+    /// </summary>
     public ImmutableArray<RunKey> Settled { get; init; } = [];
 
-    /// <summary>What has become of its hosts, by name; those that are not there have not begun.</summary>
+    /// <summary>The progress by host name. The step has not started on hosts that are missing.</summary>
     public ImmutableSortedDictionary<string, HostProgress> Hosts { get; init; } = StepHostFold.None;
 
-    /// <summary>What it found for later steps; empty before it has succeeded.</summary>
+    /// <summary>The output values for later steps. Empty until the step succeeds.</summary>
     public ImmutableArray<NamedValue> Outputs { get; init; } = [];
 
-    /// <summary>Files of it that are stored with the run.</summary>
+    /// <summary>The step's stored artifacts.</summary>
     public ImmutableArray<KeptFile> KeptFiles { get; init; } = [];
 
-    /// <summary>What of earlier steps is in place in its command; empty when nothing is.</summary>
+    /// <summary>The values from earlier steps that were substituted into the command, if any.</summary>
     public ImmutableArray<NamedValue> Values { get; init; } = [];
 
-    /// <summary>Everyone who answered it in any attempt, if it is a manual step. What an earlier answer left behind may still be used.</summary>
+    /// <summary>The users who answered this manual step in any attempt. Data derived from an earlier answer may still be in use.</summary>
     public ImmutableArray<string> AnsweredBy { get; init; } = [];
 
-    /// <summary>Whether what it needs of earlier steps is in place.</summary>
+    /// <summary>Whether the values from earlier steps have been substituted.</summary>
     public bool IsFilled { get; init; }
 
-    /// <summary>Whether the second judge has still to see its command with these values.</summary>
+    /// <summary>Whether the external policy engine must still evaluate the command with the substituted values.</summary>
     public bool AwaitsOpinion { get; init; }
 
-    /// <summary>Whether an attempt before this one may have changed something that was not taken back.</summary>
+    /// <summary>Whether an earlier attempt may have made changes that were not rolled back.</summary>
     public bool ActedBefore { get; init; }
 
-    /// <summary>Whether the step, in whichever attempt, may have changed something and was not taken back. While it runs that is not known.</summary>
+    /// <summary>
+    /// Whether any attempt may have made changes that were not rolled back. False while the step is running, because the effect is not
+    /// known yet.
+    /// </summary>
     public bool MayHaveActed => State != StepState.Running
         && (ActedBefore || (Dispatched && State is StepState.Succeeded or StepState.Failed && Outcome is not (null or StepOutcome.NotRun)));
 
-    /// <summary>Whether the step is still to run.</summary>
+    /// <summary>Whether the step is still waiting to run.</summary>
     public bool IsAhead => State is StepState.Pending or StepState.AwaitingApproval or StepState.Approved;
 }

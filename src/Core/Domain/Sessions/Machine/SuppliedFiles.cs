@@ -4,20 +4,20 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>
-/// Tracks the files that may contain a person's answer. Files are matched by name. When a program may write or read files that its command does
-/// not name, all files on that machine count.
+/// Tracks the files that may contain a person's answer to a manual step. Files are matched by name. If a program may access files that its
+/// command does not name, all files on that machine are considered affected.
 /// </summary>
 internal sealed class SuppliedFiles
 {
-    /// <summary>Stands for the run's workspace and the worker's machine. No host has this name.</summary>
+    /// <summary>The machine key for the session's workspace and the worker itself. No host has an empty name.</summary>
     private const string Worker = "";
 
-    // Each entry has the number of the step that asked.
+    // Each entry stores the number of the manual step that the answer came from.
     private readonly Dictionary<string, int> _names = new(StringComparer.Ordinal);
     private readonly Dictionary<string, (FileReach Written, int Question)> _machines = new(StringComparer.Ordinal);
     private readonly HashSet<string> _machinesWithLinks = new(StringComparer.Ordinal);
 
-    /// <summary>Records where a step creates links: there, different names can refer to one file.</summary>
+    /// <summary>Records the machines on which the step may create links, where different names can refer to one file.</summary>
     public void TrackLinks(PlannedStep step)
     {
         if (StepFileNames.MayCreateLinks(step)) _machinesWithLinks.UnionWith(GetMachines(step));
@@ -41,7 +41,7 @@ internal sealed class SuppliedFiles
         }
     }
 
-    /// <summary>Returns the question whose answer the step may read from a file; null if there is none.</summary>
+    /// <summary>Returns the number of the manual step whose answer this step may read from a file, or null if there is none.</summary>
     public int? FindOrigin(PlannedStep step)
     {
         if (_names.Count > 0 && StepFileNames.FindRead(step, _names.Keys) is { } name) return _names[name];
@@ -52,7 +52,7 @@ internal sealed class SuppliedFiles
         return shared is null ? null : _machines[shared].Question;
     }
 
-    /// <summary>A playbook uses the workspace as well as its hosts.</summary>
+    /// <summary>Returns the machines whose files the step can access. A playbook uses the worker's workspace as well as its hosts.</summary>
     private static IEnumerable<string> GetMachines(PlannedStep step) =>
         step.Hosts.IsDefaultOrEmpty ? [Worker] : step.Hosts.Select(host => host.Name).Concat(step.Connector == "ansible" ? [Worker] : []);
 }

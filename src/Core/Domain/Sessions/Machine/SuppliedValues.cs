@@ -3,17 +3,22 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
-/// <summary>Traces an answer through a plan, so that the person who gave it does not also approve a command that derives from it.</summary>
+/// <summary>
+/// Traces answers to manual steps through a plan, so that the person who answered cannot also approve a command that depends on the answer.
+/// </summary>
 internal static class SuppliedValues
 {
-    /// <summary>The first of <paramref name="steps"/> that derives from an answer of <paramref name="person"/>, with the step that asked.</summary>
+    /// <summary>
+    /// Returns the first of <paramref name="steps"/> that depends on an answer from <paramref name="person"/>, and the manual step that was
+    /// answered.
+    /// </summary>
     public static (int Step, int Question)? FindDerived(Session session, string person, IEnumerable<int> steps)
     {
         var answered = session.Steps.Where(s => s.AnsweredBy.Contains(person)).Select(s => s.Number).ToHashSet();
         return answered.Count == 0 ? null : FindDerived(session.Plan, answered, steps);
     }
 
-    /// <summary>The people from whose answers one of <paramref name="steps"/> derives; default if there are none.</summary>
+    /// <summary>Returns the people whose answers any of <paramref name="steps"/> depends on, or a default array if there are none.</summary>
     public static ImmutableArray<string> FindSuppliers(Session session, ImmutableArray<int> steps)
     {
         ImmutableArray<string> people =
@@ -24,12 +29,15 @@ internal static class SuppliedValues
         return people.IsEmpty ? default : people;
     }
 
-    /// <summary>The first of <paramref name="steps"/> that derives from an answer to one of <paramref name="questions"/>.</summary>
+    /// <summary>
+    /// Returns the first of <paramref name="steps"/> that depends on the answer to one of <paramref name="questions"/>, and that question's
+    /// step number.
+    /// </summary>
     public static (int Step, int Question)? FindDerived(SessionPlan plan, IReadOnlySet<int> questions, IEnumerable<int> steps)
     {
         var wanted = steps.ToHashSet();
         var last = wanted.DefaultIfEmpty().Max();
-        // Ids of the steps that derive from an answer, each with the step that asked.
+        // Maps the ID of each step that depends on an answer to the number of the manual step.
         var ids = new Dictionary<string, int>(StringComparer.Ordinal);
         var files = new SuppliedFiles();
         foreach (var step in plan.Steps.Take(last).Where(s => s.Omitted is null))
@@ -40,7 +48,8 @@ internal static class SuppliedValues
             if (step.Ask is null && wanted.Contains(step.Number)) return (step.Number, question);
             if (step.StepId is { } id) ids.TryAdd(id, question);
             files.AddNamed(step, question);
-            // A condition only decides whether the step runs. The step's programs never see the value, so they cannot store it.
+            // A condition only determines whether the step runs. The step's programs never see the value, so they cannot write it to a
+            // file.
             if (ofValue is not null) files.AddUnnamed(step, question);
         }
 
@@ -52,7 +61,7 @@ internal static class SuppliedValues
         if (ids.Count == 0) return null;
         foreach (var words in names.Select(name => name.Split('.')).Where(words => words[0] == "steps"))
         {
-            // A condition that names no step, as steps['a'] or steps.exists(...) do, may read any of them.
+            // A condition without a static step name, such as `steps['a']` or `steps.exists(...)`, may read any step.
             if (words is [_] or [_, "all" or "exists" or "exists_one" or "filter" or "map", ..]) return ids.Values.Min();
             if (ids.TryGetValue(words[1], out var question)) return question;
         }
@@ -60,7 +69,7 @@ internal static class SuppliedValues
         return null;
     }
 
-    /// <summary>The values that the command, rollback, preview or runbook arguments of a step read.</summary>
+    /// <summary>Returns the names of the values that the step's command, rollback, preview or runbook arguments reference.</summary>
     private static IEnumerable<string> FindValueNames(PlannedStep step) =>
         step.Template is { } template ? template.Needs.Concat(FoundArguments.Needs(template)) : [];
 

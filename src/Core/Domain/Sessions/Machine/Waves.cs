@@ -3,14 +3,14 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>
-/// Steps that are done for some hosts, then for the next ones (ADR 27): a host on which one of them failed is left out of the others, until too
-/// many have.
+/// Rules for rolling updates, which run a group of steps on one wave of hosts at a time (ADR 27). A host that fails a step is excluded from
+/// the remaining steps, and the update stops when too many hosts have failed.
 /// </summary>
 internal static class Waves
 {
     private static readonly ImmutableHashSet<string> None = ImmutableHashSet.Create<string>(StringComparer.Ordinal);
 
-    /// <summary>Hosts that failed in the step's group.</summary>
+    /// <summary>Returns the hosts that have failed any step in this step's group.</summary>
     public static ImmutableHashSet<string> Lost(Session session, PlannedStep step)
     {
         if (step.Wave is not { } wave) return None;
@@ -20,18 +20,21 @@ internal static class Waves
         return lost;
     }
 
-    /// <summary>Whether all hosts failed that the step is done for.</summary>
+    /// <summary>Returns whether every host in the step's wave has failed.</summary>
     public static bool HasNoHost(Session session, PlannedStep step) => step.Wave is { } wave && Lost(session, step).IsSupersetOf(wave.Hosts);
 
-    /// <summary>Whether the others go on after a step has failed. Behind another host key anything may listen, so that stops them all.</summary>
+    /// <summary>
+    /// Returns whether the other hosts continue after a step has failed. A changed host key stops all hosts, because it may indicate an
+    /// impersonated machine.
+    /// </summary>
     public static bool GoOn(Session session, PlannedStep failed) =>
         failed.Wave is { } wave && Lost(session, failed).Count < wave.StopAfter
         && session.Steps[failed.Number - 1].Hosts.Values.All(h => h.Reason != StepReason.HostKeyChanged);
 
     /// <summary>
-    /// The first step that failed in a group that is over just now, when nobody has gone on without its hosts yet; null when there is none.
+    /// Returns the first failed step of the group that ends just before step <paramref name="next"/>. Returns null if there is none, or if
+    /// an operator has already resumed past the failure.
     /// </summary>
-    /// <param name="next">The step that comes next.</param>
     public static PlannedStep? FailedBefore(Session session, int next)
     {
         if (next == 1 || session.ResumedAt == next || session.Plan.Steps[next - 2].Wave is not { } wave) return null;
@@ -39,10 +42,13 @@ internal static class Waves
         return Group(session, wave.Group).FirstOrDefault(s => IsFailure(session, s));
     }
 
-    /// <summary>Whether a pause before a step would leave hosts half done.</summary>
+    /// <summary>Returns whether pausing before the step would leave hosts partway through their group's steps.</summary>
     public static bool IsAmidHosts(Session session, int next) => session.Plan.RoundOf(next) is { } round && round.First < next;
 
-    /// <summary>Steps that have not been done for all hosts of the group that a run stands in or has just left: a retry does them there.</summary>
+    /// <summary>
+    /// Returns the steps of the current or just finished group that have not succeeded on all hosts. A retry runs them on the remaining
+    /// hosts.
+    /// </summary>
     public static IEnumerable<int> Undone(Session session, int at)
     {
         var isBefore = at > 1 && session.Steps[at - 1].IsAhead;
@@ -59,7 +65,10 @@ internal static class Waves
         progress.State == StepState.Succeeded && ActsOnItsHosts(step)
         && step.Hosts.Any(h => progress.Hosts.GetValueOrDefault(h.Name) is not { State: StepState.Succeeded });
 
-    /// <summary>A step that acts elsewhere, such as at the balancer, or that failed as a whole, failed for all that it was done for.</summary>
+    /// <summary>
+    /// Returns the hosts on which the step failed. If the step acts elsewhere, such as on a load balancer, or failed as a whole, returns
+    /// all hosts of its wave.
+    /// </summary>
     private static ImmutableArray<string> FailedOn(PlannedStep step, StepProgress progress)
     {
         var all = step.Wave!.Hosts;

@@ -2,10 +2,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
 
-/// <summary>The alert's record in notices, by which connectors find where to write results.</summary>
+/// <summary>Adds an alert's reference to notifications, so that notification providers can post results back to the alert.</summary>
 internal static class AlertRecords
 {
-    /// <summary>Writes it as the member <c>alert</c>; nothing when there is none.</summary>
+    /// <summary>Writes the record as the JSON property <c>alert</c>. Writes nothing if the record is null.</summary>
     public static void WriteTo(this AlertRecord? alert, Utf8JsonWriter json)
     {
         if (alert is null) return;

@@ -4,11 +4,11 @@ using Cavra.Actors.Journal;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
 
-/// <summary>Events as they are stored: numbered, and each hashed after the one before.</summary>
+/// <summary>Converts events to stored rows, with sequence numbers and a hash chain.</summary>
 internal static class SealedEvents
 {
-    /// <summary>Seals what a turn led to.</summary>
-    /// <param name="hash">Hash of the last stored event; not looked at for a new session.</param>
+    /// <summary>Numbers, serializes and hashes the events of one turn.</summary>
+    /// <param name="hash">The hash of the last stored event. Ignored for a new session.</param>
     public static ImmutableArray<StoredEvent> Of(Session? before, Session after, IReadOnlyList<SessionEvent> events, ImmutableArray<byte> hash)
     {
         var stored = ImmutableArray.CreateBuilder<StoredEvent>(events.Count);

@@ -6,17 +6,17 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
 
-/// <summary>Rebuilds a session from what is stored: for the grain's activation and for readers that ask how it was (<c>at=</c>).</summary>
+/// <summary>Rebuilds a session from stored events, for grain activation and for point-in-time queries (<c>at=</c>).</summary>
 public static class SessionHistoryFold
 {
     /// <summary>
-    /// The session as it was after event <paramref name="at"/> (null: after the last one). Of output events, the last of each run up to there is
-    /// enough. Null when there is no event up to there.
+    /// Returns the view of the session after event <paramref name="at"/>, or after the last event if that is null. The history needs only
+    /// the last output event of each execution up to that point. Returns null if there are no events up to that point.
     /// </summary>
     public static SessionView? View(SessionHistory history, long? at = null) =>
         Fold(history, at) is { } session ? SessionViews.Of(at is { } seq && seq > session.LastSeq ? session with { LastSeq = seq } : session) : null;
 
-    /// <summary>The state after event <paramref name="at"/> (null: after the last one).</summary>
+    /// <summary>Returns the session state after event <paramref name="at"/>, or after the last event if that is null.</summary>
     internal static Session? Fold(SessionHistory history, long? at = null)
     {
         Session? session = null;

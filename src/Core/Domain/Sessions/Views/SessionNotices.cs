@@ -9,18 +9,18 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
 
-/// <summary>What goes along with a turn's events: rows for connectors and the audit.</summary>
+/// <summary>Builds the outbox and audit rows that are committed with a turn's events.</summary>
 internal static class SessionNotices
 {
     private const int MostSteps = 20;
 
     /// <summary>
-    /// Rows for connectors: ids, title and a link; never command text or output. Those of approvals come from their tasks.
+    /// Builds the turn's notifications. They contain IDs, the title and a link, never command text or output. Approval notifications are
+    /// created by the approval grain.
     /// </summary>
     /// <param name="after">The session after the turn.</param>
-    /// <param name="firstSeq">The number of the turn's first event.</param>
-    /// <param name="events">The turn's events.</param>
-    /// <param name="reminders">How long after a question people are told of it again; whoever sends it looks whether it is still open.</param>
+    /// <param name="firstSeq">The sequence number of the turn's first event.</param>
+    /// <param name="reminders">The delays of question reminders. The sender checks that the question is still open.</param>
     public static ImmutableArray<OutboxRow> Outbox(
         Session after, long firstSeq, IReadOnlyList<SessionEvent> events, ImmutableArray<TimeSpan> reminders)
     {
@@ -48,8 +48,8 @@ internal static class SessionNotices
         }
     }
 
-    /// <summary>The audit rows of a turn: one when it moves state (invariant I8), and one for each worker that was chosen meanwhile.</summary>
-    /// <param name="action">What a person asked for; null when nobody did.</param>
+    /// <summary>Builds the turn's audit entries: one if the state changed (invariant I8), and one for each worker assignment.</summary>
+    /// <param name="action">The action that a user requested, or null if the turn was not caused by a user.</param>
     public static ImmutableArray<AuditEntry> Moves(
         Session after, string by, DateTimeOffset now, string? traceId, string? action, IReadOnlyList<SessionEvent> events, string? ip = null)
     {
@@ -68,7 +68,7 @@ internal static class SessionNotices
         foreach (var assigned in events.OfType<SessionAssigned>())
         {
             var worker = $"worker {assigned.WorkerId}";
-            // Who looks for a worker's sessions looks for this action, whatever else the turn did.
+            // Audit queries find a worker's sessions by this action, so always write an entry with it.
             rows = action == assigned.Type
                 ? [rows[0] with { Detail = way is null ? worker : $"{way}; {worker}" }]
                 : rows.Add(new(now, assigned.By, after.Tenant, assigned.Type, Object(after.Id), "ok", null, traceId, worker));
@@ -77,7 +77,7 @@ internal static class SessionNotices
         return rows;
     }
 
-    /// <summary>The audit row of something that was refused.</summary>
+    /// <summary>Creates the audit entry for a refused action.</summary>
     public static AuditEntry Refused(
         SessionId session,
         TenantId tenant,
@@ -90,7 +90,7 @@ internal static class SessionNotices
         string? ip = null
     ) => new(now, by, tenant, action, Object(session), code, ip, traceId, detail);
 
-    /// <summary>What an operator's command is called in the audit.</summary>
+    /// <summary>Returns the audit action name of an operator's command.</summary>
     public static string Action(SessionCommand command) => command switch
     {
         CreateSession => "session.create",
@@ -144,7 +144,7 @@ internal static class SessionNotices
 
         return Encoding.UTF8.GetString(buffer.WrittenSpan);
     }
-    /// <summary>Which steps failed, and what was taken back. Names and codes only.</summary>
+    /// <summary>Writes the failed and rolled-back steps, with only their names and codes.</summary>
     private static void Outcome(Utf8JsonWriter json, Session session)
     {
         Steps(json, session, "failed_steps", s => s.State == StepState.Failed, s => (s.Reason, s.ExitCode));

@@ -4,10 +4,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
 
-/// <summary>The read rows that one turn changes: worked out from the state before and after.</summary>
+/// <summary>Builds the read-model rows that a turn changes, by comparing the session state before and after the turn.</summary>
 internal static class SessionRows
 {
-    /// <summary>The session's row; with the static columns when it is new.</summary>
+    /// <summary>Builds the session's row. The static columns are included only for a new session.</summary>
     public static SessionRow Row(Session? before, Session after, DateTimeOffset now) => new()
     {
         State = after.State,
@@ -23,7 +23,7 @@ internal static class SessionRows
         Static = before is null ? Static(after) : null,
     };
 
-    /// <summary>Rows of the steps that changed; all of them, with what was planned, when the session is new.</summary>
+    /// <summary>Builds rows for the steps that changed. For a new session, builds rows for all steps, including their plan data.</summary>
     public static ImmutableArray<StepRow> Steps(Session? before, Session after)
     {
         if (before is not null && before.Steps == after.Steps) return [];
@@ -37,7 +37,7 @@ internal static class SessionRows
         return rows.DrainToImmutable();
     }
 
-    /// <summary>Rows of the hosts on which a step began, ended or was taken back.</summary>
+    /// <summary>Builds rows for the hosts on which a step started, finished or was rolled back.</summary>
     public static ImmutableArray<HostRow> Hosts(Session? before, Session after, DateTimeOffset now)
     {
         if (before is null || before.Steps == after.Steps) return [];
@@ -53,7 +53,7 @@ internal static class SessionRows
         return rows.DrainToImmutable();
     }
 
-    /// <summary>Rows of the assignments that began, became ready or ended.</summary>
+    /// <summary>Builds rows for the assignments that were created, became active or ended.</summary>
     public static ImmutableArray<AssignmentRow> Assignments(Session? before, Session after, DateTimeOffset now)
     {
         var was = before?.Placement;
@@ -83,9 +83,8 @@ internal static class SessionRows
         FailureReason = failure,
     };
 
-    /// <summary>The row of a step.</summary>
-    /// <param name="step">What became of it.</param>
-    /// <param name="planned">What was planned, when the row is new.</param>
+    /// <summary>Builds a step's row from its progress.</summary>
+    /// <param name="planned">The planned step. Pass it only for a new row.</param>
     public static StepRow Step(StepProgress step, PlannedStep? planned = null) => new()
     {
         StepNumber = step.Number,

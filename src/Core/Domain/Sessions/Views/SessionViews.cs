@@ -4,10 +4,12 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
 
-/// <summary>The session of the API, made from the state.</summary>
+/// <summary>Builds the API representation of a session from its state.</summary>
 internal static class SessionViews
 {
-    /// <summary>The whole view. Of outputs it knows only size and truncation; readers add the ends of the text.</summary>
+    /// <summary>
+    /// Builds the session view. Step output has only its size and truncation flag; callers add the head and tail of the text.
+    /// </summary>
     public static SessionView Of(Session session)
     {
         var plan = session.Plan;
@@ -54,7 +56,7 @@ internal static class SessionViews
         };
     }
 
-    /// <summary>The person who paused or cancelled it, or asked for that; null when nobody did.</summary>
+    /// <summary>Returns the user who paused or cancelled the session or requested a pause, or null if no user did.</summary>
     public static string? StoppedBy(Session session)
     {
         if (session.PauseRequested is not null) return session.PauseRequestedBy;
@@ -63,11 +65,11 @@ internal static class SessionViews
         return isStopped && session.MovedBy is { } by && by != "system" && !by.StartsWith("worker:", StringComparison.Ordinal) ? by : null;
     }
 
-    /// <summary>The worker that has the session, or, after its end, had it last.</summary>
+    /// <summary>Returns the assigned worker or, for a finished session, its last worker.</summary>
     public static Cavra.Actors.Identity.WorkerId? ShownWorker(Session session) =>
         session.Placement.HasWorker ? session.Placement.Worker : session.Ended ? session.Former?.Placement.Worker : null;
 
-    /// <summary>Attempts that were begun or asked for: 0 for a step that was not reached.</summary>
+    /// <summary>Returns the number of attempts started or requested, which is 0 for a step that was not reached.</summary>
     public static int ShownAttempt(StepProgress step) => step is { Dispatched: false, Attempt: 1 } ? 0 : step.Attempt;
 
     private static ImmutableArray<StepView> Steps(Session session)
@@ -95,7 +97,7 @@ internal static class SessionViews
         };
     }
 
-    // What the rules approved was never asked of anyone: it stands in the events (approval.resolved, automatic), not in lists or the inbox.
+    // Automatic approvals appear only as `approval.resolved` events, not in lists or the inbox.
     private static ImmutableArray<ApprovalView> Approvals(Session session) =>
         [.. session.Approvals.Where(a => !a.Request.Automatic).Select(a => new ApprovalView(a))];
 

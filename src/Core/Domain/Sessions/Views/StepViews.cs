@@ -5,10 +5,12 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
 
-/// <summary>A step as people see it in a run: what was planned, and what became of it.</summary>
+/// <summary>Builds the API representation of a step from its plan and its result.</summary>
 public static class StepViews
 {
-    /// <summary>The step with what its row tells. Of hosts, outputs and words about a failure, rows know nothing.</summary>
+    /// <summary>
+    /// Builds a step view from the planned step and its row. Rows contain no hosts, outputs or failure details, so the view omits them.
+    /// </summary>
     public static StepView Of(PlannedStep planned, StepRow row) => new()
     {
         StepNumber = planned.Number,

@@ -6,14 +6,14 @@ using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
 
-/// <summary>In plain words, what a session waits for.</summary>
+/// <summary>Explains what a session is waiting for.</summary>
 internal static class Waiting
 {
-    /// <summary>Why the session does not go on.</summary>
-    /// <param name="dispatch">How it stands with its request for a worker, when it has one.</param>
-    /// <param name="holders">Sessions that have its targets; not all of them if they are many.</param>
-    /// <param name="isQueuedOnWorker">Its step waits until another one on its worker has ended.</param>
-    /// <param name="silence">That its worker is silent, and what follows; null while it is not.</param>
+    /// <summary>Builds the explanation of why the session is not making progress.</summary>
+    /// <param name="dispatch">The status of the session's request for a worker, if it has one.</param>
+    /// <param name="holders">The sessions that hold its target locks. The list may be truncated.</param>
+    /// <param name="isQueuedOnWorker">Whether the step is waiting for another step on its worker to finish.</param>
+    /// <param name="silence">A warning that the worker is not responding, or null.</param>
     public static WhyView Why(
         Session session,
         DateTimeOffset now,
@@ -70,7 +70,7 @@ internal static class Waiting
         _ => NextTryAt(session) is null ? "nothing" : $"the next retry of step {session.Cursor}",
     };
 
-    /// <summary>When something is tried again by the clock.</summary>
+    /// <summary>Returns the time of the next scheduled assignment or step retry, or null if there is none.</summary>
     public static DateTimeOffset? NextTryAt(Session session) => session switch
     {
         { Placement: { Kind: PlacementKind.Seeking, NextTryAt: { } next } } => next,

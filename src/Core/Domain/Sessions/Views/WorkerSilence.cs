@@ -4,13 +4,13 @@ using Cavra.Actors.Workers.Channel;
 
 namespace Cavra.Actors.Domain.Sessions.Views;
 
-/// <summary>In plain words, that the worker of a running command is silent, and what happens when it stays so.</summary>
+/// <summary>Describes an unresponsive worker that is running a command, and what happens if it does not reconnect.</summary>
 internal static class WorkerSilence
 {
-    /// <summary>One missed ping is no silence yet.</summary>
+    /// <summary>Two ping intervals, so that a single missed ping is not reported.</summary>
     private static readonly TimeSpan Least = ChannelPing.Interval * 2;
 
-    /// <summary>Null while the worker is heard.</summary>
+    /// <summary>Returns a warning about the unresponsive worker, or null while the worker is responding.</summary>
     public static string? Of(Session session, WorkerView worker, DecisionContext context)
     {
         if (worker is not { InProcess: false, LostAt: { } lostAt }) return null;

@@ -5,21 +5,21 @@ using Cavra.Actors.CommandAnalysis.Code;
 namespace Cavra.Actors.Runbooks.Inputs.Places;
 
 /// <summary>
-/// Follows the templates of a command through everything that reads its words: the shell of ssh, the shell in that shell, the SQL in there. Each
-/// reader adds its quoting rule to the template's place, or refuses it where no value would stay data.
+/// Traces a command's templates through every interpreter that parses them, such as the remote shell of <c>ssh</c>, a nested shell, or SQL
+/// inside that shell. Each interpreter adds its quoting rule to the template, or rejects the template if its value could run as code.
 /// </summary>
-/// <param name="places">The templates, by the index of their mark.</param>
-/// <param name="flow">What a script computes from inputs; null for an argument vector.</param>
+/// <param name="places">The templates, indexed by their marker.</param>
+/// <param name="flow">Tracks which script variables derive from inputs. Null for an argument vector.</param>
 internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? flow = null)
 {
-    // What the script at hand computes from inputs; a script inside it has a flow of its own, which begins with this one's.
+    // Tracks input-derived variables in the current script. A nested script gets its own tracker, seeded from this one.
     private InputFlow? _flow = flow;
 
     private static readonly SearchValues<char> Positions = SearchValues.Create("@*123456789");
 
     private const int MaxDepth = 12;
 
-    // Outside shells each template is looked up from the text's beginning.
+    // Limits quadratic work: in languages other than shell, the text is rescanned from the start for each template.
     private const int MostInOneText = 100;
 
     private static readonly HashSet<string> TakeNames =
@@ -27,14 +27,14 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
 
     private int _depth;
 
-    // What the standard input of the command at hand is made of, where the script says so.
+    // The standard input of the current command, if the script specifies it.
     private ShellWord? _input;
     private bool _isDocument;
 
-    // The words behind the code of the shell around the command at hand: $0, $1, ...
+    // The positional parameters of the enclosing shell (`$0`, `$1`, ...), which are the arguments after its code.
     private IReadOnlyList<ShellWord> _positional = [];
 
-    /// <summary>Reads one command of a script, with what goes into it.</summary>
+    /// <summary>Analyzes one command of a script, including its standard input.</summary>
     public void Command(ScriptCommand command)
     {
         var outer = (_input, _isDocument);
@@ -46,7 +46,7 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
         (_input, _isDocument) = outer;
     }
 
-    /// <summary>Reads one command with all that it starts.</summary>
+    /// <summary>Analyzes a command and every nested command that it starts.</summary>
     public void Command(IReadOnlyList<ShellWord> words)
     {
         if (words.Count == 0)
@@ -63,7 +63,7 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
         const string Problem = "the value of {0} would select the program to run. Use a fixed program name, with a separate step for each program";
         Refuse([program], Problem);
         RefusePositional(program, Problem);
-        // A function that runs "$@" is given a program's name first and data behind it.
+        // Skip positional parameters here: a wrapper function that runs `"$@"` receives the program name first, followed by data.
         if (program.Uses is { } uses && !uses.AsSpan().ContainsAny(Positions))
             _flow?.Refuse(program, Problem);
         Arguments(InnerCommands.NameOf(program.Text), arguments);
@@ -99,7 +99,10 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
             Inner(program, arguments);
     }
 
-    /// <summary>Bash computes with both sides of <c>-eq</c> and with names behind <c>-v</c>; an index in there runs commands.</summary>
+    /// <summary>
+    /// Rejects templates that bash evaluates arithmetically: both operands of <c>-eq</c> and similar operators, and names after <c>-v</c>.
+    /// An array index in such an expression can run commands.
+    /// </summary>
     private void Compute(string program, IReadOnlyList<ShellWord> arguments)
     {
         const string Problem = "bash evaluates {0} as an arithmetic expression here, which can run commands as code. Use [ \"$a\" -gt \"$b\" ], "
@@ -120,8 +123,9 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
     }
 
     /// <summary>
-    /// Shells and languages run whatever a pipe brings. What a here-document is made of is known, and database clients are fed with values often:
-    /// there only a text that holds an input counts.
+    /// Rejects templates when an interpreter reads its program from standard input. A pipe could carry any value, so all templates are
+    /// rejected. For here-documents, whose content is known, and for database clients, which often receive piped values, templates are
+    /// rejected only if the text contains an input.
     /// </summary>
     private void Input(Interpreter row, string program)
     {
@@ -139,7 +143,7 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
         var problem = $"{program} interprets this text as code, so the value of {{0}} could run as code{advice}";
         if (code.Text.Dynamic)
         {
-            // What a computed part leaves open (a quote, a comment) cannot be seen.
+            // Text computed at run time may leave a quote or comment open, so no quoting rule is safe here.
             Refuse([code.Text], problem);
             RefusePositional(code.Text, problem);
             _flow?.Refuse(code.Text, problem);
@@ -167,7 +171,7 @@ internal sealed class CodeWalk(IReadOnlyList<TemplatePlace> places, InputFlow? f
         (_positional, _flow) = outer;
     }
 
-    /// <summary>Refuses the values that a word takes from <c>$1</c> and its like of the shell around it.</summary>
+    /// <summary>Rejects the templates that reach a word through the enclosing shell's positional parameters, such as <c>$1</c>.</summary>
     private void RefusePositional(ShellWord word, string problem)
     {
         foreach (var name in (word.Uses ?? "").Split(' ').Where(n => n is ['@' or '*' or (>= '1' and <= '9')]))

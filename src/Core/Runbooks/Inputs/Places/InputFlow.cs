@@ -3,8 +3,8 @@ using Cavra.Actors.CommandAnalysis;
 namespace Cavra.Actors.Runbooks.Inputs.Places;
 
 /// <summary>
-/// Which variables of a script may hold an input's value: set from a template, from such a variable, or from a command that was given one. What a
-/// script keeps in files and reads back is not followed.
+/// Tracks which script variables may contain an input value: those assigned from a template, from another such variable, or from a command
+/// that received one. Values that the script writes to a file and reads back are not tracked.
 /// </summary>
 internal sealed class InputFlow
 {
@@ -14,9 +14,9 @@ internal sealed class InputFlow
     private readonly Dictionary<string, List<string>> _usedBy = new(StringComparer.Ordinal);
     private readonly HashSet<string> _holding = new(StringComparer.Ordinal);
 
-    /// <param name="script">The script.</param>
-    /// <param name="places">The templates, by the index of their mark.</param>
-    /// <param name="around">That of the script that runs this one, whose variables it may have.</param>
+    /// <summary>Analyzes the variable assignments of a script.</summary>
+    /// <param name="places">The templates, indexed by their marker.</param>
+    /// <param name="around">The tracker of the enclosing script, whose variables this script may inherit.</param>
     public InputFlow(ParsedScript script, IReadOnlyList<TemplatePlace> places, InputFlow? around = null)
     {
         _places = places;
@@ -30,7 +30,7 @@ internal sealed class InputFlow
         Spread();
     }
 
-    /// <summary>Refuses every template of the script when a computed word may hold one's value.</summary>
+    /// <summary>Rejects every template in the script if the computed word may contain an input value.</summary>
     public void Refuse(ShellWord word, string problem)
     {
         if (Holds(word) || Names(word).Any(_holding.Contains))
@@ -48,7 +48,7 @@ internal sealed class InputFlow
         var program = command.Words[0].Text;
         if (program is "read" or "mapfile" or "readarray")
         {
-            // Lines that come in may hold anything that the script was given.
+            // Lines read from standard input may contain any value that was passed to the script.
             foreach (var word in command.Words.Skip(1).Append(new ShellWord("REPLY")))
                 Assign(word.Text, new ShellWord("", Dynamic: true, Uses: ScriptCommand.Anything));
         }

@@ -3,14 +3,18 @@ using Cavra.Actors.CommandAnalysis;
 namespace Cavra.Actors.Runbooks.Inputs.Places;
 
 /// <summary>
-/// Puts one character of the private use area in place of each template, so that readers of code carry it along like any other text.
+/// Replaces each template with one Unicode private-use character, so that code parsers treat it as ordinary text and its position can be
+/// found afterward.
 /// </summary>
 internal static class InputMarks
 {
-    /// <summary>Most templates in one command.</summary>
+    /// <summary>The maximum number of templates in one command.</summary>
     public const int Most = TemplateMark.Last - TemplateMark.First + 1;
 
-    /// <summary>The text with marks; each template is added to <paramref name="places"/>, whose index its mark stands for.</summary>
+    /// <summary>
+    /// Replaces each template with a marker character and appends the template to <paramref name="places"/>. The marker encodes the
+    /// template's index in that list.
+    /// </summary>
     public static string Mark(string text, int element, List<TemplatePlace> places)
     {
         if (!InputTemplate.HasTemplate(text))
@@ -26,7 +30,6 @@ internal static class InputMarks
 
     public static int IndexOf(char mark) => mark - TemplateMark.First;
 
-    /// <summary>Positions of the marks in a text.</summary>
     public static List<int> In(string? text)
     {
         var found = new List<int>();
@@ -39,10 +42,12 @@ internal static class InputMarks
         return found;
     }
 
-    /// <summary>The marks of what a word is written as and of what it is computed from.</summary>
+    /// <summary>Returns the markers in a word's text and in the expressions that the word is computed from.</summary>
     public static IEnumerable<char> Of(ShellWord word) => (word.Text ?? "").Concat(word.Uses ?? "").Where(TemplateMark.Is);
 
-    /// <summary>Private characters of the author's own (icons of some fonts) must not pass for marks.</summary>
+    /// <summary>
+    /// Masks private-use characters in the author's text, such as icon font glyphs, so that they are not mistaken for markers.
+    /// </summary>
     private static string Clean(string text) => text.AsSpan().IndexOfAnyInRange(TemplateMark.First, TemplateMark.Last) < 0 ? text
         : string.Concat(text.Select(c => TemplateMark.Is(c) ? '?' : c));
 }

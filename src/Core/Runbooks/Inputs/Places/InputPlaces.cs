@@ -2,12 +2,12 @@ using Cavra.Actors.CommandAnalysis;
 
 namespace Cavra.Actors.Runbooks.Inputs.Places;
 
-/// <summary>Finds for every template of a command how a value has to be written there, or why none can be.</summary>
+/// <summary>Determines how the value of each template in a command must be quoted, or why no quoting is safe.</summary>
 internal static class InputPlaces
 {
     private static readonly Func<string, bool> None = _ => false;
 
-    /// <summary>The templates of an argument vector, in order.</summary>
+    /// <summary>Analyzes the templates of an argument vector and returns them in order.</summary>
     public static List<TemplatePlace> OfArguments(IReadOnlyList<string> argv, Func<string, bool>? isHarmless = null)
     {
         var places = new List<TemplatePlace>();
@@ -18,7 +18,8 @@ internal static class InputPlaces
     }
 
     /// <summary>
-    /// The templates of a script, in order. Its own shell gets values by variables; what the script hands to other programs is looked at here.
+    /// Analyzes the templates of a script and returns them in order. The script's own shell receives values through variables, so only code
+    /// passed to other programs is checked.
     /// </summary>
     public static List<TemplatePlace> OfScript(string script, Func<string, bool>? isHarmless = null)
     {

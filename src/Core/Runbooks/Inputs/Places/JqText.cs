@@ -1,9 +1,9 @@
 namespace Cavra.Actors.Runbooks.Inputs.Places;
 
-/// <summary>Finds the strings of a jq program.</summary>
+/// <summary>Locates string literals in a jq program.</summary>
 internal static class JqText
 {
-    /// <summary>Whether the position lies in a string and outside its interpolations.</summary>
+    /// <summary>Returns whether the position is inside a string literal and outside any interpolation.</summary>
     public static bool IsInString(string text, int position)
     {
         var inside = false;
@@ -11,7 +11,7 @@ internal static class JqText
         {
             if (inside && text[i] == '\\')
             {
-                // What \( interpolates is a program again; nobody needs a template in it.
+                // `\(` starts an interpolation, which is jq code. Templates are not supported from that point on.
                 if (i + 1 < text.Length && text[i + 1] == '(')
                     return false;
                 i++;

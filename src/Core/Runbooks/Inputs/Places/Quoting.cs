@@ -4,10 +4,10 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.Inputs.Places;
 
-/// <summary>The quoting rules: how a value is written inside code so that it stays data there.</summary>
+/// <summary>Provides the quoting rules that keep a value from being interpreted as code in shell, SQL, jq and sed.</summary>
 internal static class Quoting
 {
-    /// <summary>The rule for a position in a text, or null where no value would stay data.</summary>
+    /// <summary>Returns the quoting function for a position in the code, or null if no quoting is safe there.</summary>
     public static Func<string, string>? Of(CodeLanguage language, string text, int position) => IsEscaped(text, position) ? null : language switch
     {
         CodeLanguage.Sql => SqlText.Quoting(text, position, backslashes: false),
@@ -25,7 +25,10 @@ internal static class Quoting
         _ => null,
     };
 
-    /// <summary>A backslash or a dollar in front would join with the first character of what is written.</summary>
+    /// <summary>
+    /// Returns whether a backslash or dollar sign precedes the position. Either would combine with the first character of the inserted
+    /// value.
+    /// </summary>
     private static bool IsEscaped(string text, int position) => position > 0 && text[position - 1] is '\\' or '$';
 
     /// <summary>Quotes a value as one shell word. An equals sign is quoted too, because the word may start a command.</summary>
@@ -34,7 +37,7 @@ internal static class Quoting
 
     private static string DoubleQuoted(string value) => Escape(value, c => c is '\\' or '"' or '$' or '`');
 
-    /// <summary>GNU, BSD and busybox sed take any punctuation behind a backslash for itself.</summary>
+    /// <summary>Escapes a value for a sed replacement. GNU, BSD and BusyBox sed all treat backslash-escaped punctuation as literal.</summary>
     private static string SedReplacement(string value) =>
         Escape(value, c => c == '\n' || (c < 128 && !char.IsLetterOrDigit(c) && c is > ' ' and not ('_' or '.' or '-')));
 

@@ -1,10 +1,11 @@
 namespace Cavra.Actors.Runbooks.Inputs.Places;
 
-/// <summary>Finds the replacements of <c>s</c> commands in a program of sed, the one place where a value can be quoted.</summary>
+/// <summary>Locates the replacement part of <c>s</c> commands in a sed script, the only position where a value can be quoted safely.</summary>
 internal static class SedText
 {
     /// <summary>
-    /// Whether the position lies in a replacement, both for programs that take a delimiter in brackets for text and for those that do not.
+    /// Returns whether the position is inside a replacement. Implementations of sed disagree on whether a delimiter inside brackets is
+    /// literal, so both interpretations must agree.
     /// </summary>
     public static bool IsInReplacement(string text, int position) => Read(text, position, brackets: false) && Read(text, position, brackets: true);
 
@@ -31,7 +32,10 @@ internal static class SedText
         return false;
     }
 
-    /// <summary>Skips line numbers, <c>$</c> and patterns; one with brackets ends the search, because programs read it differently.</summary>
+    /// <summary>
+    /// Skips a sed address: line numbers, <c>$</c> and patterns. A pattern that contains brackets ends the scan, because sed
+    /// implementations parse it differently.
+    /// </summary>
     private static int SkipAddress(string text, int at)
     {
         while (at < text.Length)
@@ -53,7 +57,7 @@ internal static class SedText
         return at;
     }
 
-    /// <summary>The delimiter that ends a part, or the end of the text.</summary>
+    /// <summary>Returns the index of the next unescaped delimiter, or the text length if there is none.</summary>
     private static int Part(string text, int start, char delimiter, bool brackets)
     {
         for (var i = start; i < text.Length; i++)

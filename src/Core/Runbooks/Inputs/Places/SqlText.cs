@@ -1,10 +1,11 @@
 namespace Cavra.Actors.Runbooks.Inputs.Places;
 
-/// <summary>Finds the quotes around a position in SQL.</summary>
+/// <summary>Determines which quotes enclose a position in SQL text.</summary>
 internal static class SqlText
 {
     /// <summary>
-    /// The rule for a value at the position; null outside quotes, in comments and dollar quotes, and in commands of the client itself.
+    /// Returns the quoting function for a value at this position. Returns null outside quotes, in comments and dollar-quoted strings, and
+    /// in client meta-commands.
     /// </summary>
     public static Func<string, string>? Quoting(string text, int position, bool backslashes)
     {
@@ -15,7 +16,7 @@ internal static class SqlText
             var c = text[i];
             if (c is '\'' or '"' or '`')
             {
-                // E'...' of PostgreSQL knows backslashes, the strings around it do not.
+                // PostgreSQL supports backslash escapes in `E'...'` strings but not in ordinary strings.
                 var escapes = backslashes ? c != '`' : i > 0 && c == '\'' && text[i - 1] is 'E' or 'e';
                 var end = End(text, i, c, escapes);
                 if (position < end)
@@ -38,7 +39,7 @@ internal static class SqlText
 
     private static string Double(string value, char quote) => value.Replace(quote.ToString(), new string(quote, 2), StringComparison.Ordinal);
 
-    /// <summary>Behind the closing quote; behind the text when there is none.</summary>
+    /// <summary>Returns the index after the closing quote, or the text length plus one if the quote is never closed.</summary>
     private static int End(string text, int start, char quote, bool escapes)
     {
         for (var i = start + 1; i < text.Length; i++)

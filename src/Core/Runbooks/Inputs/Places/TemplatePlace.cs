@@ -2,9 +2,9 @@ using Cavra.Actors.CommandAnalysis.Code;
 
 namespace Cavra.Actors.Runbooks.Inputs.Places;
 
-/// <summary>One template of a command and what reads the text around it.</summary>
-/// <param name="name">The input.</param>
-/// <param name="element">Index of the argument that it stands in.</param>
+/// <summary>One occurrence of a template in a command, with the quoting rules of the interpreters that parse the surrounding text.</summary>
+/// <param name="name">The name of the input.</param>
+/// <param name="element">The index of the argument that contains the template.</param>
 internal sealed class TemplatePlace(string name, int element)
 {
     private readonly List<Func<string, string>> _quoting = [];
@@ -13,26 +13,29 @@ internal sealed class TemplatePlace(string name, int element)
 
     public int Element { get; } = element;
 
-    /// <summary>No value that the input's declaration allows could become code (<see cref="HarmlessInputs"/>).</summary>
+    /// <summary>Whether the input's declaration allows only values that cannot run as code (see <see cref="HarmlessInputs"/>).</summary>
     public bool IsHarmless { get; set; }
 
-    /// <summary>Why a value could become code here, or null.</summary>
+    /// <summary>The reason that a value could run as code in this position, or null if the position is safe.</summary>
     public string? Problem { get; private set; }
 
-    /// <summary>Adds the rule of one more reader; the outermost comes first.</summary>
+    /// <summary>Adds the quoting rule of another interpreter. Add rules from the outermost interpreter to the innermost.</summary>
     public void Quote(Func<string, string> rule) => _quoting.Add(rule);
 
-    /// <summary>A value that the program would take for an option with code becomes a name in the current folder.</summary>
+    /// <summary>
+    /// Adds a rule that prefixes a value with <c>./</c> if the interpreter would otherwise parse it as an option that contains code.
+    /// </summary>
     public void GuardOption(Interpreter row) => _quoting.Add(value => row.TakesAsCode(value) ? "./" + value : value);
 
-    /// <param name="problem">A sentence; <c>{0}</c> stands for the template.</param>
+    /// <summary>Records an error for this template, unless its input is injection-safe.</summary>
+    /// <param name="problem">The error message, with <c>{0}</c> as the placeholder for the template.</param>
     public void Refuse(string problem)
     {
         if (!IsHarmless)
             Problem ??= problem.Replace("{0}", InputTemplate.Written(Name), StringComparison.Ordinal);
     }
 
-    /// <summary>The value as it has to stand in the text.</summary>
+    /// <summary>Applies all quoting rules to the value, innermost first.</summary>
     public string Write(string value)
     {
         for (var i = _quoting.Count - 1; i >= 0; i--)

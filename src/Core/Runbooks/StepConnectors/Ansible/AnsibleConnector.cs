@@ -6,27 +6,31 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
 
 /// <summary>
-/// A playbook as its author wrote it, run by the worker's Ansible on the step's hosts: one process for as many of them as may run at once. The folder
-/// that it needs goes with the step, and its digest is approved.
+/// Runs an unmodified playbook on the step's hosts with the worker's Ansible, using one process for each batch of hosts. The playbook's
+/// folder is sent with the step, and its digest is part of the approval.
 /// </summary>
 public sealed class AnsibleConnector : StepConnector
 {
-    /// <summary>Capability of a worker that has Ansible.</summary>
+    /// <summary>The capability of a worker that has Ansible installed.</summary>
     public const string Capability = "ansible";
 
-    /// <summary>Capability of a worker whose playbooks log in by certificates.</summary>
+    /// <summary>The capability of a worker that supports SSH certificate login for playbooks.</summary>
     private const string CertificateCapability = "ansible-certificates";
 
-    /// <summary>Longest time of a step that logs in by certificates: each is good for every command until the step ends.</summary>
+    /// <summary>
+    /// The maximum timeout of a step that logs in with certificates, because each certificate allows any command until the step ends.
+    /// </summary>
     public static readonly TimeSpan MostByCertificate = TimeSpan.FromHours(1);
 
-    /// <summary>Hosts that Ansible works on at once: each is a process of some 40 MB.</summary>
+    /// <summary>The maximum number of hosts that Ansible handles in parallel. Each fork is a process of about 40 MB.</summary>
     private const int MostForks = 20;
 
-    /// <summary>Each connection that Ansible keeps is one of the few that a sandbox may have.</summary>
+    /// <summary>
+    /// The maximum number of hosts for which SSH connections are kept open. Each one counts toward the sandbox's connection limit.
+    /// </summary>
     private const int MostKept = 100;
 
-    /// <summary>The embedded files that run beside Ansible in the sandbox.</summary>
+    /// <summary>The embedded helper scripts that run with Ansible in the sandbox.</summary>
     private static readonly string[] MachineFiles =
         ["start", "ssh", "cavra.py", "cavra_diff.py", "cavra_progress.py", "cavra_setup.py", "cavra_vault.py"];
 
@@ -48,7 +52,10 @@ public sealed class AnsibleConnector : StepConnector
     /// <inheritdoc/>
     internal override bool TakesLists => false;
 
-    /// <summary>In an object of JSON a list is one, as <c>{"packages": {{inputs.packages}}}</c>. Between quotes it would end the text.</summary>
+    /// <summary>
+    /// Allows a list input as a value in a JSON object, as in <c>{"packages": {{inputs.packages}}}</c>. It is not allowed inside quotes,
+    /// where the list's own quotes would end the string.
+    /// </summary>
     internal override bool HoldsLists(string word, Func<string, bool> isList) => word.StartsWith('{')
         && InputTemplate.Parse(word).OfType<TemplatePart.Input>().Where(input => isList(input.Name))
             .All(input => input.Index > 0 && word[input.Index - 1] != '"');
@@ -68,10 +75,13 @@ public sealed class AnsibleConnector : StepConnector
     public override ImmutableArray<string> Capabilities(PlannedStep step) =>
         TakesCertificates(step) ? [Capability, CertificateCapability] : [Capability];
 
-    /// <summary>Elsewhere a certificate allows the approved script alone, so people must see that this one does not.</summary>
+    /// <summary>
+    /// Warns approvers that the step's certificates allow any command. With other connectors, a certificate allows only the approved
+    /// script.
+    /// </summary>
     public override NamedValue? Note(PlannedStep step)
     {
-        // That of a jump host allows no command.
+        // Ignore jump hosts, whose certificates allow no commands.
         if (step.Hosts.IsDefault || !step.Hosts.Any(h => h.Certificate))
             return null;
         var (accounts, time) = (step.Hosts.Where(h => h.Certificate).Select(h => h.User).Distinct(StringComparer.Ordinal),
@@ -82,7 +92,7 @@ public sealed class AnsibleConnector : StepConnector
 
     private static bool TakesCertificates(PlannedStep step) => !step.Hosts.IsDefault && step.Hosts.Any(h => h.Way.Any(way => way.Certificate));
 
-    /// <summary>Its plays take other accounts by themselves, so it is judged as one that becomes root.</summary>
+    /// <summary>Defaults to root for policy evaluation, because a playbook can switch users on its own.</summary>
     public override string? AccountOf(string? become) => become ?? "root";
 
     /// <inheritdoc/>
@@ -93,7 +103,10 @@ public sealed class AnsibleConnector : StepConnector
     /// <inheritdoc/>
     public override string? CommandProblem(StepCommand command) => PlaybookCall.Read(command.Argv, out var problem) is null ? problem : null;
 
-    /// <summary>In an object of JSON a value is escaped; elsewhere it is a word of its own, or the end of one.</summary>
+    /// <summary>
+    /// Substitutes inputs into the command. Values are JSON-escaped inside a JSON object. Elsewhere a value is a whole argument or the end
+    /// of one.
+    /// </summary>
     public override StepCommand Fill(StepCommand command, IReadOnlyDictionary<string, string> inputs)
     {
         var inJson = inputs.ToDictionary(
@@ -103,7 +116,10 @@ public sealed class AnsibleConnector : StepConnector
         return command with { Argv = [.. command.Argv.Select(word => InputSubstitution.Fill(word, word.StartsWith('{') ? inJson : inputs))] };
     }
 
-    /// <summary>A variable can have another value on each host.</summary>
+    /// <summary>
+    /// Returns the arguments that must be the same for all hosts. Inline <c>--extra-vars</c> values are excluded, because they can differ
+    /// per host.
+    /// </summary>
     internal override IEnumerable<string> SharedWords(StepCommand command)
     {
         const string Option = "--extra-vars";
@@ -128,7 +144,7 @@ public sealed class AnsibleConnector : StepConnector
         }
 
         var words = step.Command.Argv;
-        // What inputs make of it is looked at when the plan is made.
+        // A command that contains templates is validated during planning, after inputs are substituted.
         if (!words.Any(InputTemplate.HasTemplate) && CommandProblem(step.Command) is { } problem)
             yield return ("command", problem);
         else if (words.Where((_, i) => i > 0 && words[i - 1] is "-e" or "--extra-vars").Where(w => !InputTemplate.HasTemplate(w))

@@ -3,8 +3,8 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
 
 /// <summary>
-/// The command of a step with <c>connector: ansible</c>, taken apart: playbooks of the step's folder, and the options of <c>ansible-playbook</c> that
-/// do not decide where it acts and as whom.
+/// The parsed command of a <c>connector: ansible</c> step: playbooks in the step's folder, and the <c>ansible-playbook</c> options that do
+/// not select hosts or users.
 /// </summary>
 public sealed partial record PlaybookCall
 {
@@ -23,19 +23,20 @@ public sealed partial record PlaybookCall
             "the users and credentials of the inventory hosts"),
     ];
 
-    /// <summary>The playbooks, in order.</summary>
     public ImmutableArray<string> Playbooks { get; private init; } = [];
 
-    /// <summary>Options as Ansible takes them, but for variables.</summary>
+    /// <summary>The options to pass to Ansible, excluding variables.</summary>
     public ImmutableArray<string> Options { get; private init; } = [];
 
-    /// <summary>Variables in order: <c>NAME=TEXT</c>, an object of JSON, or <c>@FILE</c> of the folder.</summary>
+    /// <summary>
+    /// The extra variables, in order. Each is <c>NAME=TEXT</c>, a JSON object, or <c>@FILE</c> for a file in the step's folder.
+    /// </summary>
     public ImmutableArray<string> Variables { get; private init; } = [];
 
-    /// <summary>Whether a password for encrypted files is named.</summary>
+    /// <summary>Whether an option specifies an Ansible Vault password.</summary>
     public bool HasVaultPassword => Options.Any(o => o.StartsWith("--vault-", StringComparison.Ordinal));
 
-    /// <summary>Reads a command; null with a problem in words.</summary>
+    /// <summary>Parses a playbook command. If it is invalid, returns null and sets the error message.</summary>
     public static PlaybookCall? Read(IReadOnlyList<string> words, out string? problem)
     {
         problem = null;
@@ -59,7 +60,10 @@ public sealed partial record PlaybookCall
         return problem is null ? call : null;
     }
 
-    /// <summary>What is wrong with a variable as its author wrote it: several in one word are one to this system.</summary>
+    /// <summary>
+    /// Returns an error message if one argument appears to set several variables, because Cavra would treat it as a single variable.
+    /// Otherwise returns null.
+    /// </summary>
     public static string? WrittenProblem(string variable) => variable is not ['{' or '@', ..] && Another().IsMatch(variable)
         ? $"{variable} would set a single variable to a value that contains an equals sign. Use a separate -e for each variable, or pass a JSON object."
         : null;

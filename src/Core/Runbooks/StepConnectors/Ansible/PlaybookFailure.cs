@@ -4,16 +4,18 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
 
-/// <summary>Why a playbook did not run on a host, or on none: one line for people, with the place in the file.</summary>
+/// <summary>
+/// Builds one-line explanations of why a playbook failed to run on one host or on all hosts, including the file position if known.
+/// </summary>
 internal static partial class PlaybookFailure
 {
     private const string Error = "ERROR! ";
 
-    /// <summary>It came to act on no host; Ansible's words say why.</summary>
+    /// <summary>Builds the failure for a playbook that did not start on any host, using Ansible's error output.</summary>
     public static ConnectorFailure OfAll(ConnectorEnd end)
     {
         var lines = end.Said.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        // What is no YAML is named some lines below.
+        // For a YAML syntax error, the details are on the line after the heading.
         var at = Array.FindIndex(lines, l => l.StartsWith("Syntax Error while loading YAML", StringComparison.Ordinal)) + 1;
         var said = at > 0 && at < lines.Length ? lines[at]
             : Array.Find(lines, l => l.StartsWith(Error, StringComparison.Ordinal))?[Error.Length..]
@@ -31,7 +33,6 @@ internal static partial class PlaybookFailure
     public static ConnectorFailure? FindFatalError(ConnectorEnd end) =>
         end.Said.Split('\n').Any(line => line.StartsWith(Error, StringComparison.Ordinal)) ? OfAll(end) with { Outcome = StepOutcome.Failed } : null;
 
-    /// <summary>It did not reach a host.</summary>
     public static ConnectorFailure Unreachable(PlannedHost host, ConnectorEnd end)
     {
         var jump = host.Way.Skip(1).FirstOrDefault(next => next.Name == end.At);
@@ -41,7 +42,7 @@ internal static partial class PlaybookFailure
         return new(StepOutcome.NotRun, StepReason.Unreachable, $"{host.Name} cannot be reached: {reason}");
     }
 
-    /// <summary>None of its plays is for a host.</summary>
+    /// <summary>Builds the failure for a host that no play in the playbook matches.</summary>
     public static ConnectorFailure NotNamed(ConnectorCall call, PlannedHost host)
     {
         var groups = PlaybookInventory.GroupsOf(host).ToList();

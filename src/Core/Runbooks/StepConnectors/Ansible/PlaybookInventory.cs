@@ -4,13 +4,13 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
 
 /// <summary>
-/// The hosts of a step, and those that it knows of, as an Ansible inventory. Groups are the words of the labels <c>group</c> and <c>role</c>, and
-/// <c>KEY_VALUE</c> of every other label: its value alone need not mean that (<c>backs_up=web</c>). Labels are variables too, so an imported
-/// inventory gives back what it had.
+/// Writes a step's hosts, and the other hosts that it can see, as an Ansible inventory. Each word of the <c>group</c> and <c>role</c>
+/// labels becomes a group. Other labels become <c>KEY_VALUE</c> groups, because the value alone could mislead (<c>backs_up=web</c>). Labels
+/// are also written as host variables, so an imported inventory keeps its variables.
 /// </summary>
 internal static class PlaybookInventory
 {
-    /// <summary>Labels whose names mean something else in a play.</summary>
+    /// <summary>Labels that are not written as variables, because their names are reserved in a play.</summary>
     private static readonly string[] Reserved =
         [LabelTerm.GroupKey, LabelTerm.AliasKey, "environment", "name", "port", "hosts", "tags", "vars", "roles", "tasks", "order", "serial", "when"];
 
@@ -18,7 +18,8 @@ internal static class PlaybookInventory
     {
         var shared = hosts.GroupBy(h => h.Address, StringComparer.Ordinal).Where(g => g.Count() > 1).Select(g => g.Key)
             .ToHashSet(StringComparer.Ordinal);
-        // By name, whichever are the step's own: in a group these change from round to round, and a template may list them all.
+        // Sort all hosts together by name. In a rolling update the step's own hosts change with each wave, and a template that lists all
+        // hosts must give the same result.
         var all = hosts.Select(h => (h.Name, Labels: Labels(h), Text: Login(h, shared.Contains(h.Address) ? h.Name : h.Address)))
             .Concat(others.Select(o => (o.Name, o.Labels, Text: "ansible_host: " + PlaybookVariables.Text(o.Address))))
             .OrderBy(h => h.Name, StringComparer.Ordinal).ToList();
@@ -41,7 +42,7 @@ internal static class PlaybookInventory
         return yaml.ToString();
     }
 
-    /// <summary>The groups by which plays may name a host.</summary>
+    /// <summary>Returns the Ansible groups that a host belongs to.</summary>
     public static IEnumerable<string> GroupsOf(PlannedHost host) => GroupsOf(Labels(host));
 
     private static IEnumerable<string> GroupsOf(ImmutableSortedDictionary<string, string> labels) => labels
@@ -50,8 +51,8 @@ internal static class PlaybookInventory
         .Where(g => g is not ("all" or "ungrouped"))
         .Distinct(StringComparer.Ordinal);
 
-    /// <summary>How it logs in at one of the step's own.</summary>
-    /// <param name="address">Two hosts behind one address are told apart by their names only.</param>
+    /// <summary>Formats the Ansible connection variables for one of the step's own hosts.</summary>
+    /// <param name="address">The host's address, or its name if several hosts share that address.</param>
     private static string Login(PlannedHost host, string address)
     {
         var yaml = new StringBuilder("ansible_host: ").Append(PlaybookVariables.Text(address))

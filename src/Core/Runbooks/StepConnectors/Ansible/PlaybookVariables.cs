@@ -4,22 +4,28 @@ using System.Text.RegularExpressions;
 namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
 
 /// <summary>
-/// Values for a playbook as YAML in which every text is marked as one: Ansible would otherwise run what stands between braces in it.
+/// Formats playbook variables as YAML with every string tagged <c>!unsafe</c>. Otherwise Ansible would evaluate Jinja expressions in the
+/// values.
 /// </summary>
 internal static partial class PlaybookVariables
 {
     private static readonly JsonSerializerOptions Readable = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>A text.</summary>
+    /// <summary>Formats a string with the <c>!unsafe</c> tag, so that Ansible does not evaluate it as a template.</summary>
     public static string Text(string text) => "!unsafe " + Quoted(text);
 
-    /// <summary>A label as the variable that it was in an inventory: a text <c>false</c> would count as true.</summary>
+    /// <summary>
+    /// Formats a label value with its original inventory type. Booleans and integers are unquoted, because Ansible would treat the string
+    /// <c>false</c> as true.
+    /// </summary>
     public static string Label(string text) => text is "true" or "false" || Whole().IsMatch(text) ? text : Text(text);
 
-    /// <summary>A name, or a text that Ansible is to read as a template.</summary>
+    /// <summary>
+    /// Quotes a string without the <c>!unsafe</c> tag. Use it for names, and for strings that Ansible should evaluate as templates.
+    /// </summary>
     public static string Quoted(string text) => JsonSerializer.Serialize(text, Readable);
 
-    /// <summary>A file for <c>--extra-vars</c> that has <c>NAME=TEXT</c> or an object of JSON.</summary>
+    /// <summary>Builds the content of an <c>--extra-vars</c> file from <c>NAME=TEXT</c> or a JSON object.</summary>
     public static string File(string variable)
     {
         if (variable[0] != '{')
@@ -31,11 +37,11 @@ internal static partial class PlaybookVariables
     }
 
     /// <summary>
-    /// The same where each host has a value of its own. Variables that are given win over all others and are the same for all hosts: so each is a
-    /// template that looks its host up.
+    /// Builds an <c>--extra-vars</c> file in which each host has its own value. Extra variables override all others and are global, so each
+    /// is written as a template that looks up the current host.
     /// </summary>
-    /// <param name="place">Its place among the variables of the command.</param>
-    /// <param name="variables">For each host the variable as it is there.</param>
+    /// <param name="place">The variable's index among the command's variables.</param>
+    /// <param name="variables">The variable's value for each host.</param>
     public static string FileOfHosts(int place, IReadOnlyList<(string Host, string Variable)> variables)
     {
         if (variables.DistinctBy(v => v.Variable).Count() == 1)
@@ -49,7 +55,10 @@ internal static partial class PlaybookVariables
         return yaml.Append("}\n").ToString();
     }
 
-    /// <summary>What a variable sets, and whether that is a text: Ansible would take one such as <c>True</c> for more.</summary>
+    /// <summary>
+    /// Returns the names that a variable argument sets, and whether each value is a string. Ansible would otherwise convert a string such
+    /// as <c>True</c> to another type.
+    /// </summary>
     private static List<(string Name, bool IsText)> Names(string variable)
     {
         if (variable[0] != '{')
@@ -109,7 +118,7 @@ internal static partial class PlaybookVariables
         yaml.Append(close);
     }
 
-    // 007 is a name.
+    // Matches integers without leading zeros, so that a value such as `007` stays a string.
     [GeneratedRegex(@"\A(0|-?[1-9][0-9]{0,17})\z", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Whole();
 }

@@ -1,6 +1,6 @@
 namespace Cavra.Actors.Runbooks.StepConnectors.Command;
 
-/// <summary>The command runs on the worker in a private sandbox.</summary>
+/// <summary>Runs a step's command on the worker in a private sandbox.</summary>
 public sealed class CommandConnector : StepConnector
 {
     /// <inheritdoc/>

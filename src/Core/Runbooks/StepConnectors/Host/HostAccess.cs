@@ -1,14 +1,14 @@
 namespace Cavra.Actors.Runbooks.StepConnectors.Host;
 
-/// <summary>What steps with <c>connector: host</c> may do with the worker's own machine.</summary>
+/// <summary>The access that steps with <c>connector: host</c> have to the worker's own machine.</summary>
 public enum HostAccess
 {
-    /// <summary>No step sees it.</summary>
+    /// <summary>Steps have no access to the machine.</summary>
     None,
 
-    /// <summary>They see its disks, processes, logs and services.</summary>
+    /// <summary>Steps can read the machine's disks, processes, logs and services.</summary>
     Read,
 
-    /// <summary>They may also start, stop, restart and reload the units that they name.</summary>
+    /// <summary>In addition to read access, steps can start, stop, restart and reload the units that they list.</summary>
     Services,
 }

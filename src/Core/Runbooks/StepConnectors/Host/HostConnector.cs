@@ -3,13 +3,16 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Host;
 
-/// <summary>The command runs on the worker and sees its real machine: disks, processes, logs, read-only but for what <c>writable</c> names.</summary>
+/// <summary>
+/// Runs a step's command on the worker with access to the real machine's disks, processes and logs. Access is read-only except for the
+/// paths listed in <c>writable</c>.
+/// </summary>
 public sealed class HostConnector : StepConnector
 {
-    /// <summary>Capability of a worker that lets steps see its machine.</summary>
+    /// <summary>The capability of a worker that gives steps read access to its machine.</summary>
     public const string ReadCapability = "host-access:read";
 
-    /// <summary>Capability of a worker that lets steps start, stop, restart and reload units that they name.</summary>
+    /// <summary>The capability of a worker that lets steps start, stop, restart and reload the systemd units that they list.</summary>
     public const string ServicesCapability = "host-access:services";
 
     /// <inheritdoc/>
@@ -33,7 +36,9 @@ public sealed class HostConnector : StepConnector
         Services = call.Step.Services.IsDefault || call.Step.EnforceReadOnly ? [] : call.Step.Services,
     };
 
-    /// <summary>A job of the service manager does not end with the step that asked for it.</summary>
+    /// <summary>
+    /// Reports an unknown outcome if a systemd job is still running, because the job continues after the step that started it ends.
+    /// </summary>
     public override ConnectorFailure? Failure(ConnectorCall call, ConnectorEnd end) => end.GoesOn is { } job && end.ExitCode != 0
         ? new(StepOutcome.Unknown, end.ReasonWhenUnknown, $"{job} did not finish; the service manager is still running it")
         : null;

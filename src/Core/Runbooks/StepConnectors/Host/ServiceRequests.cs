@@ -3,8 +3,8 @@ using System.Collections.Frozen;
 namespace Cavra.Actors.Runbooks.StepConnectors.Host;
 
 /// <summary>
-/// Which calls of <c>systemctl</c> a step may make on its worker's machine: every one that only reads, and the changing ones for exactly the units
-/// that the step names. An option that is not known here is refused, because some of them reach other machines or other roots.
+/// Decides which <c>systemctl</c> calls a step may make on the worker's machine. Read-only calls are always allowed, and mutating calls
+/// only for the units that the step lists. Unknown options are rejected, because some options target another machine or root directory.
 /// </summary>
 public static class ServiceRequests
 {
@@ -66,12 +66,12 @@ public static class ServiceRequests
         "-t",
     }.ToFrozenSet(StringComparer.Ordinal);
 
-    /// <summary>Whether a call that may be made changes units: the service manager does that, whether or not anybody waits for it.</summary>
+    /// <summary>Returns whether an allowed call changes units. systemd completes such a change even if the caller stops waiting.</summary>
     public static bool Changes(IReadOnlyList<string> arguments) => arguments.Any(Changing.Contains);
 
-    /// <summary>Why a call may not be made; null when it may.</summary>
-    /// <param name="arguments">What stands behind <c>systemctl</c>.</param>
-    /// <param name="units">Units that the step may change.</param>
+    /// <summary>Returns the reason that a <c>systemctl</c> call is not allowed, or null if it is allowed.</summary>
+    /// <param name="arguments">The arguments that follow <c>systemctl</c>.</param>
+    /// <param name="units">The units that the step may change.</param>
     public static string? Refusal(IReadOnlyList<string> arguments, ImmutableArray<string> units)
     {
         var operands = new List<string>();
@@ -86,7 +86,7 @@ public static class ServiceRequests
                 return $"systemctl {word} is not available to steps";
         }
 
-        // Without a verb systemctl lists units.
+        // Without a verb, `systemctl` lists units, which is read-only.
         if (operands.Count == 0 || Reading.Contains(operands[0]))
             return null;
         if (!Changing.Contains(operands[0]))

@@ -1,16 +1,16 @@
 namespace Cavra.Actors.Runbooks.StepConnectors.Host;
 
-/// <summary>Names of the service manager's units.</summary>
+/// <summary>Validates and normalizes systemd unit names.</summary>
 public static class ServiceUnits
 {
     private const int MaxName = 255;
 
-    /// <summary>Whether a text names one unit: no pattern, no option, no path.</summary>
+    /// <summary>Returns whether the text names exactly one unit, rather than a pattern, an option or a path.</summary>
     public static bool IsName(string text) =>
         text.Length is > 0 and <= MaxName && char.IsAsciiLetterOrDigit(text[0])
         && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_' or '@' or ':' or '\\');
 
-    /// <summary>The full name: a name without a type is a service, as systemctl reads it.</summary>
+    /// <summary>Appends <c>.service</c> to a unit name that has no type suffix, as <c>systemctl</c> does.</summary>
     public static string Full(string name) => HasType(name) ? name : name + ".service";
 
     private static bool HasType(string name) =>

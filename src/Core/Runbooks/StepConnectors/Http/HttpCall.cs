@@ -1,47 +1,43 @@
 namespace Cavra.Actors.Runbooks.StepConnectors.Http;
 
 /// <summary>
-/// The command of a step with <c>connector: http</c>, taken apart: <c>METHOD URL ["Name: value"...] [--json TEXT] [--status 200-299] [--token
+/// The parsed command of a <c>connector: http</c> step: <c>METHOD URL ["Name: value"...] [--json TEXT] [--status 200-299] [--token
 /// VARIABLE] [--ca FILE] [--headers FILE]</c>.
 /// </summary>
 public sealed record HttpCall
 {
-    /// <summary>The option that keeps the headers of the answer.</summary>
+    /// <summary>The option that saves the response headers to a file.</summary>
     public const string HeaderOption = "--headers";
 
     private static readonly string[] Methods = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"];
 
-    /// <summary>The method.</summary>
     public required string Method { get; init; }
 
-    /// <summary>Where it goes.</summary>
     public required Uri Address { get; init; }
 
-    /// <summary>Headers.</summary>
     public ImmutableArray<(string Name, string Value)> Headers { get; init; } = [];
 
-    /// <summary>Body, sent as JSON, or null.</summary>
+    /// <summary>The JSON request body, or null.</summary>
     public string? Json { get; init; }
 
-    /// <summary>Lowest and highest status that count as success.</summary>
+    /// <summary>The inclusive range of status codes that indicate success.</summary>
     public (int From, int To) Status { get; init; } = (200, 299);
 
-    /// <summary>Variable that holds a bearer token, or null.</summary>
+    /// <summary>The name of the environment variable that holds a bearer token, or null.</summary>
     public string? Token { get; init; }
 
-    /// <summary>File with the certificates that the service's own must lead to; null for those that the machine trusts.</summary>
+    /// <summary>The file of CA certificates used to verify the server, or null to use the system trust store.</summary>
     public string? Authority { get; init; }
 
-    /// <summary>File in the step's folder that takes the headers of the answer, or null.</summary>
+    /// <summary>The file in the step's working directory that receives the response headers, or null.</summary>
     public string? HeaderFile { get; init; }
 
-    /// <summary>Whether the request changes nothing, so that it may be made again.</summary>
+    /// <summary>Whether the request is read-only and therefore safe to retry.</summary>
     public bool OnlyReads => Method is "GET" or "HEAD";
 
-    /// <summary>Whether a status counts as success.</summary>
     public bool Expects(int status) => status >= Status.From && status <= Status.To;
 
-    /// <summary>Reads a command; null with a problem in words.</summary>
+    /// <summary>Parses an HTTP step's command. If it is invalid, returns null and sets the error message.</summary>
     public static HttpCall? Read(IReadOnlyList<string> words, out string? problem)
     {
         problem = words.Count < 2 ? "The command must be a method and a URL, such as [GET, https://api-1:8443/health]."

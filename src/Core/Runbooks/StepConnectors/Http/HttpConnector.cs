@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Http;
 
-/// <summary>One request to a service; its status decides, and <c>expect</c> looks at the body.</summary>
+/// <summary>Sends one HTTP request. The response status determines success, and <c>expect</c> is matched against the response body.</summary>
 public sealed class HttpConnector : ServiceConnector
 {
     /// <inheritdoc/>
@@ -16,7 +16,9 @@ public sealed class HttpConnector : ServiceConnector
     /// <inheritdoc/>
     protected override ImmutableArray<string> NewOptions => [AuthorityOption, HttpCall.HeaderOption];
 
-    /// <summary>A request that only reads has failed, whatever became of it; one that did not leave the worker has changed nothing.</summary>
+    /// <summary>
+    /// Resolves an unknown outcome where possible. A read-only request simply failed, and a request that never left the worker did not run.
+    /// </summary>
     public override ConnectorFailure? Failure(ConnectorCall call, ConnectorEnd end) => base.Failure(call, end) switch
     {
         { Outcome: StepOutcome.Unknown } when end.Unreached is { } why && HttpCall.Read(call.Command.Argv, out _) is { OnlyReads: false } =>
@@ -35,7 +37,7 @@ public sealed class HttpConnector : ServiceConnector
         if (HttpCall.Read(command.Argv, out _) is not { } call)
             return command;
         ImmutableArray<string> body = call.Json is { } json ? ["--data", json] : [];
-        // Many servers run the method that one of these headers names, so such a GET is not a read.
+        // Many servers honor method override headers, so a GET with such a header is not read-only.
         var method = call.Headers.Where(h => h.Name.Replace('_', '-').ToUpperInvariant() is "X-HTTP-METHOD-OVERRIDE" or "X-HTTP-METHOD" or "X-METHOD-OVERRIDE")
             .Select(h => h.Value.ToUpperInvariant()).FirstOrDefault(m => call.OnlyReads && m is not ("GET" or "HEAD")) ?? call.Method;
         return new StepCommand { Argv = ["curl", "--request", method, .. body, call.Address.OriginalString] };
@@ -56,7 +58,7 @@ public sealed class HttpConnector : ServiceConnector
             yield return ("command", host);
         if (step.Command.Shell)
             yield return ("command", "With connector: http, the command must be a list: a method, a URL and headers.");
-        // What inputs make of the rest is looked at when the plan is made.
+        // A command that contains templates is validated during planning, after inputs are substituted.
         else if (!step.Command.Argv.Any(InputTemplate.HasTemplate) && CommandProblem(step.Command) is { } problem)
             yield return ("command", problem);
         else if (step.Command.Argv is [_, var address, ..] && InputTemplate.Parse(address) is [TemplatePart.Input or TemplatePart.Unknown, ..])

@@ -1,14 +1,13 @@
 namespace Cavra.Actors.Runbooks.StepConnectors.Mcp;
 
 /// <summary>
-/// The command of a step with <c>connector: mcp</c>, taken apart: <c>ADDRESS TOOL --definition DIGEST [--json TEXT] [--token VARIABLE]
-/// [--ca FILE]</c>.
+/// The parsed command of a <c>connector: mcp</c> step: <c>ADDRESS TOOL --definition DIGEST [--json TEXT] [--token VARIABLE] [--ca
+/// FILE]</c>.
 /// </summary>
-/// <param name="Address">Where the server is.</param>
-/// <param name="Tool">The tool's name.</param>
-/// <param name="Definition">The tool's definition, as <see cref="ToolDefinition"/> says it.</param>
-/// <param name="Json">Its arguments, a JSON object.</param>
-/// <param name="Token">Variable that holds a bearer token, or null.</param>
+/// <param name="Address">The URL of the MCP server.</param>
+/// <param name="Definition">The digest of the approved tool definition (see <see cref="ToolDefinition"/>).</param>
+/// <param name="Json">The tool's arguments, as a JSON object.</param>
+/// <param name="Token">The name of the environment variable that holds a bearer token, or null.</param>
 public sealed record McpCall(Uri Address, string Tool, string Definition, string Json, string? Token)
 {
     private const string Form =
@@ -16,10 +15,10 @@ public sealed record McpCall(Uri Address, string Tool, string Definition, string
             + "--definition, sha256:...].";
     private static readonly ImmutableArray<string> Options = ["--definition", "--json", "--token", ServiceConnector.AuthorityOption];
 
-    /// <summary>File with the certificates that the server's own must lead to; null for those that the machine trusts.</summary>
+    /// <summary>The file of CA certificates used to verify the server, or null to use the system trust store.</summary>
     public string? Authority { get; init; }
 
-    /// <summary>Reads a command; null with a problem in words.</summary>
+    /// <summary>Parses an MCP step's command. If it is invalid, returns null and sets the error message.</summary>
     public static McpCall? Read(IReadOnlyList<string> words, out string? problem)
     {
         var options = new Dictionary<string, string>(StringComparer.Ordinal);

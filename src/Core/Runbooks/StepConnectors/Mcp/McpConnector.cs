@@ -5,12 +5,12 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.StepConnectors.Mcp;
 
 /// <summary>
-/// One call of a tool that a Model Context Protocol server offers. Policy sees the tool and its arguments, and an approval binds them with the tool's
-/// definition.
+/// Calls one tool on a Model Context Protocol (MCP) server. Policy evaluates the tool name and arguments, and an approval covers both
+/// together with the tool's definition.
 /// </summary>
 public sealed class McpConnector : ServiceConnector
 {
-    /// <summary>The client's exit code when the server's tool has another definition; it was not called.</summary>
+    /// <summary>The client's exit code when the server's tool definition differs from the approved one. The tool was not called.</summary>
     public const int OtherDefinition = 4;
 
     /// <inheritdoc/>
@@ -22,7 +22,7 @@ public sealed class McpConnector : ServiceConnector
     /// <inheritdoc/>
     protected override ImmutableArray<string> NewOptions => [AuthorityOption];
 
-    /// <summary>As the program <c>mcp</c>, whose subcommands are tools.</summary>
+    /// <summary>Presents the call to policy as a program named <c>mcp</c>, with the tool as its subcommand.</summary>
     public override StepCommand Judged(StepCommand command) => McpCall.Read(command.Argv, out _) is { } call
         ? new StepCommand { Argv = ["mcp", call.Tool, call.Json, "--server", call.Address.OriginalString] }
         : command;
@@ -47,7 +47,7 @@ public sealed class McpConnector : ServiceConnector
             yield return ("command", host);
         if (step.Command.Shell)
             yield return ("command", "With connector: mcp, the command must be a list: a server URL, a tool name and the tool's definition digest.");
-        // What inputs make of the rest is looked at when the plan is made.
+        // A command that contains templates is validated during planning, after inputs are substituted.
         else if (!step.Command.Argv.Any(InputTemplate.HasTemplate) && CommandProblem(step.Command) is { } problem)
             yield return ("command", problem);
         else if (step.Command.Argv is [_, var tool, ..] && InputTemplate.HasTemplate(tool))

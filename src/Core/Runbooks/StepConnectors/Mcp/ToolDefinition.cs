@@ -3,14 +3,13 @@ using System.Security.Cryptography;
 namespace Cavra.Actors.Runbooks.StepConnectors.Mcp;
 
 /// <summary>
-/// What a tool says of itself, as one digest: its name, description and the schema of its arguments. A runbook names it, so that an approval is for
-/// this tool and not for what its server calls so later.
+/// Computes a digest of an MCP tool's name, description and input schema. A runbook pins this digest, so that an approval does not carry
+/// over if the server later redefines the tool.
 /// </summary>
 public static class ToolDefinition
 {
     private const string Prefix = "sha256:";
 
-    /// <summary>The digest of a tool.</summary>
     public static string Of(string name, string? description, JsonElement schema)
     {
         var text = new StringBuilder();
@@ -20,13 +19,12 @@ public static class ToolDefinition
         return Prefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text.ToString())));
     }
 
-    /// <summary>Whether a text has the form of a digest.</summary>
     public static bool IsDigest(string text) =>
         text.Length == Prefix.Length + 64
         && text.StartsWith(Prefix, StringComparison.Ordinal)
         && text.Skip(Prefix.Length).All(c => char.IsAsciiHexDigitLower(c) || char.IsAsciiDigit(c));
 
-    // Members in the order of their names: a server may write them in any.
+    // Sort object members by name, because a server may return them in any order.
     private static void Add(StringBuilder text, JsonElement value)
     {
         switch (value.ValueKind)

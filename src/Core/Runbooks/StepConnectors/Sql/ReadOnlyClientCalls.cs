@@ -5,28 +5,30 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.StepConnectors.Sql;
 
 /// <summary>
-/// Rewrites the psql, mysql and sqlite3 calls of a read-only step so that the database refuses writes, such as those hidden in a view.
+/// Rewrites the <c>psql</c>, <c>mysql</c> and <c>sqlite3</c> calls of a read-only step so that the database rejects writes, such as those
+/// hidden in a view.
 /// </summary>
 /// <remarks>
-/// The setting goes into the query's own transaction. PgBouncer rejects PGOPTIONS, and a session setting would remain on its pooled connection.
+/// The read-only setting is applied in the query's own transaction. PgBouncer rejects <c>PGOPTIONS</c>, and a session-level setting would
+/// persist on its pooled connection.
 /// </remarks>
 public static class ReadOnlyClientCalls
 {
     private const int MaxEditAttempts = 500;
     private const int MaxAnchorLength = 40;
 
-    /// <summary>Whether a command starts one of the clients.</summary>
+    /// <summary>Returns whether the command runs <c>psql</c>, <c>mysql</c> or <c>sqlite3</c>.</summary>
     public static bool AreIn(StepCommand command) => FindCalls(command).Any();
 
-    /// <summary>Returns the command with each client call restricted to reading.</summary>
+    /// <summary>Returns the command with each database client call restricted to reading.</summary>
     public static StepCommand Restrict(StepCommand command)
     {
         var edits = FindCalls(command).SelectMany(PlanEdits).Distinct().ToList();
         var attempts = 0;
         foreach (var edit in edits)
         {
-            // The parser reports no positions. Try each place where the anchor occurs,
-            // and keep an insertion only if it reached the client's arguments.
+            // The command parser does not report positions. Try each occurrence of the anchor text, and keep an insertion only if it
+            // appears in the client's parsed arguments.
             var applied = CountApplied(command, edit);
             for (var index = command.Argv.Length - 1; index >= 0; index--)
             {
@@ -46,7 +48,10 @@ public static class ReadOnlyClientCalls
     internal static IEnumerable<string> FindSqliteFiles(StepCommand command) =>
         FindCalls(command).Where(call => call.Program == "sqlite3").Select(call => SqlClient.FindSqliteFile(call.Arguments)).OfType<string>();
 
-    /// <summary>Whether SQL may read a table or view. SHOW does not, and the admin consoles of connection poolers reject transactions.</summary>
+    /// <summary>
+    /// Returns whether the SQL may read a table or view and so needs a read-only transaction. <c>SHOW</c> does not, and the admin consoles
+    /// of connection poolers reject transactions.
+    /// </summary>
     internal static bool NeedsTransaction(string sql, SqlDialect dialect)
     {
         var tokens = SqlTokenizer.Tokenize(sql, dialect).Items;
@@ -75,7 +80,7 @@ public static class ReadOnlyClientCalls
             ? call.Arguments.Take(1).Count(argument => argument.Text == edit.Text)
             : SqlArguments.FindTexts(call.Program, call.Arguments).Count(sql => sql.Text == edit.Text + edit.Sql));
 
-    /// <summary>Lists offsets from last to first, so that an insertion does not move those that remain.</summary>
+    /// <summary>Returns the offsets of the anchor from last to first, so that an insertion does not shift the remaining offsets.</summary>
     private static IEnumerable<int> FindAnchors(string text, string anchor) =>
         Enumerable.Range(0, text.Length).Reverse().Where(offset => text.AsSpan(offset).StartsWith(anchor));
 
@@ -91,7 +96,9 @@ public static class ReadOnlyClientCalls
         return command with { Argv = command.Argv.SetItem(index, word.Insert(isQuoted ? end + 1 : end, " " + edit.Text)) };
     }
 
-    /// <summary>Inserts <paramref name="Text"/> before <paramref name="Sql"/>, or as the program's first option if that is null.</summary>
+    /// <summary>
+    /// An edit that inserts <paramref name="Text"/> before <paramref name="Sql"/>, or as the program's first option if the SQL is null.
+    /// </summary>
     private sealed record Edit(string Program, string Text, string? Sql)
     {
         /// <summary>

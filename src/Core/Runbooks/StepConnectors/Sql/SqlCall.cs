@@ -3,57 +3,59 @@ using Cavra.Actors.CommandAnalysis.Sql;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Sql;
 
-/// <summary>A statement with the values that are bound to it, never spliced into its text.</summary>
+/// <summary>A SQL statement and its parameter values. The values are bound as parameters and never spliced into the text.</summary>
 public sealed record SqlStatement(string Text, ImmutableArray<string> Values);
 
 /// <summary>
-/// The command of a step with <c>connector: sql</c>, taken apart: <c>[--transaction] [--dry-run] [--json] URL STATEMENT VALUE...
-/// [; STATEMENT VALUE...]</c>.
+/// The parsed command of a <c>connector: sql</c> step: <c>[--transaction] [--dry-run] [--json] URL STATEMENT VALUE... [; STATEMENT
+/// VALUE...]</c>.
 /// </summary>
 public sealed partial record SqlCall
 {
-    /// <summary>The option by which a transaction is taken back at its end.</summary>
+    /// <summary>The option that runs the statements in a transaction and then rolls it back.</summary>
     public const string DryOption = "--dry-run";
 
-    /// <summary>Word between two statements.</summary>
+    /// <summary>The argument that separates two statements.</summary>
     public const string Separator = ";";
 
-    /// <summary>The first argument by which the worker tells its client that the step is read-only. Runbooks cannot use it.</summary>
+    /// <summary>The leading argument that the worker passes to its SQL client for a read-only step. Runbooks cannot use it.</summary>
     internal const string ReadOnlyMarker = "--enforce-read-only";
 
     private static readonly string[] Schemes = ["postgresql", "postgres", "mysql", "mariadb"];
 
-    /// <summary>Where the database is.</summary>
     public required Uri Address { get; init; }
 
-    /// <summary>What the address says beside the place.</summary>
+    /// <summary>The connection options from the URL's query string.</summary>
     public required SqlOptions Options { get; init; }
 
-    /// <summary>What runs, in order.</summary>
+    /// <summary>The statements to run, in order.</summary>
     public required ImmutableArray<SqlStatement> Statements { get; init; }
 
-    /// <summary>All statements or none.</summary>
+    /// <summary>Whether all statements run in one transaction.</summary>
     public bool InTransaction { get; init; }
 
-    /// <summary>Whether that transaction is taken back at its end: then the output says what would change.</summary>
+    /// <summary>Whether the transaction is rolled back at the end, so that the output only shows what would change.</summary>
     public bool IsDry { get; init; }
 
     /// <summary>Whether the statements run in a read-only transaction.</summary>
     public bool IsReadOnly { get; init; }
 
-    /// <summary>Rows as JSON instead of a table.</summary>
+    /// <summary>Whether to print rows as JSON instead of a table.</summary>
     public bool AsJson { get; init; }
 
-    /// <summary>Whether it is a PostgreSQL; else a MySQL or MariaDB.</summary>
+    /// <summary>True for PostgreSQL, and false for MySQL or MariaDB.</summary>
     public bool IsPostgres => IsOfPostgres(Address);
 
-    /// <summary>The port: the database's own when none is written.</summary>
+    /// <summary>The port from the URL, or the database's default port.</summary>
     public int Port => Address.Port > 0 ? Address.Port : IsPostgres ? 5432 : 3306;
 
-    /// <summary>A value as a word of the command: <c>;</c> behind backslashes is one, with one backslash less.</summary>
+    /// <summary>
+    /// Escapes a parameter value so that it is not parsed as the statement separator. A <c>;</c> preceded only by backslashes gets one more
+    /// backslash, which parsing removes.
+    /// </summary>
     public static string AsValue(string value) => IsMarked(value) ? "\\" + value : value;
 
-    /// <summary>Reads the arguments of the worker's client: a command, which may follow the read-only marker.</summary>
+    /// <summary>Parses the arguments of the worker's SQL client: a step command, optionally preceded by the read-only marker.</summary>
     public static SqlCall? ReadClientArguments(IReadOnlyList<string> words, out string? problem)
     {
         if (words is not [ReadOnlyMarker, ..])
@@ -65,7 +67,7 @@ public sealed partial record SqlCall
             : call;
     }
 
-    /// <summary>Reads a command; null with a problem in words.</summary>
+    /// <summary>Parses a SQL step's command. If it is invalid, returns null and sets the error message.</summary>
     public static SqlCall? Read(IReadOnlyList<string> words, out string? problem)
     {
         var options = words.TakeWhile(w => w.StartsWith("--", StringComparison.Ordinal)).ToList();
@@ -99,7 +101,10 @@ public sealed partial record SqlCall
         };
     }
 
-    /// <summary>MySQL commits by itself at most statements that change no rows, so only those are allowed there that it can take back.</summary>
+    /// <summary>
+    /// Returns an error message if a dry run could not roll back the statement, or null. MySQL implicitly commits on most statements other
+    /// than row changes, so only reads and row changes are allowed there.
+    /// </summary>
     private static string? DryProblem(string statement, bool isPostgres) =>
         isPostgres && EndIn(statement) is { } word ? $"{word} would end the transaction that {DryOption} needs to roll back. Remove the statement."
         : !isPostgres && !OfRows().IsMatch(statement)
@@ -112,7 +117,7 @@ public sealed partial record SqlCall
         return found.Success ? found.Groups["word"].Value.ToUpperInvariant() : null;
     }
 
-    /// <summary>The text without what stands between dollar signs: bodies of functions and blocks, whose END is their own.</summary>
+    /// <summary>Removes dollar-quoted text, such as function and block bodies, where <c>END</c> does not end the transaction.</summary>
     private static string WithoutBodies(string statement)
     {
         var (text, from, open) = (new StringBuilder(), 0, (string?)null);
@@ -150,12 +155,13 @@ public sealed partial record SqlCall
         }
     }
 
-    // Behind a comment too.
+    // Matches a keyword that ends a transaction, including one that follows a comment.
     [GeneratedRegex(@"(^|;|\*/|\n)\s*(?<word>COMMIT|ROLLBACK|ABORT|PREPARE\s+TRANSACTION)\b",
         RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Ending();
 
-    // A line that begins with it mostly ends a CASE; the server is asked at the end whether the transaction still stands.
+    // Matches `END` only at the start of a statement, because at the start of a line it usually closes a `CASE`. The client later checks
+    // with the server that the transaction is still open.
     [GeneratedRegex(@"(^|;)\s*(?<word>END)\b", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex End();
 

@@ -4,7 +4,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Sql;
 
-/// <summary>Statements for a PostgreSQL, MySQL or MariaDB, with bound values.</summary>
+/// <summary>Runs SQL statements with bound parameters on PostgreSQL, MySQL or MariaDB.</summary>
 public sealed class SqlConnector : ClientConnector
 {
     private const string DryCapability = "sql-dry-run";
@@ -20,7 +20,7 @@ public sealed class SqlConnector : ClientConnector
         new[] { step.Command, step.Preview?.Command }.OfType<StepCommand>().Any(c => c.Argv.Contains(SqlCall.DryOption))
             ? [Name, DryCapability] : [Name];
 
-    /// <summary>A value that looks like the word between two statements is written so that it stays a value.</summary>
+    /// <summary>Substitutes inputs into the command, and escapes any value that would be parsed as the statement separator.</summary>
     public override StepCommand Fill(StepCommand command, IReadOnlyDictionary<string, string> inputs)
     {
         var filled = InputSubstitution.Fill(command.Argv, inputs);

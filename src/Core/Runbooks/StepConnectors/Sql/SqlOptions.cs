@@ -3,32 +3,32 @@ using Cavra.Actors.Runbooks.Inputs;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Sql;
 
-/// <summary>How a connection is encrypted, with the meaning that libpq gives <c>sslmode</c>.</summary>
+/// <summary>The TLS mode of a database connection, with the same meaning as libpq's <c>sslmode</c>.</summary>
 public enum TlsMode
 {
-    /// <summary>Never.</summary>
+    /// <summary>Never use TLS.</summary>
     Disable,
 
-    /// <summary>Only if the server insists.</summary>
+    /// <summary>Use TLS only if the server requires it.</summary>
     Allow,
 
-    /// <summary>If the server can.</summary>
+    /// <summary>Use TLS if the server supports it.</summary>
     Prefer,
 
-    /// <summary>Always, without a check of the server's certificate.</summary>
+    /// <summary>Always use TLS, without verifying the server's certificate.</summary>
     Require,
 
-    /// <summary>Always, and an authority that is trusted signed the server's certificate.</summary>
+    /// <summary>Always use TLS, and verify that a trusted CA signed the server's certificate.</summary>
     VerifyCa,
 
-    /// <summary>Also, the certificate names the host.</summary>
+    /// <summary>Always use TLS, and verify both the CA and the host name in the server's certificate.</summary>
     VerifyFull,
 }
 
-/// <summary>What stands behind the question mark of a database's address. Each parameter counts, or is refused by name.</summary>
+/// <summary>The connection options in the query string of a database URL. Unsupported parameters are rejected rather than ignored.</summary>
 public sealed record SqlOptions
 {
-    /// <summary>Value of <c>sslrootcert</c> that means the authorities which the system trusts.</summary>
+    /// <summary>The <c>sslrootcert</c> value that selects the system trust store.</summary>
     public const string SystemAuthorities = "system";
 
     private const int MostConnectSeconds = 1000;
@@ -43,7 +43,7 @@ public sealed record SqlOptions
         ["verify-full"] = TlsMode.VerifyFull,
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
-    /// <summary>As MySQL's own clients write it.</summary>
+    /// <summary>The <c>ssl-mode</c> values that MySQL's own clients use.</summary>
     private static readonly FrozenDictionary<string, TlsMode> MySqlTlsModes = new Dictionary<string, TlsMode>
     {
         ["disabled"] = TlsMode.Disable,
@@ -56,25 +56,29 @@ public sealed record SqlOptions
     private static readonly string[] OfPostgres = ["sslmode", "sslrootcert", "channel_binding", "application_name", "connect_timeout", "options"];
     private static readonly string[] OfMySql = ["sslmode", "ssl-mode", "sslrootcert", "ssl-ca", "application_name", "connect_timeout"];
 
-    /// <summary>How the connection is encrypted.</summary>
     public TlsMode Tls { get; init; } = TlsMode.Prefer;
 
-    /// <summary>File with the authorities that may sign the server's certificate, or <see cref="SystemAuthorities"/>; null: the system's.</summary>
+    /// <summary>
+    /// The file of CA certificates used to verify the server, or <see cref="SystemAuthorities"/>. Null also selects the system trust store.
+    /// </summary>
     public string? RootCertificate { get; init; }
 
-    /// <summary>Whether the password must be bound to the encrypted connection; null: if the server can.</summary>
+    /// <summary>Whether authentication must use TLS channel binding. If null, channel binding is used when the server supports it.</summary>
     public bool? BindsChannel { get; init; }
 
-    /// <summary>Name by which the server shows the session.</summary>
+    /// <summary>The application name that the server shows for the connection.</summary>
     public string ApplicationName { get; init; } = "cavra";
 
-    /// <summary>Seconds to connect in; 0: as long as the step may take.</summary>
+    /// <summary>The connection timeout in seconds, or 0 to wait until the step times out.</summary>
     public int ConnectSeconds { get; init; } = 15;
 
-    /// <summary>Options for the server's session, such as <c>-c search_path=app</c>.</summary>
+    /// <summary>Options for the database session, such as <c>-c search_path=app</c>.</summary>
     public string? ServerOptions { get; init; }
 
-    /// <summary>Reads the parameters of an address; null with a problem in words. Values that inputs will fill are not looked at.</summary>
+    /// <summary>
+    /// Parses the query string of a database URL. If it is invalid, returns null and sets the error message. Values that contain templates
+    /// are skipped.
+    /// </summary>
     public static SqlOptions? Read(string address, bool isPostgres, out string? problem)
     {
         problem = null;
@@ -98,7 +102,7 @@ public sealed record SqlOptions
 
         if (problem is not null || (problem = options.Contradiction()) is not null)
             return null;
-        // As in libpq, an authority is there to be looked at.
+        // As in libpq, specifying a root certificate upgrades `require` to `verify-ca`.
         return options is { Tls: TlsMode.Require, RootCertificate: not null } ? options with { Tls = TlsMode.VerifyCa } : options;
     }
 
@@ -139,7 +143,10 @@ public sealed record SqlOptions
         _ => $"the absolute path of a file that the step can read, or {SystemAuthorities}",
     };
 
-    /// <summary>Who names an authority wants the server's certificate to be verified: the connection must not go without TLS.</summary>
+    /// <summary>
+    /// Returns an error message if a CA certificate is set but TLS is optional. Specifying a CA implies that the server's certificate must
+    /// be verified.
+    /// </summary>
     private string? Contradiction() => RootCertificate is not null && Tls < TlsMode.Require
         ? "A CA certificate in the URL requires sslmode=verify-full or sslmode=verify-ca."
         : null;

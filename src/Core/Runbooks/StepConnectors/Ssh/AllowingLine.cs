@@ -3,19 +3,22 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
-/// <summary>The line of a host's sudoers or doas.conf that allows exactly one command, and nothing beside it.</summary>
+/// <summary>Formats a sudoers or <c>doas.conf</c> rule that allows exactly one command.</summary>
 public static class AllowingLine
 {
     /// <summary>
-    /// Returns the folder for the input files of an argument list that runs as another account. sudo-rs and doas allow no wildcards in arguments, so
-    /// the name is predictable. It has ten characters, which lines with <c>/tmp/cavra.??????????</c> also match.
+    /// Returns the directory for the input files of an argument list that runs as another user. The name is deterministic, because sudo-rs
+    /// and doas allow no wildcards in arguments. Its suffix has ten characters, so rules with <c>/tmp/cavra.??????????</c> also match.
     /// </summary>
     public static string GetInputFolder(string user, string account, StepCommand command) =>
         "/tmp/cavra." + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', [user, account, .. command.Argv]))))[..10];
 
-    /// <summary>All lines by which a step's command may run, with the variables that hold its credentials; none when no line can say it.</summary>
-    /// <param name="path">Where the host has the program; null to take it as written.</param>
-    /// <param name="variables">Names of the variables.</param>
+    /// <summary>
+    /// Returns the rules that allow a step's command and preserve its credential variables. Returns an empty list if no rule can express
+    /// the command.
+    /// </summary>
+    /// <param name="path">The program's path on the host, or null to use the name in the command.</param>
+    /// <param name="variables">The names of the credential environment variables.</param>
     public static IReadOnlyList<string> All(
         BecomeMethod method, string user, string account, StepCommand command, string? path, IReadOnlyCollection<string> variables,
         bool isSudoRs = false)
@@ -28,12 +31,14 @@ public static class AllowingLine
         return isShell || variables.Count == 0 ? [line] : [line, Variables(program, variables)];
     }
 
-    /// <summary>The line; null when none can say exactly this, such as for an argument with a line feed.</summary>
-    /// <param name="user">The account that logs in.</param>
-    /// <param name="account">The account that the command gets.</param>
-    /// <param name="program">Its path, as the host finds it.</param>
-    /// <param name="arguments">Its arguments; a shell that reads a script has none.</param>
-    /// <param name="isSudoRs">Whether the host's sudo is sudo-rs, which has its own escaping rules.</param>
+    /// <summary>
+    /// Formats the rule for one command. Returns null if no rule can match it exactly, for example if an argument contains a line feed.
+    /// </summary>
+    /// <param name="user">The login user.</param>
+    /// <param name="account">The user that the command runs as.</param>
+    /// <param name="program">The program's path on the host.</param>
+    /// <param name="arguments">The program's arguments. Empty for a shell that reads a script.</param>
+    /// <param name="isSudoRs">Whether the host uses sudo-rs, which has different escaping rules.</param>
     public static string? Of(BecomeMethod method, string user, string account, string program, IReadOnlyList<string> arguments, bool isSudoRs = false)
     {
         if (arguments.Append(program).Any(a => a.AsSpan().IndexOfAny('\n', '\r', '\0') >= 0))
@@ -44,21 +49,26 @@ public static class AllowingLine
         return text is { } args ? $"{Name(user)} ALL=({Name(account)}) NOPASSWD: {Escaped(program)} {args}" : null;
     }
 
-    /// <summary>The line that lets a command keep variables, as the credentials of a step are.</summary>
+    /// <summary>Formats the <c>env_keep</c> rule that preserves a step's credential variables for a command.</summary>
     private static string Variables(string program, IEnumerable<string> names) =>
         $"Defaults!{Escaped(program)} env_keep += \"{string.Join(' ', names)}\"";
 
-    /// <summary>sudo compares all arguments as one text, joined by blanks, with a pattern.</summary>
+    /// <summary>
+    /// Formats arguments for a sudoers rule. sudo joins all arguments with spaces and matches the result against one pattern.
+    /// </summary>
     private static string? Arguments(IReadOnlyList<string> arguments)
     {
         if (arguments.Count == 0)
             return "\"\"";
         var text = string.Join(' ', arguments);
-        // Its parser takes the first for "no arguments", and blanks at the end away.
+        // The sudoers parser reads `""` as no arguments and strips trailing whitespace, so these cases cannot be expressed.
         return text is "" or "\"\"" || text[^1] is ' ' or '\t' ? null : Escaped(text);
     }
 
-    /// <summary>sudo-rs splits the rule at white space and compares each argument literally. It rejects wildcards, even escaped ones.</summary>
+    /// <summary>
+    /// Formats arguments for sudo-rs, which splits the rule at whitespace and compares each argument literally. It rejects wildcards, even
+    /// escaped ones.
+    /// </summary>
     private static string? FormatForSudoRs(IReadOnlyList<string> arguments) =>
         arguments[0].StartsWith('^') || arguments[^1] == "\"\""
         || arguments.Any(a => a.Length == 0 || a.Any(c => char.IsWhiteSpace(c) || char.IsControl(c) || c is '*' or '?'))
@@ -73,11 +83,11 @@ public static class AllowingLine
             var isInner = text[i] == ' ' && i > 0 && text[i - 1] != ' ' && text[i + 1] != ' ';
             escaped.Append(text[i] switch
             {
-                // Once for the parser, once for the pattern.
+                // Escape a backslash twice: once for the sudoers parser and once for pattern matching.
                 '\\' => @"\\\\",
                 '*' or '?' or '[' or ']' or ',' or ':' or '=' or '#' or '\t' => "\\" + text[i],
                 ' ' when !isInner => "\\ ",
-                // Else the arguments would be a regular expression.
+                // A leading `^` would make sudo treat the arguments as a regular expression.
                 '^' when i == 0 => "\\^",
                 var other => other,
             });

@@ -4,27 +4,32 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>
-/// What a host runs for a login by certificate. sshd starts the launcher that stands in the certificate, and this one only runs a script whose
-/// SHA-256 it knows. So the script is the same text at the worker that sends it and at the API host that signs: what a plan does not have, such as
-/// secrets, follows it as data, which is never read as commands. The text is a contract between the two: another one needs another
-/// <c>FormatLevel</c>.
+/// Builds the script that a host runs for an SSH certificate login. sshd starts the launcher embedded in the certificate, which runs a
+/// script only if its SHA-256 hash matches. The worker that sends the script and the API server that signs the certificate must therefore
+/// build identical text.
 /// </summary>
+/// <remarks>
+/// Values that are not in the plan, such as secrets, follow the script as data and are never parsed as commands. Changing the script text
+/// requires a new <see cref="FormatLevel"/>.
+/// </remarks>
 public static class ApprovedScript
 {
-    /// <summary>Last words of the launcher about a script that it does not know.</summary>
+    /// <summary>The message that the launcher prints when a script's hash does not match.</summary>
     public const string Refusal = "cavra: this certificate does not allow that script";
 
-    /// <summary>Exit code of the launcher then.</summary>
+    /// <summary>The launcher's exit code when a script's hash does not match.</summary>
     public const int RefusalCode = 126;
 
-    // It passes through the account's login shell, whichever that is: one line, no single quote, no backslash, no exclamation mark.
+    // This text passes through the user's login shell, which can be any shell. Keep it to one line, without embedded single quotes,
+    // backslashes or exclamation marks.
     private const string LauncherText = """
         /bin/sh -c 'read -r n; s=$(dd bs="$n" count=1 iflag=fullblock 2>/dev/null || dd bs=1 count="$n" 2>/dev/null);
          h=$(printf %s "$s" | { sha256sum || shasum -a 256; } 2>/dev/null);
          case " KNOWN " in *" ${h%% *} "*) eval "$s"; exit;; esac; echo "REFUSAL" >&2; exit 126'
         """;
 
-    // A block of data is a line with its length, and so many bytes. Only GNU's and BusyBox' dd read a block whole from a pipe.
+    // Each data block is a line with its length, followed by that many bytes. Only GNU and BusyBox `dd` can read a full block from a pipe,
+    // so fall back to reading single bytes.
     private const string Opening = """
         exec 3<&0
         cavra_take() {
@@ -35,31 +40,31 @@ public static class ApprovedScript
 
         """;
 
-    // The shell that does the work gets its input through a pipe, which ends with this one's: so a step is stopped. Nothing else of the rest arrives.
+    // The inner shell reads from a pipe that closes when this script's input ends, which is how a step is stopped. Any remaining input is
+    // discarded.
     private const string Closing = """
         while read -r cavra_size; do :; done
         } <&3 3<&- 2>/dev/null & } | exec SHELL 3<&-
         """;
 
-    /// <summary>Returns whether a certificate, as the line of its file, allows a script.</summary>
+    /// <summary>Returns whether a certificate, given as the line from its file, allows the script.</summary>
     public static bool IsAllowedBy(string certificate, string script) =>
         certificate.Split(' ') is [_, var data, ..] && System.Buffers.Text.Base64.IsValid(data)
         && Convert.FromBase64String(data).AsSpan().IndexOf(Encoding.ASCII.GetBytes(ComputeHash(script))) >= 0;
 
     private static string ComputeHash(string script) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(script)));
 
-    /// <summary>The forced command of a certificate that allows one script.</summary>
-    /// <param name="earlier">The script that a worker of the previous release sends for the same command, if it differs.</param>
+    /// <summary>Builds the forced command for a certificate that allows one script.</summary>
+    /// <param name="earlier">The script that a worker from the previous release sends for the same command, if it differs.</param>
     public static string Launcher(string script, string? earlier = null) => LauncherText.ReplaceLineEndings("")
         .Replace("KNOWN", earlier is null ? ComputeHash(script) : $"{ComputeHash(script)} {ComputeHash(earlier)}", StringComparison.Ordinal)
         .Replace("REFUSAL", Refusal, StringComparison.Ordinal);
 
-    /// <summary>Starts a shell and gives it a script, with the data in its places.</summary>
-    /// <param name="shell">What reads the script.</param>
-    /// <param name="script">The script, with the marks of <see cref="ConnectorLaunch"/>.</param>
-    /// <param name="hasPassword">Whether the shell's first line is a password.</param>
-    /// <param name="files">The step's input files.</param>
-    /// <param name="variables">Names of the variables with secret values.</param>
+    /// <summary>Builds a wrapper that starts a shell and feeds it the script, inserting the input files and secrets at their markers.</summary>
+    /// <param name="shell">The command that starts the shell.</param>
+    /// <param name="script">The script, including the markers defined in <see cref="ConnectorLaunch"/>.</param>
+    /// <param name="hasPassword">Whether the first line of the shell's input is a password.</param>
+    /// <param name="variables">The names of the variables that hold secrets.</param>
     public static string Of(string shell, string script, bool hasPassword, ImmutableArray<InputFile> files, IEnumerable<string> variables)
     {
         var text = new StringBuilder(Opening);
@@ -73,13 +78,13 @@ public static class ApprovedScript
         Print(text, rest);
         foreach (var name in variables)
         {
-            // With a dot behind the value, as sed may or may not add a line feed to the last line.
+            // Append a dot to the value and strip it later, because `sed` may or may not add a line feed to the last line.
             Print(text, $"{name}='");
             text.Append("{ cavra_take; echo .; } | sed \"s/'/'\\\\\\\\''/g\"\n");
             Print(text, $"'\n{name}=${{{name}%??}}\nexport {name}\n");
         }
 
-        // When the input ended too early, the script has no end, and its shell runs nothing of it.
+        // If the input was truncated, exit before sending the end of the script, so that the shell runs none of it.
         text.Append("read -r cavra_size && [ \"$cavra_size\" = run ] || exit\n");
         Print(text, after);
         return text.Append(Closing.Replace("SHELL", shell, StringComparison.Ordinal)).ToString();

@@ -3,18 +3,16 @@ using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
-/// <summary>How a command gets another account on its host: by sudo or doas, without a terminal.</summary>
-/// <param name="Account">The account that it gets.</param>
-/// <param name="Method">The program that gives it.</param>
-/// <param name="HasPassword">Whether sudo may ask for a password; it is the first line of the input then.</param>
-/// <param name="Variables">Names of the variables that hold the step's credentials.</param>
-/// <param name="Command">What runs.</param>
+/// <summary>Describes how a command runs as another user on its host, using sudo or doas without a terminal.</summary>
+/// <param name="Account">The user to run as.</param>
+/// <param name="HasPassword">Whether sudo may ask for a password, which is then the first line of the input.</param>
+/// <param name="Variables">The names of the variables that hold the step's credentials.</param>
 internal sealed record Become(string Account, BecomeMethod Method, bool HasPassword, ImmutableArray<string> Variables, StepCommand Command)
 {
-    // sudo has a helper ask for the password, and the helper gets the prompt as its argument: here it is cat, and the prompt is a pipe that gives
-    // the password once. So it stands in no argument, variable or file, and a wrong one counts as one failed login, not as three. The text passes
-    // through the login shell, whichever that is: one line, no single quote, and no exclamation mark, which the C shell would replace; octal 41 is
-    // one.
+    // sudo runs an askpass helper with the prompt as its argument. Here the helper is `cat` and the prompt is a FIFO that yields the
+    // password once. The password therefore appears in no argument, environment variable or file, and a wrong password causes one failed
+    // login instead of three. This text passes through the user's login shell, so keep it to one line without embedded single quotes. The C
+    // shell would expand an exclamation mark, so it is written as octal 41.
     private const string Ask = """
         /bin/sh -c 'IFS= read -r p; d=$(mktemp -d) && mkfifo "$d/in" || exit 1;
          (printf "%s\n" "$p" >"$d/in"; while :; do : >"$d/in"; done) </dev/null >/dev/null 2>&1 & eval "w=\$$(printf "\041")"; p=;
@@ -22,7 +20,7 @@ internal sealed record Become(string Account, BecomeMethod Method, bool HasPassw
          SUDO_ASKPASS=$(command -v cat); CAVRA_ASK=$d/in; export SUDO_ASKPASS CAVRA_ASK; COMMAND; exit $?'
         """;
 
-    /// <summary>Null when the command runs as the account that logs in.</summary>
+    /// <summary>Returns the escalation for a call, or null if the command runs as the login user.</summary>
     public static Become? Of(ConnectorCall call) => call is { Become: { } account, Host: { } host } && account != host.User
         ? new Become(
             account,
@@ -36,8 +34,8 @@ internal sealed record Become(string Account, BecomeMethod Method, bool HasPassw
         : null;
 
     /// <summary>
-    /// Whether a shell of the other account reads the command. Otherwise exactly its words are given to sudo, so that a host can allow just them.
-    /// doas drops variables without a word.
+    /// Whether the command runs in a shell as the target user. Otherwise its exact arguments are passed to sudo, so that a host can allow
+    /// only that command. doas needs a shell to pass credentials, because it silently drops environment variables.
     /// </summary>
     public bool UsesShell => NeedsShell(Command, Method, Variables.Length);
 
@@ -45,19 +43,19 @@ internal sealed record Become(string Account, BecomeMethod Method, bool HasPassw
     public static bool NeedsShell(StepCommand command, BecomeMethod method, int variables) =>
         command.Shell || (method == BecomeMethod.Doas && variables > 0);
 
-    /// <summary>Whether to build the script of format level 6. Older API hosts sign only that one, and older workers send it.</summary>
+    /// <summary>Whether to build the format level 6 script. Older API servers sign only that script, and older workers send it.</summary>
     public bool IsLevel6 { get; init; }
 
-    /// <summary>The preferred folder for the input files of an argument list; null for a random one.</summary>
+    /// <summary>The preferred directory for the input files of an argument list, or null to use a random one.</summary>
     public string? InputFolder { get; init; }
 
     /// <summary>Whether <see cref="SudoScript"/> starts the command.</summary>
     public bool UsesSudoScript => Method == BecomeMethod.Sudo && !IsLevel6;
 
-    /// <summary>The program's name.</summary>
+    /// <summary>The name of the escalation program: <c>sudo</c> or <c>doas</c>.</summary>
     public string Program => Method.WireName();
 
-    /// <summary>What is started on the host, to read the rest of the input.</summary>
+    /// <summary>The command that is started on the host to read the rest of the input.</summary>
     public string Shell
     {
         get
@@ -69,13 +67,15 @@ internal sealed record Become(string Account, BecomeMethod Method, bool HasPassw
         }
     }
 
-    /// <summary>What stands in front of the command's own words.</summary>
+    /// <summary>The sudo or doas prefix that precedes the command's own arguments.</summary>
     public string Start => Method == BecomeMethod.Doas ? $"doas -n -u {Account} --"
         : $"sudo {(HasPassword ? "-A -p \"$CAVRA_ASK\"" : "-n")} -u {Account}{Kept} --";
 
-    /// <summary>Asks sudo whether it allows the command that follows, without running it; null where that cannot be asked again.</summary>
+    /// <summary>
+    /// The prefix that asks sudo whether a command is allowed, without running it. Null for doas, or if a password is required.
+    /// </summary>
     public string? Check => Method == BecomeMethod.Sudo && !HasPassword ? $"sudo -n -l -u {Account} --" : null;
 
-    /// <summary>The option that passes the credentials on, with a leading space; empty if there are none.</summary>
+    /// <summary>The <c>--preserve-env</c> option for the credential variables, with a leading space. Empty if it is not needed.</summary>
     public string Kept => UsesShell || Variables.IsEmpty ? "" : $" --preserve-env={string.Join(',', Variables)}";
 }

@@ -2,7 +2,7 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
-/// <summary>What a host says that does not let an account act as another one.</summary>
+/// <summary>Recognizes the output of a host whose sudo or doas denied a command.</summary>
 internal static class BecomeRefusal
 {
     private const string Root = "root";
@@ -13,8 +13,8 @@ internal static class BecomeRefusal
     ];
 
     /// <summary>
-    /// Whether the end of a command's error output proves that it never ran. Only what the command itself could not have met counts: sudo asks root
-    /// for no password, and names who is refused.
+    /// Returns whether the end of the error output proves that the command never ran. Only messages that the command itself could not have
+    /// caused are accepted: sudo never asks root for a password, and it names the user that it denied.
     /// </summary>
     public static bool IsProven(Become become, string user, ConnectorEnd end)
     {
@@ -22,26 +22,30 @@ internal static class BecomeRefusal
         if (end.Report.StartsWith(SudoScript.Checked, StringComparison.Ordinal))
             return (last == LastLine(end.Report) && end.Report.Trim().Contains('\n', StringComparison.Ordinal))
                 || RejectsVariables(become, end.Printed);
-        // doas has no translations. The script of format level 6 makes no report.
+        // Fall back to English messages: doas is not localized, and the format level 6 script produces no report.
         bool Begins(string text) => last.StartsWith(text, StringComparison.Ordinal);
         return Begins($"Sorry, user {user} ") || Begins($"{user} is not in the sudoers file") || Begins($"{user} is not allowed to run sudo")
             || (become.HasPassword && last.Contains("incorrect password attempt", StringComparison.Ordinal))
             || (become.Account == Root && Array.Exists(OfRoot, Begins));
     }
 
-    /// <summary>In every language, sudo ends this refusal with the names of the variables. Nothing else may have been printed.</summary>
+    /// <summary>
+    /// Returns whether sudo refused to preserve the credential variables. In every locale that message ends with the variable names. The
+    /// output must contain nothing else.
+    /// </summary>
     private static bool RejectsVariables(Become become, string printed) =>
         printed.Trim().Split('\n').All(line => line.StartsWith("sudo", StringComparison.Ordinal))
         && become.Variables.Contains(printed.Trim().Split(' ', ':', '：')[^1], StringComparer.Ordinal);
 
-    /// <summary>Whether a host's words before anything ran are about the change of account, and not about the login.</summary>
+    /// <summary>
+    /// Returns whether output that was printed before the command started concerns switching users rather than the SSH login.
+    /// </summary>
     public static bool IsMeant(Become become, string said) =>
         (said.Contains(SudoScript.ShellMark, StringComparison.Ordinal) && !said.Contains("input files cannot be written", StringComparison.Ordinal))
         || said.Contains(become.Program, StringComparison.Ordinal) || said.Contains("is not allowed to execute", StringComparison.Ordinal);
 
-    /// <summary>The failure of the step: what the host said, and the line that would allow exactly this.</summary>
-    /// <param name="said">The host's words.</param>
-    /// <param name="path">Where the program lies there; null when that is not known.</param>
+    /// <summary>Builds the step failure from the host's message and the rule that would allow exactly this command.</summary>
+    /// <param name="path">The program's path on the host, or null if it is unknown.</param>
     public static ConnectorFailure Failure(Become become, ConnectorCall call, string said, string? path, bool isSudoRs = false)
     {
         var host = call.Host!;

@@ -1,22 +1,24 @@
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>
-/// The part of a host's script that gives exact words to sudo or doas. Such a command cannot be ended like others: the account that logs in may not
-/// signal it, and sudo passes no signal on that comes from the command's own session. One from another session it does, and at SIGALRM it ends the
-/// command for certain, as at the end of its own time limit.
+/// Builds the part of a remote script that passes exact arguments to sudo or doas. Stopping such a command needs special handling: the
+/// login user may not signal it, and sudo ignores signals from the command's own process session. The script therefore sends SIGALRM from a
+/// new session, which makes sudo terminate the command as if its own timeout had expired.
 /// </summary>
 internal static class BecomeScript
 {
-    /// <summary>In place of an exit code: ended because the step was stopped, and nothing of it is left.</summary>
+    /// <summary>A status code meaning that the step was stopped and none of its processes remain.</summary>
     public const int Stopped = 300;
 
-    /// <summary>In place of an exit code: stopped, and something of it goes on or cannot be seen.</summary>
+    /// <summary>A status code meaning that the step was stopped, but some of its processes are still running or cannot be seen.</summary>
     public const int GoesOn = 301;
 
-    /// <summary>In place of an exit code: the host did not allow it.</summary>
+    /// <summary>A status code meaning that the host denied the command.</summary>
     public const int Refused = 302;
 
-    /// <summary>Waits for <c>cavra_command</c> and stops it when the input ends. The caller closes the final <c>if</c>.</summary>
+    /// <summary>
+    /// Shell code that waits for <c>cavra_command</c> and stops it when the input ends. The caller must close the final <c>if</c>.
+    /// </summary>
     public static readonly string Wait = string.Create(CultureInfo.InvariantCulture, $$"""
         ( trap 'exit 0' TERM; while read -r cavra_line; do :; done; trap '' TERM
         setsid /bin/sh -c 'kill -ALRM "$1"' sh "$cavra_command"; exit 9 ) <&3 >/dev/null 2>&1 &
@@ -30,21 +32,24 @@ internal static class BecomeScript
 
         """);
 
-    /// <summary>Before the begin mark: the path of the command's program, for the line that would allow it.</summary>
-    /// <param name="program">Its name, quoted.</param>
+    /// <summary>
+    /// Builds shell code that checks that sudo or doas is installed and prints the program's path, before the begin marker. The path is
+    /// used to suggest a rule if the command is denied.
+    /// </summary>
+    /// <param name="program">The quoted program name.</param>
     public static string Look(Become become, string program) =>
         $"command -v {become.Program} >/dev/null 2>&1 || {{ echo '{become.Program}: not installed there' >&2; exit 1; }}\n"
         + $"( PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin; command -v {program} ) >&2\n";
 
-    /// <summary>Runs the words, and sets <c>cavra_status</c>.</summary>
-    /// <param name="change">Changes to the command's folder.</param>
-    /// <param name="words">Program and arguments, quoted.</param>
+    /// <summary>Builds shell code that runs the command as the target user and sets <c>cavra_status</c>.</summary>
+    /// <param name="change">Shell code that changes to the working directory.</param>
+    /// <param name="words">The quoted program and arguments.</param>
     public static string Run(Become become, string change, string words)
     {
         if (become.UsesSudoScript)
             return SudoScript.CreateRun(become, change, words);
         var script = new StringBuilder();
-        // In the background, as only so its process id is known.
+        // Run the command in the background, which is the only way to get its process ID.
         script.Append("( ").Append(change).Append("exec ").Append(become.Start).Append(' ').Append(words);
         script.Append("\n) </dev/null 3<&- &\ncavra_command=$!\n");
         script.Append(Wait);

@@ -4,12 +4,10 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
-/// <summary>What the OpenSSH client says of a host key that it does not accept.</summary>
+/// <summary>Recognizes host key verification failures in the OpenSSH client's output.</summary>
 internal static partial class HostKeys
 {
-    /// <summary>
-    /// The sentence for a host that showed a key other than the known ones, with both fingerprints; null when the client did not complain of that.
-    /// </summary>
+    /// <summary>Returns an error message with the presented and expected fingerprints if the client rejected the host's key, or null.</summary>
     public static string? Changed(PlannedHost host, string said)
     {
         var isOther = said.Contains("REMOTE HOST IDENTIFICATION HAS CHANGED", StringComparison.Ordinal)

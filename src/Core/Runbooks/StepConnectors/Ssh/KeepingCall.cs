@@ -4,18 +4,22 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>
-/// The command by which a host shows the files that a step keeps: it lists them, or sends the one that a variable names. So it is one script for all
-/// files of a step, which a certificate can allow.
+/// Builds the remote command that collects a step's artifacts. It either lists the files or sends the one named in a variable. Using one
+/// script for all files lets a single certificate allow it.
 /// </summary>
 public static class KeepingCall
 {
-    /// <summary>The variable: empty, or a name as the list has it.</summary>
+    /// <summary>
+    /// The environment variable that selects the file to send, by its listed name. If it is empty, the script lists the files.
+    /// </summary>
     public const string Wanted = "CAVRA_KEPT";
 
-    // The fifth word of the long list is the size.
+    // The fifth field of the `ls -dn` output is the file size.
     private const string SizeFunction = """cavra_size() { set -- $(ls -dn "$1"); printf '%s' "$5"; }""";
 
-    /// <summary>It runs as the step's own command ran there, as the account that logs in.</summary>
+    /// <summary>
+    /// Creates the call that lists or fetches artifacts on a host. It runs in the same location as the step's command, as the login user.
+    /// </summary>
     public static ConnectorCall Of(PlannedStep step, PlannedHost host, string nonce)
     {
         var script = step.Keep.Any(KeptFile.IsExtended) ? BuildExtendedScript(step.Keep) : BuildPlainScript(step.Keep);
@@ -23,7 +27,10 @@ public static class KeepingCall
         return new ConnectorCall(planned, new StepCommand { Argv = [script], Shell = true }, host, nonce);
     }
 
-    /// <summary>Must not change: a certificate allows this exact text, and earlier workers and API hosts build it too.</summary>
+    /// <summary>
+    /// Builds the script for simple file patterns. The text must not change: certificates allow this exact script, and older workers and
+    /// API servers also build it.
+    /// </summary>
     private static string BuildPlainScript(ImmutableArray<string> patterns) => $$"""
         {{SizeFunction}}
         for cavra_file in {{string.Join(' ', patterns.Select(name => "./" + name))}}; do
@@ -33,7 +40,10 @@ public static class KeepingCall
         done
         """;
 
-    /// <summary>POSIX shells have no globstar, so each part of a pattern becomes a function that calls the next part's function.</summary>
+    /// <summary>
+    /// Builds the script for extended patterns such as <c>**</c>. POSIX shells have no globstar, so each pattern segment becomes a function
+    /// that calls the next segment's function.
+    /// </summary>
     private static string BuildExtendedScript(ImmutableArray<string> patterns)
     {
         var script = new StringBuilder($$"""
@@ -66,7 +76,7 @@ public static class KeepingCall
         return script.ToString();
     }
 
-    /// <summary>Quotes everything except the wildcards.</summary>
+    /// <summary>Shell-quotes a pattern segment, leaving the <c>*</c> and <c>?</c> wildcards unquoted.</summary>
     private static string QuotePart(string part) =>
         string.Join('*', part.Split('*').Select(text => string.Join('?', text.Split('?').Select(ShellQuoting.QuoteAlways))));
 }

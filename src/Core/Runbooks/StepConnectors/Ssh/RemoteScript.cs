@@ -5,21 +5,21 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>
-/// What the remote <c>/bin/sh</c> reads. It is one compound command, so that the shell has read all of it before anything runs. Standard input stays
-/// open behind it: when it ends, because the step was stopped or the connection is gone, a watcher on the host ends the command and all that it
-/// started.
+/// Builds the script for the remote <c>/bin/sh</c>. The script is one compound command, so the shell reads all of it before running
+/// anything. Standard input stays open afterward. When it closes, because the step was stopped or the connection dropped, a watcher on the
+/// host kills the command and its children.
 /// </summary>
 internal static class RemoteScript
 {
-    /// <summary>Seconds between the polite signal and the one that nothing survives.</summary>
+    /// <summary>The delay between SIGTERM and SIGKILL, in seconds.</summary>
     private const int KillAfterSeconds = 5;
 
-    /// <summary>The default working folder of a step is the worker's; on a host that stands for the account's home.</summary>
+    /// <summary>The default working directory of a step on the worker. On a remote host it maps to the user's home directory.</summary>
     private const string WorkerFolder = "/work";
 
     /// <summary>
-    /// Where the input files of a step are made on a host: a folder of its own, which goes with the step. Its name is only known there, so that it
-    /// takes the place of <see cref="InputFile.Folder"/> in the command.
+    /// Shell code that creates a temporary directory for the step's input files, which is removed when the step ends. Its name is known
+    /// only on the host, where it replaces <see cref="InputFile.Folder"/> in the command.
     /// </summary>
     private const string MakeFolder = """
         cavra_lack() { rm -rf "$cavra_files"; echo 'its input files cannot be written there' >&2; exit 1; }
@@ -28,8 +28,8 @@ internal static class RemoteScript
         """;
 
     /// <summary>
-    /// The same with a name that a sudoers line can contain. A folder that a killed step left behind is replaced. If the name is in use, or belongs
-    /// to another account, the folder gets a random one.
+    /// Shell code that creates the input directory with a fixed name that a sudoers rule can contain. A directory left by a killed step is
+    /// replaced. If the name is in use or belongs to another user, a random name is used.
     /// </summary>
     private const string MakeNamedFolder = """
         cavra_lack() { rm -rf "$cavra_files"; echo 'its input files cannot be written there' >&2; exit 1; }
@@ -40,17 +40,18 @@ internal static class RemoteScript
 
         """;
 
-    /// <summary>Another account than root must be able to read what the command names.</summary>
+    /// <summary>Shell code that makes the input files readable by a target user other than root.</summary>
     private const string OpenFolder = "chmod -R go+rX \"$cavra_files\"\n";
 
     private const string RemoveFolder = "rm -rf \"$cavra_files\"\n";
 
-    /// <param name="become">How its words get another account; null when this very shell has it already, or no other is asked for.</param>
+    /// <summary>Builds the script that runs a command on a host and delimits its output with markers.</summary>
+    /// <param name="become">How to run the command as another user. Null if no switch is needed or the shell already runs as that user.</param>
     public static string Of(StepCommand command, string folder, OutputMarks marks, bool hasFiles = false, Become? become = null)
     {
         var begin = Quoted(marks.Begin.TrimEnd('\n'));
         var script = new StringBuilder("{\n");
-        // A background command of a shell without job control reads /dev/null unless it is given another descriptor.
+        // Duplicate standard input, because a shell without job control redirects a background command's input from `/dev/null`.
         script.Append("exec 3<&0\n");
         if (hasFiles)
             script.Append(become?.InputFolder is { } named ? $"cavra_files={named}\n{MakeNamedFolder}" : MakeFolder)
@@ -79,12 +80,12 @@ internal static class RemoteScript
 
     private static void AppendWatcher(StringBuilder script, bool hasFiles)
     {
-        // Told to go, it goes: it would end what the command leaves running on purpose.
+        // The watcher exits on SIGTERM without killing anything, so that processes that the command intentionally leaves running survive.
         script.Append("( trap 'exit 0' TERM; while read -r cavra_line; do :; done; trap '' TERM; kill -TERM 0; sleep ").Append(KillAfterSeconds);
         script.Append("; ").Append(hasFiles ? RemoveFolder : "").Append("kill -KILL 0 ) <&3 >/dev/null 2>&1 &\ncavra_watcher=$!\n");
     }
 
-    /// <summary>One word for a POSIX shell, whatever it holds.</summary>
+    /// <summary>Quotes any text as a single POSIX shell word.</summary>
     public static string Quoted(string text) => ShellQuoting.QuoteAlways(text);
 
     private static string WithFolder(string text) => string.Join("\"$cavra_files\"", text.Split(InputFile.Folder).Select(Quoted));
@@ -95,8 +96,9 @@ internal static class RemoteScript
         string.Join(' ', command.Argv.Select(word => hasFiles ? WithFolder(word) : Quoted(word)));
 
     /// <summary>
-    /// An argument list is executed as it is, past the shell's own commands. A script is read by this very shell, or by the interpreter that its
-    /// first line names, from a descriptor: it stands in no process list and, without input files, in no file.
+    /// Builds shell code that runs the command. An argument list is executed directly, bypassing shell builtins. A script is evaluated by
+    /// this shell, or passed to its shebang interpreter through a file descriptor. The script never appears in the process list, and is
+    /// written to disk only if the step has input files.
     /// </summary>
     private static string Run(StepCommand command, OutputMarks marks, bool hasFiles)
     {

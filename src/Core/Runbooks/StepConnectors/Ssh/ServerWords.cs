@@ -2,28 +2,31 @@ using System.Text.RegularExpressions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
-/// <summary>What was said of a login that failed: lines of the OpenSSH client between those of the server, its banners and messages of PAM.</summary>
+/// <summary>Interprets the output of a failed SSH login, which mixes OpenSSH client messages with server banners and PAM messages.</summary>
 internal static partial class ServerWords
 {
     private const int MostLines = 3;
     private const int MostCharacters = 300;
 
-    /// <summary>A login that a server had no room for; with the pauses between them these tries take up to 50 s.</summary>
+    /// <summary>The number of login attempts when the server is overloaded. With the delays between them, they take up to 50 seconds.</summary>
     private const int TriesOfBusy = 10;
 
-    /// <summary>A server that starts anew is back in some seconds.</summary>
+    /// <summary>The number of login attempts when the connection is refused. A restarting server is usually back within seconds.</summary>
     private const int TriesOfRefused = 5;
 
-    /// <summary>After this much of a login it may be the account's fault, and servers shut out who fails often.</summary>
+    /// <summary>
+    /// The number of login attempts when the connection closes during login. Keep it low: the account may be the cause, and servers ban
+    /// clients that fail repeatedly.
+    /// </summary>
     private const int TriesOfClosed = 2;
 
     private static readonly string[] Final = ["Permission denied", "Host key", "HOST IDENTIFICATION", "host key", "Too many authentication"];
 
-    // Written by sshd before its own identification, or no identification at all.
+    // Messages that appear when sshd drops a connection before sending its identification string.
     private static readonly string[] Busy =
         ["Exceeded MaxStartups", "Not allowed at this time", "kex_exchange_identification:", "ssh_exchange_identification:"];
 
-    /// <summary>One line for people, the reason first; null when nothing was said.</summary>
+    /// <summary>Summarizes the output on one line, with the cause first. Returns null if the output is empty.</summary>
     public static string? Of(string said)
     {
         var lines = said.Split('\n').Select(Plain).Where(line => line.Length > 0).ToList();
@@ -42,7 +45,9 @@ internal static partial class ServerWords
         };
     }
 
-    /// <summary>How often a login is tried at most that failed with these words. Nothing has run on the host in any case.</summary>
+    /// <summary>
+    /// Returns the maximum number of login attempts for a failure with this output. Retrying is safe because nothing has run on the host.
+    /// </summary>
     public static int MostTries(string said)
     {
         bool Has(string text) => said.Contains(text, StringComparison.Ordinal);
@@ -55,13 +60,16 @@ internal static partial class ServerWords
 
     private static string Plain(string line) => string.Concat(line.Select(c => char.IsControl(c) ? ' ' : c)).Trim();
 
-    /// <summary>The server's reason, without the number and the address that the client puts before it.</summary>
+    /// <summary>
+    /// Returns the server's reason from a disconnect message, without the address and code that the client prepends. Other lines are
+    /// returned unchanged.
+    /// </summary>
     private static string Disconnect(string line) => DisconnectText().Match(line) is { Success: true } match ? match.Groups["why"].Value : line;
 
     [GeneratedRegex("^Received disconnect from .+ port [0-9]+:[0-9]+: (?<why>.+)$", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex DisconnectText();
 
-    // That a connection is over, which is known.
+    // Matches messages that only report that the connection closed, which adds no information.
     [GeneratedRegex("^(Disconnected from|Connection (closed|reset|to) |[a-z_]+_exchange_identification:)", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex ClosingText();
 }

@@ -2,29 +2,34 @@ using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
-/// <summary>The files that the OpenSSH client reads for one host: nothing of the worker's own configuration counts.</summary>
+/// <summary>
+/// Builds the <c>ssh_config</c> and <c>known_hosts</c> files for the OpenSSH client. The worker's own SSH configuration is never used.
+/// </summary>
 public static class SshConfiguration
 {
     internal const string ConfigFile = "ssh_config";
 
-    /// <summary>Id of the key for logins by certificate among a step's credentials; no stored credential can have it.</summary>
+    /// <summary>The credential ID of the key used for certificate logins. No stored credential can have this ID.</summary>
     public const string LoginKey = "_login";
 
-    /// <summary>Certificates of the SSH CA, and of the one before it while hosts may know that one only.</summary>
+    /// <summary>
+    /// The file names of the certificates from the current and the previous SSH CA. Some hosts may still trust only the previous CA.
+    /// </summary>
     public static readonly ImmutableArray<string> CertificateFiles = ["certificate-1", "certificate-2"];
 
     /// <summary>
-    /// Where one client logs in at several hosts, the file with all certificates, each behind its name. A process can be shown only so many files:
-    /// the client's own start makes a folder of it.
+    /// The file that bundles all certificates, each after its name, when one client logs in to several hosts. Only a limited number of
+    /// files can be passed to a process, so the client's start script unpacks the bundle into a directory.
     /// </summary>
     public const string ManyCertificates = "certificates";
 
-    /// <summary>The names of a host's certificates there.</summary>
+    /// <summary>Returns the names of a host's certificate files in the certificate bundle.</summary>
     public static ImmutableArray<string> FilesOf(string host) => [.. CertificateFiles.Select(file => $"{host}-{file}")];
 
     private const string KnownHostsFile = "known_hosts";
 
-    // A host that does not answer costs 10 s, one that falls silent 15 s. At the level INFO the client passes on what the server says of a login.
+    // Connecting times out after 10 seconds, and a silent connection after 15. `LogLevel INFO` makes the client print the server's login
+    // messages.
     private const string Careful = $"""
         Host *
           BatchMode yes
@@ -52,10 +57,10 @@ public static class SshConfiguration
 
         """;
 
-    /// <summary>Id of the credential that logs in.</summary>
+    /// <summary>Returns the ID of the credential used to log in to the host.</summary>
     internal static string KeyOf(PlannedHost host) => host.Certificate ? LoginKey : host.KeyCredential;
 
-    /// <summary>Configuration and known host keys for one host, however it is reached.</summary>
+    /// <summary>Builds the config and known hosts files for one host, whether it is reached directly or through a jump host.</summary>
     internal static ImmutableArray<ConnectorFile> Files(PlannedHost host)
     {
         var config = Entry(host, host.Name, host.Address);
@@ -65,10 +70,10 @@ public static class SshConfiguration
     }
 
     /// <summary>
-    /// The same for many hosts, for a client that opens its connections itself. Each host is known by its name, and by its address where no other
-    /// has that one. Jump hosts are not listed: the client reaches the hosts behind them through routes.
+    /// Builds the config and known hosts files for a client that opens its own connections to several hosts. Each host is listed by name,
+    /// and also by address if that is unique. Jump hosts are omitted, because the client uses routes to reach the hosts beyond them.
     /// </summary>
-    /// <param name="keeps">Whether a connection stays open for a while.</param>
+    /// <param name="keeps">Whether idle connections stay open for reuse.</param>
     internal static ImmutableArray<ConnectorFile> OfMany(ImmutableArray<PlannedHost> hosts, ImmutableArray<ConnectorRoute> routes, bool keeps)
     {
         var addresses = hosts.ToLookup(h => h.Address, StringComparer.Ordinal);
@@ -86,7 +91,10 @@ public static class SshConfiguration
         return [new ConnectorFile(ConfigFile, config.ToString()), new ConnectorFile(KnownHostsFile, string.Concat(hosts.Select(Known)))];
     }
 
-    /// <summary>What a client on the worker connects to first on its way to a host, <c>host:port</c>.</summary>
+    /// <summary>
+    /// Returns the first <c>host:port</c> that the worker connects to in order to reach a host: its outermost jump host, or the host
+    /// itself.
+    /// </summary>
     internal static string FirstStop(PlannedHost host)
     {
         var first = host.Way.Last();

@@ -5,18 +5,18 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 
 /// <summary>
-/// The command runs on hosts of the inventory, by the OpenSSH client in the sandbox of the step's profile. The client hands the remote shell one
-/// constant word, <c>/bin/sh</c>; the command itself follows on standard input, so that no remote shell of whatever kind reads it as anything else.
+/// Runs a step's command on inventory hosts, using the OpenSSH client in the sandbox of the step's profile. The remote command is the
+/// constant <c>/bin/sh</c>, and the script follows on standard input, so no login shell can reinterpret it.
 /// </summary>
 public sealed class SshConnector : StepConnector
 {
-    /// <summary>Capability of a worker that has the OpenSSH client.</summary>
+    /// <summary>The capability of a worker that has the OpenSSH client installed.</summary>
     public const string Capability = "ssh-client";
 
-    /// <summary>Capability of a worker that can act as another account on a host.</summary>
+    /// <summary>The capability of a worker that can run commands as another user on a host.</summary>
     public const string BecomeCapability = "become";
 
-    /// <summary>Capability of a worker that can log in by a certificate.</summary>
+    /// <summary>The capability of a worker that can log in with an SSH certificate.</summary>
     public const string CertificateCapability = "ssh-certificates";
 
     private const string CertificateAdvice = " The host did not accept the certificate. Compare its sshd_config with the output of 'cavra host ca', check its "
@@ -52,7 +52,7 @@ public sealed class SshConnector : StepConnector
         var become = Become.Of(call);
         var marks = new OutputMarks($"cavra-{call.Nonce}-begin\n", $"cavra-{call.Nonce}-end ");
         ImmutableArray<ConnectorLogin> way = [.. host.Way.Reverse().Select(Login)];
-        // The restriction is applied here, so that the worker and the host that signs a certificate build the same script.
+        // Apply the read-only restriction here, so that the worker and the server that signs the certificate build the same script.
         var command = call.Step.EnforceReadOnly ? ReadOnlyClientCalls.Restrict(call.Command) : call.Command;
         var input = CreateInput(call with { Command = command }, become, marks);
         var earlierBecome = become is null ? null : become with { IsLevel6 = true, InputFolder = null };
@@ -123,15 +123,18 @@ public sealed class SshConnector : StepConnector
             StepOutcome.NotRun, StepReason.Unreachable, $"{host.Name} cannot be reached: {where}{ServerWords.Of(end.Said) ?? silence}{advice}");
     }
 
-    /// <summary>Whether the host proved that nothing of the command goes on.</summary>
+    /// <summary>Returns whether the host confirmed that none of the command's processes are still running.</summary>
     private static bool IsEnded(ConnectorCall call, Become? become, ConnectorEnd end) => become switch
     {
         { UsesShell: false } => end.Note == BecomeScript.Stopped,
-        // The shell that ends everything is of the account itself; what the command started by sudo is of another, and outlives it.
+        // The shell that kills the processes runs as the step's user, so it cannot kill processes that the command started with sudo.
         _ => end.WasPolite && !CommandAnalyzer.Analyze(call.Command, isOnHosts: true).Commands.Any(c => c.As is not null),
     };
 
-    /// <summary>The failure of a command that never ran, because the host did not give it the account; null when it may have run.</summary>
+    /// <summary>
+    /// Returns the failure for a command that never ran because the host denied the switch to another user. Returns null if the command may
+    /// have run.
+    /// </summary>
     private static ConnectorFailure? Refusal(Become become, ConnectorCall call, ConnectorEnd end)
     {
         if (!end.Began)
@@ -147,8 +150,11 @@ public sealed class SshConnector : StepConnector
     private static PlannedHost HostOf(ConnectorCall call) =>
         call.Host ?? throw new ArgumentException("an SSH step requires a host", nameof(call));
 
-    /// <summary>What a certificate for a login must force: at the host itself the launcher of this call, at a jump host nothing that runs.</summary>
-    /// <param name="login">The host that is logged in to.</param>
+    /// <summary>
+    /// Returns the forced command for a login certificate: the launcher for this call on the target host, or <c>/bin/false</c> on a jump
+    /// host.
+    /// </summary>
+    /// <param name="login">The host that the certificate is for.</param>
     public static string ForcedCommand(ConnectorCall call, PlannedHost login) =>
         login.Name == call.Host!.Name && new SshConnector().Launch(call) is var launch
             ? ApprovedScript.Launcher(launch.Input!, launch.EarlierInput)

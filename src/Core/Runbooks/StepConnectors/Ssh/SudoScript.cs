@@ -3,20 +3,21 @@ namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
 /// <summary>Builds the shell code that calls the functions in <c>sudo.sh</c>.</summary>
 internal static class SudoScript
 {
-    /// <summary>Printed just before sudo is asked for a shell. If no script begins after this line, sudo has refused.</summary>
+    /// <summary>Printed just before sudo is asked to start a shell. If no script output follows this line, sudo denied the request.</summary>
     public const string ShellMark = "cavra-become";
 
-    /// <summary>The start of the report that follows the end mark when the host has checked for a refusal.</summary>
+    /// <summary>The prefix of the report that follows the end marker when the host has checked whether sudo denied the command.</summary>
     public const string Checked = "checked";
 
-    /// <summary>The report of a host that uses sudo-rs.</summary>
+    /// <summary>The report prefix from a host that uses sudo-rs.</summary>
     public const string CheckedSudoRs = "checked sudo-rs";
 
-    /// <summary>Prints the report. It follows the end mark, so it is not part of the command's output.</summary>
+    /// <summary>Shell code that prints the report. It runs after the end marker, so the report is not part of the command's output.</summary>
     public const string PrintReport = "printf '%s\\n' \"$cavra_report\" >&2\n";
 
-    // These two pass through the login shell, which can be any shell: one line, no inner single quote, no exclamation mark. The password is the
-    // first line of the input. The first passes it on through a pipe; the second runs the lines up to a dot and leaves the rest for sudo's shell.
+    // These two commands pass through the login shell, which can be any shell, so keep each to one line without embedded single quotes or
+    // exclamation marks. Both read the password from the first line of input. The first forwards it through a pipe. The second runs the
+    // input up to a line with a dot and leaves the rest for the sudo shell.
     private const string PassPassword = """
         /bin/sh -c 'IFS= read -r cavra_password; exec 4<&0; printf "%s\n" "$cavra_password" | /bin/sh 5<&0 <&4 4<&-'
         """;
@@ -36,14 +37,14 @@ internal static class SudoScript
         (true, true) => RunPrelude,
     };
 
-    /// <summary>Returns the lines that precede a script when the login account must first give sudo a password.</summary>
+    /// <summary>Returns the lines that precede a script when the login user must first give sudo a password.</summary>
     public static string CreatePrelude(Become become) => become is { UsesShell: true, HasPassword: true }
         ? $"{Define(become, "")}echo {ShellMark} >&2\ncavra_prepare /bin/sh || exit 1\ncavra_run_shell\n.\n"
         : "";
 
-    /// <summary>Returns the code that runs an argument list and sets <c>cavra_status</c>.</summary>
-    /// <param name="change">Changes to the command's folder.</param>
-    /// <param name="words">Program and arguments, quoted.</param>
+    /// <summary>Returns shell code that runs an argument list with sudo and sets <c>cavra_status</c>.</summary>
+    /// <param name="change">Shell code that changes to the working directory.</param>
+    /// <param name="words">The quoted program and arguments.</param>
     public static string CreateRun(Become become, string change, string words) =>
         (become.HasPassword ? "IFS= read -r cavra_password <&5; exec 5<&-\n" : "") + Define(become, change)
         + $"if cavra_prepare {words}; then\ncavra_start {words}\n{BecomeScript.Wait}"

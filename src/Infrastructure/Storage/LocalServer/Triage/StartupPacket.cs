@@ -2,19 +2,20 @@ using System.Buffers.Binary;
 
 namespace Cavra.Actors.Storage.LocalServer.Triage;
 
-/// <summary>The first packet of PostgreSQL's protocol 3: who wants to connect, and where to.</summary>
-/// <param name="Bytes">As it came; passed on unchanged.</param>
-/// <param name="Parameters">Names and values.</param>
+/// <summary>The startup message of PostgreSQL protocol version 3, which names the user and database.</summary>
+/// <param name="Bytes">The raw message, which is forwarded unchanged.</param>
 internal sealed record StartupPacket(ReadOnlyMemory<byte> Bytes, IReadOnlyDictionary<string, string> Parameters)
 {
     private const int MaxBytes = 10_000; // PostgreSQL's own limit (MAX_STARTUP_PACKET_LENGTH).
     private const int SslRequest = 80877103;
     private const int GssEncryptionRequest = 80877104;
 
-    /// <summary>Reads it; null when the other side asks for something else, goes away, or sends what no client sends.</summary>
+    /// <summary>
+    /// Reads the startup message. Returns null if the client disconnects, or sends another request type or an invalid message.
+    /// </summary>
     internal static async Task<StartupPacket?> ReadAsync(Stream stream, CancellationToken cancellationToken)
     {
-        // A client may ask for encryption first, once for each kind; both are declined.
+        // A client may first request SSL and GSS encryption, once each. Decline both.
         for (var requests = 0; requests <= 2; requests++)
         {
             var head = new byte[8];
@@ -39,10 +40,10 @@ internal sealed record StartupPacket(ReadOnlyMemory<byte> Bytes, IReadOnlyDictio
     {
         var texts = Encoding.UTF8.GetString(bytes, 8, bytes.Length - 8).Split('\0');
         var parameters = new Dictionary<string, string>(StringComparer.Ordinal);
-        // name, value, ..., then the empty name that ends the list, then what follows the last NUL.
+        // The fields are name and value pairs, followed by an empty name that ends the list and an empty string after the last NUL.
         for (var i = 0; i + 1 < texts.Length && texts[i].Length > 0; i += 2)
         {
-            // Of two values for one name the server would take the last; nobody sends two honestly.
+            // Reject duplicate names. The server would use the last value, and no legitimate client sends two.
             if (!parameters.TryAdd(texts[i], texts[i + 1])) return null;
         }
         return new StartupPacket(bytes, parameters);

@@ -4,19 +4,19 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Storage.LocalServer.Triage;
 
 /// <summary>
-/// A second socket of the private PostgreSQL, for runbook steps: it lets through one role only, which owns nothing and sees only its own
-/// sessions. The server's own socket cannot be given to a step, because steps run as the user of the host and the server knows its
-/// owner by that user. An installation with a database of its own has no such door.
+/// Exposes a second socket of the private PostgreSQL to runbook steps. It admits only one role, which owns nothing and sees only its own
+/// SQL sessions. Steps must not use the main socket, because they run as Cavra's OS user, which PostgreSQL would accept as the database
+/// owner. Not available with an external database.
 /// </summary>
 internal sealed class TriageProxy : IAsyncDisposable
 {
-    /// <summary>The only role that comes through.</summary>
+    /// <summary>The only role that may connect through the proxy.</summary>
     internal const string Role = "cavra_triage";
 
-    /// <summary>The only database; the product's is another one.</summary>
+    /// <summary>The only database reachable through the proxy. Cavra's own data is in a different database.</summary>
     internal const string Database = "postgres";
 
-    /// <summary>Folder below the data directory.</summary>
+    /// <summary>The subdirectory of the data directory that contains the proxy's socket.</summary>
     internal const string FolderName = "triage";
 
     private const int MaxConnections = 16;
@@ -43,7 +43,9 @@ internal sealed class TriageProxy : IAsyncDisposable
         _accepting = AcceptAsync();
     }
 
-    /// <summary>Opens it; null, and said in the log, when the socket cannot be made (its path may be too long).</summary>
+    /// <summary>
+    /// Starts the proxy. Logs a warning and returns null if the socket cannot be created, for example because its path is too long.
+    /// </summary>
     internal static TriageProxy? Open(string dataDirectory, string serverSocketDirectory, ILogger logger)
     {
         var folder = Path.Combine(Path.GetFullPath(dataDirectory), FolderName);
@@ -91,12 +93,12 @@ internal sealed class TriageProxy : IAsyncDisposable
         }
         catch (Exception e) when (e is OperationCanceledException or SocketException or ObjectDisposedException)
         {
-            // Closed with the cluster.
+            // The proxy is shutting down with the cluster.
         }
         await Task.WhenAll(running);
     }
 
-    // Null when no connection can be had now, such as for want of a free file descriptor; it waits until it can.
+    // Returns null after a short delay if accepting fails, for example because no file descriptor is free. The caller then retries.
     private async Task<Socket?> NextAsync()
     {
         try
@@ -132,7 +134,7 @@ internal sealed class TriageProxy : IAsyncDisposable
         }
         catch (Exception e) when (e is IOException or SocketException or OperationCanceledException)
         {
-            // One side is gone, and so is the connection.
+            // One side disconnected, so the connection is closed.
         }
         finally
         {
@@ -149,7 +151,7 @@ internal sealed class TriageProxy : IAsyncDisposable
         return unknown is null ? null : $"the parameter {unknown} may not be set through this socket";
     }
 
-    // Severity, SQLSTATE 28000 (invalid authorization), text.
+    // The message fields are the severity, SQLSTATE 28000 (invalid authorization) and the text.
     private static byte[] ErrorResponse(string message)
     {
         var body = Encoding.UTF8.GetBytes($"SFATAL\0VFATAL\0C28000\0M{message}\0\0");

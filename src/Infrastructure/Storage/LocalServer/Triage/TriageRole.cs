@@ -2,7 +2,7 @@ using Npgsql;
 
 namespace Cavra.Actors.Storage.LocalServer.Triage;
 
-/// <summary>The role behind the door: it may look at its own sessions and end them, and that is all.</summary>
+/// <summary>Creates the role that the triage proxy admits. The role can only view and terminate its own SQL sessions.</summary>
 internal static class TriageRole
 {
     private const string Make = $"""
@@ -18,7 +18,7 @@ internal static class TriageRole
         REVOKE TEMPORARY ON DATABASE {TriageProxy.Database} FROM PUBLIC;
         """;
 
-    /// <summary>Makes the role unless it is there. The connection is the owner's, to the database behind the door.</summary>
+    /// <summary>Creates the role if it does not exist. Requires the owner's connection to the triage database.</summary>
     internal static async Task EnsureAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         await using var command = new NpgsqlCommand(Make, connection);

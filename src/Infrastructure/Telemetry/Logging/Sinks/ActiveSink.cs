@@ -11,6 +11,7 @@ internal sealed partial class ActiveSink(ILogEventSink sink, LogEventLevel minim
 {
     private static readonly TimeSpan FailureReportInterval = TimeSpan.FromMinutes(1);
 
+    /// <summary>Opens the sink that the settings describe.</summary>
     /// <exception cref="InvalidDataException">The sink rejects its settings.</exception>
     internal static ActiveSink Open(SinkSettings settings, ServerLogOptions options, ILogger log)
     {

@@ -6,7 +6,7 @@ using Serilog.Formatting.Display;
 
 namespace Cavra.Actors.Telemetry.Logging.Sinks;
 
-/// <summary>Writes records to a rolling file.</summary>
+/// <summary>Settings for a sink that writes records to a rolling file.</summary>
 internal sealed class FileSinkSettings : SinkSettings
 {
     private const long DefaultFileSize = 64L << 20;

@@ -5,7 +5,7 @@ using Serilog.Sinks.OpenTelemetry;
 
 namespace Cavra.Actors.Telemetry.Logging.Sinks;
 
-/// <summary>Sends records to an OpenTelemetry collector over OTLP.</summary>
+/// <summary>Settings for a sink that sends records to an OpenTelemetry collector over OTLP.</summary>
 internal sealed class OpenTelemetrySinkSettings : SinkSettings
 {
     private readonly string _endpoint;
@@ -27,13 +27,14 @@ internal sealed class OpenTelemetrySinkSettings : SinkSettings
         }
     }
 
-    // The last word is the token of a value such as "Bearer TOKEN".
+    // For a value such as "Bearer TOKEN", the secret is the last word.
     internal override IEnumerable<string> Secrets => _headers.Values.Select(value => value.Split(' ')[^1]);
 
     internal override IDisposable Configure(LoggerSinkConfiguration writeTo, ServerLogOptions options, Action<string> reportFailure)
     {
         var handler = new SinkHttpHandler(reportFailure);
-        // The OTEL_ variables configure traces. Here they would replace the endpoint, and send this sink's headers to another server.
+        // Ignore the `OTEL_` variables, which configure traces. They would override the endpoint and send this sink's headers to another
+        // server.
         writeTo.OpenTelemetry(
             sink =>
             {

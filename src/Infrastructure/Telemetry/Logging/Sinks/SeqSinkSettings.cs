@@ -4,7 +4,7 @@ using Serilog.Configuration;
 
 namespace Cavra.Actors.Telemetry.Logging.Sinks;
 
-/// <summary>Sends records to a Seq server.</summary>
+/// <summary>Settings for a sink that sends records to a Seq server.</summary>
 internal sealed class SeqSinkSettings : SinkSettings
 {
     private readonly string _serverUrl;

@@ -9,7 +9,7 @@ internal sealed class SinkHttpHandler(Action<string> reportFailure) : HttpMessag
 
     private readonly HttpMessageInvoker _client = new(new SocketsHttpHandler
     {
-        // A redirect would take the API key to another server.
+        // Following a redirect would leak the API key to another server.
         AllowAutoRedirect = false,
         ActivityHeadersPropagator = null,
         PooledConnectionLifetime = TimeSpan.FromMinutes(5),

@@ -11,7 +11,8 @@ internal abstract class SinkSettings
     private const int DefaultQueueSize = 10_000;
     private const int MaxQueueSize = 100_000;
 
-    /// <param name="known">The sink's own arguments.</param>
+    /// <summary>Validates the arguments that all sinks share, and rejects unknown ones.</summary>
+    /// <param name="known">The names of the sink-specific arguments.</param>
     protected SinkSettings(IConfigurationSection entry, params string[] known)
     {
         Arguments = entry.GetSection("Args");
@@ -23,7 +24,7 @@ internal abstract class SinkSettings
         QueueSize = (int?)Arguments.GetSection("queueSizeLimit").ReadNumber(1, MaxQueueSize) ?? DefaultQueueSize;
     }
 
-    /// <summary>Identifies the entry in messages.</summary>
+    /// <summary>Identifies the sink's configuration entry in error messages.</summary>
     internal string Name { get; }
 
     internal LogEventLevel MinimumLevel { get; }
@@ -33,7 +34,7 @@ internal abstract class SinkSettings
 
     protected IConfigurationSection Arguments { get; }
 
-    /// <summary>How many records can wait for the sink. Further records are dropped.</summary>
+    /// <summary>The maximum number of queued records. Further records are dropped.</summary>
     protected int QueueSize { get; }
 
     internal static SinkSettings Read(IConfigurationSection entry)
