@@ -42,7 +42,7 @@ root.SetAction(
     async (arguments, cancellation) =>
     {
         var length = TimeSpan.Zero;
-        if (arguments.GetValue(soak) is { } text && !DurationText.TryParse(text, out length))
+        if (arguments.GetValue(soak) is { } text && !DurationFormat.TryParse(text, out length))
         {
             await Console.Error.WriteLineAsync($"bench: --soak {text}: not a duration such as 90s or 10m");
             return 2;

@@ -24,7 +24,7 @@ internal sealed record CliContext
     internal bool IsTerminal { get; init; }
 
     /// <summary>Whether standard input is interactive, so that a command can prompt the user.</summary>
-    internal bool CanAsk { get; init; }
+    internal bool CanPrompt { get; init; }
 
     /// <summary>The terminal width in columns.</summary>
     internal int Width { get; init; } = 160;
@@ -33,14 +33,14 @@ internal sealed record CliContext
     internal int Height { get; init; } = 50;
 
     /// <summary>Reads an environment variable. Returns null if the variable is unset or empty.</summary>
-    internal required Func<string, string?> Variable { get; init; }
+    internal required Func<string, string?> GetVariable { get; init; }
 
     internal required string CurrentDirectory { get; init; }
 
     /// <summary>
     /// The command that the user types to start the CLI: the path of a checkout's <c>cavra</c> script, or the installed command.
     /// </summary>
-    internal string CommandName => NameFor(Variable("CAVRA_HOME"), CurrentDirectory);
+    internal string CommandName => GetCommandName(GetVariable("CAVRA_HOME"), CurrentDirectory);
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 
@@ -48,25 +48,25 @@ internal sealed record CliContext
     internal Func<TimeSpan, CancellationToken, Task> Delay { get; init; } = Task.Delay;
 
     /// <summary>Canceled when the user presses Ctrl-C or the process receives a termination signal.</summary>
-    internal CancellationToken Stop { get; init; }
+    internal CancellationToken CancellationToken { get; init; }
 
-    internal static string NameFor(string? checkout, string currentDirectory) =>
+    internal static string GetCommandName(string? checkout, string currentDirectory) =>
         string.IsNullOrEmpty(checkout) ? "cavra"
         : Path.GetFullPath(checkout) == Path.GetFullPath(currentDirectory) ? "./cavra"
         : Path.Combine(checkout, "cavra");
 
-    internal static CliContext OfThisProcess() => new()
+    internal static CliContext ForCurrentProcess() => new()
     {
         Out = Console.Out,
         Error = Console.Error,
         In = Console.In,
-        HasPipedInput = Investigations.PipedInput.IsRedirected,
+        HasPipedInput = Investigations.PipedInputReader.IsStdinRedirected,
         IsTerminal = !Console.IsOutputRedirected && Environment.GetEnvironmentVariable("TERM") is not (null or "" or "dumb"),
-        CanAsk = !Console.IsInputRedirected,
-        Width = TerminalSize.Width(),
-        Height = TerminalSize.Height(),
-        Variable = name => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null,
+        CanPrompt = !Console.IsInputRedirected,
+        Width = TerminalSizeDetector.GetWidth(),
+        Height = TerminalSizeDetector.GetHeight(),
+        GetVariable = name => Environment.GetEnvironmentVariable(name) is { Length: > 0 } value ? value : null,
         CurrentDirectory = Environment.CurrentDirectory,
-        Stop = StopSignals.Register(),
+        CancellationToken = ShutdownSignalHandler.RegisterHandlers(),
     };
 }

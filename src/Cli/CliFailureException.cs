@@ -10,7 +10,7 @@ internal class CliFailureException(string message, int exitCode = ExitCodes.Fail
 }
 
 /// <summary>Thrown when no server is configured or reachable. The request was not sent.</summary>
-internal sealed class NoApiException(string message) : CliFailureException(message);
+internal sealed class ApiUnreachableException(string message) : CliFailureException(message);
 
 /// <summary>Thrown when the outcome of an API request is unknown. The request may have been applied, or may still be applied.</summary>
-internal sealed class NoVerdictException(string message) : CliFailureException(message);
+internal sealed class UnknownOutcomeException(string message) : CliFailureException(message);

@@ -19,19 +19,19 @@ internal static class ExitCodes
     internal const int NeedsHuman = 4;
 
     /// <summary>The CLI stopped watching, but the run is still active.</summary>
-    internal const int GoesOn = 5;
+    internal const int StillRunning = 5;
 
-    internal const string Help =
+    internal const string HelpText =
         "Exit codes: 0 completed, 1 failed (or a server or connection error), 2 usage error, 3 cancelled, 4 paused or waiting for a person, 5 still "
             + "running when you stopped watching.";
 
     /// <summary>Returns the exit code for a session state.</summary>
-    internal static int Mirror(string? state) => state switch
+    internal static int FromSessionState(string? state) => state switch
     {
         "completed" => Ok,
         "failed" => Failed,
         "cancelled" => Cancelled,
         "paused" or "waiting_for_approval" => NeedsHuman,
-        _ => GoesOn,
+        _ => StillRunning,
     };
 }

@@ -1,5 +1,5 @@
 using Cavra.Actors.Cli;
 using Cavra.Actors.Installation.Network;
 
-LoopbackBypass.Use();
-return await CommandLine.RunAsync(args, CliContext.OfThisProcess());
+LoopbackBypassProxy.InstallAsDefaultProxy();
+return await CliApplication.RunAsync(args, CliContext.ForCurrentProcess());

@@ -8,59 +8,60 @@ namespace Cavra.Actors.Silo;
 /// </summary>
 internal sealed class GrainMetrics : IOutgoingGrainCallFilter, IDisposable
 {
-    private const string OrleansMeter = "Microsoft.Orleans";
-    private const string Activations = "orleans-catalog-activations";
-    private const string Tardiness = "orleans-reminders-tardiness";
+    private const string OrleansMeterName = "Microsoft.Orleans";
+    private const string ActivationsInstrument = "orleans-catalog-activations";
+    private const string TardinessInstrument = "orleans-reminders-tardiness";
 
     // Pending calls, bucketed by grain ID hash so that memory use does not depend on the number of grains.
-    private readonly int[] _waiting = new int[4096];
-    private readonly MeterListener _orleans = new();
-    private readonly Lock _reading = new();
-    private readonly Histogram<double> _lag;
+    private readonly int[] _pendingCalls = new int[4096];
+    private readonly MeterListener _orleansListener = new();
+    private readonly Lock _readLock = new();
+    private readonly Histogram<double> _reminderLag;
     private long _activations;
 
     public GrainMetrics(Meter meter)
     {
-        _lag = meter.CreateHistogram(
+        _reminderLag = meter.CreateHistogram(
             "reminder_lag_seconds", "s", "Delay between a reminder's due time and when it fires",
             advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.1, 0.5, 1, 5, 15, 60, 300, 3600] });
-        _orleans.InstrumentPublished = static (instrument, listener) =>
+        _orleansListener.InstrumentPublished = static (instrument, listener) =>
         {
-            if (instrument.Meter.Name == OrleansMeter && instrument.Name is Activations or Tardiness) listener.EnableMeasurementEvents(instrument);
+            if (instrument.Meter.Name == OrleansMeterName && instrument.Name is ActivationsInstrument or TardinessInstrument)
+                listener.EnableMeasurementEvents(instrument);
         };
-        _orleans.SetMeasurementEventCallback<int>((_, value, _, _) => Interlocked.Add(ref _activations, value));
-        _orleans.SetMeasurementEventCallback<long>((_, value, _, _) => Interlocked.Add(ref _activations, value));
-        _orleans.SetMeasurementEventCallback<double>((_, value, _, _) => _lag.Record(Math.Max(0, value)));
-        _orleans.Start();
+        _orleansListener.SetMeasurementEventCallback<int>((_, value, _, _) => Interlocked.Add(ref _activations, value));
+        _orleansListener.SetMeasurementEventCallback<long>((_, value, _, _) => Interlocked.Add(ref _activations, value));
+        _orleansListener.SetMeasurementEventCallback<double>((_, value, _, _) => _reminderLag.Record(Math.Max(0, value)));
+        _orleansListener.Start();
         meter.CreateObservableGauge("grain_activations", ReadActivations, description: "Number of grain activations in memory");
-        meter.CreateObservableGauge("grain_calls_waiting", () => _waiting.Sum(), description: "Number of pending grain calls from this server");
+        meter.CreateObservableGauge("grain_calls_waiting", () => _pendingCalls.Sum(), description: "Number of pending grain calls from this server");
         meter.CreateObservableGauge(
-            "grain_mailbox_depth", () => _waiting.Max(), description: "Number of pending calls from this server to the busiest grain");
+            "grain_mailbox_depth", () => _pendingCalls.Max(), description: "Number of pending calls from this server to the busiest grain");
     }
 
     public async Task Invoke(IOutgoingGrainCallContext context)
     {
-        var place = context.TargetId.GetUniformHashCode() % (uint)_waiting.Length;
-        Interlocked.Increment(ref _waiting[place]);
+        var bucket = context.TargetId.GetUniformHashCode() % (uint)_pendingCalls.Length;
+        Interlocked.Increment(ref _pendingCalls[bucket]);
         try
         {
             await context.Invoke();
         }
         finally
         {
-            Interlocked.Decrement(ref _waiting[place]);
+            Interlocked.Decrement(ref _pendingCalls[bucket]);
         }
     }
 
-    public void Dispose() => _orleans.Dispose();
+    public void Dispose() => _orleansListener.Dispose();
 
     private long ReadActivations()
     {
         // Two exporters may read concurrently.
-        lock (_reading)
+        lock (_readLock)
         {
             Interlocked.Exchange(ref _activations, 0);
-            _orleans.RecordObservableInstruments();
+            _orleansListener.RecordObservableInstruments();
             return Interlocked.Read(ref _activations);
         }
     }

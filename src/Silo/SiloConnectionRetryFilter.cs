@@ -9,23 +9,23 @@ namespace Cavra.Actors.Silo;
 internal sealed partial class SiloConnectionRetryFilter(TimeProvider time, ILogger<SiloConnectionRetryFilter> log) : IClientConnectionRetryFilter
 {
     // Limit the elapsed time instead of the number of attempts, because one attempt can take seconds if Redis is unreachable.
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-    private long? _began;
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+    private long? _firstFailureTimestamp;
 
     public async Task<bool> ShouldRetryConnectionAttempt(Exception exception, CancellationToken cancellationToken)
     {
-        if (_began is null)
+        if (_firstFailureTimestamp is null)
         {
-            _began = time.GetTimestamp();
-            LogWaits(exception.Message, Patience.TotalSeconds);
+            _firstFailureTimestamp = time.GetTimestamp();
+            LogWaitingForSilo(exception.Message, ConnectTimeout.TotalSeconds);
         }
 
-        if (time.GetElapsedTime(_began.Value) > Patience) return false;
-        await Task.Delay(Pause, time, cancellationToken);
+        if (time.GetElapsedTime(_firstFailureTimestamp.Value) > ConnectTimeout) return false;
+        await Task.Delay(RetryInterval, time, cancellationToken);
         return true;
     }
 
     [LoggerMessage(2505, LogLevel.Warning, "No silo found after {Seconds} s; still trying: {Problem}")]
-    private partial void LogWaits(string problem, double seconds);
+    private partial void LogWaitingForSilo(string problem, double seconds);
 }

@@ -1,3 +1,3 @@
 using Cavra.Actors.WorkerAgent.Hosting;
 
-return await WorkerProcess.Run(args);
+return await WorkerEntryPoint.RunAsync(args);

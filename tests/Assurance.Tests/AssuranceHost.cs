@@ -25,14 +25,15 @@ internal sealed class AssuranceHost : StoredSilo
 
     public static Task<AssuranceHost> StartAsync(bool liveRetries = false) => StartAsync(storage => new AssuranceHost(storage, liveRetries));
 
-    public IDrillSchedule Schedule(string id) => Grains.GetGrain<IDrillSchedule>(AssuranceKey.Of(Tenant, id));
+    public IDrillSchedule Schedule(string id) => Grains.GetGrain<IDrillSchedule>(AssuranceGrainKey.Create(Tenant, id));
 
     public IAuditWorker Worker => Grains.GetGrain<IAuditWorker>(Tenant.Value);
 
     /// <summary>Rows of a kind, newest first.</summary>
     public async Task<ImmutableArray<JsonNode>> Rows(string kind)
     {
-        var page = await Stores.AssuranceReader.List(Tenant, new() { Kinds = [AssuranceNames.Metadata(kind)] }, 100, 0, CancellationToken.None);
+        var page = await Stores.AssuranceReader.ListEvidenceAsync(
+            Tenant, new() { Kinds = [AssuranceNames.GetMetadataKind(kind)] }, 100, 0, CancellationToken.None);
         return [.. page.Rows.Select(r => JsonNode.Parse(r)!)];
     }
 
@@ -54,7 +55,7 @@ internal sealed class AssuranceHost : StoredSilo
     protected override void AddServices(IServiceCollection services) => services
         .AddSingleton(Stores.Assurance)
         .AddSingleton(Stores.AssuranceReader)
-        .AddSingleton<IAssuranceConnectors>(Connectors)
+        .AddSingleton<IAssuranceNotifier>(Connectors)
         .AddSingleton(new AssuranceOptions(_liveRetries));
 
     protected override void AddGrains(VirtualSiloOptions options) =>

@@ -11,7 +11,7 @@ public class AssuranceReminderTests
     public async Task Schedule_TellsItsRoutesWhenTheDrillIsNear_WhenItIsDue_AndDailyWhileItIsOverdue_AlsoAfterARestart()
     {
         await using var host = await StartAsync();
-        await host.Schedule("q1").Put(Otto, Drill(host.Time.GetUtcNow().AddDays(3)), null);
+        await host.Schedule("q1").SaveScheduleAsync(Otto, Drill(host.Time.GetUtcNow().AddDays(3)), null);
         host.Time.Advance(TimeSpan.FromDays(1.9));
         (await host.Rows(AssuranceNames.NotificationPlan)).ShouldBeEmpty("the drill is not near");
 
@@ -33,7 +33,7 @@ public class AssuranceReminderTests
     {
         await using var host = await StartAsync();
         var now = host.Time.GetUtcNow();
-        await host.Schedule("q1").Put(Otto, Drill(now.AddHours(1)) with { MaintenanceWindows = [new(now, now.AddHours(12))] }, null);
+        await host.Schedule("q1").SaveScheduleAsync(Otto, Drill(now.AddHours(1)) with { MaintenanceWindows = [new(now, now.AddHours(12))] }, null);
         host.Time.Advance(TimeSpan.FromHours(1.5));
         await host.Rows(AssuranceNames.NotificationPlan, 1);
         host.Connectors.Told.ShouldBeEmpty();
@@ -48,7 +48,7 @@ public class AssuranceReminderTests
     {
         await using var host = await StartAsync();
         await FailedDelivery(host);
-        (await host.Worker.Run(Run(enabled: true))).Refusal.ShouldBeNull();
+        (await host.Worker.RunOnceAsync(Run(enabled: true))).Refusal.ShouldBeNull();
         host.Time.Advance(TimeSpan.FromHours(1));
         var runs = await host.Rows(AssuranceNames.WorkerRun, 2);
         var byItself = runs[0]["acknowledgement_audit_delivery_worker_run"]!;
@@ -61,7 +61,7 @@ public class AssuranceReminderTests
         host.Connectors.Told.Count.ShouldBe(1, "a dry run sends nothing");
 
         host.Time.Advance(TimeSpan.FromMinutes(1));
-        (await host.Worker.Run(Run(enabled: false))).Refusal.ShouldBeNull();
+        (await host.Worker.RunOnceAsync(Run(enabled: false))).Refusal.ShouldBeNull();
         host.Reminders.Count.ShouldBe(0);
     }
 
@@ -70,13 +70,13 @@ public class AssuranceReminderTests
     {
         await using var host = await StartAsync(liveRetries: true);
         await FailedDelivery(host);
-        (await host.Worker.Run(Run(enabled: true))).Refusal.ShouldBeNull();
+        (await host.Worker.RunOnceAsync(Run(enabled: true))).Refusal.ShouldBeNull();
         var plan = (string)(await host.Rows(AssuranceNames.RetryPlan, 1))[0]["acknowledgement_audit_delivery_retry_plan"]!["retry_plan_id"]!;
         host.Time.Advance(TimeSpan.FromHours(1));
         await host.Rows(AssuranceNames.WorkerRun, 2);
         host.Connectors.Told.Count.ShouldBe(1, "nobody accepted it");
 
-        (await host.Worker.AcknowledgeRetry(Otto, new("ack-1", plan, "slack", "otto", "accepted", "", "", plan), null)).Refusal.ShouldBeNull();
+        (await host.Worker.AcknowledgeRetryAsync(Otto, new("ack-1", plan, "slack", "otto", "accepted", "", "", plan), null)).Refusal.ShouldBeNull();
         host.Connectors.Answers = true;
         host.Time.Advance(TimeSpan.FromHours(1));
         await host.Rows(AssuranceNames.WorkerRun, 3);
@@ -94,7 +94,7 @@ public class AssuranceReminderTests
     {
         await using var host = await StartAsync();
         await FailedDelivery(host);
-        (await host.Worker.Run(Run(enabled: true) with { Policy = new(RetryDelayMinutes: 600) })).Refusal.ShouldBeNull();
+        (await host.Worker.RunOnceAsync(Run(enabled: true) with { Policy = new(RetryDelayMinutes: 600) })).Refusal.ShouldBeNull();
         if (!hasStoredSettings) host.GrainStorage.Clear();
 
         await host.RestartAsync();
@@ -107,8 +107,8 @@ public class AssuranceReminderTests
     private static async Task FailedDelivery(AssuranceHost host)
     {
         host.Connectors.Answers = false;
-        var delivery = host.Grains.GetGrain<IAuditDelivery>(AssuranceKey.Of(Tenant, "d-1"));
-        (await delivery.Deliver(new(new(Otto, "console", null), "audit-1", new(null, null, null), ToAll, "manual", ""))).Refusal.ShouldBeNull();
+        var delivery = host.Grains.GetGrain<IAuditDelivery>(AssuranceGrainKey.Create(Tenant, "d-1"));
+        (await delivery.DeliverPackageAsync(new(new(Otto, "console", null), "audit-1", new(null, null, null), ToAll, "manual", ""))).Refusal.ShouldBeNull();
         host.Time.Advance(TimeSpan.FromMinutes(20));
     }
 

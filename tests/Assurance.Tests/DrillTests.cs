@@ -2,7 +2,7 @@ namespace Cavra.Actors.Assurance;
 
 public sealed class DrillTests
 {
-    private static readonly DrillSchedule Schedule = DrillRules.Unplanned("s") with { Owner = "payments" };
+    private static readonly DrillSchedule Schedule = DrillPlanner.CreateDefaultSchedule("s") with { Owner = "payments" };
 
     [Theory]
     [InlineData(-1, "needs_attention", 24 * 60)]
@@ -14,8 +14,8 @@ public sealed class DrillTests
     public void Status_FollowsTheNextDrill_AndSaysWhenToLookAgain(int hours, string status, int minutes)
     {
         var schedule = Schedule with { NextDrillAt = Given.Now.AddHours(hours) };
-        DrillRules.Status(schedule, Given.Now).ShouldBe(status);
-        DrillRules.NextLook(schedule, notified: true, Given.Now).ShouldBe(TimeSpan.FromMinutes(minutes));
+        DrillPlanner.GetScheduleStatus(schedule, Given.Now).ShouldBe(status);
+        DrillPlanner.GetNextCheckDelay(schedule, notified: true, Given.Now).ShouldBe(TimeSpan.FromMinutes(minutes));
     }
 
     [Theory]
@@ -24,15 +24,15 @@ public sealed class DrillTests
     [InlineData("monthly", "2026-02-01")]
     [InlineData("quarterly", "2026-04-01")]
     public void NextDrill_IsOneCadenceAfterTheLast(string cadence, string next) =>
-        DrillRules
-            .NextDrill(Schedule with { Cadence = cadence, LastDrillAt = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero) })
+        DrillPlanner
+            .GetNextDrillTime(Schedule with { Cadence = cadence, LastDrillAt = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero) })
             .ShouldBe(DateTimeOffset.Parse(next + "T00:00:00Z"));
 
     [Fact]
     public void ScheduleWithoutADate_NeedsAttention_AndIsLookedAtAfterAnHour()
     {
-        DrillRules.Status(Schedule, Given.Now).ShouldBe("needs_attention");
-        DrillRules.NextLook(Schedule, notified: false, Given.Now).ShouldBe(TimeSpan.FromHours(1));
+        DrillPlanner.GetScheduleStatus(Schedule, Given.Now).ShouldBe("needs_attention");
+        DrillPlanner.GetNextCheckDelay(Schedule, notified: false, Given.Now).ShouldBe(TimeSpan.FromHours(1));
     }
 
     [Theory]
@@ -69,13 +69,13 @@ public sealed class DrillTests
     {
         var plan = Plan(Schedule, false);
         Acknowledgement Said(string provider, string state, int minutes) =>
-            Acknowledgement.Of(
+            Acknowledgement.FromCommand(
                 AssuranceNames.NotificationAck,
                 new("a", "s", provider, "rm", state, "", "", ""),
                 "rita",
                 Given.Now.AddMinutes(minutes)
             );
-        var package = AuditRules.Package(
+        var package = AuditPackageBuilder.BuildPackage(
             "a1",
             "console",
             new(null, null, null),
@@ -85,13 +85,13 @@ public sealed class DrillTests
         );
         (package.RouteCount, package.ResolvedCount, package.OutstandingCount, package.AlertLevel).ShouldBe((2, 1, 1, "critical"));
         package.Routes.Select(r => r.AcknowledgedBy).ShouldBe(["rita", ""]);
-        AuditRules
-            .Package("a1", "console", new(null, "slack", null), [plan], [Said("slack", "resolved", 1)], Given.Now)
+        AuditPackageBuilder
+            .BuildPackage("a1", "console", new(null, "slack", null), [plan], [Said("slack", "resolved", 1)], Given.Now)
             .AlertLevel.ShouldBe("healthy");
     }
 
     private static NotificationPlan Plan(DrillSchedule schedule, bool force, ImmutableSortedDictionary<string, OwnerRoute>? routes = null) =>
-        DrillRules.Plan(
+        DrillPlanner.BuildNotificationPlan(
             schedule,
             new(Given.Request, "gordn-1", Given.ToAll, force, routes ?? ImmutableSortedDictionary<string, OwnerRoute>.Empty),
             ["slack", "webhook"],

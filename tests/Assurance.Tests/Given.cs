@@ -13,7 +13,7 @@ internal static class Given
 
     /// <summary>A delivery to some providers, each of which took it or not.</summary>
     public static ConnectorDelivery Delivery(DateTimeOffset at, params (string Provider, bool Success)[] results) =>
-        ConnectorDelivery.Of(
+        ConnectorDelivery.FromResults(
             "event",
             "id",
             at,
@@ -35,16 +35,16 @@ internal static class Given
     public static AuditDeliveryState Failed(string id, string provider, int failures, DateTimeOffset last)
     {
         var state = new AuditDeliveryState(id, "audit-" + id, []);
-        for (var n = failures; n > 0; n--) state = state.After(Delivery(last.AddHours(1 - n), (provider, false)), $"row-{failures - n + 1}");
+        for (var n = failures; n > 0; n--) state = state.ApplyDelivery(Delivery(last.AddHours(1 - n), (provider, false)), $"row-{failures - n + 1}");
         return state;
     }
 
     public static RetryPlan Plan(DateTimeOffset at, params AuditDeliveryState[] deliveries) =>
-        RetryRules.Plan("gordackretry-1", "console", deliveries, new(), at);
+        AuditRetryPlanner.BuildRetryPlan("gordackretry-1", "console", deliveries, new(), at);
 
     public static RunAuditWorker Command(bool dry = true, bool enabled = true, int interval = 60, int most = 5) =>
         new(Request, dry, most, new(), interval, enabled, $"every_{interval}_minutes", ToAll);
 
     public static WorkerRun Run(DateTimeOffset at, bool enabled = true, params AuditDeliveryState[] deliveries) =>
-        WorkerRules.Decide(Command(enabled: enabled), Plan(at, deliveries), [.. deliveries], at);
+        RetryWorkerPlanner.PlanRun(Command(enabled: enabled), Plan(at, deliveries), [.. deliveries], at);
 }

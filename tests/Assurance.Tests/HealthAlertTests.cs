@@ -2,8 +2,8 @@ namespace Cavra.Actors.Assurance;
 
 public sealed class HealthAlertTests
 {
-    private static readonly WorkerHealth Critical = WorkerHealthRules.Judge(new(), new(), Given.Now);
-    private static readonly WorkerHealth Healthy = WorkerHealthRules.Judge(
+    private static readonly WorkerHealth Critical = RetryWorkerHealthEvaluator.Evaluate(new(), new(), Given.Now);
+    private static readonly WorkerHealth Healthy = RetryWorkerHealthEvaluator.Evaluate(
         new() { LatestRun = Given.Run(Given.Now), LatestPlan = Given.Plan(Given.Now) },
         new(),
         Given.Now
@@ -30,7 +30,7 @@ public sealed class HealthAlertTests
     [Fact]
     public void Event_NamesTheFirstAlerts_AndCountsTheOthers()
     {
-        var told = AssuranceEvents.Of(Critical, Plan(Critical, false), maxAlerts: 1);
+        var told = AssuranceEventFactory.ForHealthAlert(Critical, Plan(Critical, false), maxAlerts: 1);
         (told.EventId, told.EventType).ShouldBe((Critical.HealthId, "cavra.go_backend.rollback_drill.acknowledgement_audit_worker_health_alert"));
         told.Body["alerts"]!.AsArray().Count.ShouldBe(1);
         told.Body["omitted_alert_count"]!.GetValue<int>().ShouldBe(1);
@@ -38,7 +38,7 @@ public sealed class HealthAlertTests
     }
 
     private static HealthAlertPlan Plan(WorkerHealth health, bool force, params ToldProvider[] told) =>
-        HealthAlertRules.Plan(
+        HealthAlertPlanner.BuildAlertPlan(
             health,
             new(Given.Request, "gordackhealthalert-1", Given.ToAll, new(), 60, force, 20),
             ["slack", "webhook"],

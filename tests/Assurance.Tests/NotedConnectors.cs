@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 namespace Cavra.Actors.Assurance;
 
 /// <summary>Connectors that note what they are told, and take it or not.</summary>
-internal sealed class NotedConnectors(TimeProvider time) : IAssuranceConnectors
+internal sealed class NotedConnectors(TimeProvider time) : IAssuranceNotifier
 {
     public ConcurrentQueue<(string Provider, AssuranceEvent Event)> Told { get; } = new();
 
@@ -12,11 +12,12 @@ internal sealed class NotedConnectors(TimeProvider time) : IAssuranceConnectors
 
     public ImmutableArray<string> Providers { get; } = ["slack"];
 
-    public Task<ImmutableArray<ProviderDelivery>> Deliver(ImmutableArray<string> providers, AssuranceEvent told, DeliveryOrder order)
+    public Task<ImmutableArray<ProviderDelivery>> DeliverEventAsync(
+        ImmutableArray<string> providers, AssuranceEvent assuranceEvent, DeliveryOrder order)
     {
         var at = time.GetUtcNow();
         foreach (var provider in providers)
-            Told.Enqueue((provider, told));
+            Told.Enqueue((provider, assuranceEvent));
         return Task.FromResult<ImmutableArray<ProviderDelivery>>([
             .. providers.Select(p => new ProviderDelivery(
                 p,

@@ -32,44 +32,45 @@ public sealed class RetryTests
     }
 
     [Fact]
-    public void Delay_HasABound_WhateverThePolicy() => RetryRules.DelayAfter(int.MaxValue, new(100, 10_080, 10)).ShouldBe(30 * 24 * 60);
+    public void Delay_HasABound_WhateverThePolicy() =>
+        AuditRetryPlanner.GetRetryDelayMinutes(int.MaxValue, new(100, 10_080, 10)).ShouldBe(30 * 24 * 60);
 
     [Fact]
     public void Success_ClearsFailures_OfThatProviderOnly()
     {
         var state = new AuditDeliveryState("d", "a", [])
-            .After(Given.Delivery(Given.Now, ("slack", false), ("webhook", false)), "r1")
-            .After(Given.Delivery(Given.Now, ("slack", true)), "r2");
+            .ApplyDelivery(Given.Delivery(Given.Now, ("slack", false), ("webhook", false)), "r1")
+            .ApplyDelivery(Given.Delivery(Given.Now, ("slack", true)), "r2");
         Given.Plan(Given.Now.AddDays(1), state).RetryDecisions.ShouldHaveSingleItem().Provider.ShouldBe("webhook");
-        state.After(Given.Delivery(Given.Now, ("webhook", true)), "r3").IsFailing.ShouldBeFalse();
+        state.ApplyDelivery(Given.Delivery(Given.Now, ("webhook", true)), "r3").IsFailing.ShouldBeFalse();
     }
 
     [Fact]
     public void Retry_NeedsAnAcceptanceOfExactlyThatFailure_AndBeginsOnce()
     {
         var state = Given.Failed("d", "slack", 1, Given.Now);
-        state.Retrying("slack", 1, Given.Now).ShouldBeNull("nobody accepted it");
-        state.Reviewed("slack", 2, "accepted").ShouldBeNull("there was no second failure");
-        state.Reviewed("slack", 1, "deferred")!.Retrying("slack", 1, Given.Now).ShouldBeNull();
+        state.MarkRetryStarted("slack", 1, Given.Now).ShouldBeNull("nobody accepted it");
+        state.ApplyRetryReview("slack", 2, "accepted").ShouldBeNull("there was no second failure");
+        state.ApplyRetryReview("slack", 1, "deferred")!.MarkRetryStarted("slack", 1, Given.Now).ShouldBeNull();
         state
-            .Reviewed("slack", 1, "accepted")!
-            .Reviewed("slack", 1, "dismissed")!
-            .Retrying("slack", 1, Given.Now)
+            .ApplyRetryReview("slack", 1, "accepted")!
+            .ApplyRetryReview("slack", 1, "dismissed")!
+            .MarkRetryStarted("slack", 1, Given.Now)
             .ShouldBeNull("the last word counts");
-        var begun = state.Reviewed("slack", 1, "accepted")!.Retrying("slack", 1, Given.Now)!;
-        begun.Retrying("slack", 1, Given.Now).ShouldBeNull("it began");
+        var begun = state.ApplyRetryReview("slack", 1, "accepted")!.MarkRetryStarted("slack", 1, Given.Now)!;
+        begun.MarkRetryStarted("slack", 1, Given.Now).ShouldBeNull("it began");
         Given.Plan(Given.Now.AddMinutes(1), begun).RetryDecisions.ShouldBeEmpty("it is under way");
-        var again = begun.After(Given.Delivery(Given.Now, ("slack", false)), "r2");
-        again.Find("slack")!.Failures.ShouldBe(2);
-        again.Retrying("slack", 2, Given.Now).ShouldBeNull("the second retry was not accepted");
+        var again = begun.ApplyDelivery(Given.Delivery(Given.Now, ("slack", false)), "r2");
+        again.FindProviderProgress("slack")!.Failures.ShouldBe(2);
+        again.MarkRetryStarted("slack", 2, Given.Now).ShouldBeNull("the second retry was not accepted");
     }
 
     [Fact]
     public void RetryWithoutAnEnd_CountsAsAFailure_AfterItsTime()
     {
-        var begun = Given.Failed("d", "slack", 1, Given.Now).Reviewed("slack", 1, "accepted")!.Retrying("slack", 1, Given.Now)!;
-        begun.Settled(Given.Now.AddMinutes(4)).ShouldBe(begun);
-        begun.Settled(Given.Now.AddMinutes(5)).Find("slack")!.Failures.ShouldBe(2);
+        var begun = Given.Failed("d", "slack", 1, Given.Now).ApplyRetryReview("slack", 1, "accepted")!.MarkRetryStarted("slack", 1, Given.Now)!;
+        begun.FailAbandonedRetries(Given.Now.AddMinutes(4)).ShouldBe(begun);
+        begun.FailAbandonedRetries(Given.Now.AddMinutes(5)).FindProviderProgress("slack")!.Failures.ShouldBe(2);
         Given.Plan(Given.Now.AddHours(1), begun).RetryDecisions.ShouldHaveSingleItem().RetryCount.ShouldBe(2);
     }
 }

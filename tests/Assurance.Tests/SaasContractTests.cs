@@ -37,7 +37,7 @@ public sealed class SaasContractTests
                 "private_validation_required",
                 "boundary",
             ]);
-        summary["required_checks"]!.AsArray().Select(Text).ShouldBe(SaasContract.Checks);
+        summary["required_checks"]!.AsArray().Select(Text).ShouldBe(SaasContractBuilder.Checks);
         response["payload"]!["private_modules_required"]!.AsArray().Count.ShouldBe(7);
     }
 
@@ -62,7 +62,8 @@ public sealed class SaasContractTests
     {
         const string Asked =
             """{"tenant_id":"t","required_checks":["support_followup"],"support_followup_status":"blocked","dashboard_refresh_status":"blocked","blockers":["owner pending"]}""";
-        var automation = SaasContract.OperatingAutomation(SaasAutomation.Read(SaasRequest.Automation(Parse(Asked))), "saas-0");
+        var automation = SaasContractBuilder.BuildOperatingAutomation(
+            SaasAutomationRequest.FromFields(SaasRequestParser.ParseAutomationFields(Parse(Asked))), "saas-0");
         foreach (var part in new[] { automation, automation["request"]!.AsObject(), automation["response"]!.AsObject() })
         {
             var summary = Handoff(part.ToJsonString())["response"]!["payload"]!["summary"]!;
@@ -120,7 +121,7 @@ public sealed class SaasContractTests
     [InlineData("""{"my_token_count":1}""", "sensitive field", "payload.my_token_count")]
     public void Secret_IsRefusedWithItsPlace(string body, string what, string place)
     {
-        var problem = PublicScreen.Body(JsonDocument.Parse(body).RootElement, "tenant_id").ShouldNotBeNull();
+        var problem = SensitiveDataGuard.FindViolationInBody(JsonDocument.Parse(body).RootElement, "tenant_id").ShouldNotBeNull();
         problem.ShouldStartWith(what);
         problem.ShouldEndWith(place);
     }
@@ -128,17 +129,17 @@ public sealed class SaasContractTests
     [Theory]
     [InlineData("""{"x":"ghp_short","y":"sk_live_short","z":"-----BEGIN PUBLIC KEY-----"}""")]
     [InlineData("""{"blockers":null,"n":1,"b":true}""")]
-    public void WhatIsNoSecret_Passes(string body) => PublicScreen.Body(JsonDocument.Parse(body).RootElement).ShouldBeNull();
+    public void WhatIsNoSecret_Passes(string body) => SensitiveDataGuard.FindViolationInBody(JsonDocument.Parse(body).RootElement).ShouldBeNull();
 
     [Fact]
     public void Automation_HasItsEightStatuses()
     {
-        var pair = SaasContract.OperatingAutomation(
-            SaasAutomation.Read(new(JsonDocument.Parse("""{"tenant_id":"t","closeout_retry_status":"ready"}""").RootElement)),
+        var pair = SaasContractBuilder.BuildOperatingAutomation(
+            SaasAutomationRequest.FromFields(new(JsonDocument.Parse("""{"tenant_id":"t","closeout_retry_status":"ready"}""").RootElement)),
             "saas-0"
         );
         var summary = pair["response"]!["payload"]!["summary"]!;
-        SaasAutomation
+        SaasAutomationRequest
             .StatusFields.Select(f => Text(summary[f]))
             .ShouldBe(["unknown", "unknown", "unknown", "unknown", "unknown", "unknown", "unknown", "ready"]);
         (Text(summary["automation_scope"]), Text(summary["automation_cadence"])).ShouldBe(("trial-to-paid-customer-scale", "daily"));
@@ -149,9 +150,9 @@ public sealed class SaasContractTests
 
     private static JsonObject Handoff(string body)
     {
-        var fields = SaasRequest.Handoff(Parse(body));
-        var pair = SaasContract.WorkerHandoff(SaasHandoff.Read(fields), SaasContract.CorrelationId("abcdef"u8));
-        fields.RequireKnown();
+        var fields = SaasRequestParser.ParseHandoffFields(Parse(body));
+        var pair = SaasContractBuilder.BuildWorkerHandoff(SaasHandoffRequest.FromFields(fields), SaasContractBuilder.CreateCorrelationId("abcdef"u8));
+        fields.ThrowIfUnknownFields();
         return pair;
     }
 

@@ -64,7 +64,7 @@ public sealed class WorkerHealthTests
     [MemberData(nameof(Situations))]
     public void Situation_HasItsAlertsInOrder(string run, string plan, string status, int failing, int retryable, string level, string categories)
     {
-        var health = WorkerHealthRules.Judge(Facts(run, plan, status, failing, retryable), new(), Given.Now);
+        var health = RetryWorkerHealthEvaluator.Evaluate(Facts(run, plan, status, failing, retryable), new(), Given.Now);
         (health.AlertLevel, string.Join(' ', health.Alerts.Select(a => a.Category))).ShouldBe((level, categories));
         health.Alerts.Where(a => a.Category is Missed or FailedRun).ShouldAllBe(a => a.Severity == "critical");
         health.Alerts.Where(a => a.Category is not (Missed or FailedRun)).ShouldAllBe(a => a.Severity == "warning");
@@ -83,32 +83,33 @@ public sealed class WorkerHealthTests
     public void SameState_HasTheSameId_WhateverTheTime()
     {
         var facts = Facts("-", "0", "", 2, 2);
-        var first = WorkerHealthRules.Judge(facts, new(), Given.Now).HealthId;
-        WorkerHealthRules.Judge(facts, new(), Given.Now.AddMinutes(30)).HealthId.ShouldBe(first);
-        WorkerHealthRules.Judge(facts with { RunCount = 9, Failing = [.. facts.Failing.Reverse()] }, new(), Given.Now).HealthId.ShouldBe(first);
-        WorkerHealthRules
-            .Judge(facts with { Failing = [facts.Failing[0], Given.Failed("other", "slack", 1, Given.Now)] }, new(), Given.Now)
+        var first = RetryWorkerHealthEvaluator.Evaluate(facts, new(), Given.Now).HealthId;
+        RetryWorkerHealthEvaluator.Evaluate(facts, new(), Given.Now.AddMinutes(30)).HealthId.ShouldBe(first);
+        RetryWorkerHealthEvaluator.Evaluate(
+            facts with { RunCount = 9, FailingDeliveries = [.. facts.FailingDeliveries.Reverse()] }, new(), Given.Now).HealthId.ShouldBe(first);
+        RetryWorkerHealthEvaluator
+            .Evaluate(facts with { FailingDeliveries = [facts.FailingDeliveries[0], Given.Failed("other", "slack", 1, Given.Now)] }, new(), Given.Now)
             .HealthId.ShouldNotBe(first);
-        WorkerHealthRules.Judge(Facts("-", "0", "", 0, 0), new(), Given.Now).HealthId.ShouldNotBe(first);
+        RetryWorkerHealthEvaluator.Evaluate(Facts("-", "0", "", 0, 0), new(), Given.Now).HealthId.ShouldNotBe(first);
     }
 
     [Fact]
     public void DeliveryThatArrivedSinceThePlan_IsNotRetryableAnyMore()
     {
         var facts = Facts("0", "0", "completed", 1, 1);
-        var arrived = facts.Failing[0].After(Given.Delivery(Given.Now, ("slack", true)), "row");
-        var health = WorkerHealthRules.Judge(facts with { Failing = [arrived] }, new(), Given.Now);
+        var arrived = facts.FailingDeliveries[0].ApplyDelivery(Given.Delivery(Given.Now, ("slack", true)), "row");
+        var health = RetryWorkerHealthEvaluator.Evaluate(facts with { FailingDeliveries = [arrived] }, new(), Given.Now);
         (health.AlertLevel, health.RetryableCount, health.ConnectorDeliveryFailureCount).ShouldBe(("healthy", 0, 0));
     }
 
-    private static WorkerFacts Facts(string run, string plan, string status, int failing, int retryable)
+    private static RetryWorkerHealthInput Facts(string run, string plan, string status, int failing, int retryable)
     {
         AuditDeliveryState[] deliveries = [.. Enumerable.Range(1, failing).Select(n => Given.Failed($"d{n}", "slack", 1, Given.Now.AddDays(-2)))];
         return new()
         {
             LatestRun = At(run) is { } ranAt ? Given.Run(ranAt, status != "skipped") with { Status = status } : null,
             LatestPlan = At(plan) is { } plannedAt ? Given.Plan(plannedAt, [.. deliveries.Take(retryable)]) : null,
-            Failing = [.. deliveries],
+            FailingDeliveries = [.. deliveries],
         };
 
         static DateTimeOffset? At(string minutes) => minutes == "-" ? null : Given.Now.AddMinutes(-int.Parse(minutes));

@@ -14,14 +14,14 @@ public sealed class WorkerRunTests
     public void Window_IsFlooredFromMidnight(int interval, string now, string start)
     {
         var day = new DateTimeOffset(2026, 1, 31, 0, 0, 0, TimeSpan.Zero);
-        WorkerRules.WindowStart(interval, day + TimeSpan.Parse(now)).ShouldBe(day + TimeSpan.Parse(start));
+        RetryWorkerPlanner.GetWindowStart(interval, day + TimeSpan.Parse(now)).ShouldBe(day + TimeSpan.Parse(start));
     }
 
     [Fact]
     public void DryRun_SelectsWhatCouldBeTriedAgain_AtMostSoMany()
     {
         var deliveries = Enumerable.Range(1, 7).Select(n => Given.Failed($"d{n}", "slack", 1, Old)).ToArray();
-        var run = WorkerRules.Decide(Given.Command(most: 5), Given.Plan(Given.Now, deliveries), [.. deliveries], Given.Now);
+        var run = RetryWorkerPlanner.PlanRun(Given.Command(most: 5), Given.Plan(Given.Now, deliveries), [.. deliveries], Given.Now);
         (run.Summary.RetryableCount, run.Summary.SelectedRetryCount, run.Summary.ApprovalPendingCount, run.Status).ShouldBe((7, 5, 0, "completed"));
         run.FollowUpActions.ShouldAllBe(a => a.ApprovalState == "not_required");
     }
@@ -29,16 +29,16 @@ public sealed class WorkerRunTests
     [Fact]
     public void LiveRun_SelectsOnlyWhatWasAccepted()
     {
-        var accepted = Given.Failed("d1", "slack", 1, Old).Reviewed("slack", 1, "accepted", new("ack-7", "rita"))!;
-        var resolved = Given.Failed("d2", "slack", 1, Old).Reviewed("slack", 1, "resolved")!;
+        var accepted = Given.Failed("d1", "slack", 1, Old).ApplyRetryReview("slack", 1, "accepted", new("ack-7", "rita"))!;
+        var resolved = Given.Failed("d2", "slack", 1, Old).ApplyRetryReview("slack", 1, "resolved")!;
         AuditDeliveryState[] deliveries =
         [
             accepted,
             resolved,
             Given.Failed("d3", "slack", 1, Old),
-            Given.Failed("d4", "slack", 1, Old).Reviewed("slack", 1, "deferred")!,
+            Given.Failed("d4", "slack", 1, Old).ApplyRetryReview("slack", 1, "deferred")!,
         ];
-        var run = WorkerRules.Decide(Given.Command(dry: false), Given.Plan(Given.Now, deliveries), [.. deliveries], Given.Now);
+        var run = RetryWorkerPlanner.PlanRun(Given.Command(dry: false), Given.Plan(Given.Now, deliveries), [.. deliveries], Given.Now);
         run.SelectedRetries.Select(d => d.DeliveryId).ShouldBe(["d1", "d2"]);
         run.FollowUpActions.Select(a => a.ApprovalState).ShouldBe(["accepted", "accepted", "pending", "pending"]);
         run.Summary.ApprovalPendingCount.ShouldBe(2);
@@ -49,11 +49,11 @@ public sealed class WorkerRunTests
     public void RunsOfOneWindow_AreTheSame_AsLongAsModeAndDecisionsAre()
     {
         var failed = Given.Failed("d1", "slack", 1, Old);
-        var accepted = failed.Reviewed("slack", 1, "accepted")!;
+        var accepted = failed.ApplyRetryReview("slack", 1, "accepted")!;
         string Id(RunAuditWorker command, AuditDeliveryState delivery, int minutes = 0)
         {
             var now = Given.Now.AddMinutes(minutes);
-            return WorkerRules.Decide(command, Given.Plan(now, delivery), [delivery], now).RunId;
+            return RetryWorkerPlanner.PlanRun(command, Given.Plan(now, delivery), [delivery], now).RunId;
         }
 
         var dry = Id(Given.Command(), failed);
@@ -66,15 +66,15 @@ public sealed class WorkerRunTests
         Id(Given.Command(dry: false), failed).ShouldNotBe(live);
 
         // A live run that has carried out its decisions is still the same run, however they ended.
-        var begun = accepted.Retrying("slack", 1, Given.Now)!;
-        Id(Given.Command(dry: false), begun.After(Given.Delivery(Given.Now, ("slack", true)), "r"), 5).ShouldBe(live);
-        Id(Given.Command(dry: false), begun.After(Given.Delivery(Given.Now, ("slack", false)), "r"), 5).ShouldBe(live);
+        var begun = accepted.MarkRetryStarted("slack", 1, Given.Now)!;
+        Id(Given.Command(dry: false), begun.ApplyDelivery(Given.Delivery(Given.Now, ("slack", true)), "r"), 5).ShouldBe(live);
+        Id(Given.Command(dry: false), begun.ApplyDelivery(Given.Delivery(Given.Now, ("slack", false)), "r"), 5).ShouldBe(live);
     }
 
     [Fact]
     public void AfterAFailedRun_TheNextIsAnother_AndItsRepeatIsNot()
     {
-        WorkerRun After(WorkerRun? last) => WorkerRules.Decide(Given.Command(), Given.Plan(Given.Now), [], Given.Now, last);
+        WorkerRun After(WorkerRun? last) => RetryWorkerPlanner.PlanRun(Given.Command(), Given.Plan(Given.Now), [], Given.Now, last);
         var failed = After(null) with { Status = "failed" };
 
         var next = After(failed);

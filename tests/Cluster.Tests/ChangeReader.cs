@@ -36,7 +36,7 @@ internal sealed class ChangeReader
 
     /// <summary>Reports a change on a server, as its storage does after a commit.</summary>
     public static void Publish(IServiceProvider server, TenantId tenant, string id) =>
-        server.GetRequiredService<SiloStorage>().Changes.Add(tenant, new(ChangeTypes.Run, id, DateTimeOffset.UtcNow));
+        server.GetRequiredService<SiloStorage>().Changes.AddChange(tenant, new(ChangeTypes.Session, id, DateTimeOffset.UtcNow));
 
     public Task WaitForAsync(params string[] ids) => WholeCluster.Poller.UntilAsync(() => !ids.Except(_received).Any());
 }

@@ -20,12 +20,12 @@ public sealed class ClusterCertificatesTests : IDisposable
         using var late = Signed(_authority, Now.AddMinutes(-1));
         using var other = Signed(stranger, Now.AddDays(1));
 
-        var cluster = ClusterCertificates.Load(Files(member)).Files.Current;
+        var cluster = ClusterTlsConfigurator.FromFiles(Files(member)).Files.Current;
 
-        cluster.Signed(member, usage: null).ShouldBeTrue();
-        cluster.Signed(late, usage: null).ShouldBeFalse();
-        cluster.Signed(other, usage: null).ShouldBeFalse();
-        cluster.Signed(stranger, usage: null).ShouldBeFalse();
+        cluster.IsPeerTrusted(member, usageOid: null).ShouldBeTrue();
+        cluster.IsPeerTrusted(late, usageOid: null).ShouldBeFalse();
+        cluster.IsPeerTrusted(other, usageOid: null).ShouldBeFalse();
+        cluster.IsPeerTrusted(stranger, usageOid: null).ShouldBeFalse();
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class ClusterCertificatesTests : IDisposable
         using var stranger = Authority();
         using var other = Signed(stranger, Now.AddDays(1));
 
-        Should.Throw<SettingException>(() => ClusterCertificates.Load(Files(other))).Message.ShouldContain("is not signed by the CA in");
+        Should.Throw<SettingException>(() => ClusterTlsConfigurator.FromFiles(Files(other))).Message.ShouldContain("is not signed by the CA in");
     }
 
     public void Dispose()
@@ -43,7 +43,7 @@ public sealed class ClusterCertificatesTests : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private ClusterTls Files(X509Certificate2 own)
+    private ClusterTlsFiles Files(X509Certificate2 own)
     {
         string Write(string name, string text)
         {

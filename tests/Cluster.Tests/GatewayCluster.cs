@@ -13,8 +13,8 @@ namespace Cavra.Actors.Cluster;
 public sealed class GatewayCluster : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-gateway-").FullName;
-    private readonly WorkerAuthority _authority = WorkerAuthority.Create(DateTimeOffset.UtcNow.AddYears(-2));
-    private readonly List<CertificateFiles> _opened = [];
+    private readonly WorkerCertificateAuthority _authority = WorkerCertificateAuthority.Create(DateTimeOffset.UtcNow.AddYears(-2));
+    private readonly List<CertificateFileMonitor> _opened = [];
     private readonly Dictionary<string, (string Certificate, string Key)> _workerFiles = [];
     private string _trustedFile = "";
 
@@ -37,7 +37,7 @@ public sealed class GatewayCluster : IAsyncLifetime
         var now = DateTimeOffset.UtcNow;
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var member = new CertificateRequest("CN=cluster", key, HashAlgorithmName.SHA256).CreateSelfSigned(now.AddDays(-1), now.AddDays(1));
-        var gateway = _authority.IssueServer([], now);
+        var gateway = _authority.IssueServerCertificate([], now);
         return new()
         {
             ["CLUSTER:ACCEPT_WORKERS"] = AcceptsWorkers.ToString(),
@@ -52,12 +52,12 @@ public sealed class GatewayCluster : IAsyncLifetime
     }
 
     /// <summary>Enrolls a worker. Its certificate is valid for one year from <paramref name="issuedAt"/>.</summary>
-    internal GrainClientOptions Enroll(string worker, string tenant = "demo", DateTimeOffset? issuedAt = null, WorkerAuthority? signer = null)
+    internal GrainClientOptions Enroll(string worker, string tenant = "demo", DateTimeOffset? issuedAt = null, WorkerCertificateAuthority? signer = null)
     {
-        var issued = (signer ?? _authority).IssueWorker(worker, tenant, issuedAt ?? DateTimeOffset.UtcNow);
+        var issued = (signer ?? _authority).IssueWorkerCertificate(worker, tenant, issuedAt ?? DateTimeOffset.UtcNow);
         var (certificate, key, trusted) = (WriteFile(issued.CertificatePem), WriteFile(issued.KeyPem), WriteFile(_authority.CertificatePem));
         _workerFiles[worker] = (certificate, key);
-        _opened.Add(new CertificateFiles("worker", certificate, key, trusted, TimeProvider.System, _ => null));
+        _opened.Add(new CertificateFileMonitor("worker", certificate, key, trusted, TimeProvider.System, _ => null));
         var silos = Cluster.Servers.Silos.Select(silo => silo.GetRequiredService<ILocalSiloDetails>()).ToList();
         var gateways = silos.Select(silo => new DnsEndPoint("127.0.0.1", silo.GatewayAddress.Endpoint.Port));
         return new(worker, [.. gateways], silos[0].ClusterId, _opened[^1]) { ConfigureServices = JoinInMemoryNetwork };
@@ -67,15 +67,16 @@ public sealed class GatewayCluster : IAsyncLifetime
     internal void Renew(GrainClientOptions options, string tenant)
     {
         var (certificate, key) = _workerFiles[options.Worker];
-        File.WriteAllText(certificate, _authority.IssueWorker(options.Worker, tenant, DateTimeOffset.UtcNow, File.ReadAllText(key)).CertificatePem);
-        options.Certificates.Look();
+        File.WriteAllText(
+            certificate, _authority.IssueWorkerCertificate(options.Worker, tenant, DateTimeOffset.UtcNow, File.ReadAllText(key)).CertificatePem);
+        options.Certificates.CheckForRenewal();
     }
 
     /// <summary>Replaces the CA file of the silos, and reloads it without waiting for their timer.</summary>
-    internal void ReplaceWorkerAuthority(WorkerAuthority replacement)
+    internal void ReplaceWorkerAuthority(WorkerCertificateAuthority replacement)
     {
         File.WriteAllText(_trustedFile, replacement.CertificatePem);
-        foreach (var silo in Cluster.Servers.Silos) silo.GetRequiredService<GatewayCertificates>().Files!.Look();
+        foreach (var silo in Cluster.Servers.Silos) silo.GetRequiredService<GatewayCertificates>().Files!.CheckForRenewal();
     }
 
     private void JoinInMemoryNetwork(IServiceCollection services)

@@ -32,8 +32,8 @@ public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixtu
         await using var own = new GatewayCluster();
         await own.InitializeAsync();
         await using var server = CreateServer(own.Enroll("worker-a"));
-        await server.Register(Registration, default);
-        await using var first = await server.Connect(default);
+        await server.RegisterWorkerAsync(Registration, default);
+        await using var first = await server.OpenChannelAsync(default);
         await own.Cluster.StartRunAsync(1, Steps(2));
         await ServeRunAsync(first, 1);
         (await own.Cluster.UntilAsync(1, SessionState.Completed)).TransportChannel.ShouldBe(TransportChannel.Grain);
@@ -53,12 +53,12 @@ public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixtu
     {
         await using var server = CreateServer(gateway.Enroll("claims", tenant: "other"));
 
-        await server.Register(Registration with { WorkerId = "somebody", Tenants = [Demo], InProcess = true }, default);
+        await server.RegisterWorkerAsync(Registration with { WorkerId = "somebody", Tenants = [Demo], InProcess = true }, default);
 
-        var view = (await Cluster.Worker("claims").View()).ShouldNotBeNull();
+        var view = (await Cluster.Worker("claims").GetWorkerViewAsync()).ShouldNotBeNull();
         view.Tenants.ShouldBe([new("other")]);
         view.InProcess.ShouldBeFalse();
-        (await Cluster.Worker("somebody").View()).ShouldBeNull();
+        (await Cluster.Worker("somebody").GetWorkerViewAsync()).ShouldBeNull();
     }
 
     [Fact]
@@ -71,19 +71,19 @@ public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixtu
         await using var server = CreateServer(gateway.Enroll("invalid", tenant: "other"));
         Func<Task>[] requests =
         [
-            () => server.Register(Registration with { MaxConcurrency = 0 }, default),
-            () => server.Heartbeat(new() { CurrentLoad = -1 }, default),
-            () => server.LoadFile(new(1), "../key", default),
-            () => server.KeepFile(new(1), new(new string('a', 64), 1, -1, default), default),
-            () => server.LeaseCredentials(new() { SessionId = new(1), AssignmentId = new("a"), StepNumber = 0, Attempt = 1 }, default),
+            () => server.RegisterWorkerAsync(Registration with { MaxConcurrency = 0 }, default),
+            () => server.SendHeartbeatAsync(new() { CurrentLoad = -1 }, default),
+            () => server.DownloadInputFileAsync(new(1), "../key", default),
+            () => server.UploadArtifactChunkAsync(new(1), new(new string('a', 64), 1, -1, default), default),
+            () => server.LeaseCredentialsAsync(new() { SessionId = new(1), AssignmentId = new("a"), StepNumber = 0, Attempt = 1 }, default),
         ];
-        foreach (var request in requests) (await Should.ThrowAsync<AgentServerException>(request)).Code.ShouldBe("validation_failed");
+        foreach (var request in requests) (await Should.ThrowAsync<OrchestratorClientException>(request)).Code.ShouldBe("validation_failed");
 
-        await server.Register(Registration, default);
-        await using var link = await server.Connect(default);
-        await link.Send([new StepStartedFrame { SessionId = new(1), AssignmentId = new("a"), StepNumber = 0, Attempt = 1 }], default);
+        await server.RegisterWorkerAsync(Registration, default);
+        await using var link = await server.OpenChannelAsync(default);
+        await link.SendFramesAsync([new StepStartedFrame { SessionId = new(1), AssignmentId = new("a"), StepNumber = 0, Attempt = 1 }], default);
 
-        var answer = await link.Receive(default).AsTask().WaitAsync(WholeCluster.Patience);
+        var answer = await link.ReceiveFramesAsync(default).AsTask().WaitAsync(WholeCluster.Patience);
         answer.ShouldHaveSingleItem().ShouldBeOfType<AckFrame>().Code.ShouldBe("malformed_frame");
     }
 
@@ -94,13 +94,13 @@ public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixtu
         var address = new GatewayAddress("127.0.0.1", new IPEndPoint(IPAddress.Loopback, options.Gateways[0].Port));
         await using var connection = await GatewayConnection.OpenAsync(address, options, default);
         var names = Enumerable.Range(1, 24).Select(n => $"target-{n}").ToList();
-        foreach (var name in names) await Cluster.Worker(name).View();
+        foreach (var name in names) await Cluster.Worker(name).GetWorkerViewAsync();
         IAgentWorker GetWorker(string name) => connection.Grains.GetGrain<IAgentWorker>(name);
 
         // Another silo learns the worker's id in the background if it is too busy to answer the first announcement.
         await WholeCluster.Poller.UntilAsync(async () =>
         {
-            var errors = await Task.WhenAll(names.Select(async name => await Record.ExceptionAsync(() => GetWorker(name).View())));
+            var errors = await Task.WhenAll(names.Select(async name => await Record.ExceptionAsync(() => GetWorker(name).GetWorkerViewAsync())));
             return errors.All(error => error is UnauthorizedAccessException);
         });
     }
@@ -108,7 +108,7 @@ public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixtu
     [Fact]
     public async Task ExpiredOrForeignCertificate_CannotConnect()
     {
-        using var foreign = WorkerAuthority.Create(DateTimeOffset.UtcNow);
+        using var foreign = WorkerCertificateAuthority.Create(DateTimeOffset.UtcNow);
 
         (await FailToRegisterAsync(gateway.Enroll("expired", issuedAt: DateTimeOffset.UtcNow.AddDays(-366)))).Code.ShouldBe("unreachable");
         (await FailToRegisterAsync(gateway.Enroll("foreign", signer: foreign))).Code.ShouldBe("unreachable");
@@ -119,14 +119,14 @@ public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixtu
     {
         var options = gateway.Enroll("renewed", tenant: "before");
         await using var server = CreateServer(options);
-        await server.Register(Registration, default);
-        await using var link = await server.Connect(default);
+        await server.RegisterWorkerAsync(Registration, default);
+        await using var link = await server.OpenChannelAsync(default);
 
         gateway.Renew(options, tenant: "after");
 
-        await Should.ThrowAsync<AgentServerException>(() => link.Receive(default).AsTask().WaitAsync(WholeCluster.Patience));
-        await server.Register(Registration, default);
-        (await Cluster.Worker("renewed").View()).ShouldNotBeNull().Tenants.ShouldBe([new("after")]);
+        await Should.ThrowAsync<OrchestratorClientException>(() => link.ReceiveFramesAsync(default).AsTask().WaitAsync(WholeCluster.Patience));
+        await server.RegisterWorkerAsync(Registration, default);
+        (await Cluster.Worker("renewed").GetWorkerViewAsync()).ShouldNotBeNull().Tenants.ShouldBe([new("after")]);
     }
 
     [Fact]
@@ -135,14 +135,14 @@ public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixtu
         await using var own = new GatewayCluster();
         await own.InitializeAsync();
         await using var server = CreateServer(own.Enroll("locked-out"));
-        await server.Register(Registration, default);
-        await using var link = await server.Connect(default);
-        using var replacement = WorkerAuthority.Create(DateTimeOffset.UtcNow);
+        await server.RegisterWorkerAsync(Registration, default);
+        await using var link = await server.OpenChannelAsync(default);
+        using var replacement = WorkerCertificateAuthority.Create(DateTimeOffset.UtcNow);
 
         own.ReplaceWorkerAuthority(replacement);
 
-        await Should.ThrowAsync<AgentServerException>(() => link.Receive(default).AsTask().WaitAsync(WholeCluster.Patience));
-        (await Should.ThrowAsync<AgentServerException>(() => server.Register(Registration, default))).Code.ShouldBe("unreachable");
+        await Should.ThrowAsync<OrchestratorClientException>(() => link.ReceiveFramesAsync(default).AsTask().WaitAsync(WholeCluster.Patience));
+        (await Should.ThrowAsync<OrchestratorClientException>(() => server.RegisterWorkerAsync(Registration, default))).Code.ShouldBe("unreachable");
     }
 
     [Fact]
@@ -160,7 +160,7 @@ public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixtu
         var settings = gateway.CreateSettings();
         (settings["DATABASE"], settings["CLUSTER:ROLE"], settings["AGENT_TLS:CA"]) = ("Host=unused", "silo", settings["CLUSTER:TLS:CA"]);
         var sharedCa = ReadCluster(settings);
-        var certificates = ClusterCertificates.Load(sharedCa.Tls!);
+        var certificates = ClusterTlsConfigurator.FromFiles(sharedCa.Tls!);
         using var files = certificates.Files;
 
         Should.Throw<SettingException>(() => new GatewayCertificates(certificates, sharedCa.WorkerGateway!)).Message.ShouldContain("separate CAs");
@@ -169,38 +169,38 @@ public sealed class GrainClientWorkerTests(GatewayCluster gateway) : IClassFixtu
     }
 
     private static ClusterSettings ReadCluster(IEnumerable<KeyValuePair<string, string>> settings) =>
-        ClusterSettings.Read(new ConfigurationBuilder().AddInMemoryCollection(settings!).Build());
+        ClusterSettings.FromConfiguration(new ConfigurationBuilder().AddInMemoryCollection(settings!).Build());
 
-    private static GrainAgentServer CreateServer(GrainClientOptions options) =>
-        new(new GatewayClient(options), ChannelPing.Interval, problem => Assert.Fail(problem));
+    private static GrainOrchestratorClient CreateServer(GrainClientOptions options) =>
+        new(new GatewayClient(options), ChannelPingDefaults.Interval, problem => Assert.Fail(problem));
 
-    private static async Task<AgentServerException> FailToRegisterAsync(GrainClientOptions options)
+    private static async Task<OrchestratorClientException> FailToRegisterAsync(GrainClientOptions options)
     {
         await using var server = CreateServer(options);
-        return await Should.ThrowAsync<AgentServerException>(() => server.Register(Registration, default));
+        return await Should.ThrowAsync<OrchestratorClientException>(() => server.RegisterWorkerAsync(Registration, default));
     }
 
-    private static async Task<IAgentLink> ReconnectAsync(GrainAgentServer server)
+    private static async Task<IWorkerLink> ReconnectAsync(GrainOrchestratorClient server)
     {
-        IAgentLink? link = null;
+        IWorkerLink? link = null;
         await WholeCluster.Poller.UntilAsync(async () => await Record.ExceptionAsync(async () =>
         {
-            await server.Register(Registration, default);
-            link = await server.Connect(default);
-        }) is not AgentServerException);
+            await server.RegisterWorkerAsync(Registration, default);
+            link = await server.OpenChannelAsync(default);
+        }) is not OrchestratorClientException);
         return link.ShouldNotBeNull();
     }
 
     /// <summary>Accepts a run and reports success for each step, until the server ends the assignment.</summary>
-    private static async Task ServeRunAsync(IAgentLink link, long run)
+    private static async Task ServeRunAsync(IWorkerLink link, long run)
     {
         using var timeout = new CancellationTokenSource(WholeCluster.Patience);
         while (true)
         {
-            foreach (var frame in (await link.Receive(timeout.Token)).OfType<SessionFrame>().Where(frame => frame.SessionId.Value == run))
+            foreach (var frame in (await link.ReceiveFramesAsync(timeout.Token)).OfType<SessionFrame>().Where(frame => frame.SessionId.Value == run))
             {
                 if (frame is CancelFrame) return;
-                await link.Send(RobotWorker.CreateReplies(frame), timeout.Token);
+                await link.SendFramesAsync(RobotWorker.CreateReplies(frame), timeout.Token);
             }
         }
     }

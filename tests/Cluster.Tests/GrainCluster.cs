@@ -10,7 +10,7 @@ using Orleans.TestingHost;
 namespace Cavra.Actors.Cluster;
 
 /// <summary>
-/// Two silos and a client on Orleans' TestingHost. Each is configured by <see cref="CavraSilo.AddCavraSilo"/>, as in production, with the role
+/// Two silos and a client on Orleans' TestingHost. Each is configured by <see cref="CavraSiloExtensions.AddCavraSilo"/>, as in production, with the role
 /// <c>silo</c> or <c>client</c>. TestingHost replaces only the membership table, the grain directory and the network.
 /// </summary>
 internal sealed class GrainCluster : IAsyncDisposable
@@ -71,11 +71,11 @@ internal sealed class GrainCluster : IAsyncDisposable
         var services = host.Services;
         services.AddSingleton(TimeProvider.System);
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(settings).Build();
-        var storage = CavraSilo.OpenStorage(configuration, dataDirectory, role, TimeProvider.System, NullLoggerFactory.Instance);
+        var storage = CavraSiloExtensions.OpenStorage(configuration, dataDirectory, role, TimeProvider.System, NullLoggerFactory.Instance);
         services.AddCavraSilo(configuration, dataDirectory, storage);
         services.Configure<ClientMessagingOptions>(options => options.ResponseTimeout = TimeSpan.FromSeconds(30));
         // Tests run the recovery sweep themselves, so that they know what activates a grain.
-        foreach (var recovery in services.Where(s => !s.IsKeyedService && s.ImplementationType == typeof(RecoveryStarter)).ToList())
+        foreach (var recovery in services.Where(s => !s.IsKeyedService && s.ImplementationType == typeof(StartupRecoveryService)).ToList())
             services.Remove(recovery);
         if (role == "silo" && setup.Clock is { } clock) UseClock(services, clock);
     }

@@ -17,21 +17,21 @@ public sealed class GrainLifecycleTests(SharedCluster shared) : IClassFixture<Sh
     {
         var worker = await _cluster.AddWorkerAsync("worker-session");
         var session = _cluster.Session(1);
-        (await session.View()).ShouldBeNull();
+        (await session.GetViewAsync()).ShouldBeNull();
         await _cluster.StartRunAsync(1, Steps(2).GatedAt(1, 2));
 
         foreach (var step in (int[])[1, 2])
         {
             await _cluster.WaitForApprovalAsync(1, step);
             await _cluster.DeactivateAsync(session);
-            (await session.View())!.State.ShouldBe(SessionState.WaitingForApproval);
-            (await session.Execute(new DecideStep { Actor = Approver, StepNumber = step, Approved = true })).Refusal.ShouldBeNull();
+            (await session.GetViewAsync())!.State.ShouldBe(SessionState.WaitingForApproval);
+            (await session.ExecuteCommandAsync(new DecideStep { Actor = Approver, StepNumber = step, Approved = true })).Refusal.ShouldBeNull();
         }
 
         await _cluster.UntilAsync(1, SessionState.Completed);
         await _cluster.DeactivateAsync(session);
-        (await session.View())!.State.ShouldBe(SessionState.Completed);
-        (await session.Execute(new DecideStep { Actor = Approver, StepNumber = 2, Approved = false })).Refusal.ShouldNotBeNull();
+        (await session.GetViewAsync())!.State.ShouldBe(SessionState.Completed);
+        (await session.ExecuteCommandAsync(new DecideStep { Actor = Approver, StepNumber = 2, Approved = false })).Refusal.ShouldNotBeNull();
         worker.Ran.Count.ShouldBe(2);
         await RetireAsync(worker);
     }
@@ -45,43 +45,43 @@ public sealed class GrainLifecycleTests(SharedCluster shared) : IClassFixture<Sh
 
         (await VoteAsync("anna")).Refusal.ShouldBeNull();
         await _cluster.DeactivateAsync(task);
-        var open = (await task.View())!;
+        var open = (await task.GetApprovalAsync())!;
         (open.State, open.Votes.Length).ShouldBe((ApprovalState.Notified, 1));
 
         (await VoteAsync("bert")).Refusal.ShouldBeNull();
         await _cluster.UntilAsync(2, SessionState.Completed);
         await _cluster.DeactivateAsync(task);
-        var decided = (await task.Void("too late"))!;
+        var decided = (await task.VoidApprovalAsync("too late"))!;
         (decided.State, decided.Votes.Length).ShouldBe((ApprovalState.Approved, 2));
         await RetireAsync(worker);
 
         Task<SessionReply> VoteAsync(string subject) =>
-            _cluster.Session(2).Execute(new DecideStep { Actor = Approver with { Subject = subject }, StepNumber = 1, Approved = true });
+            _cluster.Session(2).ExecuteCommandAsync(new DecideStep { Actor = Approver with { Subject = subject }, StepNumber = 1, Approved = true });
     }
 
     [Fact]
     public async Task AgentWorker_DeactivatedAfterEachTransition_KeepsItsState()
     {
         var worker = _cluster.Worker("worker-lifecycle");
-        (await worker.View()).ShouldBeNull();
+        (await worker.GetWorkerViewAsync()).ShouldBeNull();
 
         await _cluster.AddWorkerAsync("worker-lifecycle");
         (await ReactivateAsync()).ShouldBe(WorkerState.Idle);
-        (await worker.Drain(Operator, "patching")).Refusal.ShouldBeNull();
+        (await worker.DrainAsync(Operator, "patching")).Refusal.ShouldBeNull();
         (await ReactivateAsync()).ShouldBe(WorkerState.Draining);
-        (await worker.Undrain(Operator, "patched")).Refusal.ShouldBeNull();
+        (await worker.StopDrainingAsync(Operator, "patched")).Refusal.ShouldBeNull();
         (await ReactivateAsync()).ShouldBe(WorkerState.Idle);
-        (await worker.Unregister()).Refusal.ShouldBeNull();
+        (await worker.UnregisterAsync()).Refusal.ShouldBeNull();
         (await ReactivateAsync()).ShouldBe(WorkerState.Offline);
-        (await worker.Heartbeat(new() { CurrentLoad = 0 })).State.ShouldBeNull();
+        (await worker.RecordHeartbeatAsync(new() { CurrentLoad = 0 })).State.ShouldBeNull();
 
         async Task<WorkerState> ReactivateAsync()
         {
             await _cluster.DeactivateAsync(worker);
-            return (await worker.View())!.State;
+            return (await worker.GetWorkerViewAsync())!.State;
         }
     }
 
     // The next test's runs must go to its own worker.
-    private Task<WorkerReply> RetireAsync(RobotWorker worker) => _cluster.Worker(worker.Id.Value).Drain(Operator, "test ended");
+    private Task<WorkerReply> RetireAsync(RobotWorker worker) => _cluster.Worker(worker.Id.Value).DrainAsync(Operator, "test ended");
 }

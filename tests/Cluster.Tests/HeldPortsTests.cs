@@ -10,14 +10,14 @@ public sealed class HeldPortsTests
     [Fact]
     public async Task PortLeftOpenBySettings_IsNobodyElses_UntilTheSiloListens()
     {
-        using var ports = new HeldPorts(new ClusterSettings { Address = IPAddress.Loopback });
+        using var ports = new SiloPortReservation(new ClusterSettings { Address = IPAddress.Loopback });
 
         // The system gives no port to those who ask for any that it would refuse to those who do not share.
-        foreach (var port in new[] { ports.Silo, ports.Gateway })
+        foreach (var port in new[] { ports.SiloPort, ports.GatewayPort })
             Should.Throw<SocketException>(() => Bind(port, ProtocolType.Unspecified)).SocketErrorCode.ShouldBe(SocketError.AddressAlreadyInUse);
-        using (var silo = Bind(ports.Silo, ProtocolType.Tcp)) silo.Listen();
+        using (var silo = Bind(ports.SiloPort, ProtocolType.Tcp)) silo.Listen();
         await ports.StartAsync(TestContext.Current.CancellationToken);
-        Bind(ports.Gateway, ProtocolType.Unspecified).Dispose();
+        Bind(ports.GatewayPort, ProtocolType.Unspecified).Dispose();
     }
 
     // .NET shares ports only of sockets that are said to be TCP's.

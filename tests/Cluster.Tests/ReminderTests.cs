@@ -23,16 +23,16 @@ public sealed class ReminderTests
         var worker = cluster.Worker(id.Value);
         await cluster.StartRunAsync(1, Steps(1).GatedAt(1));
         await cluster.WaitForApprovalAsync(1, 1);
-        var held = (await cluster.Storage.Workers.OpenAssignments(id)).ShouldHaveSingleItem();
+        var held = (await cluster.Storage.Workers.ListOpenAssignmentsAsync(id)).ShouldHaveSingleItem();
         var lastHeartbeat = _clock.GetUtcNow();
-        await worker.Heartbeat(new() { CurrentLoad = 1, Sessions = [new(held.SessionId, held.AssignmentId)] });
+        await worker.RecordHeartbeatAsync(new() { CurrentLoad = 1, Sessions = [new(held.SessionId, held.AssignmentId)] });
         await WholeCluster.Poller.UntilAsync(() => HasReminderAsync(cluster, worker));
 
         await cluster.DeactivateAsync(worker);
         await AdvanceUntilAsync(() => Task.FromResult(_reminders.Received.Contains(worker.GetGrainId())));
-        await AdvanceUntilAsync(async () => (await cluster.Storage.Workers.Load(id))!.State == WorkerState.Offline);
+        await AdvanceUntilAsync(async () => (await cluster.Storage.Workers.LoadWorkerAsync(id))!.State == WorkerState.Offline);
 
-        (await worker.View())!.Reason.ShouldBe("no heartbeat for 180 s");
+        (await worker.GetWorkerViewAsync())!.Reason.ShouldBe("no heartbeat for 180 s");
         _clock.GetUtcNow().ShouldBeGreaterThanOrEqualTo(lastHeartbeat.AddMinutes(3));
     }
 
@@ -44,19 +44,25 @@ public sealed class ReminderTests
         await cluster.StartRunAsync(1, Steps(1).GatedAt(1));
         var first = await cluster.WaitForApprovalAsync(1, 1);
         var approver = Operator with { Subject = "anna", Roles = ["approver"] };
-        await cluster.Session(1).Execute(new DecideStep { Actor = approver, StepNumber = 1, Approved = true });
+        await cluster.Session(1).ExecuteCommandAsync(new DecideStep { Actor = approver, StepNumber = 1, Approved = true });
         await cluster.UntilAsync(1, SessionState.Completed);
         // No run waits for this task, so only its own reminder can activate it.
-        var request = first.Request with { ApprovalId = ApprovalId.For(new(1), 2), RemindAt = null, ExpiresAt = _clock.GetUtcNow().AddDays(1) };
+        var request = first.Request with
+        {
+            ApprovalId = ApprovalId.ForSession(new(1), 2),
+            RemindAt = null,
+            ExpiresAt = _clock.GetUtcNow()
+            .AddDays(1)
+        };
         var task = cluster.Approval(request.ApprovalId.Value);
-        await task.Open(request);
+        await task.OpenApprovalAsync(request);
         await AdvanceUntilAsync(() => HasReminderAsync(cluster, task));
 
         await cluster.DeactivateAsync(task);
         _clock.Advance(request.ExpiresAt - _clock.GetUtcNow() - Step);
-        await AdvanceUntilAsync(async () => (await cluster.Storage.Approvals.Load(request.ApprovalId))!.State == ApprovalState.Expired);
+        await AdvanceUntilAsync(async () => (await cluster.Storage.Approvals.LoadApprovalAsync(request.ApprovalId))!.State == ApprovalState.Expired);
 
-        var expired = (await cluster.Storage.Approvals.Load(request.ApprovalId))!;
+        var expired = (await cluster.Storage.Approvals.LoadApprovalAsync(request.ApprovalId))!;
         expired.Reason.ShouldBe("sla");
         expired.ResolvedAt!.Value.ShouldBeGreaterThanOrEqualTo(request.ExpiresAt);
         _reminders.Received.ShouldContain(task.GetGrainId());
@@ -76,9 +82,9 @@ public sealed class ReminderTests
         await cluster.DeactivateAsync(cluster.Session(1));
         await cluster.DeactivateAsync(task);
         _clock.Advance(first.ExpiresAt - _clock.GetUtcNow());
-        await AdvanceUntilAsync(async () => await cluster.Storage.Approvals.Load(ApprovalId.For(new(1), 2)) is not null);
+        await AdvanceUntilAsync(async () => await cluster.Storage.Approvals.LoadApprovalAsync(ApprovalId.ForSession(new(1), 2)) is not null);
 
-        (await cluster.Storage.Approvals.Load(first.ApprovalId))!.Reason.ShouldBe("sla");
+        (await cluster.Storage.Approvals.LoadApprovalAsync(first.ApprovalId))!.Reason.ShouldBe("sla");
     }
 
     private static async Task<bool> HasReminderAsync(WholeCluster cluster, IAddressable grain) =>

@@ -67,7 +67,7 @@ internal sealed class RobotWorker : IAgentChannel
         {
             try
             {
-                var receipts = await _session(session).Report(Id, [.. frames]);
+                var receipts = await _session(session).ReportFramesAsync(Id, [.. frames]);
                 if (!receipts.Any(r => r.Code is "unavailable")) return;
             }
             catch (Exception)

@@ -40,7 +40,8 @@ public sealed class StreamFailureTests
             await cluster.FollowAsync(run);
             var before = (await cluster.EventsAsync(run))[^1].EventId;
             var approver = Operator with { Subject = "anna", Roles = ["approver"] };
-            (await cluster.Session(run).Execute(new DecideStep { Actor = approver, StepNumber = 1, Approved = true })).Refusal.ShouldBeNull();
+            (await cluster.Session(run)
+                .ExecuteCommandAsync(new DecideStep { Actor = approver, StepNumber = 1, Approved = true })).Refusal.ShouldBeNull();
             await cluster.UntilAsync(run, SessionState.Completed);
             await cluster.WaitForStreamedEventsAsync(run, before);
         }

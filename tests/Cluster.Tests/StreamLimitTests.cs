@@ -16,11 +16,11 @@ public sealed class StreamLimitTests
     private static readonly StreamId Inbox = StreamNames.GetInboxId("a");
 
     [Theory]
-    [InlineData(10_000, 1, MessageBuffer.MaxCount)]
+    [InlineData(10_000, 1, BoundedMessageBuffer.MaxCount)]
     [InlineData(100, 256 * 1024, 15)]
     public async Task QueueOverItsLimit_KeepsTheNewestMessages(int count, int characters, int kept)
     {
-        var queue = new LocalQueue();
+        var queue = new LocalStreamQueue();
         var update = CreateUpdate(characters);
         for (var i = 0; i < count; i++) queue.Add(Inbox, update);
 
@@ -32,7 +32,7 @@ public sealed class StreamLimitTests
     [Fact]
     public async Task EmptyQueue_ReadWaitsForAMessage()
     {
-        var queue = new LocalQueue();
+        var queue = new LocalStreamQueue();
         var read = queue.GetQueueMessagesAsync(10, CancellationToken.None);
         read.IsCompleted.ShouldBeFalse();
 
@@ -44,7 +44,7 @@ public sealed class StreamLimitTests
     [Fact]
     public void SlowSubscriber_LosesItsOldestMessages_AndOthersLoseNone()
     {
-        var cache = new DeliveryCache();
+        var cache = new StreamDeliveryCache();
         using var slow = cache.GetCacheCursor(Inbox, null);
         using var fast = cache.GetCacheCursor(Inbox, null);
         var update = CreateUpdate(256 * 1024);
@@ -62,16 +62,16 @@ public sealed class StreamLimitTests
     [Fact]
     public void FollowerThatIsNotRenewed_Expires_AndAnEarlierFeedsUnfollowDoesNotRemoveALaterOne()
     {
-        var (time, publisher, followers) = (new ManualTimeProvider(), new RecordingPublisher(), new SessionFollowers(e => throw e));
-        var inboxes = new InboxFollowers(new(1), followers, publisher, time);
+        var (time, publisher, followers) = (new ManualTimeProvider(), new RecordingPublisher(), new SessionEventBroadcaster(e => throw e));
+        var inboxes = new InboxFollowerRegistry(new(1), followers, publisher, time);
         foreach (var follower in (RunFollower[])[new("dead", 1), new("live", 1), new("live", 2)]) inboxes.AddOrRenew(follower);
         inboxes.Remove(new("live", 1));
-        time.Advance(InboxFollowers.RenewalTimeout / 2);
+        time.Advance(InboxFollowerRegistry.RenewalTimeout / 2);
         inboxes.AddOrRenew(new("live", 2));
-        time.Advance(InboxFollowers.RenewalTimeout / 2);
+        time.Advance(InboxFollowerRegistry.RenewalTimeout / 2);
 
         inboxes.RemoveExpired();
-        followers.Tell(CreateUpdate(1).News.Events);
+        followers.PublishEvents(CreateUpdate(1).News.Events);
 
         publisher.Inboxes.ShouldBe(["live"]);
     }
@@ -101,7 +101,7 @@ public sealed class StreamLimitTests
 
         public Task PublishChangesAsync(TenantId tenant, ImmutableArray<Change> changes) => throw new NotSupportedException();
 
-        public Task PublishRunUpdateAsync(string inbox, RunUpdate update)
+        public Task PublishSessionUpdateAsync(string inbox, RunUpdate update)
         {
             Inboxes.Add(inbox);
             return Task.CompletedTask;

@@ -89,7 +89,7 @@ public sealed class StreamTests(SharedCluster shared) : IClassFixture<SharedClus
             "UPDATE orleans.orleansstorage SET modifiedon = now() - interval '15 days' WHERE grainidextension LIKE '%/old'");
         var before = await ReadStoredKeysAsync();
 
-        await ActivatorUtilities.CreateInstance<SubscriptionCleanup>(_cluster.Servers.Silos[0]).StartAsync(CancellationToken.None);
+        await ActivatorUtilities.CreateInstance<SubscriptionCleanupService>(_cluster.Servers.Silos[0]).StartAsync(CancellationToken.None);
 
         before.Except(await ReadStoredKeysAsync()).ShouldBe(["events/runs/old"]);
     }
@@ -129,7 +129,7 @@ public sealed class StreamTests(SharedCluster shared) : IClassFixture<SharedClus
             }
 
             var marker = new SessionId(1000 + index);
-            await silo.GetRequiredService<IEventPublisher>().PublishRunUpdateAsync(WholeCluster.Inbox, new(marker, new(1, [])));
+            await silo.GetRequiredService<IEventPublisher>().PublishSessionUpdateAsync(WholeCluster.Inbox, new(marker, new(1, [])));
             await WholeCluster.Poller.UntilAsync(() => _cluster.Updates.Any(update => update.Session == marker));
         }
     }
@@ -156,6 +156,6 @@ public sealed class StreamTests(SharedCluster shared) : IClassFixture<SharedClus
     {
         var request = new AssuranceRequest(Operator with { Tenant = new(tenant) }, "console", null);
         var command = new RunAuditWorker(request, DryRun: true, 7, new(9, 1, 1.5), 60, enabled, tenant, new([], 0, TimeSpan.FromSeconds(1)));
-        (await _cluster.Servers.Client.GetGrain<IAuditWorker>(tenant).Run(command)).Refusal.ShouldBeNull();
+        (await _cluster.Servers.Client.GetGrain<IAuditWorker>(tenant).RunOnceAsync(command)).Refusal.ShouldBeNull();
     }
 }

@@ -19,7 +19,7 @@ public class TwoClustersTests
         (
             await cluster
                 .Session(1)
-                .Execute(
+                .ExecuteCommandAsync(
                     new CreateSession
                     {
                         Actor = Operator,
@@ -30,7 +30,7 @@ public class TwoClustersTests
         ).Refusal.ShouldBeNull();
         await cluster.UntilAsync(1, SessionState.WaitingForApproval);
         // Both hold the session in memory now, as of the same event.
-        (await stranger.Session(1).View())!.State.ShouldBe(SessionState.WaitingForApproval);
+        (await stranger.Session(1).GetViewAsync())!.State.ShouldBe(SessionState.WaitingForApproval);
 
         (await Vote(cluster, "anna")).Refusal.ShouldBeNull();
         await cluster.UntilAsync(1, SessionState.Completed);
@@ -39,7 +39,7 @@ public class TwoClustersTests
         late.Refusal.ShouldNotBeNull();
         await stranger.UntilAsync(1, SessionState.Completed);
         var events = await cluster.EventsAsync(1);
-        EventChain.Check(Demo, new(1), events).ShouldBeNull();
+        EventChain.FindFirstBreak(Demo, new(1), events).ShouldBeNull();
         events.Select(e => e.EventId).ShouldBe(Enumerable.Range(1, events.Length).Select(n => (long)n));
         cluster.Robots.Single().Ran.Count.ShouldBe(3);
     }
@@ -55,6 +55,6 @@ public class TwoClustersTests
             Idempotency = new("vote-" + who, "body", "approve"),
         };
         var poller = new Poller(WholeCluster.Patience, TimeSpan.Zero);
-        return await poller.ReadUntilAsync(() => at.Session(1).Execute(vote), reply => reply.Refusal?.Code != "unavailable");
+        return await poller.ReadUntilAsync(() => at.Session(1).ExecuteCommandAsync(vote), reply => reply.Refusal?.Code != "unavailable");
     }
 }

@@ -61,7 +61,7 @@ internal sealed class WholeCluster : IAsyncDisposable
     {
         // The database stores each plan once, by its digest.
         var command = new CreateSession { Actor = Operator, TicketId = $"INC-{number}", Plan = plan with { Digest = $"plan-{number}" } };
-        (await Session(number).Execute(command)).Refusal.ShouldBeNull();
+        (await Session(number).ExecuteCommandAsync(command)).Refusal.ShouldBeNull();
     }
 
     /// <summary>Makes a run publish to <see cref="Inbox"/>, or renews that.</summary>
@@ -80,7 +80,8 @@ internal sealed class WholeCluster : IAsyncDisposable
     public async Task<Approval> WaitForApprovalAsync(long number, int ordinal)
     {
         Approval? approval = null;
-        await WaitForRunAsync(number, async () => (approval = await Storage.Approvals.Load(ApprovalId.For(new(number), ordinal))) is not null);
+        await WaitForRunAsync(
+            number, async () => (approval = await Storage.Approvals.LoadApprovalAsync(ApprovalId.ForSession(new(number), ordinal))) is not null);
         return approval!;
     }
 
@@ -88,7 +89,7 @@ internal sealed class WholeCluster : IAsyncDisposable
     {
         var robot = new RobotWorker(new(id), session => Session(session.Value), run);
         _robots.Add(robot);
-        var reply = await Grains.GetGrain<IAgentWorker>(id).Register(new()
+        var reply = await Grains.GetGrain<IAgentWorker>(id).RegisterWorkerAsync(new()
         {
             Capabilities = ["shell"],
             NetworkSegment = "local",
@@ -106,7 +107,7 @@ internal sealed class WholeCluster : IAsyncDisposable
     {
         await Servers.CrashAsync();
         foreach (var robot in _robots) await WaitedOut(() => ConnectAsync(robot));
-        await WaitedOut(() => Grains.GetGrain<IRecovery>("all").Sweep());
+        await WaitedOut(() => Grains.GetGrain<IRecovery>("all").RunSweepAsync());
     }
 
     /// <summary>Follows a run until it is in one of the given states.</summary>
@@ -116,14 +117,14 @@ internal sealed class WholeCluster : IAsyncDisposable
         await WaitForRunAsync(number, async () =>
         {
             await FollowAsync(number);
-            await WaitedOut(async () => view = await Session(number).View());
+            await WaitedOut(async () => view = await Session(number).GetViewAsync());
             return view is not null && wanted.Contains(view.State);
         });
         return view!;
     }
 
     public async Task<ImmutableArray<StoredEvent>> EventsAsync(long number) =>
-        await Storage.Sessions.Events(Demo, new(number), 0, 1000, CancellationToken.None);
+        await Storage.Sessions.ReadEventsAsync(Demo, new(number), 0, 1000, CancellationToken.None);
 
     public async ValueTask DisposeAsync()
     {
@@ -161,7 +162,7 @@ internal sealed class WholeCluster : IAsyncDisposable
         _channels.Add(reference);
         var reply = await Grains
             .GetGrain<IAgentWorker>(robot.Id.Value)
-            .OpenChannel(Guid.NewGuid().ToString("N"), reference, TransportChannel.InProcess);
+            .OpenChannelAsync(Guid.NewGuid().ToString("N"), reference, TransportChannel.InProcess);
         reply.Refusal.ShouldBeNull();
     }
 

@@ -21,10 +21,10 @@ public class WholeClusterTests
 
         view.WorkerId.ShouldBe(new WorkerId("worker-a"));
         var events = await cluster.EventsAsync(1);
-        EventChain.Check(Demo, new(1), events).ShouldBeNull();
+        EventChain.FindFirstBreak(Demo, new(1), events).ShouldBeNull();
         events.Select(e => e.EventId).ShouldBe(Enumerable.Range(1, events.Length).Select(n => (long)n));
-        (await cluster.Storage.Sessions.ViewAt(Demo, new(1), 3, CancellationToken.None))!.State.ShouldBe(SessionState.AssigningWorker);
-        var stored = await cluster.Storage.Sessions.ViewAt(Demo, new(1), events.Length, CancellationToken.None);
+        (await cluster.Storage.Sessions.GetViewAtEventAsync(Demo, new(1), 3, CancellationToken.None))!.State.ShouldBe(SessionState.AssigningWorker);
+        var stored = await cluster.Storage.Sessions.GetViewAtEventAsync(Demo, new(1), events.Length, CancellationToken.None);
         System.Text.Json.JsonSerializer.Serialize(stored!.Steps).ShouldBe(System.Text.Json.JsonSerializer.Serialize(view.Steps));
     }
 
@@ -39,7 +39,7 @@ public class WholeClusterTests
         await cluster.CrashAsync();
         var refused = await cluster
             .Session(1)
-            .Execute(
+            .ExecuteCommandAsync(
                 new DecideStep
                 {
                     Actor = Operator with { Roles = ["operator", "approver"] },
@@ -49,7 +49,7 @@ public class WholeClusterTests
             );
         var reply = await cluster
             .Session(1)
-            .Execute(
+            .ExecuteCommandAsync(
                 new DecideStep
                 {
                     Actor = Approver,
@@ -96,7 +96,7 @@ public class WholeClusterTests
         var ran = cluster.Robots.SelectMany(r => r.Ran).ToList();
         ran.Count.ShouldBe(Sessions * 3);
         ran.Distinct().Count().ShouldBe(ran.Count);
-        for (var n = 1; n <= Sessions; n++) EventChain.Check(Demo, new(n), await cluster.EventsAsync(n)).ShouldBeNull($"session {n}");
+        for (var n = 1; n <= Sessions; n++) EventChain.FindFirstBreak(Demo, new(n), await cluster.EventsAsync(n)).ShouldBeNull($"session {n}");
     }
 
     [Fact]
@@ -112,5 +112,5 @@ public class WholeClusterTests
     }
 
     private static Task<SessionReply> Start(WholeCluster cluster, long number, SessionPlan plan, string? ticket = null) =>
-        cluster.Session(number).Execute(new CreateSession { Actor = Operator, TicketId = ticket ?? $"INC-{number}", Plan = plan });
+        cluster.Session(number).ExecuteCommandAsync(new CreateSession { Actor = Operator, TicketId = ticket ?? $"INC-{number}", Plan = plan });
 }

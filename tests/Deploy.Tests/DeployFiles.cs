@@ -18,7 +18,7 @@ internal static partial class DeployFiles
         new HashSet<string>([
             .. Option().Matches(File.ReadAllText(Path.Combine(Repository, "docs/reference/options.md"))).Select(m => m.Groups["name"].Value),
             .. WorkerKey()
-                .Matches(File.ReadAllText(Path.Combine(Repository, "src/WorkerAgent/Hosting/WorkerSettings.cs")))
+                .Matches(File.ReadAllText(Path.Combine(Repository, "src/WorkerAgent/Hosting/WorkerProcessSettings.cs")))
                 .Select(m => "CAVRA_WORKER__" + m.Groups["name"].Value.ToUpperInvariant()),
         ]);
 

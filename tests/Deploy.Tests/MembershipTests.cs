@@ -11,9 +11,9 @@ namespace Cavra.Actors.Deploy;
 public class MembershipTests
 {
     [Theory]
-    [InlineData(null, Membership.Postgres)]
-    [InlineData("redis:6379,password=x", Membership.Redis)]
-    public void HostOfTheManifests_FindsOthers(string? redis, Membership expected)
+    [InlineData(null, MembershipStoreKind.Postgres)]
+    [InlineData("redis:6379,password=x", MembershipStoreKind.Redis)]
+    public void HostOfTheManifests_FindsOthers(string? redis, MembershipStoreKind expected)
     {
         var all = DeployFiles.Read("kubernetes/base/kustomization.yaml").Single().Each("configMapGenerator/0/literals")
             .Select(l => l.ToString().Split('=', 2)).ToDictionary(p => p[0], p => p[1]);
@@ -37,16 +37,16 @@ public class MembershipTests
 
         var settings = Read(environment.Select(e => KeyValuePair.Create(e.Key, e.Value!.ToString())), redis: null);
 
-        (settings.Membership, settings.Role).ShouldBe((Membership.Postgres, role));
+        (settings.Membership, settings.Role).ShouldBe((MembershipStoreKind.Postgres, role));
     }
 
     /// <summary>Two of them on one database are refused, and become no cluster by themselves.</summary>
     [Theory]
     [InlineData(null)]
     [InlineData("redis:6379")]
-    public void HostThatIsToldNothing_IsAlone(string? redis) => Read([], redis).Membership.ShouldBe(Membership.None);
+    public void HostThatIsToldNothing_IsAlone(string? redis) => Read([], redis).Membership.ShouldBe(MembershipStoreKind.None);
 
-    private static ClusterSettings Read(IEnumerable<KeyValuePair<string, string>> variables, string? redis) => ClusterSettings.Read(
+    private static ClusterSettings Read(IEnumerable<KeyValuePair<string, string>> variables, string? redis) => ClusterSettings.FromConfiguration(
         new ConfigurationBuilder()
             .AddInMemoryCollection(variables.Select(v => KeyValuePair.Create(v.Key["CAVRA_".Length..].Replace("__", ":", StringComparison.Ordinal), Value(v))))
             .AddInMemoryCollection([new("DATABASE", "Host=db"), new("CLUSTER:REDIS", redis)])

@@ -11,7 +11,7 @@ public partial class PlainHostTests
     public void Unit_StartsTheWorkerWithArgumentsAndVariablesThatItKnows()
     {
         var unit = File.ReadAllText(DeployFiles.At("systemd/cavra-worker@.service"));
-        var worker = File.ReadAllText(Path.Combine(DeployFiles.Repository, "src/WorkerAgent/Hosting/WorkerSettings.cs"));
+        var worker = File.ReadAllText(Path.Combine(DeployFiles.Repository, "src/WorkerAgent/Hosting/WorkerProcessSettings.cs"));
 
         unit.Split('\n').Where(l => l.StartsWith('[')).ShouldBe(["[Unit]", "[Service]", "[Install]"]);
         unit.Split('\n').Where(l => l.Length > 0 && l[0] is not ('#' or '[')).ShouldAllBe(l => Directive().IsMatch(l));

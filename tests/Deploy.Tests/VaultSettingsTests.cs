@@ -16,7 +16,7 @@ public class VaultSettingsTests
         var pod = Worker(overlay).Get("spec/template/spec")!;
         var settings = pod.Each("containers/0/env").ToDictionary(e => e.Text("name"), e => (string?)e.Text("value"));
 
-        var options = VaultOptions.Read(name => settings.GetValueOrDefault("CAVRA_VAULT__" + name));
+        var options = VaultOptions.FromSettings(name => settings.GetValueOrDefault("CAVRA_VAULT__" + name));
 
         (options is not null).ShouldBe(overlay == "production");
         if (options is not null) pod.Each("containers/0/volumeMounts").ShouldContain(
@@ -31,7 +31,7 @@ public class VaultSettingsTests
         var compose = DeployFiles.Read("compose.yaml").Single();
         var worker = compose.Get("services/worker-1")!;
 
-        var options = VaultOptions.Read(name => worker.Text("environment/CAVRA_VAULT__" + name) is { Length: > 0 } value ? value : null);
+        var options = VaultOptions.FromSettings(name => worker.Text("environment/CAVRA_VAULT__" + name) is { Length: > 0 } value ? value : null);
 
         options!.Addresses.Single().ShouldBe(new Uri("https://vault:8200"));
         foreach (var file in new[] { options.CaFile!, options.SecretFile })

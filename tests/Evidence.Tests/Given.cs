@@ -24,16 +24,16 @@ internal sealed class Given : IDisposable
 
     public Given()
     {
-        Data = DataDirectory.From("data", _folder);
-        Key = EvidenceKey.Create();
-        Data.Create();
-        PrivateFile.Write(Data.EvidencePublicKeys, Key.PublicKey.Pem);
+        Data = DataDirectory.FromConfiguredPath("data", _folder);
+        Key = LocalEvidenceKey.Create();
+        Data.EnsureCreated();
+        PrivateFile.WriteAtomically(Data.EvidencePublicKeysFile, Key.PublicKey.Pem);
         Anchors = AnchorFile.Open(Data);
     }
 
     public DataDirectory Data { get; }
 
-    public EvidenceKey Key { get; }
+    public LocalEvidenceKey Key { get; }
 
     public AnchorFile Anchors { get; private set; }
 
@@ -71,10 +71,10 @@ internal sealed class Given : IDisposable
     public static ImmutableArray<StoredEvent> History(int count = 12, string words = "hello", SessionId? session = null)
     {
         var events = ImmutableArray.CreateBuilder<StoredEvent>(count);
-        var hash = EventChain.Genesis(Tenant, session ?? Session);
+        var hash = EventChain.ComputeGenesisHash(Tenant, session ?? Session);
         for (var n = 1; n <= count; n++)
         {
-            var stored = EventChain.Seal(
+            var stored = EventChain.WithChainHash(
                 hash,
                 new StoredEvent
                 {
@@ -105,10 +105,10 @@ internal sealed class Given : IDisposable
     /// <summary>A run of some events: its type, its step and its payload each.</summary>
     public static ImmutableArray<StoredEvent> Run(long session, params IEnumerable<(string Type, int? Step, string Payload)> events)
     {
-        var (run, hash) = (ImmutableArray.CreateBuilder<StoredEvent>(), EventChain.Genesis(Tenant, new(session)));
+        var (run, hash) = (ImmutableArray.CreateBuilder<StoredEvent>(), EventChain.ComputeGenesisHash(Tenant, new(session)));
         foreach (var (type, step, payload) in events)
         {
-            run.Add(EventChain.Seal(hash, new StoredEvent
+            run.Add(EventChain.WithChainHash(hash, new StoredEvent
             {
                 SessionId = new(session),
                 EventId = run.Count + 1,
@@ -133,7 +133,7 @@ internal sealed class Given : IDisposable
     /// <summary>A bundle of some events, its head anchored now.</summary>
     public async Task<byte[]> Bundle(
         ImmutableArray<StoredEvent>? history = null,
-        EvidenceKey? key = null,
+        LocalEvidenceKey? key = null,
         string? keyId = null,
         AnchorLine? anchored = null
     )
@@ -141,20 +141,20 @@ internal sealed class Given : IDisposable
         var events = history ?? History();
         var anchor = anchored ?? (await AnchorAsync([[Head(events)]], T0.AddMinutes(1)))[0];
         using var to = new MemoryStream();
-        await using (var bundle = await SignedZip.Begin(to, T0, default))
+        await using (var bundle = await SignedZipWriter.CreateAsync(to, T0, default))
         {
-            await bundle.Add(
-                MemberNames.Session,
+            await bundle.AddMemberAsync(
+                EvidenceMemberNames.Session,
                 Utf8($$"""{"session_id":{{events[0].SessionId}},"tenant_id":"demo","last_event_seq":{{events.Length}},"state":"completed"}"""),
                 default
             );
-            await bundle.Add(MemberNames.Events, Lines(events), default);
-            await bundle.Add(MemberNames.Approvals, Utf8("[]"), default);
-            await bundle.Add(MemberNames.Credentials, JsonSerializer.SerializeToUtf8Bytes(Leases, WireJson.Options), default);
-            await bundle.Add(MemberNames.Policy, Utf8(Policy), default);
-            foreach (var (member, bytes) in Outputs(events)) await bundle.Add(member, bytes, default);
-            await bundle.Add(MemberNames.Anchor, new AnchorMember("anchor.log", anchor.Text).ToBytes(), default);
-            await bundle.Seal(
+            await bundle.AddMemberAsync(EvidenceMemberNames.Events, Lines(events), default);
+            await bundle.AddMemberAsync(EvidenceMemberNames.Approvals, Utf8("[]"), default);
+            await bundle.AddMemberAsync(EvidenceMemberNames.Credentials, JsonSerializer.SerializeToUtf8Bytes(Leases, WireJson.Options), default);
+            await bundle.AddMemberAsync(EvidenceMemberNames.Policy, Utf8(Policy), default);
+            foreach (var (member, bytes) in Outputs(events)) await bundle.AddMemberAsync(member, bytes, default);
+            await bundle.AddMemberAsync(EvidenceMemberNames.Anchor, new AnchorMember("anchor.log", anchor.Text).ToBytes(), default);
+            await bundle.WriteSignedManifestAsync(
                 members => new Manifest
                 {
                     Format = Manifest.CurrentFormat,
@@ -184,13 +184,14 @@ internal sealed class Given : IDisposable
     {
         var sessions = runs.Select(r => r[0].SessionId.Value).ToList();
         using var to = new MemoryStream();
-        await using (var archive = await SignedZip.Begin(to, T0, default, isOfBundles: true))
+        await using (var archive = await SignedZipWriter.CreateAsync(to, T0, default, isPrecompressed: true))
         {
-            foreach (var run in runs) await archive.Add(MemberNames.Bundle(run[0].SessionId.Value), await Bundle(run), default);
-            await archive.Add(MemberNames.BreakGlasses, Utf8(breakGlasses), default);
-            if (policyChanges is not null) await archive.Add(MemberNames.Policies, Utf8(policyChanges), default);
-            await archive.Add(MemberNames.Runs, Utf8("session,requested_by\r\n7,otto\r\n"), default);
-            await archive.Seal(
+            foreach (var run in runs)
+                await archive.AddMemberAsync(EvidenceMemberNames.GetBundleName(run[0].SessionId.Value), await Bundle(run), default);
+            await archive.AddMemberAsync(EvidenceMemberNames.BreakGlasses, Utf8(breakGlasses), default);
+            if (policyChanges is not null) await archive.AddMemberAsync(EvidenceMemberNames.PolicyChangeList, Utf8(policyChanges), default);
+            await archive.AddMemberAsync(EvidenceMemberNames.SessionList, Utf8("session,requested_by\r\n7,otto\r\n"), default);
+            await archive.WriteSignedManifestAsync(
                 members => new ArchiveManifest
                 {
                     Format = ArchiveManifest.CurrentFormat,
@@ -200,7 +201,7 @@ internal sealed class Given : IDisposable
                     Kid = Key.KeyId,
                     Since = Period.Since,
                     Until = Period.Until,
-                    Runs = [.. sessions.Select(s => new ArchivedRun(s, MemberNames.Bundle(s)))],
+                    Runs = [.. sessions.Select(s => new ArchivedRun(s, EvidenceMemberNames.GetBundleName(s)))],
                     Members = members,
                 }.ToBytes(),
                 Key,
@@ -210,7 +211,8 @@ internal sealed class Given : IDisposable
         return to.ToArray();
     }
 
-    public CheckResult Verify(byte[] bundle, params string[] anchors) => BundleVerifier.Verify(new MemoryStream(bundle), [Key.PublicKey], anchors);
+    public EvidenceVerificationResult Verify(byte[] bundle, params string[] anchors) =>
+        EvidenceVerifier.Verify(new MemoryStream(bundle), [Key.PublicKey], anchors);
 
     /// <summary>The lines of the anchor file, while its writer has it open.</summary>
     public List<string> AnchorLines() => [.. File.ReadAllLines(AnchorPath)];
@@ -227,7 +229,7 @@ internal sealed class Given : IDisposable
     public static byte[] Lines(IEnumerable<StoredEvent> events)
     {
         var buffer = new ArrayBufferWriter<byte>();
-        foreach (var stored in events) EventLine.Write(buffer, stored, Tenant, "dev", "dev-flex");
+        foreach (var stored in events) EventLineSerializer.WriteLine(buffer, stored, Tenant, "dev", "dev-flex");
         return buffer.WrittenSpan.ToArray();
     }
 
@@ -273,7 +275,7 @@ internal sealed class Given : IDisposable
         foreach (var stored in events.Where(e => e.EventType == EventTypes.StepOutput))
         {
             using var payload = System.Text.Json.JsonDocument.Parse(stored.Payload);
-            var name = MemberNames.Output(stored.StepNumber!.Value, payload.RootElement.GetProperty("chunk_type").GetString()!);
+            var name = EvidenceMemberNames.GetOutputName(stored.StepNumber!.Value, payload.RootElement.GetProperty("chunk_type").GetString()!);
             outputs[name] = [.. outputs.GetValueOrDefault(name) ?? [], .. Utf8(payload.RootElement.GetProperty("data").GetString()!)];
         }
 

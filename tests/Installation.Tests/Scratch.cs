@@ -7,7 +7,7 @@ public abstract class Scratch : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-installation-").FullName;
 
-    protected DataDirectory Data => DataDirectory.From("data", _folder);
+    protected DataDirectory Data => DataDirectory.FromConfiguredPath("data", _folder);
 
     public void Dispose()
     {

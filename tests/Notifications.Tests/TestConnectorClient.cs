@@ -7,8 +7,8 @@ namespace Cavra.Actors.Notifications.Tests;
 /// <summary>Creates connector clients through the same registration that the server uses.</summary>
 internal static class TestConnectorClient
 {
-    public static ConnectorClient Create(EgressGuard guard, TimeSpan timeout, TimeProvider time) => new ServiceCollection()
-        .AddConnectorClient("test", guard, timeout, _ => time)
+    public static NotificationClient Create(EgressGuard guard, TimeSpan timeout, TimeProvider time) => new ServiceCollection()
+        .AddNotificationClient("test", guard, timeout, _ => time)
         .BuildServiceProvider()
-        .GetRequiredKeyedService<ConnectorClient>("test");
+        .GetRequiredKeyedService<NotificationClient>("test");
 }

@@ -54,11 +54,11 @@ public sealed class CredentialFieldTests
     {
         using var redactor = Shown.With(credential);
 
-        redactor.Text(ordinary).ShouldBe(ordinary);
-        redactor.Text("a first-Secret-1 b second-Secret-2 c").ShouldBe("a *** b *** c");
-        redactor.Text(credential).ShouldNotContain("-Secret-");
+        redactor.MaskText(ordinary).ShouldBe(ordinary);
+        redactor.MaskText("a first-Secret-1 b second-Secret-2 c").ShouldBe("a *** b *** c");
+        redactor.MaskText(credential).ShouldNotContain("-Secret-");
         var encoded = Convert.ToBase64String(Encoding.UTF8.GetBytes(credential));
-        redactor.Text(encoded).ShouldContain("***");
+        redactor.MaskText(encoded).ShouldContain("***");
     }
 
     [Theory]
@@ -73,7 +73,7 @@ public sealed class CredentialFieldTests
         using var redactor = Shown.With(credential);
 
         foreach (var line in credential.Split('\n'))
-            redactor.Text($"< {line} >").ShouldStartWith("< ***");
+            redactor.MaskText($"< {line} >").ShouldStartWith("< ***");
     }
 
     [Theory]
@@ -87,7 +87,7 @@ public sealed class CredentialFieldTests
     {
         using var redactor = Shown.With($"TOKEN=first-Secret-1\n{line}");
 
-        redactor.Text(printed).ShouldBe("***");
+        redactor.MaskText(printed).ShouldBe("***");
     }
 
     [Fact]
@@ -96,6 +96,6 @@ public sealed class CredentialFieldTests
         const string Credential = """{"user":"deployer","token":"first-Secret-1"}""";
         using var redactor = Shown.With(Credential);
 
-        redactor.Text($"{Credential} first-Secret-1 deployer").ShouldBe("*** *** deployer");
+        redactor.MaskText($"{Credential} first-Secret-1 deployer").ShouldBe("*** *** deployer");
     }
 }

@@ -53,7 +53,7 @@ public sealed class CredentialFileTests
     {
         var login = Convert.ToBase64String(Encoding.UTF8.GetBytes("AWS:" + new string('k', 5000)));
         using var redactor = Shown.With();
-        redactor.Text($"\"auth\": \"{login}\"").ShouldBe("\"auth\": \"***\"");
+        redactor.MaskText($"\"auth\": \"{login}\"").ShouldBe("\"auth\": \"***\"");
     }
 
     [Fact]
@@ -72,30 +72,30 @@ public sealed class CredentialFileTests
             }
         }
 
-        redactor.Text(rsa.ExportSubjectPublicKeyInfoPem()).ShouldNotContain("***");
+        redactor.MaskText(rsa.ExportSubjectPublicKeyInfoPem()).ShouldNotContain("***");
     }
 
     [Fact]
     public void OrdinaryLines_AreNotHeldBack_AndLongBase64IsHeldWithinALimit()
     {
         using var redactor = Shown.With();
-        using var stream = redactor.Open();
-        Encoding.UTF8.GetString(stream.Push("Starting\nok\n"u8)).ShouldBe("Starting\nok\n");
+        using var stream = redactor.OpenStream();
+        Encoding.UTF8.GetString(stream.Append("Starting\nok\n"u8)).ShouldBe("Starting\nok\n");
         for (var i = 0; i < 500; i++)
         {
-            _ = stream.Push(Encoding.UTF8.GetBytes(Line + "\n"));
+            _ = stream.Append(Encoding.UTF8.GetBytes(Line + "\n"));
             stream.HeldBytes.ShouldBeLessThanOrEqualTo(8 * 1024);
         }
 
-        stream.Idle().Length.ShouldBe(0);
-        _ = stream.Push("that was all\n"u8);
+        stream.FlushOnIdle().Length.ShouldBe(0);
+        _ = stream.Append("that was all\n"u8);
         stream.IsHolding.ShouldBeFalse();
     }
 
     private static void Check(string text, string shown)
     {
         using var redactor = Shown.With();
-        redactor.Text(text).ShouldBe(shown);
+        redactor.MaskText(text).ShouldBe(shown);
         for (var size = 1; size < text.Length; size++)
             Shown.Of(redactor, text, Shown.Every(size, text.Length)).ShouldBe(shown, $"in pieces of {size}");
     }

@@ -115,17 +115,17 @@ public sealed class FormTests
     public void E02_ValueUnderFourCharacters_IsRefused(string value)
     {
         using var redactor = new Redactor(RedactionRules.BuiltIn);
-        Should.Throw<SecretRefusedException>(() => redactor.Register("cred-1", Encoding.UTF8.GetBytes(value))).Code.ShouldBe("secret_too_short");
+        Should.Throw<SecretRefusedException>(() => redactor.RegisterSecret("cred-1", Encoding.UTF8.GetBytes(value))).Code.ShouldBe("secret_too_short");
     }
 
     [Fact]
     public void ValuesBeyondTheBounds_AreRefused()
     {
         using var redactor = new Redactor(RedactionRules.BuiltIn);
-        Should.Throw<SecretRefusedException>(() => redactor.Register("c", new byte[Redactor.LongestSecret + 1])).Code.ShouldBe("secret_too_long");
-        for (var i = 0; i < Redactor.MostSecrets; i++)
-            redactor.Register("c", Encoding.ASCII.GetBytes($"value-{i}"));
-        Should.Throw<SecretRefusedException>(() => redactor.Register("c", "value"u8)).Code.ShouldBe("too_many_secrets");
+        Should.Throw<SecretRefusedException>(() => redactor.RegisterSecret("c", new byte[Redactor.MaxSecretBytes + 1])).Code.ShouldBe("secret_too_long");
+        for (var i = 0; i < Redactor.MaxSecrets; i++)
+            redactor.RegisterSecret("c", Encoding.ASCII.GetBytes($"value-{i}"));
+        Should.Throw<SecretRefusedException>(() => redactor.RegisterSecret("c", "value"u8)).Code.ShouldBe("too_many_secrets");
     }
 
     [Fact]
@@ -133,7 +133,7 @@ public sealed class FormTests
     {
         byte[] value = [.. Enumerable.Range(0, 256).Select(i => (byte)i)];
         using var redactor = new Redactor(RedactionRules.BuiltIn);
-        redactor.Register("key", value);
+        redactor.RegisterSecret("key", value);
         Shown.Of(redactor, [(byte)'<', .. value, (byte)'>']).ShouldBe("<***>");
         Shown.Of(redactor, Convert.ToBase64String(value)).ShouldBe("***");
     }
@@ -142,12 +142,12 @@ public sealed class FormTests
     public void Disposed_NothingIsLeftOfTheValues()
     {
         var redactor = new Redactor(RedactionRules.BuiltIn);
-        var lease = redactor.Register("c", "hunter2-hunter2"u8);
-        var automaton = redactor.Automaton();
-        automaton.Classes.ShouldContain(c => c != 0);
+        var lease = redactor.RegisterSecret("c", "hunter2-hunter2"u8);
+        var automaton = redactor.GetOrBuildAutomaton();
+        automaton.ByteClasses.ShouldContain(c => c != 0);
         lease.Dispose();
-        automaton.Classes.ShouldAllBe(c => c == 0);
-        automaton.Table.ShouldAllBe(c => c == 0);
+        automaton.ByteClasses.ShouldAllBe(c => c == 0);
+        automaton.Transitions.ShouldAllBe(c => c == 0);
         Shown.Of(redactor, "hunter2-hunter2").ShouldBe("hunter2-hunter2");
         redactor.Dispose();
     }

@@ -105,13 +105,13 @@ public sealed class PercentTests
     public void E01_SilenceBehindAPercentSign_ShowsIt_AndNoPartOfAValue()
     {
         using var redactor = Shown.With("/srv/secret/value");
-        using var stream = redactor.Open();
+        using var stream = redactor.OpenStream();
 
-        var shown = Encoding.UTF8.GetString(stream.Push("done 10%"u8)) + Encoding.UTF8.GetString(stream.Idle());
+        var shown = Encoding.UTF8.GetString(stream.Append("done 10%"u8)) + Encoding.UTF8.GetString(stream.FlushOnIdle());
         shown.ShouldBe("done 10%");
-        shown += Encoding.UTF8.GetString(stream.Push("; %2"u8)) + Encoding.UTF8.GetString(stream.Idle());
+        shown += Encoding.UTF8.GetString(stream.Append("; %2"u8)) + Encoding.UTF8.GetString(stream.FlushOnIdle());
         shown.ShouldBe("done 10%; ");
-        shown += Encoding.UTF8.GetString(stream.Push("Fsrv%2Fsecret%2Fvalue."u8)) + Encoding.UTF8.GetString(stream.End());
+        shown += Encoding.UTF8.GetString(stream.Append("Fsrv%2Fsecret%2Fvalue."u8)) + Encoding.UTF8.GetString(stream.Complete());
         shown.ShouldBe("done 10%; ***.");
     }
 

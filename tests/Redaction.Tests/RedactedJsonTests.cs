@@ -12,6 +12,6 @@ public sealed class RedactedJsonTests
     public void Texts_AreMasked(string json, string shown)
     {
         using var redactor = Shown.With();
-        JsonElement.DeepEquals(redactor.Json(JsonElement.Parse(json)), JsonElement.Parse(shown)).ShouldBeTrue();
+        JsonElement.DeepEquals(redactor.MaskJson(JsonElement.Parse(json)), JsonElement.Parse(shown)).ShouldBeTrue();
     }
 }

@@ -207,13 +207,13 @@ public sealed class RuleTests
     public void E06_HostileText_HoldsLittle(string piece)
     {
         using var redactor = Shown.With(string.Concat(Enumerable.Repeat("ab", 500)), new string('x', 5000));
-        using var stream = redactor.Open();
+        using var stream = redactor.OpenStream();
         var text = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(piece, 4096 / piece.Length)));
         for (var i = 0; i < 100; i++)
         {
-            _ = stream.Push(text);
-            stream.Attempts.ShouldBeLessThan(64);
-            stream.HeldBytes.ShouldBeLessThan(PatternReader.MaxWindow);
+            _ = stream.Append(text);
+            stream.AttemptCount.ShouldBeLessThan(64);
+            stream.HeldBytes.ShouldBeLessThan(RedactionPatternParser.MaxLookahead);
         }
     }
 
@@ -221,7 +221,7 @@ public sealed class RuleTests
     {
         using var redactor = Shown.With();
         Shown.Of(redactor, text).ShouldBe(shown);
-        redactor.Text(text).ShouldBe(shown);
+        redactor.MaskText(text).ShouldBe(shown);
         var length = Encoding.UTF8.GetByteCount(text);
         for (var size = 1; size < length; size++)
             Shown.Of(redactor, text, Shown.Every(size, length)).ShouldBe(shown);

@@ -9,7 +9,7 @@ internal static class Shown
     {
         var redactor = new Redactor(rules);
         foreach (var (index, secret) in secrets.Index())
-            redactor.Register($"c{index}", Encoding.UTF8.GetBytes(secret));
+            redactor.RegisterSecret($"c{index}", Encoding.UTF8.GetBytes(secret));
         return redactor;
     }
 
@@ -17,16 +17,16 @@ internal static class Shown
 
     internal static string Of(Redactor redactor, byte[] text, params int[] cuts)
     {
-        using var stream = redactor.Open();
+        using var stream = redactor.OpenStream();
         var shown = new List<byte>();
         var from = 0;
         foreach (var cut in cuts.Append(text.Length))
         {
-            shown.AddRange(stream.Push(text.AsSpan(from..cut)));
+            shown.AddRange(stream.Append(text.AsSpan(from..cut)));
             from = cut;
         }
 
-        shown.AddRange(stream.End());
+        shown.AddRange(stream.Complete());
         return Encoding.UTF8.GetString([.. shown]);
     }
 

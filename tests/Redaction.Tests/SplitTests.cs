@@ -122,15 +122,15 @@ public sealed class SplitTests
         for (var cut = 1; cut < secret.Length; cut++)
         {
             using var redactor = registered is null ? Shown.With() : Shown.With(registered);
-            using var stream = redactor.Open();
-            var shown = Encoding.UTF8.GetString(stream.Push(Encoding.UTF8.GetBytes("see " + secret[..cut])));
-            shown += Encoding.UTF8.GetString(stream.Idle());
+            using var stream = redactor.OpenStream();
+            var shown = Encoding.UTF8.GetString(stream.Append(Encoding.UTF8.GetBytes("see " + secret[..cut])));
+            shown += Encoding.UTF8.GetString(stream.FlushOnIdle());
             // Once it is long enough to be known, it is a mask.
             var begun = shown == "see ***" ? "***" : opening[..Math.Min(cut, opening.Length)];
             shown.ShouldBe("see " + begun);
-            shown += Encoding.UTF8.GetString(stream.Idle());
-            shown += Encoding.UTF8.GetString(stream.Push(Encoding.UTF8.GetBytes(secret[cut..] + " end")));
-            shown += Encoding.UTF8.GetString(stream.End());
+            shown += Encoding.UTF8.GetString(stream.FlushOnIdle());
+            shown += Encoding.UTF8.GetString(stream.Append(Encoding.UTF8.GetBytes(secret[cut..] + " end")));
+            shown += Encoding.UTF8.GetString(stream.Complete());
             shown.ShouldBe($"see {(begun == "***" ? "" : begun)}*** end");
         }
     }
@@ -139,8 +139,8 @@ public sealed class SplitTests
     public void E01_Silence_ShowsAPromptWhole()
     {
         using var redactor = Shown.With("Zq8-value");
-        using var stream = redactor.Open();
-        var shown = Encoding.UTF8.GetString(stream.Push("continue, fee"u8)) + Encoding.UTF8.GetString(stream.Idle());
+        using var stream = redactor.OpenStream();
+        var shown = Encoding.UTF8.GetString(stream.Append("continue, fee"u8)) + Encoding.UTF8.GetString(stream.FlushOnIdle());
         shown.ShouldBe("continue, fee");
     }
 
@@ -148,15 +148,15 @@ public sealed class SplitTests
     public void E01_ValueRegisteredMeanwhile_IsMaskedFromThenOn()
     {
         using var redactor = Shown.With("first-value");
-        using var stream = redactor.Open();
-        var shown = Encoding.UTF8.GetString(stream.Push("second-value first-val"u8));
-        using (redactor.Register("later", "second-value"u8))
+        using var stream = redactor.OpenStream();
+        var shown = Encoding.UTF8.GetString(stream.Append("second-value first-val"u8));
+        using (redactor.RegisterSecret("later", "second-value"u8))
         {
-            shown += Encoding.UTF8.GetString(stream.Push("ue second-value sec"u8));
-            shown += Encoding.UTF8.GetString(stream.Push("ond-value;"u8));
+            shown += Encoding.UTF8.GetString(stream.Append("ue second-value sec"u8));
+            shown += Encoding.UTF8.GetString(stream.Append("ond-value;"u8));
         }
 
-        shown += Encoding.UTF8.GetString(stream.Push("second-value"u8)) + Encoding.UTF8.GetString(stream.End());
+        shown += Encoding.UTF8.GetString(stream.Append("second-value"u8)) + Encoding.UTF8.GetString(stream.Complete());
         shown.ShouldBe("second-value *** *** ***;second-value");
     }
 
@@ -188,8 +188,8 @@ public sealed class SplitTests
 
     private static (string First, string Second) ByTurns(Random random, Redactor redactor, byte[] first, byte[] second)
     {
-        using var a = redactor.Open();
-        using var b = redactor.Open();
+        using var a = redactor.OpenStream();
+        using var b = redactor.OpenStream();
         var (shownA, shownB) = (new List<byte>(), new List<byte>());
         var (atA, atB) = (0, 0);
         while (atA < first.Length || atB < second.Length)
@@ -197,12 +197,12 @@ public sealed class SplitTests
             var isFirst = random.Next(2) == 0;
             var (text, at) = isFirst ? (first, atA) : (second, atB);
             var next = Math.Min(text.Length, at + random.Next(0, random.Next(2) == 0 ? 3 : 40));
-            (isFirst ? shownA : shownB).AddRange((isFirst ? a : b).Push(text.AsSpan(at..next)));
+            (isFirst ? shownA : shownB).AddRange((isFirst ? a : b).Append(text.AsSpan(at..next)));
             (atA, atB) = isFirst ? (next, atB) : (atA, next);
         }
 
-        shownA.AddRange(a.End());
-        shownB.AddRange(b.End());
+        shownA.AddRange(a.Complete());
+        shownB.AddRange(b.Complete());
         return (Encoding.UTF8.GetString([.. shownA]), Encoding.UTF8.GetString([.. shownB]));
     }
 
@@ -212,7 +212,7 @@ public sealed class SplitTests
         var letters = random.Next(3) switch { 0 => "ab", 1 => "abcXYZ019-_/+", _ => "ab \"\\&'é\nc" };
         var length = random.Next(4) == 0 ? random.Next(60, 200) : random.Next(4, 12);
         var secret = string.Concat(Enumerable.Range(0, length).Select(_ => letters[random.Next(letters.Length)])).Trim('\n');
-        return secret.Length < Redactor.ShortestSecret ? "fallback" : secret;
+        return secret.Length < Redactor.MinSecretLength ? "fallback" : secret;
     }
 
     private static byte[] AnyText(Random random, string[] secrets)

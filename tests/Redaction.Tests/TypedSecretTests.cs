@@ -37,7 +37,7 @@ public sealed class TypedSecretTests
     [InlineData("sh -c 'grep x f; PGPASSWORD=hunter psql'")]
     [InlineData("grep ghp_0123456789abcdefghijklmnopqrstuvwxyz app.log")]
     [InlineData("cat > app.conf <<EOF\npassword = hunter\nEOF")]
-    public void LiteralSecret_IsFound(string command) => TypedSecret.Find(command, RedactionRules.BuiltIn).ShouldNotBeNull();
+    public void LiteralSecret_IsFound(string command) => CommandSecretFinding.FindFirstSecret(command, RedactionRules.BuiltIn).ShouldNotBeNull();
 
     [Theory]
     [InlineData("mkdir -p /srv/a && ssh -p 22 web-1 uptime")]
@@ -74,13 +74,13 @@ public sealed class TypedSecretTests
     [InlineData("npm_config_loglevel_of_install=verbose npm ci")]
     [InlineData("echo \"$PW\" | sudo -S id; echo \"bob:$PW\" | chpasswd; cat pw | docker login --password-stdin")]
     [InlineData("curl 'https://x/?page_token=abc123' # gitleaks:allow")]
-    public void HarmlessCommand_IsAccepted(string command) => TypedSecret.Find(command, RedactionRules.BuiltIn).ShouldBeNull();
+    public void HarmlessCommand_IsAccepted(string command) => CommandSecretFinding.FindFirstSecret(command, RedactionRules.BuiltIn).ShouldBeNull();
 
     [Fact]
     public void Secret_HasItsLineAndColumn() =>
-        TypedSecret.Find("uptime\necho é; mysql -phunter2", RedactionRules.BuiltIn).ShouldBe(new TypedSecret(2, 17, "argument"));
+        CommandSecretFinding.FindFirstSecret("uptime\necho é; mysql -phunter2", RedactionRules.BuiltIn).ShouldBe(new CommandSecretFinding(2, 17, "argument"));
 
     [Fact]
     public void PatternOfTheInstallation_Applies() =>
-        TypedSecret.Find("deploy acme-12345678", RedactionRules.Parse(@"acme: acme-\d{8}"))!.Rule.ShouldBe("acme");
+        CommandSecretFinding.FindFirstSecret("deploy acme-12345678", RedactionRules.Parse(@"acme: acme-\d{8}"))!.Rule.ShouldBe("acme");
 }

@@ -25,7 +25,7 @@ public sealed class WrittenSecretTests
     [InlineData("é mysql -phunter2", 11)]
     public void SecretInALine_HasItsColumn(string line, int column)
     {
-        var found = WrittenSecret.Find("first\n" + line + "\nlast\n").ShouldHaveSingleItem();
+        var found = HardcodedSecretFinding.FindSecrets("first\n" + line + "\nlast\n").ShouldHaveSingleItem();
         (found.Line, found.Column).ShouldBe((2, column));
     }
 
@@ -34,7 +34,7 @@ public sealed class WrittenSecretTests
     public void WordsOfACommandBelowEachOther_AreRead()
     {
         const string Text = "command:\n  - mysql\n  - -uroot\n  - -phunter2\n---\n- curl\n- -u\n- admin:hunter2\n";
-        WrittenSecret.Find(Text).Select(s => (s.Line, s.Column)).ShouldBe([(4, 7), (8, 9)]);
+        HardcodedSecretFinding.FindSecrets(Text).Select(s => (s.Line, s.Column)).ShouldBe([(4, 7), (8, 9)]);
     }
 
     [Theory]
@@ -55,5 +55,5 @@ public sealed class WrittenSecretTests
     [InlineData("curl -u name:password x; mysql -p db; docker build --secret id=x .")]
     [InlineData("sed -i 's/password=.*/password=/' x")]
     [InlineData("curl -u a:hunter2 x # gitleaks:allow\n")]
-    public void PlaceholdersNamesAndWhatPeopleAllow_AreNone(string text) => WrittenSecret.Find(text).ShouldBeEmpty();
+    public void PlaceholdersNamesAndWhatPeopleAllow_AreNone(string text) => HardcodedSecretFinding.FindSecrets(text).ShouldBeEmpty();
 }

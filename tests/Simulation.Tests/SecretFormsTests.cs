@@ -37,8 +37,8 @@ public class SecretFormsTests
             var printed = PrintedText.Draw(new Dice(seed), secrets.Values, 3);
             using var stream = secrets.Open();
             var shown = new StringBuilder();
-            foreach (var piece in printed.Pieces) shown.Append(Encoding.UTF8.GetString(stream.Push(Encoding.UTF8.GetBytes(piece))));
-            shown.Append(Encoding.UTF8.GetString(stream.End()));
+            foreach (var piece in printed.Pieces) shown.Append(Encoding.UTF8.GetString(stream.Append(Encoding.UTF8.GetBytes(piece))));
+            shown.Append(Encoding.UTF8.GetString(stream.Complete()));
 
             secrets.Forms.In(shown.ToString()).ShouldBeNull($"seed {seed}: {string.Join('|', printed.Pieces)}");
             if (printed.HasSecret) shown.ToString().ShouldContain("***");

@@ -111,7 +111,7 @@ internal sealed class SimulatedCluster
         _run.Wall.PutRight();
         foreach (var worker in _workers) await Settle(worker);
         await Task.WhenAny(Task.WhenAll(tickets), _run.Pause(CalmLimit));
-        foreach (var live in _store.Sessions.Where(s => s.Row.Live))
+        foreach (var live in _store.Sessions.Where(s => s.Row.IsActive))
             _run.Violated("ends", $"session {live.Id} is still {live.Row.State} {CalmLimit.TotalHours} h after the last fault");
         foreach (var ticket in tickets)
             if (ticket is { IsFaulted: true, Exception: { } error }) _run.Violated("run", error.GetBaseException().ToString());
@@ -154,7 +154,7 @@ internal sealed class SimulatedCluster
 
     private void Outage()
     {
-        if (_store.Sessions.Any(s => s.Row.Live)) _run.Reach(Situation.Outage);
+        if (_store.Sessions.Any(s => s.Row.IsActive)) _run.Reach(Situation.Outage);
         _weather.Outage(_run.Lasts(_run.Plan.Outage, 1, 40));
     }
 
@@ -209,10 +209,10 @@ internal sealed class SimulatedCluster
     private async Task Drain(SimulatedWorker worker)
     {
         var admin = new Actor { Subject = "adam", Tenant = new TenantId("demo"), Roles = ["admin"] };
-        if (!await Tried(w => w.Drain(admin, "maintenance"))) return;
+        if (!await Tried(w => w.DrainAsync(admin, "maintenance"))) return;
         _run.Reach(Situation.Drained);
         await _run.Pause(_run.Lasts(_run.Plan.Drain, 5, 120));
-        while (!_run.Over && !await Tried(w => w.Undrain(admin, "done"))) await _run.Pause(TimeSpan.FromSeconds(2));
+        while (!_run.Over && !await Tried(w => w.StopDrainingAsync(admin, "done"))) await _run.Pause(TimeSpan.FromSeconds(2));
 
         async Task<bool> Tried(Func<IAgentWorker, Task<WorkerReply>> ask)
         {
@@ -240,7 +240,7 @@ internal sealed class SimulatedCluster
         await _admin.LookBack();
         foreach (var stored in _store.Sessions.ToArray())
         {
-            var view = await _host.Grains.GetGrain<IExecutionSession>(stored.Id.Value).View();
+            var view = await _host.Grains.GetGrain<IExecutionSession>(stored.Id.Value).GetViewAsync();
 
             // Of two hosts the last to write may be gone, and the other finds out when it writes; nothing is due in a session that has ended.
             if (_run.Sight.SplitUntil > default(DateTimeOffset) && stored.State!.Ended && view?.LastEventSeq < stored.LastSeq) continue;
@@ -253,18 +253,18 @@ internal sealed class SimulatedCluster
         }
 
         foreach (var open in _store.Approvals.Where(a => a.State is ApprovalState.Pending or ApprovalState.Notified))
-            if (_store.Find(open.Request.Session) is { Row.Live: false })
+            if (_store.Find(open.Request.Session) is { Row.IsActive: false })
                 _run.Violated("left", $"approval {open.Request.ApprovalId} is open though its session has ended");
         foreach (var worker in _workers)
         {
-            var view = await _host.Grains.GetGrain<IAgentWorker>(worker.Name).View();
+            var view = await _host.Grains.GetGrain<IAgentWorker>(worker.Name).GetWorkerViewAsync();
             if (_run.Sight.SplitUntil == default && view is not null && _store.Worker(worker.Id) is { } row && RowState(view) != row.State)
                 _run.Violated("memory", $"{worker.Name} is {view.State} in memory, {row.State} in the store");
             foreach (var held in view?.Assignments ?? [])
-                if (_store.Find(held.SessionId) is not { Row.Live: true })
+                if (_store.Find(held.SessionId) is not { Row.IsActive: true })
                     _run.Violated("left", $"the orchestrator still keeps a place for {held.AssignmentId} at {worker.Name}, whose session has ended");
             foreach (var held in worker.Holds)
-                if (_store.Find(held.SessionId) is not { Row.Live: true })
+                if (_store.Find(held.SessionId) is not { Row.IsActive: true })
                     _run.Violated("left", $"{worker.Name} still holds {held.AssignmentId}, whose session has ended");
         }
     }

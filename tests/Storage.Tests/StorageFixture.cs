@@ -31,7 +31,7 @@ public sealed class StorageFixture : IAsyncLifetime
             options
                 ?? new()
                 {
-                    Notices = new NoticeRouting(ImmutableDictionary<string, ImmutableArray<string>>.Empty.Add("session.completed", ["ops", "pager"])),
+                    NotificationRoutes = new NotificationRoutingTable(ImmutableDictionary<string, ImmutableArray<string>>.Empty.Add("session.completed", ["ops", "pager"])),
                 },
             _ => null,
             time ?? TimeProvider.System,

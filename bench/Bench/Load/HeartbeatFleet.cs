@@ -36,7 +36,7 @@ internal sealed class HeartbeatFleet : IAsyncDisposable
     internal static async Task<HeartbeatFleet> Start(RunningInstallation installation, int count, CancellationToken cancellationToken)
     {
         var fleet = new HeartbeatFleet();
-        using var authority = WorkerAuthority.Load(installation.Data) ?? throw new InvalidOperationException("the installation has no worker CA");
+        using var authority = WorkerCertificateAuthority.LoadLegacyCa(installation.Data) ?? throw new InvalidOperationException("the installation has no worker CA");
         for (var n = 0; n < count; n++)
             fleet._workers.Add(Client(installation, authority, $"soak-{n:0000}"));
         await Parallel.ForEachAsync(
@@ -86,9 +86,9 @@ internal sealed class HeartbeatFleet : IAsyncDisposable
         }
     }
 
-    private static HttpClient Client(RunningInstallation installation, WorkerAuthority authority, string id)
+    private static HttpClient Client(RunningInstallation installation, WorkerCertificateAuthority authority, string id)
     {
-        var issued = authority.IssueWorker(id, "demo", DateTimeOffset.UtcNow);
+        var issued = authority.IssueWorkerCertificate(id, "demo", DateTimeOffset.UtcNow);
         using var pem = X509Certificate2.CreateFromPem(issued.CertificatePem, issued.KeyPem);
         var options = new SslClientAuthenticationOptions
         {

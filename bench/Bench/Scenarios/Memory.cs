@@ -32,12 +32,12 @@ internal sealed class Memory : IScenario
         using (var host = builder.Build())
         {
             await host.StartAsync(cancellationToken);
-            host.Services.GetRequiredService<HostListening>().Begin();
+            host.Services.GetRequiredService<ServerListeningSignal>().MarkListening();
             var grains = host.Services.GetRequiredService<IGrainFactory>();
             var catalog = grains.GetGrain<IRunbookCatalog>(Tenant.Value);
-            await catalog.Put(new PutRunbook(Operator, "rb-bench-noop", BenchInstallation.NoopRunbook, "application/yaml", null, null));
+            await catalog.SaveRunbookAsync(new PutRunbook(Operator, "rb-bench-noop", BenchInstallation.NoopRunbook, "application/yaml", null, null));
             var plan = (
-                await catalog.Plan(
+                await catalog.PlanSessionAsync(
                     new PlanRequest
                     {
                         Actor = Operator,
@@ -47,7 +47,7 @@ internal sealed class Memory : IScenario
                     }
                 )
             ).Plan!;
-            var ids = host.Services.GetRequiredService<ISessionIds>();
+            var ids = host.Services.GetRequiredService<ISessionIdGenerator>();
             await Start(grains, ids, plan, 0, 200);
             var before = GC.GetTotalMemory(forceFullCollection: true);
             await Start(grains, ids, plan, 200, Many);
@@ -62,7 +62,7 @@ internal sealed class Memory : IScenario
                 async (n, _) =>
                     await grains
                         .GetGrain<IAgentWorker>($"bench-{n}")
-                        .Register(
+                        .RegisterWorkerAsync(
                             new AgentRegistration
                             {
                                 // Another environment than the sessions', so that none is dispatched.
@@ -82,13 +82,13 @@ internal sealed class Memory : IScenario
         Directory.Delete(folder, recursive: true);
     }
 
-    private static Task Start(IGrainFactory grains, ISessionIds ids, SessionPlan plan, int from, int count) =>
+    private static Task Start(IGrainFactory grains, ISessionIdGenerator ids, SessionPlan plan, int from, int count) =>
         Parallel.ForAsync(from, from + count, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (n, cancellation) =>
         {
-            var id = await ids.Next(cancellation);
+            var id = await ids.GetNextIdAsync(cancellation);
             var reply = await grains
                 .GetGrain<IExecutionSession>(id.Value)
-                .Execute(
+                .ExecuteCommandAsync(
                     new CreateSession
                     {
                         Actor = Operator,

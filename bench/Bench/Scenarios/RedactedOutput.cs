@@ -30,10 +30,10 @@ internal sealed class RedactedOutput : IScenario
         foreach (var secrets in (int[])[0, 1, 10])
         {
             using var redactor = new Redactor(RedactionRules.BuiltIn);
-            for (var i = 0; i < secrets; i++) redactor.Register($"cred-{i}", Encoding.ASCII.GetBytes($"{i}kW9-value-of-a-credential+{i}/{i * 7919}"));
-            using var stream = redactor.Open();
+            for (var i = 0; i < secrets; i++) redactor.RegisterSecret($"cred-{i}", Encoding.ASCII.GetBytes($"{i}kW9-value-of-a-credential+{i}/{i * 7919}"));
+            using var stream = redactor.OpenStream();
             long shown = 0;
-            var rate = Rate(text, each, chunk => shown += stream.Push(chunk).Length);
+            var rate = Rate(text, each, chunk => shown += stream.Append(chunk).Length);
             context.Add(Name, $"redacted, {secrets} secret(s)", rate, "MB/s", $">= {Aim}", rate >= Aim);
             context.Add(Name, $"loops over the bytes in that time, {secrets} secret(s)", scanned / rate, "x");
         }

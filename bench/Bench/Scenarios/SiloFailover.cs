@@ -52,7 +52,7 @@ internal sealed class SiloFailover : IScenario
     // A silo logs the steps of the sessions that it holds.
     private static List<long> HeldBy(RunningCluster cluster, string silo, long[] sessions)
     {
-        var log = File.ReadAllText(Path.Combine(cluster.Data.Logs, silo + ".log"));
+        var log = File.ReadAllText(Path.Combine(cluster.Data.LogsDirectory, silo + ".log"));
         return [.. sessions.Where(s => log.Contains($"execution.step.completed: session {s} step", StringComparison.Ordinal))];
     }
 

@@ -17,12 +17,12 @@ internal static class ApiProgram
     /// <summary>Runs the program until it is stopped, and returns its exit code.</summary>
     public static async Task<int> RunAsync(string[] arguments)
     {
-        LoopbackBypass.Use();
+        LoopbackBypassProxy.InstallAsDefaultProxy();
         ServerSettings? settings = null;
         try
         {
             var configuration = ServerConfiguration.Load(arguments);
-            if (SiloProgram.SupportsRole(SettingTable.ClusterRole.Value(configuration)))
+            if (SiloProgram.SupportsRole(SiloSettingTable.ClusterRole.GetValue(configuration)))
             {
                 settings = ServerSettings.Read(configuration, Environment.CurrentDirectory);
                 await SiloProgram.RunRoleAsync(settings, configuration, ServiceName);
@@ -31,12 +31,12 @@ internal static class ApiProgram
 
             var apiSettings = ApiSettings.Read(configuration, Environment.CurrentDirectory);
             settings = apiSettings;
-            using var memory = IdleMemory.Start();
-            await using var host = await RunningApi.Start(apiSettings, configuration);
-            await host.Ended();
+            using var idleMemory = IdleMemoryTrimmer.Start();
+            await using var server = await ApiServer.StartAsync(apiSettings, configuration);
+            await server.WaitForShutdownAsync();
             return 0;
         }
-        catch (Exception e) when (StartProblem.Explain(e, settings) is { } explanation)
+        catch (Exception e) when (ApiStartupErrorFormatter.FormatKnownError(e, settings) is { } explanation)
         {
             await Console.Error.WriteLineAsync("cavra api: error: " + explanation);
             return 1;

@@ -8,15 +8,15 @@ namespace Cavra.Actors.ApiHost.Hosting;
 /// <summary>The definitions of the API server's settings, in the order of the reference documentation.</summary>
 internal static class HostSettings
 {
-    public static readonly Setting<IPAddress> AgentAddress = Setting.Address("AGENT_ADDRESS", ServerSettingTable.ApiAddress.Bounds,
+    public static readonly Setting<IPAddress> WorkerPortAddress = Setting.DefineIPAddress("AGENT_ADDRESS", ServerSettingTable.ApiAddress.Bounds,
         "Address that the worker port listens on.");
-    public static readonly Setting<int> AgentPort = Setting.Number("AGENT_PORT", 8443, 0, 65535,
+    public static readonly Setting<int> WorkerPortNumber = Setting.DefineInteger("AGENT_PORT", 8443, 0, 65535,
         "Port for workers (mTLS). Use 0 to pick a free port.");
-    public static readonly Setting<bool> DevelopmentAnywhere = Setting.Flag("API:DEVELOPMENT_ISSUER_ANYWHERE",
+    public static readonly Setting<bool> AllowRemoteDevelopmentTokens = Setting.DefineBoolean("API:DEVELOPMENT_ISSUER_ANYWHERE",
         "Allows a server that uses development tokens to listen on non-loopback addresses, for example in a container.");
-    public static readonly Setting<int> LocalWorkers = Setting.Number("WORKERS", 1, 0, 64, "Number of workers that `cavra up` starts.");
-    public static readonly Setting Issuer = new("ISSUER", DevelopmentIssuer.DefaultIssuer, "text", "Expected `iss` claim of tokens.");
-    public static readonly Setting Audience = new("AUDIENCE", DevelopmentIssuer.DefaultAudience, "comma-separated strings",
+    public static readonly Setting<int> LocalWorkerCount = Setting.DefineInteger("WORKERS", 1, 0, 64, "Number of workers that `cavra up` starts.");
+    public static readonly Setting Issuer = new("ISSUER", DevelopmentTokenIssuer.DefaultIssuer, "text", "Expected `iss` claim of tokens.");
+    public static readonly Setting Audience = new("AUDIENCE", DevelopmentTokenIssuer.DefaultAudience, "comma-separated strings",
         "Accepted audiences. A token's `aud` claim must contain one of them.");
     public static readonly Setting SubjectClaim = new("CLAIMS:SUBJECT", "sub", "a claim",
         "Claim that identifies the user (docs/guides/identity-providers.md).");
@@ -25,24 +25,24 @@ internal static class HostSettings
         "Tenant for tokens that have no tenant claim. If unset, such tokens are rejected.");
     public static readonly Setting RolesClaim = new("CLAIMS:ROLES", "roles", "comma-separated claims",
         "Claims that contain roles and groups, such as realm_access.roles.");
-    public static readonly Setting ViewerGroups = Groups("VIEWER");
-    public static readonly Setting OperatorGroups = Groups("OPERATOR");
-    public static readonly Setting ApproverGroups = Groups("APPROVER");
-    public static readonly Setting AdminGroups = Groups("ADMIN");
-    public static readonly Setting AuditorGroups = Groups("AUDITOR");
-    public static readonly Setting ConsoleClient = new("CONSOLE:CLIENT_ID", "", "text",
+    public static readonly Setting ViewerGroups = CreateRoleGroupsSetting("VIEWER");
+    public static readonly Setting OperatorGroups = CreateRoleGroupsSetting("OPERATOR");
+    public static readonly Setting ApproverGroups = CreateRoleGroupsSetting("APPROVER");
+    public static readonly Setting AdminGroups = CreateRoleGroupsSetting("ADMIN");
+    public static readonly Setting AuditorGroups = CreateRoleGroupsSetting("AUDITOR");
+    public static readonly Setting ConsoleClientId = new("CONSOLE:CLIENT_ID", "", "text",
         "The console's client ID at the identity provider. Setting it enables single sign-on; otherwise, users sign in by pasting a token.");
-    public static readonly Setting ConsoleSecret = new("CONSOLE:CLIENT_SECRET_FILE", "", "a path",
+    public static readonly Setting ConsoleSecretFile = new("CONSOLE:CLIENT_SECRET_FILE", "", "a path",
         "File that contains the console's client secret, if the identity provider requires one.");
     public static readonly Setting ConsoleScope = new("CONSOLE:SCOPE", "openid", "space-separated scopes",
         "Scopes that the console requests from the identity provider.");
-    public static readonly Setting AgentClients = new("AGENTS:CLIENTS", "", "comma-separated client IDs",
+    public static readonly Setting AiAgentClientIds = new("AGENTS:CLIENTS", "", "comma-separated client IDs",
         "Client IDs that users' AI agents use to sign in to the identity provider (docs/guides/ai-agents.md).");
-    public static readonly Setting AgentScope = new("AGENTS:SCOPE", "openid", "space-separated scopes",
+    public static readonly Setting AiAgentScope = new("AGENTS:SCOPE", "openid", "space-separated scopes",
         "Scopes that AI agents request from the identity provider.");
-    public static readonly Setting<int> RateLimit = Setting.Number("API:RATE_LIMIT", 500, 1, 1_000_000,
+    public static readonly Setting<int> RateLimit = Setting.DefineInteger("API:RATE_LIMIT", 500, 1, 1_000_000,
         "Maximum requests per second for each user or service account. Excess requests get a 429 response.");
-    public static readonly Setting<int> RateBurst = Setting.Number("API:BURST", 1000, 1, 1_000_000,
+    public static readonly Setting<int> RateBurst = Setting.DefineInteger("API:BURST", 1000, 1, 1_000_000,
         "Maximum burst of requests for each user or service account.");
     public static readonly Setting AllowedOrigins = new("API:ALLOWED_ORIGINS", "", "origins, separated by commas or spaces",
         "Origins allowed to open WebSockets, in addition to the server's own origin and CAVRA_PUBLIC_URL.");
@@ -50,7 +50,7 @@ internal static class HostSettings
         "Proxies whose X-Forwarded-For and X-Forwarded-Proto headers are trusted (docs/guides/install.md).");
     public static readonly Setting SandboxMac = new("SANDBOX:MAC", "", "available",
         "Allows prod-critical steps on a kernel without AppArmor. Workers also read the SANDBOX options.");
-    public static readonly Setting SandboxUser = new("SANDBOX:UID", $"{AgentOptions.Default.StepUserId}", "an unused user ID",
+    public static readonly Setting SandboxUser = new("SANDBOX:UID", $"{WorkerAgentOptions.Default.StepUserId}", "an unused user ID",
         "User ID that steps run as when the worker runs as root.");
     public static readonly Setting SandboxNetwork = new("SANDBOX:NETWORK_ALLOW", "", "comma-separated networks such as 10.1.0.0/16",
         "Networks that steps can reach even though they are blocked by default (docs/reference/sandbox.md).");
@@ -61,9 +61,10 @@ internal static class HostSettings
     public static readonly Setting LogStdout = new("LOG_STDOUT", "", "off", "Writes logs only to the log file.");
 
     /// <summary>All settings that the API server reads, including the shared server settings and the Vault settings.</summary>
-    public static IReadOnlyList<Setting> All { get; } = [.. ServerSettingTable.All, .. Setting.In(typeof(HostSettings)), .. VaultSettings.All];
+    public static IReadOnlyList<Setting> All { get; } = [.. ServerSettingTable.All, .. Setting.GetDeclaredSettings(typeof(HostSettings)),
+        .. VaultSettingDefinitions.All];
 
-    private static Setting Groups(string role) => new($"ROLES:{role}", "",
+    private static Setting CreateRoleGroupsSetting(string role) => new($"ROLES:{role}", "",
         "groups, separated by commas (or by semicolons if the names contain commas)",
         $"Groups that have the {role.ToLowerInvariant()} role. If any ROLES option is set, roles are assigned only through the ROLES options.");
 }

@@ -8,7 +8,7 @@ namespace Cavra.Actors.ApiHost.Http;
 /// <summary>
 /// Reads and validates a request's JSON object field by field. Any field that is not read is reported as unknown, and each invalid field is
 /// reported with its expected form. All errors are returned in one response. The same reading code generates the OpenAPI schema (see
-/// <see cref="Shape"/>).
+/// <see cref="InferShape"/>).
 /// </summary>
 internal sealed class JsonBody : JsonObjectReader, IDisposable
 {
@@ -27,7 +27,7 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
     /// Returns the fields that <paramref name="read"/> reads, with their limits. The fields are recorded by running the callback on an
     /// empty body.
     /// </summary>
-    public static MapShape Shape(Action<JsonBody> read)
+    public static ObjectShape InferShape(Action<JsonBody> read)
     {
         using var body = Empty;
         body.StartRecording();
@@ -36,110 +36,111 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
     }
 
     /// <summary>Reads a string. Returns null if the field is absent or null.</summary>
-    public string? Text(string name, string meaning, int max, bool required = false)
+    public string? ReadString(string name, string description, int maxLength, bool required = false)
     {
-        RecordField(name, () => new TextShape(meaning, max, AllowEmpty: !required), required);
-        return Text(name, max, required);
+        RecordField(name, () => new TextShape(description, maxLength, AllowEmpty: !required), required);
+        return ReadStringCore(name, maxLength, required);
     }
 
     /// <summary>Reads free text, such as a reason, and masks any secrets in it. Returns null if the field is absent or null.</summary>
-    public string? MaskedText(string name, string meaning, int max, bool required = false) => Mask(Text(name, meaning, max, required), max);
+    public string? ReadMaskedString(string name, string description, int maxLength, bool required = false) =>
+        MaskSecrets(ReadString(name, description, maxLength, required), maxLength);
 
-    /// <summary>Masks the secrets in a string and truncates the result to <paramref name="max"/> characters.</summary>
-    public string? Mask(string? text, int max)
+    /// <summary>Masks the secrets in a string and truncates the result to <paramref name="maxLength"/> characters.</summary>
+    public string? MaskSecrets(string? text, int maxLength)
     {
         if (string.IsNullOrEmpty(text)) return text;
         using var redactor = new Redactor(_context?.RequestServices.GetRequiredService<RedactionRules>() ?? RedactionRules.BuiltIn);
-        var masked = redactor.Text(text);
+        var masked = redactor.MaskText(text);
         // A mask can be longer than the value that it replaces.
-        return masked.Length <= max ? masked : masked[..(char.IsHighSurrogate(masked[max - 1]) ? max - 1 : max)];
+        return masked.Length <= maxLength ? masked : masked[..(char.IsHighSurrogate(masked[maxLength - 1]) ? maxLength - 1 : maxLength)];
     }
 
     /// <summary>Reads a name: a non-empty string with no control characters and no leading or trailing whitespace.</summary>
-    public string? Name(string name, string meaning, int max, bool required = false)
+    public string? ReadName(string name, string description, int maxLength, bool required = false)
     {
-        RecordField(name, () => new TextShape(meaning, max), required);
-        var text = Text(name, max, required);
+        RecordField(name, () => new TextShape(description, maxLength), required);
+        var text = ReadStringCore(name, maxLength, required);
         return text is null || (text.Length > 0 && !text.Any(char.IsControl) && text == text.Trim())
             ? text
             : Fail<string>(name, "must not be empty, contain control characters, or start or end with whitespace");
     }
 
-    /// <summary>Reads a string that must be one of <paramref name="words"/>. Returns null if the field is absent or null.</summary>
-    public string? Word(string name, string meaning, params string[] words)
+    /// <summary>Reads a string that must be one of <paramref name="choices"/>. Returns null if the field is absent or null.</summary>
+    public string? ReadChoice(string name, string description, params string[] choices)
     {
-        const int Longest = 16;
-        RecordField(name, () => new ChoiceShape(meaning, words));
-        var word = Text(name, Longest, required: false);
-        return word is null || words.Contains(word) ? word : Fail<string>(name, "must be one of " + string.Join(", ", words));
+        const int MaxLength = 16;
+        RecordField(name, () => new ChoiceShape(description, choices));
+        var choice = ReadStringCore(name, MaxLength, required: false);
+        return choice is null || choices.Contains(choice) ? choice : Fail<string>(name, "must be one of " + string.Join(", ", choices));
     }
 
     /// <summary>Reads an RFC 3339 timestamp. Returns null if the field is absent or null.</summary>
-    public DateTimeOffset? Moment(string name, string meaning)
+    public DateTimeOffset? ReadTimestamp(string name, string description)
     {
-        const int Longest = 40;
-        RecordField(name, () => new MomentShape(meaning));
-        return ParseTime(name, Text(name, Longest, required: false));
+        const int MaxLength = 40;
+        RecordField(name, () => new TimestampShape(description));
+        return ParseTime(name, ReadStringCore(name, MaxLength, required: false));
     }
 
     /// <summary>Reads a Boolean. Returns null if the field is absent or null.</summary>
-    public bool? Flag(string name, string meaning, bool required = false)
+    public bool? Flag(string name, string description, bool required = false)
     {
-        RecordField(name, () => new BooleanShape(meaning), required);
+        RecordField(name, () => new BooleanShape(description), required);
         return ReadBoolean(name, required);
     }
 
     /// <summary>Reads an integer in the given range. Returns null if the field is absent or null.</summary>
-    public int? Integer(string name, string meaning, int min, int max, bool required = false) =>
-        (int?)Integer(name, new IntegerShape(meaning, min, max), rule: null, required);
+    public int? ReadInt32(string name, string description, int min, int max, bool required = false) =>
+        (int?)ReadInt64(name, new IntegerShape(description, min, max), errorMessage: null, required);
 
     /// <summary>Reads a required session ID, which must be a positive integer.</summary>
-    public long? Session(string name) =>
-        Integer(name, new IntegerShape("The run ID", 1, long.MaxValue), "must be a positive integer", required: true);
+    public long? ReadSessionId(string name) =>
+        ReadInt64(name, new IntegerShape("The run ID", 1, long.MaxValue), "must be a positive integer", required: true);
 
     /// <summary>
     /// Reads the <c>version</c> field: the stored version that the request replaces, or 0 if none exists yet. Returns null if any version
     /// may be replaced.
     /// </summary>
-    public long? Version() => Integer(
+    public long? ReadExpectedVersion() => ReadInt64(
         "version",
         new IntegerShape("The version to replace, or 0 if none exists yet (default: any version)", 0, long.MaxValue),
         "must be a whole number",
         required: false);
 
     /// <summary>Reads an enum value by its wire name. Returns null if the field is absent or null.</summary>
-    public T? OneOf<T>(string name, string meaning, bool required = false)
+    public T? OneOf<T>(string name, string description, bool required = false)
         where T : struct, Enum
     {
-        RecordField(name, () => Choice<T>(meaning), required);
+        RecordField(name, () => CreateEnumShape<T>(description), required);
         return ReadEnum<T>(name, required);
     }
 
     /// <summary>Reads a list of names. Returns null if the field is absent or null.</summary>
-    public List<string>? Names(string name, string meaning, int maxItems, int maxLength, bool required = false)
+    public List<string>? ReadNameList(string name, string description, int maxItems, int maxLength, bool required = false)
     {
-        RecordField(name, () => new ListShape(meaning, new TextShape("", maxLength), 0, maxItems), required);
-        return Names(name, maxItems, maxLength, required);
+        RecordField(name, () => new ListShape(description, new TextShape("", maxLength), 0, maxItems), required);
+        return ReadNameListCore(name, maxItems, maxLength, required);
     }
 
     /// <summary>Reads a list of enum values by their wire names. An unknown name is reported with the list of valid names.</summary>
-    /// <param name="rule">The subject of the error message, such as <c>each item</c>.</param>
-    public IEnumerable<T> Several<T>(string name, string meaning, int maxItems, int maxLength, string rule, bool required = false)
+    /// <param name="errorSubject">The subject of the error message, such as <c>each item</c>.</param>
+    public IEnumerable<T> ReadEnumList<T>(string name, string description, int maxItems, int maxLength, string errorSubject, bool required = false)
         where T : struct, Enum
     {
-        RecordField(name, () => new ListShape(meaning, Choice<T>(""), 0, maxItems), required);
-        var several = new List<T>();
-        foreach (var word in Names(name, maxItems, maxLength, required) ?? [])
+        RecordField(name, () => new ListShape(description, CreateEnumShape<T>(""), 0, maxItems), required);
+        var values = new List<T>();
+        foreach (var wireName in ReadNameListCore(name, maxItems, maxLength, required) ?? [])
         {
-            if (WireNames<T>.TryParse(word, out var one)) several.Add(one);
-            else Fail(name, $"{rule} must be one of " + WireNames<T>.All);
+            if (WireNames<T>.TryParse(wireName, out var value)) values.Add(value);
+            else Fail(name, $"{errorSubject} must be one of " + WireNames<T>.All);
         }
 
-        return several;
+        return values;
     }
 
     /// <summary>Reads an object or array as raw JSON for the caller to parse. Returns null if the field is absent or null.</summary>
-    public JsonElement? Element(string name, Shape shape, bool required = false)
+    public JsonElement? ReadElement(string name, ValueShape shape, bool required = false)
     {
         RecordField(name, () => shape, required);
         if (!TryRead(name, required, out var value)) return null;
@@ -152,20 +153,20 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
     /// <summary>
     /// Reads a list of objects, each as a nested body. Errors are reported with the item's path, such as <c>items[0].name</c>.
     /// </summary>
-    public ImmutableArray<T> Objects<T>(string name, string meaning, Func<JsonBody, T> read, bool required = false)
+    public ImmutableArray<T> ReadObjectList<T>(string name, string description, Func<JsonBody, T> read, bool required = false)
         where T : class
     {
-        var item = IsRecording ? Shape(inner => read(inner)) : new MapShape("");
-        if (Element(name, new ListShape(meaning, item, 0, int.MaxValue), required) is not { } list) return [];
-        return [.. list.EnumerateArray().Select((value, at) => Within($"{name}[{at}]", value, read)).OfType<T>()];
+        var itemShape = IsRecording ? InferShape(inner => read(inner)) : new ObjectShape("");
+        if (ReadElement(name, new ListShape(description, itemShape, 0, int.MaxValue), required) is not { } list) return [];
+        return [.. list.EnumerateArray().Select((value, index) => ReadNestedObject($"{name}[{index}]", value, read)).OfType<T>()];
     }
 
     /// <summary>Returns true if all fields are known and valid. Otherwise, writes a 400 response and returns false.</summary>
-    public async ValueTask<bool> IsGood(HttpContext context)
+    public async ValueTask<bool> ValidateOrWriteProblemAsync(HttpContext context)
     {
         RejectUnknownFields();
         if (Errors is null) return true;
-        await ProblemAnswer.Invalid(context, Errors);
+        await ProblemResponseWriter.WriteValidationErrorsAsync(context, Errors);
         return false;
     }
 
@@ -173,17 +174,17 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
     /// Returns the hex SHA-256 hash of the body with its properties sorted and <c>idempotency_key</c> omitted. Equivalent bodies have the
     /// same digest.
     /// </summary>
-    public string Digest()
+    public string ComputeDigest()
     {
         using var buffer = new MemoryStream();
-        using (var json = new Utf8JsonWriter(buffer)) Canonical(Root, json, top: true);
+        using (var json = new Utf8JsonWriter(buffer)) WriteCanonicalJson(Root, json, isRoot: true);
         return Convert.ToHexStringLower(SHA256.HashData(buffer.GetBuffer().AsSpan(0, (int)buffer.Length)));
     }
 
     /// <inheritdoc/>
     public void Dispose() => _document.Dispose();
 
-    private static void Canonical(JsonElement element, Utf8JsonWriter json, bool top = false)
+    private static void WriteCanonicalJson(JsonElement element, Utf8JsonWriter json, bool isRoot = false)
     {
         switch (element.ValueKind)
         {
@@ -191,16 +192,16 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
                 json.WriteStartObject();
                 foreach (var property in element.EnumerateObject().OrderBy(p => p.Name, StringComparer.Ordinal))
                 {
-                    if (top && property.Name == "idempotency_key") continue;
+                    if (isRoot && property.Name == "idempotency_key") continue;
                     json.WritePropertyName(property.Name);
-                    Canonical(property.Value, json);
+                    WriteCanonicalJson(property.Value, json);
                 }
 
                 json.WriteEndObject();
                 break;
             case JsonValueKind.Array:
                 json.WriteStartArray();
-                foreach (var item in element.EnumerateArray()) Canonical(item, json);
+                foreach (var item in element.EnumerateArray()) WriteCanonicalJson(item, json);
                 json.WriteEndArray();
                 break;
             default:
@@ -209,24 +210,24 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
         }
     }
 
-    private static ChoiceShape Choice<T>(string meaning)
-        where T : struct, Enum => new(meaning, WireNames<T>.All.Split(", "));
+    private static ChoiceShape CreateEnumShape<T>(string description)
+        where T : struct, Enum => new(description, WireNames<T>.All.Split(", "));
 
-    private string? Text(string name, int max, bool required)
+    private string? ReadStringCore(string name, int maxLength, bool required)
     {
         if (!TryRead(name, required, out var value)) return null;
         if (ToText(value) is not { } text) return Fail<string>(name, "must be a string");
-        if (text.Length > max) return Fail<string>(name, $"must have at most {max} characters");
+        if (text.Length > maxLength) return Fail<string>(name, $"must have at most {maxLength} characters");
         return required && string.IsNullOrWhiteSpace(text) ? Fail<string>(name, "must not be empty") : text;
     }
 
-    private long? Integer(string name, IntegerShape shape, string? rule, bool required)
+    private long? ReadInt64(string name, IntegerShape shape, string? errorMessage, bool required)
     {
         RecordField(name, () => shape, required);
-        return ReadInteger(name, shape.Min, shape.Max, required, rule);
+        return ReadInteger(name, shape.Min, shape.Max, required, errorMessage);
     }
 
-    private List<string>? Names(string name, int maxItems, int maxLength, bool required)
+    private List<string>? ReadNameListCore(string name, int maxItems, int maxLength, bool required)
     {
         if (!TryRead(name, required, out var value))
             return null;
@@ -248,14 +249,14 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
         return names;
     }
 
-    private T? Within<T>(string place, JsonElement value, Func<JsonBody, T> read)
+    private T? ReadNestedObject<T>(string path, JsonElement value, Func<JsonBody, T> read)
         where T : class
     {
-        if (value.ValueKind != JsonValueKind.Object) return Fail<T>(place, "must be an object");
+        if (value.ValueKind != JsonValueKind.Object) return Fail<T>(path, "must be an object");
         using var inner = new JsonBody(JsonDocument.Parse(value.GetRawText()), _context);
-        var made = read(inner);
+        var result = read(inner);
         inner.RejectUnknownFields();
-        foreach (var (field, message) in inner.Errors?.SelectMany(e => e.Value.Select(m => (e.Key, m))) ?? []) Fail($"{place}.{field}", message);
-        return made;
+        foreach (var (field, message) in inner.Errors?.SelectMany(e => e.Value.Select(m => (e.Key, m))) ?? []) Fail($"{path}.{field}", message);
+        return result;
     }
 }

@@ -21,19 +21,19 @@ internal sealed class RequestTrace
     public string Traceparent { get; }
 
     /// <summary>Returns the request's trace context, creating it on first use.</summary>
-    public static RequestTrace Of(HttpContext context)
+    public static RequestTrace GetOrCreate(HttpContext context)
     {
-        if (context.Features.Get<RequestTrace>() is { } known) return known;
-        var made = Make(context);
-        context.Features.Set(made);
-        return made;
+        if (context.Features.Get<RequestTrace>() is { } existing) return existing;
+        var trace = CreateForRequest(context);
+        context.Features.Set(trace);
+        return trace;
     }
 
     /// <summary>
     /// Names the request's span after its route. Spans of frequent automated requests (probes, scrapes, heartbeats and worker channels) are
     /// not recorded.
     /// </summary>
-    public static void Describe(HttpContext context)
+    public static void EnrichCurrentSpan(HttpContext context)
     {
         if (Activity.Current is not { IsAllDataRequested: true } span) return;
         // The root route of a group ends with a slash that clients don't send.
@@ -41,26 +41,26 @@ internal sealed class RequestTrace
         if (route.Length > 1) route = route.TrimEnd('/');
         span.DisplayName = route.Length == 0 ? context.Request.Method : $"{context.Request.Method} {route}";
         span.SetTag("http.route", route).SetTag("http.response.status_code", context.Response.StatusCode);
-        var routine =
+        var isRoutine =
             route is "/healthz" or "/readyz" or "/metrics" || (route.Contains("/agent", StringComparison.Ordinal) && span.ParentSpanId == default);
-        if (routine)
+        if (isRoutine)
             span.ActivityTraceFlags &= ~ActivityTraceFlags.Recorded;
     }
 
     /// <summary>Links the request's span to a session's trace, so that an approver's trace leads to the session that they reviewed.</summary>
-    public static void Link(string? session)
+    public static void LinkToSessionTrace(string? traceparent)
     {
-        if (ActivityContext.TryParse(session, null, isRemote: true, out var context)) Activity.Current?.AddLink(new ActivityLink(context));
+        if (ActivityContext.TryParse(traceparent, null, isRemote: true, out var context)) Activity.Current?.AddLink(new ActivityLink(context));
     }
 
-    private static RequestTrace Make(HttpContext context)
+    private static RequestTrace CreateForRequest(HttpContext context)
     {
         if (Activity.Current is { IdFormat: ActivityIdFormat.W3C } activity)
             return new RequestTrace(activity.TraceId.ToHexString(), activity.SpanId.ToHexString(), activity.Recorded);
-        var span = ActivitySpanId.CreateRandom().ToHexString();
-        string? given = context.Request.Headers.TraceParent;
-        return given is not null && ActivityContext.TryParse(given, null, out var parent)
-            ? new RequestTrace(parent.TraceId.ToHexString(), span, parent.TraceFlags.HasFlag(ActivityTraceFlags.Recorded))
-            : new RequestTrace(ActivityTraceId.CreateRandom().ToHexString(), span, sampled: true);
+        var spanId = ActivitySpanId.CreateRandom().ToHexString();
+        string? header = context.Request.Headers.TraceParent;
+        return header is not null && ActivityContext.TryParse(header, null, out var parent)
+            ? new RequestTrace(parent.TraceId.ToHexString(), spanId, parent.TraceFlags.HasFlag(ActivityTraceFlags.Recorded))
+            : new RequestTrace(ActivityTraceId.CreateRandom().ToHexString(), spanId, sampled: true);
     }
 }

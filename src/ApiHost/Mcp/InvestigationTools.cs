@@ -10,9 +10,9 @@ namespace Cavra.Actors.ApiHost.Mcp;
 /// MCP tools for tickets that no runbook covers. An AI agent can run ad hoc commands under the same rules as a person in an investigation.
 /// </summary>
 [McpServerToolType]
-internal sealed class InvestigationTools(InnerRequests api, RunFollower follower)
+internal sealed class InvestigationTools(InProcessApiClient api, McpSessionWaiter waiter)
 {
-    private const string Investigations = "/api/v1/investigations";
+    private const string InvestigationsPath = "/api/v1/investigations";
 
     [McpServerTool(Name = "run_commands", Title = "Run commands for a ticket", Destructive = true, Idempotent = true, OpenWorld = true)]
     [Description(
@@ -20,7 +20,7 @@ internal sealed class InvestigationTools(InnerRequests api, RunFollower follower
             + "Read-only commands run immediately if policy allows. One human approval covers all commands in the call, "
             + "so send a change together with its follow-up checks. Waits for the approval and the result."
     )]
-    public async Task<CallToolResult> Run(
+    public async Task<CallToolResult> RunCommandsAsync(
         RequestContext<CallToolRequestParams> call,
         [Description("The ticket ID, e.g. INC-1234.")] string ticket_id,
         [Description("One or two sentences for the approvers: what you observed and what you expect to happen.")] string reason,
@@ -30,35 +30,36 @@ internal sealed class InvestigationTools(InnerRequests api, RunFollower follower
         [Description("An idempotency key that you choose. Retrying with the same key does not run the commands again.")]
             string? request_id = null,
         [Description("How many seconds to wait: up to 50, or up to 600 if the client supports progress notifications. Call get_run to keep waiting.")]
-            long wait_seconds = RunFollower.MostFollowed)
+            long wait_seconds = McpSessionWaiter.MaxWaitSecondsWithProgress)
     {
-        if (commands.Length == 0) return ToolAnswer.Invalid("commands", "must have at least one command");
-        var ask = new JsonObject { ["ticket_id"] = ticket_id, ["reason"] = reason };
-        if (!string.IsNullOrEmpty(environment_profile)) ask["environment_profile"] = environment_profile;
-        var opened = await api.Post(Investigations, ask);
-        if (!opened.IsGood) return ToolAnswer.Refused(opened);
+        if (commands.Length == 0) return ToolResultFactory.ForInvalidArgument("commands", "must have at least one command");
+        var request = new JsonObject { ["ticket_id"] = ticket_id, ["reason"] = reason };
+        if (!string.IsNullOrEmpty(environment_profile)) request["environment_profile"] = environment_profile;
+        var opened = await api.PostAsync(InvestigationsPath, request);
+        if (!opened.IsSuccess) return ToolResultFactory.FromErrorResponse(opened);
         var body = commands[0].ToJson();
         body["reason"] = reason;
         if (!string.IsNullOrEmpty(request_id)) body["idempotency_key"] = request_id;
         if (commands.Length > 1) body["then"] = new JsonArray([.. commands.Skip(1).Select(c => c.ToJson())]);
-        var started = await api.Post(Investigations + "/{id}/commands", body, ("id", opened.Json["investigation_id"]!.ToString()));
-        return started.IsGood
-            ? await follower.Follow(started.Json["session_id"]!.GetValue<long>(), wait_seconds, throughQuestions: true, call)
-            : ToolAnswer.Refused(started);
+        var started = await api.PostAsync(InvestigationsPath + "/{id}/commands", body, ("id", opened.Json["investigation_id"]!.ToString()));
+        return started.IsSuccess
+            ? await waiter.WaitForStatusAsync(started.Json["session_id"]!.GetValue<long>(), wait_seconds, waitThroughApprovals: true, call)
+            : ToolResultFactory.FromErrorResponse(started);
     }
 
     [McpServerTool(Name = "close_investigation", Title = "Close an investigation", Destructive = false, Idempotent = true, OpenWorld = false)]
     [Description("Records the outcome of a ticket's investigation and closes it.")]
-    public async Task<CallToolResult> Close(
+    public async Task<CallToolResult> CloseInvestigationAsync(
         [Description("The ticket ID.")] string ticket_id,
         [Description("A one-sentence summary of the outcome.")] string outcome)
     {
-        var open = await api.Get(Investigations, ("ticket_id", ticket_id), ("state", "open"), ("limit", "1"));
-        if (!open.IsGood) return ToolAnswer.Refused(open);
-        if (open.Json["items"]!.AsArray() is not [{ } investigation]) return ToolAnswer.Invalid("ticket_id", "has no open investigation");
-        var closed = await api.Post(
-            Investigations + "/{id}/close", new() { ["outcome"] = outcome }, ("id", investigation["investigation_id"]!.ToString()));
-        return closed.IsGood ? ToolAnswer.Of(new JsonObject { ["closed"] = ticket_id }) : ToolAnswer.Refused(closed);
+        var response = await api.GetAsync(InvestigationsPath, ("ticket_id", ticket_id), ("state", "open"), ("limit", "1"));
+        if (!response.IsSuccess) return ToolResultFactory.FromErrorResponse(response);
+        if (response.Json["items"]!.AsArray() is not [{ } investigation])
+            return ToolResultFactory.ForInvalidArgument("ticket_id", "has no open investigation");
+        var closed = await api.PostAsync(
+            InvestigationsPath + "/{id}/close", new() { ["outcome"] = outcome }, ("id", investigation["investigation_id"]!.ToString()));
+        return closed.IsSuccess ? ToolResultFactory.FromJson(new JsonObject { ["closed"] = ticket_id }) : ToolResultFactory.FromErrorResponse(closed);
     }
 }
 

@@ -7,53 +7,58 @@ namespace Cavra.Actors.ApiHost.Mcp;
 
 /// <summary>MCP tools for finding, reading and proposing runbooks.</summary>
 [McpServerToolType]
-internal sealed class RunbookTools(InnerRequests api)
+internal sealed class RunbookTools(InProcessApiClient api)
 {
-    private const string Runbooks = "/api/v1/runbooks";
+    private const string RunbooksPath = "/api/v1/runbooks";
 
     [McpServerTool(Name = "find_runbooks", Title = "Find runbooks", ReadOnly = true, OpenWorld = false)]
     [Description("Lists runbooks, which are the approved procedures for diagnosing and fixing problems. Call this first.")]
-    public async Task<CallToolResult> Find(
+    public async Task<CallToolResult> FindRunbooksAsync(
         [Description("Words that must all appear in the ID, title or owner. Omit to list all runbooks.")] string? words = null,
         [Description("Filter by environment: dev, staging or prod.")] string? environment = null,
-        [Description(ToolAnswer.Full)] bool full = true)
+        [Description(ToolResultFactory.FullArgumentDescription)] bool full = true)
     {
-        var found = new JsonArray();
+        var matches = new JsonArray();
         string? cursor = null;
         do
         {
-            var answer = await api.Get(Runbooks, ("limit", "200"), ("cursor", cursor));
-            if (!answer.IsGood) return ToolAnswer.Refused(answer);
-            var page = answer.Json;
-            foreach (var runbook in page["items"]!.AsArray().Select(r => r!.AsObject()).Where(r => Fits(r, words, environment)))
-                found.Add(full ? runbook.DeepClone() : Listed(runbook));
+            var response = await api.GetAsync(RunbooksPath, ("limit", "200"), ("cursor", cursor));
+            if (!response.IsSuccess) return ToolResultFactory.FromErrorResponse(response);
+            var page = response.Json;
+            foreach (var runbook in page["items"]!.AsArray().Select(r => r!.AsObject()).Where(r => MatchesFilter(r, words, environment)))
+                matches.Add(full ? runbook.DeepClone() : SummarizeRunbook(runbook));
             cursor = page["next_cursor"]?.ToString();
         }
-        while (cursor is not null && found.Count < 200);
+        while (cursor is not null && matches.Count < 200);
 
-        return ToolAnswer.Of(found);
+        return ToolResultFactory.FromJson(matches);
     }
 
     [McpServerTool(Name = "read_runbook", Title = "Read a runbook", ReadOnly = true, OpenWorld = false)]
     [Description("Returns a runbook's source, including its inputs, steps, checks and rollbacks.")]
-    public async Task<CallToolResult> Read([Description("The runbook ID.")] string runbook_id)
+    public async Task<CallToolResult> ReadRunbookAsync([Description("The runbook ID.")] string runbook_id)
     {
-        var answer = await api.Get(Runbooks + "/{id}", ("id", runbook_id));
-        if (!answer.IsGood) return ToolAnswer.Refused(answer);
-        var runbook = answer.Json;
-        return ToolAnswer.Of(new JsonObject { ["version"] = ToolAnswer.Copy(runbook, "version"), ["runbook"] = ToolAnswer.Copy(runbook, "runbook") });
+        var response = await api.GetAsync(RunbooksPath + "/{id}", ("id", runbook_id));
+        if (!response.IsSuccess) return ToolResultFactory.FromErrorResponse(response);
+        var runbook = response.Json;
+        return ToolResultFactory.FromJson(new JsonObject
+        {
+            ["version"] = ToolResultFactory.CloneProperty(
+            runbook, "version"),
+            ["runbook"] = ToolResultFactory.CloneProperty(runbook, "runbook")
+        });
     }
 
     [McpServerTool(Name = "propose_runbook", Title = "Propose a runbook", Destructive = false, OpenWorld = false)]
     [Description(
         "Proposes a new or improved runbook when no existing one does the job. It cannot run until an admin accepts it."
     )]
-    public async Task<CallToolResult> Propose(
+    public async Task<CallToolResult> ProposeRunbookAsync(
         [Description("The runbook ID, e.g. rb-rotate-logs.")] string runbook_id,
         [Description("The complete runbook in YAML, in the format that read_runbook returns.")] string source,
         [Description("Why the runbook is needed. Shown to the admins who review it.")] string reason)
     {
-        var answer = await api.Post(
+        var response = await api.PostAsync(
             "/api/v1/runbook-proposals",
             new()
             {
@@ -62,20 +67,20 @@ internal sealed class RunbookTools(InnerRequests api)
                 ["reason"] = reason,
             }
         );
-        return answer.IsGood
-            ? ToolAnswer.Of(new JsonObject { ["proposed"] = ToolAnswer.Copy(answer.Json, "proposal_id") })
-            : ToolAnswer.Refused(answer);
+        return response.IsSuccess
+            ? ToolResultFactory.FromJson(new JsonObject { ["proposed"] = ToolResultFactory.CloneProperty(response.Json, "proposal_id") })
+            : ToolResultFactory.FromErrorResponse(response);
     }
 
-    private static JsonObject Listed(JsonObject runbook) => new()
+    private static JsonObject SummarizeRunbook(JsonObject runbook) => new()
     {
-        ["runbook_id"] = ToolAnswer.Copy(runbook, "runbook_id"),
-        ["title"] = ToolAnswer.Copy(runbook, "title"),
-        ["owner"] = ToolAnswer.Copy(runbook, "owner"),
-        ["environments"] = ToolAnswer.Copy(runbook, "environments"),
+        ["runbook_id"] = ToolResultFactory.CloneProperty(runbook, "runbook_id"),
+        ["title"] = ToolResultFactory.CloneProperty(runbook, "title"),
+        ["owner"] = ToolResultFactory.CloneProperty(runbook, "owner"),
+        ["environments"] = ToolResultFactory.CloneProperty(runbook, "environments"),
     };
 
-    private static bool Fits(JsonObject runbook, string? words, string? environment)
+    private static bool MatchesFilter(JsonObject runbook, string? words, string? environment)
     {
         if (environment is not null && !runbook["environments"]!.AsArray().Any(e => e!.ToString() == environment)) return false;
         var text = $"{runbook["runbook_id"]} {runbook["title"]} {runbook["owner"]}";

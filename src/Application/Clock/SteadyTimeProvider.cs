@@ -2,45 +2,45 @@ namespace Cavra.Actors.Application.Clock;
 
 /// <summary>
 /// The clock that is used for deadlines (docs/adr/0010). It starts at the wall-clock time, advances with monotonic time, and slews toward
-/// the wall clock at a rate of at most <see cref="MostSlew"/>. A wall-clock jump therefore cannot time out a worker or expire an approval,
+/// the wall clock at a rate of at most <see cref="MaxSlewRate"/>. A wall-clock jump therefore cannot time out a worker or expire an approval,
 /// and this clock never goes backward within a process. Timestamps and timers come from the underlying provider.
 /// </summary>
-/// <param name="wall">The source of wall-clock and monotonic time.</param>
-/// <param name="stepped">
-/// Called with the size of each jump larger than <see cref="Step"/> (positive is forward), on the thread that read the time. Must not
+/// <param name="wallClock">The source of wall-clock and monotonic time.</param>
+/// <param name="onClockJump">
+/// Called with the size of each jump larger than <see cref="JumpThreshold"/> (positive is forward), on the thread that read the time. Must not
 /// throw.
 /// </param>
-public sealed class SteadyTimeProvider(TimeProvider wall, Action<TimeSpan>? stepped = null) : TimeProvider
+public sealed class SteadyTimeProvider(TimeProvider wallClock, Action<TimeSpan>? onClockJump = null) : TimeProvider
 {
     /// <summary>
     /// The maximum rate at which this clock runs faster or slower than monotonic time. At 1%, a 45-second deadline is off by at most 0.45
     /// seconds.
     /// </summary>
-    public const double MostSlew = 0.01;
+    public const double MaxSlewRate = 0.01;
 
     /// <summary>
     /// A difference between elapsed wall-clock and monotonic time above this threshold counts as a clock jump. A smaller difference is
     /// drift.
     /// </summary>
-    public static readonly TimeSpan Step = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan JumpThreshold = TimeSpan.FromSeconds(1);
 
-    private const double MostDrift = 0.001;
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(10);
-    private readonly Lock _gate = new();
-    private Look _last = Look.First(wall);
-    private long _steps;
+    private const double MaxDriftRate = 0.001;
+    private static readonly TimeSpan SampleInterval = TimeSpan.FromMilliseconds(10);
+    private readonly Lock _lock = new();
+    private ClockSample _lastSample = ClockSample.CreateInitial(wallClock);
+    private long _jumpCount;
 
     /// <summary>
     /// The wall clock. Use it for times that other systems check against their own clocks, such as those in tokens, certificates and
     /// signatures.
     /// </summary>
-    public TimeProvider Wall { get; } = wall;
+    public TimeProvider Wall { get; } = wallClock;
 
     /// <summary>How far the wall clock is ahead of this clock. Negative if the wall clock is behind.</summary>
-    public TimeSpan Behind => Wall.GetUtcNow() - GetUtcNow();
+    public TimeSpan WallClockOffset => Wall.GetUtcNow() - GetUtcNow();
 
     /// <summary>The number of wall-clock jumps detected.</summary>
-    public long Steps => Interlocked.Read(ref _steps);
+    public long JumpCount => Interlocked.Read(ref _jumpCount);
 
     /// <inheritdoc/>
     public override long TimestampFrequency => Wall.TimestampFrequency;
@@ -52,26 +52,26 @@ public sealed class SteadyTimeProvider(TimeProvider wall, Action<TimeSpan>? step
     public override DateTimeOffset GetUtcNow()
     {
         DateTimeOffset now;
-        var step = TimeSpan.Zero;
-        lock (_gate)
+        var detectedJump = TimeSpan.Zero;
+        lock (_lock)
         {
             var stamp = Wall.GetTimestamp();
-            var gone = Wall.GetElapsedTime(_last.Stamp, stamp);
-            if (gone < TimeSpan.Zero) gone = TimeSpan.Zero;
-            now = _last.At(gone);
-            if (gone >= LookEvery)
+            var elapsed = Wall.GetElapsedTime(_lastSample.Timestamp, stamp);
+            if (elapsed < TimeSpan.Zero) elapsed = TimeSpan.Zero;
+            now = _lastSample.GetSteadyTime(elapsed);
+            if (elapsed >= SampleInterval)
             {
-                var shown = Wall.GetUtcNow();
-                var jump = shown - _last.Wall - gone;
-                if (jump.Duration() > Step + (gone * MostDrift)) step = jump;
-                _last = new(stamp, now, shown);
+                var wallNow = Wall.GetUtcNow();
+                var jump = wallNow - _lastSample.Wall - elapsed;
+                if (jump.Duration() > JumpThreshold + (elapsed * MaxDriftRate)) detectedJump = jump;
+                _lastSample = new(stamp, now, wallNow);
             }
         }
 
-        if (step != TimeSpan.Zero)
+        if (detectedJump != TimeSpan.Zero)
         {
-            Interlocked.Increment(ref _steps);
-            stepped?.Invoke(step);
+            Interlocked.Increment(ref _jumpCount);
+            onClockJump?.Invoke(detectedJump);
         }
 
         return now;
@@ -87,19 +87,19 @@ public sealed class SteadyTimeProvider(TimeProvider wall, Action<TimeSpan>? step
     /// <summary>
     /// A sample of both clocks. Times between samples are computed from the last sample, so rounding errors do not accumulate.
     /// </summary>
-    private sealed record Look(long Stamp, DateTimeOffset Steady, DateTimeOffset Wall)
+    private sealed record ClockSample(long Timestamp, DateTimeOffset Steady, DateTimeOffset Wall)
     {
-        public static Look First(TimeProvider wall)
+        public static ClockSample CreateInitial(TimeProvider wall)
         {
             var now = wall.GetUtcNow();
             return new(wall.GetTimestamp(), now, now);
         }
 
-        public DateTimeOffset At(TimeSpan gone)
+        public DateTimeOffset GetSteadyTime(TimeSpan elapsed)
         {
-            var apart = Wall - Steady;
-            var most = gone * MostSlew;
-            return Steady + gone + (apart > most ? most : apart < -most ? -most : apart);
+            var offset = Wall - Steady;
+            var maxCorrection = elapsed * MaxSlewRate;
+            return Steady + elapsed + (offset > maxCorrection ? maxCorrection : offset < -maxCorrection ? -maxCorrection : offset);
         }
     }
 }

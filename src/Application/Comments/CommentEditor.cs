@@ -7,10 +7,10 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Application.Comments;
 
 /// <summary>Adds and withdraws comments on runs and investigations. The text stays out of the audit log, where it could not be withdrawn.</summary>
-public sealed class CommentEditor(IRunComments comments, TimeProvider time)
+public sealed class CommentEditor(ISessionCommentStore comments, TimeProvider time)
 {
     /// <summary>Adds a comment. <paramref name="parentKind"/> is the audit log's name for the run or investigation.</summary>
-    public async Task<Edit<RunComment>> AddAsync(Author author, string parentKind, SessionId parent, string text)
+    public async Task<EditResult<RunComment>> AddCommentAsync(ChangeAuthor author, string parentKind, SessionId parent, string text)
     {
         var comment = new RunComment
         {
@@ -21,25 +21,25 @@ public sealed class CommentEditor(IRunComments comments, TimeProvider time)
             Text = text,
         };
         var entry = author.CreateAuditEntry(comment.CreatedAt, "run.comment", $"{parentKind}:{parent}", comment.CommentId);
-        return await comments.Add(comment, entry)
+        return await comments.TryAddAsync(comment, entry)
             ? new(comment) { IsNew = true }
-            : Edit<RunComment>.Refused(ApiError.TooManyComments, $"The limit of {RunComment.MaxOfRun} comments has been reached.");
+            : EditResult<RunComment>.FromRefusal(ApiError.TooManyComments, $"The limit of {RunComment.MaxPerSession} comments has been reached.");
     }
 
     /// <summary>Removes the text of the author's own comment. Idempotent.</summary>
-    public async Task<Edit<RunComment>> WithdrawAsync(
-        Author author, string parentKind, SessionId parent, string id, CancellationToken cancellationToken)
+    public async Task<EditResult<RunComment>> WithdrawCommentAsync(
+        ChangeAuthor author, string parentKind, SessionId parent, string id, CancellationToken cancellationToken)
     {
-        var comment = await comments.Find(author.Actor.Tenant, parent, id, cancellationToken);
-        if (comment is null) return Edit<RunComment>.Refused(ApiError.NotFound, "The comment was not found.");
+        var comment = await comments.FindByIdAsync(author.Actor.Tenant, parent, id, cancellationToken);
+        if (comment is null) return EditResult<RunComment>.FromRefusal(ApiError.NotFound, "The comment was not found.");
         if (comment.Author != author.Actor.Subject)
-            return Edit<RunComment>.Refused(ApiError.NotAuthor, $"Only {comment.Author} may withdraw this comment.");
+            return EditResult<RunComment>.FromRefusal(ApiError.NotAuthor, $"Only {comment.Author} may withdraw this comment.");
         if (comment.WithdrawnAt is not null) return new(comment with { Text = null });
 
         var now = time.GetUtcNow();
         var withdrawn = comment with { Text = null, WithdrawnAt = now };
         var entry = author.CreateAuditEntry(now, "run.comment.withdraw", $"{parentKind}:{parent}", id);
-        if (await comments.Withdraw(withdrawn, entry)) return new(withdrawn);
-        return new(await comments.Find(author.Actor.Tenant, parent, id, cancellationToken) ?? withdrawn);
+        if (await comments.TryWithdrawAsync(withdrawn, entry)) return new(withdrawn);
+        return new(await comments.FindByIdAsync(author.Actor.Tenant, parent, id, cancellationToken) ?? withdrawn);
     }
 }

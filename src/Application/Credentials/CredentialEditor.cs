@@ -15,7 +15,7 @@ namespace Cavra.Actors.Application.Credentials;
 public sealed partial class CredentialEditor(
     ICredentialStore store,
     IRegistryDirectory<ImmutableArray<Credential>> directory,
-    SealedValues values,
+    SealedValueService values,
     IAuditLog audit,
     TimeProvider time,
     ILogger<CredentialEditor> logger) : IDisposable
@@ -27,31 +27,32 @@ public sealed partial class CredentialEditor(
     public void Dispose() => _writeLock.Dispose();
 
     /// <summary>Returns the rows of a credential, optionally for one environment only.</summary>
-    public async Task<IReadOnlyList<Credential>> FindAsync(
+    public async Task<IReadOnlyList<Credential>> FindCredentialRowsAsync(
         TenantId tenant, string id, TargetEnvironment? scope, CancellationToken cancellationToken) =>
-        [.. (await store.Find(tenant, id, cancellationToken)).Where(row => scope is null || row.Scope == scope)];
+        [.. (await store.FindByIdAsync(tenant, id, cancellationToken)).Where(row => scope is null || row.Scope == scope)];
 
     /// <summary>Stores a new version. <paramref name="value"/> is null if Vault holds the value.</summary>
-    public async Task<Edit<Credential>> PutAsync(Author author, Credential credential, SecretBuffer? value, CancellationToken cancellationToken)
+    public async Task<EditResult<Credential>> PutCredentialAsync(
+        ChangeAuthor author, Credential credential, SecretBuffer? value, CancellationToken cancellationToken)
     {
         await _writeLock.WaitAsync(cancellationToken);
         try
         {
-            var stored = await FindAsync(credential.Tenant, credential.CredentialId, credential.Scope, cancellationToken);
+            var stored = await FindCredentialRowsAsync(credential.Tenant, credential.CredentialId, credential.Scope, cancellationToken);
             var version = stored is [var current] ? current.Version : 0;
-            if (author.Seen is not null && author.Seen != version) return CreateConflict(credential.CredentialId);
+            if (author.ExpectedVersion is not null && author.ExpectedVersion != version) return CreateConflict(credential.CredentialId);
 
             var next = credential with { Version = Math.Max(version + 1, credential.UpdatedAt.ToUnixTimeMilliseconds()) };
             // Store the value first: no step could use a row that has no value.
-            if (value is not null && !await values.Put(GetSealedName(next), value.Memory)) return CreateConflict(next.CredentialId);
-            if (!await store.Save(next, version, CreateAuditEntry(author, "credential.put", next)))
+            if (value is not null && !await values.TryAddValueAsync(GetSealedName(next), value.Memory)) return CreateConflict(next.CredentialId);
+            if (!await store.TrySaveAsync(next, version, CreateAuditEntry(author, "credential.put", next)))
             {
-                if (value is not null) await values.Remove(GetSealedName(next));
+                if (value is not null) await values.RemoveUpToVersionAsync(GetSealedName(next));
                 return CreateConflict(next.CredentialId);
             }
 
-            await values.Remove(GetSealedName(value is null ? next : next with { Version = next.Version - 1 }));
-            await directory.Refresh(CancellationToken.None);
+            await values.RemoveUpToVersionAsync(GetSealedName(value is null ? next : next with { Version = next.Version - 1 }));
+            await directory.RefreshAsync(CancellationToken.None);
             return new(next) { IsNew = stored.Count == 0 };
         }
         finally
@@ -61,23 +62,24 @@ public sealed partial class CredentialEditor(
     }
 
     /// <summary>Removes a credential and its values, optionally for one environment only.</summary>
-    public async Task<Edit<Credential>> RemoveAsync(Author author, string id, TargetEnvironment? scope, CancellationToken cancellationToken)
+    public async Task<EditResult<Credential>> RemoveCredentialAsync(
+        ChangeAuthor author, string id, TargetEnvironment? scope, CancellationToken cancellationToken)
     {
         await _writeLock.WaitAsync(cancellationToken);
         try
         {
-            var rows = await FindAsync(author.Actor.Tenant, id, scope, cancellationToken);
+            var rows = await FindCredentialRowsAsync(author.Actor.Tenant, id, scope, cancellationToken);
             var newest = rows.MaxBy(row => row.Version);
-            if (newest is null) return Edit<Credential>.Refused(ApiError.NotFound, "The credential was not found.");
-            if (author.Seen is not null && author.Seen != newest.Version) return CreateConflict(id);
+            if (newest is null) return EditResult<Credential>.FromRefusal(ApiError.NotFound, "The credential was not found.");
+            if (author.ExpectedVersion is not null && author.ExpectedVersion != newest.Version) return CreateConflict(id);
 
             foreach (var row in rows)
             {
-                if (!await store.Remove(row, CreateAuditEntry(author, "credential.remove", row))) return CreateConflict(id);
-                await values.Remove(GetSealedName(row));
+                if (!await store.TryRemoveAsync(row, CreateAuditEntry(author, "credential.remove", row))) return CreateConflict(id);
+                await values.RemoveUpToVersionAsync(GetSealedName(row));
             }
 
-            await directory.Refresh(CancellationToken.None);
+            await directory.RefreshAsync(CancellationToken.None);
             return new(newest);
         }
         finally
@@ -87,23 +89,23 @@ public sealed partial class CredentialEditor(
     }
 
     /// <summary>Re-encrypts all stored values of the installation with the newest key. Idempotent.</summary>
-    public async Task<Rekeyed> RekeyAsync(Author author, CancellationToken cancellationToken)
+    public async Task<KeyRotationResult> RekeyAllValuesAsync(ChangeAuthor author, CancellationToken cancellationToken)
     {
-        var result = await values.Rekey(cancellationToken);
-        var detail = FormattableString.Invariant($"{result.Count} values re-encrypted, {result.Left.Count} remaining");
-        await audit.Write(author.CreateAuditEntry(time.GetUtcNow(), "installation.rekey", result.KeyId, detail), CancellationToken.None);
+        var result = await values.RotateKeyAsync(cancellationToken);
+        var detail = FormattableString.Invariant($"{result.ReencryptedCount} values re-encrypted, {result.SkippedValues.Count} remaining");
+        await audit.WriteEntryAsync(author.CreateAuditEntry(time.GetUtcNow(), "installation.rekey", result.KeyId, detail), CancellationToken.None);
         // The names go only to the log, because they may belong to another tenant.
-        if (result.Left.Count > 0) LogUnreadableValues(string.Join(", ", result.Left));
+        if (result.SkippedValues.Count > 0) LogUnreadableValues(string.Join(", ", result.SkippedValues));
         return result;
     }
 
-    private static Edit<Credential> CreateConflict(string id) =>
-        Edit<Credential>.Refused(ApiError.VersionConflict, $"Another request changed the credential {id}. Reload it and try again.");
+    private static EditResult<Credential> CreateConflict(string id) =>
+        EditResult<Credential>.FromRefusal(ApiError.VersionConflict, $"Another request changed the credential {id}. Reload it and try again.");
 
-    private static SealedName GetSealedName(Credential credential) => SealedName.OfCredential(
-        credential.Tenant.Value, credential.CredentialId, WireNames<TargetEnvironment>.Name(credential.Scope), credential.Version);
+    private static SealedValueName GetSealedName(Credential credential) => SealedValueName.ForCredential(
+        credential.Tenant.Value, credential.CredentialId, WireNames<TargetEnvironment>.GetName(credential.Scope), credential.Version);
 
-    private AuditEntry CreateAuditEntry(Author author, string action, Credential credential)
+    private AuditEntry CreateAuditEntry(ChangeAuthor author, string action, Credential credential)
     {
         var detail = FormattableString.Invariant(
             $"version {credential.Version}, scope {credential.Scope}, source {credential.Source}, capability {credential.Capability ?? "none"}");

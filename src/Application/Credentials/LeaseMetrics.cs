@@ -12,6 +12,6 @@ public sealed class LeaseMetrics(Meter meter)
         advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.001, 0.005, 0.025, 0.1, 0.5, 1, 5] });
 
     /// <summary>Records the time taken to fetch a credential from a Vault cluster or from the built-in store (<c>local</c>).</summary>
-    public void Fetched(string cluster, TimeSpan duration) =>
+    public void RecordFetchDuration(string cluster, TimeSpan duration) =>
         _fetches.Record(duration.TotalSeconds, new KeyValuePair<string, object?>("vault_cluster", cluster));
 }

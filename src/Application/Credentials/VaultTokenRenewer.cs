@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.Application.Credentials;
 
 /// <summary>Keeps the server's Vault tokens valid while it runs, and revokes the token of its login when it stops.</summary>
-public sealed partial class VaultTokenRenewer(ServerVault vault, TimeProvider time, ILogger<VaultTokenRenewer> log)
+public sealed partial class VaultTokenRenewer(ServerVaultIdentities vault, TimeProvider time, ILogger<VaultTokenRenewer> log)
     : BackgroundService, IHostedLifecycleService
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
@@ -28,7 +28,7 @@ public sealed partial class VaultTokenRenewer(ServerVault vault, TimeProvider ti
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
         if (vault.Login is not { } login) return;
-        using var correlation = VaultCorrelation.BeginPurpose("server-logout");
+        using var correlation = VaultCorrelation.BeginPurposeScope("server-logout");
         using var timeout = new CancellationTokenSource(LogoutTimeout);
         try
         {
@@ -36,44 +36,44 @@ public sealed partial class VaultTokenRenewer(ServerVault vault, TimeProvider ti
         }
         catch (Exception error) when (error is VaultException or OperationCanceledException)
         {
-            LogNotRevoked(error.Message);
+            LogTokenNotRevoked(error.Message);
         }
     }
 
     /// <inheritdoc/>
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(vault.Identities.Select(identity => MaintainAsync(identity, stoppingToken)));
+        Task.WhenAll(vault.Identities.Select(identity => KeepTokenValidAsync(identity, stoppingToken)));
 
-    private async Task MaintainAsync(IVaultIdentity identity, CancellationToken stoppingToken)
+    private async Task KeepTokenValidAsync(IVaultIdentity identity, CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(CheckInterval, time);
         string? reported = null;
         do
         {
-            var problem = await identity.MaintainAsync(stoppingToken);
-            if (problem is not null && problem != reported) LogProblem(problem);
+            var problem = await identity.RenewTokenIfDueAsync(stoppingToken);
+            if (problem is not null && problem != reported) LogVaultAccessProblem(problem);
             reported = problem;
         }
         while (await timer.WaitForNextTickAsync(stoppingToken));
     }
 
     [LoggerMessage(9510, LogLevel.Warning, "There is a problem with the server's access to Vault: {Problem}")]
-    private partial void LogProblem(string problem);
+    private partial void LogVaultAccessProblem(string problem);
 
     [LoggerMessage(9511, LogLevel.Warning, "The server's Vault token was not revoked and remains valid until it expires: {Problem}")]
-    private partial void LogNotRevoked(string problem);
+    private partial void LogTokenNotRevoked(string problem);
 }
 
 /// <summary>Registers the server's access to Vault.</summary>
-public static class ServerVaultServices
+public static class ServerVaultExtensions
 {
-    /// <summary>Adds <see cref="ServerVault"/> and its token renewal. Calling it again has no effect.</summary>
+    /// <summary>Adds <see cref="ServerVaultIdentities"/> and its token renewal. Calling it again has no effect.</summary>
     public static IServiceCollection AddServerVault(this IServiceCollection services)
     {
         services.TryAddSingleton(s =>
         {
             var configuration = s.GetRequiredService<IConfiguration>();
-            return new ServerVault(name => configuration["VAULT:" + name], s.GetRequiredService<TimeProvider>());
+            return new ServerVaultIdentities(name => configuration["VAULT:" + name], s.GetRequiredService<TimeProvider>());
         });
         return services.AddHostedService<VaultTokenRenewer>();
     }

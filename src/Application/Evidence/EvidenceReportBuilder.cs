@@ -24,15 +24,15 @@ public sealed record EvidenceRun(SessionView Session, ChainView Chain);
 public sealed class EvidenceReportBuilder(
     ISessionReader sessions,
     IEvidenceReader evidence,
-    ChainVerifier chains,
+    StoredChainVerifier chains,
     EvidenceExporter exporter,
     IEvidenceSigner signer,
-    AccountLimits accounts,
+    ServiceAccountAuthorizer accounts,
     IBreakGlassReader breakGlasses,
     IProposalStore<PolicyProposal> policies)
 {
     /// <summary>The maximum number of runs in one archive.</summary>
-    public const int MaxRuns = 10_000;
+    public const int MaxSessions = 10_000;
 
     private const int PageSize = 100;
 
@@ -46,36 +46,36 @@ public sealed class EvidenceReportBuilder(
     ];
 
     /// <summary>Lists the runs that the actor may see, each with the result of verifying its event chain.</summary>
-    public async Task<Page<EvidenceRun>> ListRunsAsync(Actor actor, SessionFilter filter, CancellationToken cancellationToken)
+    public async Task<Page<EvidenceRun>> ListSessionsAsync(Actor actor, SessionFilter filter, CancellationToken cancellationToken)
     {
-        var page = await sessions.List(actor.Tenant, filter, cancellationToken);
+        var page = await sessions.ListSessionsAsync(actor.Tenant, filter, cancellationToken);
         var runs = ImmutableArray.CreateBuilder<EvidenceRun>(page.Items.Length);
-        foreach (var session in page.Items.Where(s => accounts.Sees(actor, s.Environment)))
+        foreach (var session in page.Items.Where(s => accounts.CanViewEnvironment(actor, s.Environment)))
         {
-            if (await evidence.Head(actor.Tenant, session.SessionId, cancellationToken) is { } head)
-                runs.Add(new(await AddEmergencyAsync(session, cancellationToken), await chains.VerifyAsync(head, cancellationToken)));
+            if (await evidence.GetEvidenceHeadAsync(actor.Tenant, session.SessionId, cancellationToken) is { } head)
+                runs.Add(new(await AddEmergencyDeclarationAsync(session, cancellationToken), await chains.VerifyAsync(head, cancellationToken)));
         }
 
         return new(runs.ToImmutable(), page.NextCursor);
     }
 
     /// <summary>Returns why the actor cannot get an archive of these runs, or null.</summary>
-    public async Task<Refusal?> CheckArchiveAsync(Actor actor, SessionFilter filter, CancellationToken cancellationToken)
+    public async Task<Refusal?> ValidateArchiveRequestAsync(Actor actor, SessionFilter filter, CancellationToken cancellationToken)
     {
         // The manifest claims to be complete, so a service account needs access to every requested environment.
         var environments = filter.Environment is { } one ? [one] : Enum.GetValues<TargetEnvironment>();
-        if (environments.Select(e => accounts.Scope(actor, null, e)).FirstOrDefault(r => r is not null) is { } outOfScope) return outOfScope;
+        if (environments.Select(e => accounts.CheckScope(actor, null, e)).FirstOrDefault(r => r is not null) is { } outOfScope) return outOfScope;
 
-        var counts = await sessions.Counts(actor.Tenant, filter, cancellationToken);
-        return counts.Complete && counts.Items.Sum(c => c.Count) <= MaxRuns
+        var counts = await sessions.CountByStateAsync(actor.Tenant, filter, cancellationToken);
+        return counts.Complete && counts.Items.Sum(c => c.Count) <= MaxSessions
             ? null
-            : FieldRefusal.Create("since",
-                $"matches {MaxRuns:N0} or more runs, which is too many for one archive; choose a shorter time range or a single environment");
+            : FieldRefusalFactory.Create("since",
+                $"matches {MaxSessions:N0} or more runs, which is too many for one archive; choose a shorter time range or a single environment");
     }
 
     /// <summary>Writes the archive. The filter must have a start and an end; <paramref name="extendManifest"/> adds further signed data.</summary>
     public async Task WriteArchiveAsync(
-        Author author,
+        ChangeAuthor author,
         Stream target,
         SessionFilter filter,
         DateTimeOffset now,
@@ -84,8 +84,8 @@ public sealed class EvidenceReportBuilder(
     {
         // Get the signing key before writing the first byte, so that the caller can still return an error if signing is unavailable.
         var key = await signer.GetCurrentKeyAsync(cancellationToken);
-        await using var archive = await SignedZip.Begin(target, now, cancellationToken, isOfBundles: true);
-        var runs = await AddMembersAsync(author, archive, filter with { Limit = PageSize }, cancellationToken);
+        await using var archive = await SignedZipWriter.CreateAsync(target, now, cancellationToken, isPrecompressed: true);
+        var runs = await AddArchiveEntriesAsync(author, archive, filter with { Limit = PageSize }, cancellationToken);
         var manifest = new ArchiveManifest
         {
             Format = ArchiveManifest.CurrentFormat,
@@ -95,47 +95,49 @@ public sealed class EvidenceReportBuilder(
             Kid = key.PublicKey.KeyId,
             Since = filter.Since!.Value,
             Until = filter.Until!.Value,
-            Environment = filter.Environment is { } environment ? WireNames<TargetEnvironment>.Name(environment) : null,
+            Environment = filter.Environment is { } environment ? WireNames<TargetEnvironment>.GetName(environment) : null,
             Runs = runs,
             Members = [],
         };
-        await archive.Seal(members => (extendManifest(manifest) with { Members = members }).ToBytes(), key, cancellationToken);
+        await archive.WriteSignedManifestAsync(members => (extendManifest(manifest) with { Members = members }).ToBytes(), key, cancellationToken);
     }
 
-    private async Task<ImmutableArray<ArchivedRun>> AddMembersAsync(
-        Author author, SignedZip archive, SessionFilter filter, CancellationToken cancellationToken)
+    private async Task<ImmutableArray<ArchivedRun>> AddArchiveEntriesAsync(
+        ChangeAuthor author, SignedZipWriter archive, SessionFilter filter, CancellationToken cancellationToken)
     {
         var runs = ImmutableArray.CreateBuilder<ArchivedRun>();
         var tenant = author.Actor.Tenant;
-        var table = new StringBuilder(Csv.Mark);
-        Csv.Row(table, Columns);
+        var table = new StringBuilder(CsvFormatter.ByteOrderMark);
+        CsvFormatter.AppendRow(table, Columns);
         do
         {
-            var page = await sessions.List(tenant, filter, cancellationToken);
+            var page = await sessions.ListSessionsAsync(tenant, filter, cancellationToken);
             foreach (var session in page.Items)
             {
-                if (await evidence.Head(tenant, session.SessionId, cancellationToken) is not { } head) continue;
+                if (await evidence.GetEvidenceHeadAsync(tenant, session.SessionId, cancellationToken) is not { } head) continue;
                 var bundle = await exporter.AddBundleAsync(author, archive, head, cancellationToken);
                 runs.Add(new(session.SessionId.Value, bundle.File));
-                AppendRow(table, await AddEmergencyAsync(session, cancellationToken), bundle);
+                AppendSessionRow(table, await AddEmergencyDeclarationAsync(session, cancellationToken), bundle);
             }
 
             filter = filter with { Cursor = page.NextCursor };
         }
         while (filter.Cursor is not null);
-        await archive.Add(MemberNames.BreakGlasses, await ReadBreakGlassesAsync(tenant, filter, cancellationToken), cancellationToken);
-        await archive.Add(MemberNames.Policies, await ReadPoliciesAsync(tenant, filter, cancellationToken), cancellationToken);
-        await archive.Add(MemberNames.Runs, Encoding.UTF8.GetBytes(table.ToString()), cancellationToken);
+        await archive.AddMemberAsync(
+            EvidenceMemberNames.BreakGlasses, await SerializeBreakGlassGrantsAsync(tenant, filter, cancellationToken), cancellationToken);
+        await archive.AddMemberAsync(
+            EvidenceMemberNames.PolicyChangeList, await SerializePoliciesAsync(tenant, filter, cancellationToken), cancellationToken);
+        await archive.AddMemberAsync(EvidenceMemberNames.SessionList, Encoding.UTF8.GetBytes(table.ToString()), cancellationToken);
         return runs.ToImmutable();
     }
 
     /// <summary>Serializes the break-glass grants that runs of the period may have used.</summary>
-    private async Task<byte[]> ReadBreakGlassesAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken)
+    private async Task<byte[]> SerializeBreakGlassGrantsAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken)
     {
         var items = ImmutableArray.CreateBuilder<BreakGlassItem>();
         for (string? cursor = null; ;)
         {
-            var page = await breakGlasses.List(tenant, PageSize, cursor, cancellationToken);
+            var page = await breakGlasses.ListGrantsAsync(tenant, PageSize, cursor, cancellationToken);
             items.AddRange(page.Items.Where(b => b.RequestedAt < filter.Until && b.RequestedAt >= filter.Since - MaxBreakGlassAge));
             cursor = page.NextCursor;
             if (cursor is null || page.Items[^1].RequestedAt < filter.Since - MaxBreakGlassAge) break;
@@ -145,7 +147,7 @@ public sealed class EvidenceReportBuilder(
     }
 
     /// <summary>Serializes the policies accepted during the period, and the one that was active at its start.</summary>
-    private async Task<byte[]> ReadPoliciesAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken)
+    private async Task<byte[]> SerializePoliciesAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken)
     {
         var items = ImmutableArray.CreateBuilder<PolicyProposal>();
         for (string? cursor = null; ;)
@@ -156,36 +158,37 @@ public sealed class EvidenceReportBuilder(
             if (cursor is null) break;
         }
 
-        var texts = ImmutableArray.CreateBuilder<PolicyProposal>();
+        var proposals = ImmutableArray.CreateBuilder<PolicyProposal>();
         foreach (var item in items.OrderByDescending(p => p.DecidedAt))
         {
-            texts.Add(await policies.FindAsync(tenant, item.ProposalId, cancellationToken) ?? item);
+            proposals.Add(await policies.FindAsync(tenant, item.ProposalId, cancellationToken) ?? item);
             if (item.DecidedAt < filter.Since) break;
         }
 
-        return JsonSerializer.SerializeToUtf8Bytes(texts.ToImmutable(), WireJson.Options);
+        return JsonSerializer.SerializeToUtf8Bytes(proposals.ToImmutable(), WireJson.Options);
     }
 
     /// <summary>
     /// Adds the emergency declaration to the view. An emergency change has no approval and run lists do not mark it, so it is looked up
     /// separately.
     /// </summary>
-    private async Task<SessionView> AddEmergencyAsync(SessionView session, CancellationToken cancellationToken) =>
-        await breakGlasses.Find(session.TenantId, VoteRight.AloneIn(session.SessionId), cancellationToken) is { } alone
-            ? session with { BreakGlass = alone.BreakGlassId }
+    private async Task<SessionView> AddEmergencyDeclarationAsync(SessionView session, CancellationToken cancellationToken) =>
+        await breakGlasses.FindByIdAsync(
+            session.TenantId, ApprovalAuthorityFormatter.CreateEmergencyChangeId(session.SessionId), cancellationToken) is { } emergency
+            ? session with { BreakGlass = emergency.BreakGlassId }
             : session;
 
-    private static void AppendRow(StringBuilder table, SessionView session, ExportedBundle bundle) => Csv.Row(
+    private static void AppendSessionRow(StringBuilder table, SessionView session, ExportedBundle bundle) => CsvFormatter.AppendRow(
         table,
         $"{session.SessionId}",
         session.TicketId,
         session.RunbookId,
         $"{session.RunbookVersion}",
-        WireNames<TargetEnvironment>.Name(session.Environment),
+        WireNames<TargetEnvironment>.GetName(session.Environment),
         session.RequestedBy,
-        WireTime.Text(session.CreatedAt),
-        session.CompletedAt is { } ended ? WireTime.Text(ended) : "",
-        WireNames<SessionState>.Name(session.State),
+        WireTimeFormatter.FormatTimestamp(session.CreatedAt),
+        session.CompletedAt is { } ended ? WireTimeFormatter.FormatTimestamp(ended) : "",
+        WireNames<SessionState>.GetName(session.State),
         FormatApprovers(session),
         bundle.Break is { } broken ? $"broken at event {broken.EventId}: {broken.Reason}" : "intact",
         bundle.File
@@ -194,10 +197,10 @@ public sealed class EvidenceReportBuilder(
     private static string FormatApprovers(SessionView session)
     {
         var votes = session.Approvals.SelectMany(a => a.Votes.Where(v => v.Approved).Select(v => FormatVoter(a.Quorum, v)));
-        return string.Join("; ", votes.Prepend(VoteRight.NobodyAsked(session.BreakGlass)).OfType<string>().Distinct());
+        return string.Join("; ", votes.Prepend(ApprovalAuthorityFormatter.FormatBypassNotice(session.BreakGlass)).OfType<string>().Distinct());
     }
 
     // Omit the suffix for an on-call role, which already shows that the voter was on call.
     private static string FormatVoter(string quorum, ApprovalVote vote) =>
-        $"{vote.By} ({vote.Role}){(OnCallRole.Is(vote.Role) ? "" : VoteRight.Of(quorum, vote.BreakGlass, vote.Held))}";
+        $"{vote.By} ({vote.Role}){(OnCallRole.IsOnCallRole(vote.Role) ? "" : ApprovalAuthorityFormatter.FormatVoterSuffix(quorum, vote.BreakGlass, vote.Held))}";
 }

@@ -16,87 +16,92 @@ public sealed class HostEditor(
     IRegistryDirectory<InventoryHost> directory,
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
     TimeProvider time,
-    IClusterFormat? format = null) : RegistryEditor<InventoryHost>(store, directory, time, Words)
+    IClusterFormat? format = null) : RegistryEditor<InventoryHost>(store, directory, time, Messages)
 {
-    private const int MostProblems = 20;
+    private const int MaxReportedProblems = 20;
 
-    private static readonly RegistryWords Words = new(
-        "a host", "Host", InventoryHost.MaxHosts,
-        (ApiError.InventoryFull, $"The inventory has reached the limit of {InventoryHost.MaxHosts} hosts."),
+    private static readonly RegistryMessages Messages = new(
+        "a host", "Host", InventoryHost.MaxHostsPerTenant,
+        (ApiError.InventoryFull, $"The inventory has reached the limit of {InventoryHost.MaxHostsPerTenant} hosts."),
         "Another request is changing the inventory. Reload it");
 
     /// <summary>Adds a host or replaces its user-defined settings. The host's import source is preserved.</summary>
-    /// <param name="host">The host, already validated by <see cref="HostRules"/>.</param>
-    public Task<Edit<InventoryHost>> Put(InventoryHost host, Author by) => Put(host.Name, by, "host.put", (before, inventory) =>
+    /// <param name="host">The host, already validated by <see cref="InventoryHostValidator"/>.</param>
+    public Task<EditResult<InventoryHost>> PutHostAsync(InventoryHost host, ChangeAuthor author) =>
+        PutItemAsync(host.Name, author, "host.put", (before, inventory) =>
     {
         // A server of an earlier release would ignore this setting and log in with the stored key, or drop the field on its next update.
         if (host.Certificate && format is { Level: < FormatLevel.Third })
-            return Edit<InventoryHost>.Refused(ApiError.ClusterUpgrading,
+            return EditResult<InventoryHost>.FromRefusal(ApiError.ClusterUpgrading,
                 "certificate: upgrade all servers and workers first. Some still run an earlier release.");
         var next = host with { Source = before?.Source, MissingSince = before?.MissingSince };
-        if (Problem(next, inventory) is { } problem) return problem;
-        return new(before is not null && HostDifference.Of(before, next).IsEmpty ? before : next);
-    }, (before, after) => HostAuditDetail.Format(
-        WithKeys(after, before is null ? "added" : string.Join(", ", HostDifference.Of(before, after))), before, after));
+        if (ValidateHost(next, inventory) is { } problem) return problem;
+        return new(before is not null && InventoryHostDiff.GetChangedFields(before, next).IsEmpty ? before : next);
+    }, (before, after) => HostAuditFormatter.FormatChange(
+        AppendKeyFingerprints(after, before is null ? "added" : string.Join(", ", InventoryHostDiff.GetChangedFields(before, after))),
+        before, after));
 
     /// <summary>Removes a host, unless it is the jump host of other hosts.</summary>
-    public Task<Edit<InventoryHost>> Remove(string name, Author by) => Remove(name, by, "host.remove", DescribeRemoval, (_, inventory) =>
+    public Task<EditResult<InventoryHost>> RemoveHostAsync(string name, ChangeAuthor author) =>
+        RemoveItemAsync(name, author, "host.remove", DescribeRemoval, (_, inventory) =>
     {
-        var behind = inventory.Items.Values.Where(h => h.JumpHost == name).Select(h => h.Name).Order(NaturalOrder.Instance).ToList();
-        if (behind.Count == 0) return null;
-        var more = behind.Count > 1 ? $" and {behind.Count - 1} more" : "";
-        return Edit<InventoryHost>.Refused(ApiError.HostInUse, $"Host {name} is the jump host for {behind[0]}{more}.");
+        var dependents = inventory.Items.Values.Where(h => h.JumpHost == name).Select(h => h.Name).Order(NaturalStringComparer.Instance).ToList();
+        if (dependents.Count == 0) return null;
+        var more = dependents.Count > 1 ? $" and {dependents.Count - 1} more" : "";
+        return EditResult<InventoryHost>.FromRefusal(ApiError.HostInUse, $"Host {name} is the jump host for {dependents[0]}{more}.");
     });
 
     /// <summary>Imports hosts from a file. A dry run returns the plan without saving anything.</summary>
-    public async Task<HostImportPlan> Import(HostFile file, HostImportOptions options, bool isDryRun, Author by)
+    public async Task<HostImportPlan> ImportHostsAsync(HostFile file, HostImportOptions options, bool isDryRun, ChangeAuthor author)
     {
         HostImportPlan? plan = null;
-        var edit = await Change(by, inventory =>
+        var edit = await ApplyChangeAsync(author, inventory =>
         {
-            plan = HostImport.Plan(inventory.Items, file, options, Time.GetUtcNow());
+            plan = HostImportPlanner.CreatePlan(inventory.Items, file, options, Time.GetUtcNow());
             var touched = plan.Added.Concat(plan.Changed.Select(c => c.Host)).ToList();
-            var refused = touched.Select(h => CredentialProblem(h, by.Actor.Tenant)?.Refusal?.Detail);
-            var problems = refused.OfType<string>().Distinct(StringComparer.Ordinal).ToList();
-            if (problems.Count > 0) plan = new() { Problems = [.. problems.Take(MostProblems)] };
-            var saved = touched.Concat(plan.Missing).Select(h => Stamp(h, null, inventory, by)).ToImmutableArray();
+            var credentialErrors = touched.Select(h => ValidateCredentials(h, author.Actor.Tenant)?.Refusal?.Detail);
+            var problems = credentialErrors.OfType<string>().Distinct(StringComparer.Ordinal).ToList();
+            if (problems.Count > 0) plan = new() { Problems = [.. problems.Take(MaxReportedProblems)] };
+            var saved = touched.Concat(plan.Missing).Select(h => WithUpdateMetadata(h, null, inventory, author)).ToImmutableArray();
             if (isDryRun || problems.Count > 0 || saved.IsEmpty) return (null, new(null));
             var rows = plan.Added.Select(h => (Host: h, Detail: "added"))
                 .Concat(plan.Changed.Select(c => (c.Host, Detail: string.Join(", ", c.Fields))))
                 .Concat(plan.Missing.Select(h => (Host: h, Detail: "missing")));
-            var audit = rows.Select(r => Audit(by, "host.import", r.Host, HostAuditDetail.Format(
-                WithKeys(r.Host, $"{r.Detail} (source {options.Source})"), inventory.Items.GetValueOrDefault(r.Host.Name), r.Host)));
+            var audit = rows.Select(r => CreateAuditEntry(author, "host.import", r.Host, HostAuditFormatter.FormatChange(
+                AppendKeyFingerprints(r.Host, $"{r.Detail} (source {options.Source})"), inventory.Items.GetValueOrDefault(r.Host.Name), r.Host)));
             return (new(inventory.Tenant, inventory.Revision) { Saved = saved, Audit = [.. audit] }, new(null));
         });
         return edit.Refusal is null ? plan! : new() { Problems = [edit.Refusal.Detail] };
     }
 
-    private Edit<InventoryHost>? Problem(InventoryHost host, Registry<InventoryHost> inventory)
+    private EditResult<InventoryHost>? ValidateHost(InventoryHost host, Registry<InventoryHost> inventory)
     {
         var after = new Dictionary<string, InventoryHost>(inventory.Items, StringComparer.Ordinal) { [host.Name] = host };
         // Also validate the hosts that use this host as their jump host.
         var touched = after.Values.Where(h => h.Name == host.Name || h.JumpHost == host.Name);
-        var way = touched.Select(h => JumpHosts.Problem(h, after)).FirstOrDefault(p => p is not null);
-        return way is null ? CredentialProblem(host, inventory.Tenant) : Edit<InventoryHost>.Refused(ApiError.JumpHostInvalid, way);
+        var routeProblem = touched.Select(h => JumpHostValidator.ValidateChain(h, after)).FirstOrDefault(p => p is not null);
+        return routeProblem is null
+            ? ValidateCredentials(host, inventory.Tenant)
+            : EditResult<InventoryHost>.FromRefusal(ApiError.JumpHostInvalid, routeProblem);
     }
 
-    private Edit<InventoryHost>? CredentialProblem(InventoryHost host, TenantId tenant) =>
-        CredentialProblem(host, host.KeyCredential, tenant) ?? CredentialProblem(host, host.BecomeCredential, tenant);
+    private EditResult<InventoryHost>? ValidateCredentials(InventoryHost host, TenantId tenant) =>
+        ValidateCredential(host, host.KeyCredential, tenant) ?? ValidateCredential(host, host.BecomeCredential, tenant);
 
-    private Edit<InventoryHost>? CredentialProblem(InventoryHost host, string? id, TenantId tenant)
+    private EditResult<InventoryHost>? ValidateCredential(InventoryHost host, string? id, TenantId tenant)
     {
         if (id is null) return null;
-        if (!credentials.Of(tenant).TryGetValue(id, out var known))
-            return Edit<InventoryHost>.Refused(ApiError.UnknownCredential, $"Credential {id} was not found.");
-        if (known.Any(c => c.Scope == host.Environment)) return null;
-        var scopes = string.Join(", ", known.Select(c => c.Scope.WireName()));
-        return Edit<InventoryHost>.Refused(
-            ApiError.CredentialScope, $"Credential {id} has a value only for {scopes}, but {host.Name} is in {host.Environment.WireName()}.");
+        if (!credentials.GetItems(tenant).TryGetValue(id, out var values))
+            return EditResult<InventoryHost>.FromRefusal(ApiError.UnknownCredential, $"Credential {id} was not found.");
+        if (values.Any(c => c.Scope == host.Environment)) return null;
+        var scopes = string.Join(", ", values.Select(c => c.Scope.ToWireName()));
+        return EditResult<InventoryHost>.FromRefusal(
+            ApiError.CredentialScope, $"Credential {id} has a value only for {scopes}, but {host.Name} is in {host.Environment.ToWireName()}.");
     }
 
-    private static string DescribeRemoval(InventoryHost host) => HostAuditDetail.Format(host.Address, host, null);
+    private static string DescribeRemoval(InventoryHost host) => HostAuditFormatter.FormatChange(host.Address, host, null);
 
-    private static string WithKeys(InventoryHost host, string detail) =>
+    private static string AppendKeyFingerprints(InventoryHost host, string detail) =>
         detail.Contains("host_keys", StringComparison.Ordinal) || detail.StartsWith("added", StringComparison.Ordinal)
             ? detail + string.Concat(host.HostKeyFingerprints.Select(f => " " + f))
             : detail;

@@ -16,100 +16,105 @@ public sealed record InvestigationRequest(string Ticket, EnvironmentProfile? Pro
 
 /// <summary>Opens, joins and closes investigations. A ticket has at most one open investigation.</summary>
 public sealed class InvestigationService(
-    IInvestigations investigations, ISessionIds ids, ISessionReader sessions, IClusterFormat format, AccountLimits accounts, TimeProvider time)
+    IInvestigationStore investigations, ISessionIdGenerator ids, ISessionReader sessions, IClusterFormat format, ServiceAccountAuthorizer accounts,
+    TimeProvider time)
 {
     private const int MaxUpdateAttempts = 5;
 
     /// <summary>Returns the environment in which an investigation's commands run.</summary>
     public static TargetEnvironment GetEnvironment(Investigation investigation) =>
-        EnvironmentProfiles.Of(investigation.EnvironmentProfile).Environment;
+        EnvironmentProfileCatalog.GetRules(investigation.EnvironmentProfile).Environment;
 
     /// <summary>Returns a refusal if the investigation is closed, or null.</summary>
-    public static Refusal? CheckOpen(Investigation investigation) => investigation.ClosedAt is null ? null : Refusal.Of(
+    public static Refusal? RefuseIfClosed(Investigation investigation) => investigation.ClosedAt is null ? null : Refusal.Create(
         ApiError.InvestigationClosed,
         $"{investigation.ClosedBy} closed this investigation. To continue, open a new one for {investigation.TicketId}.");
 
     /// <summary>Returns a refusal if a service account may not run commands under the profile, or null.</summary>
     public Refusal? CheckScope(Actor actor, EnvironmentProfile profile) =>
-        accounts.Scope(actor, AdHocCommand.RunbookId, EnvironmentProfiles.Of(profile).Environment);
+        accounts.CheckScope(actor, AdHocCommand.RunbookId, EnvironmentProfileCatalog.GetRules(profile).Environment);
 
     /// <summary>Joins the ticket's open investigation, or opens a new one.</summary>
-    public async Task<Edit<Investigation>> OpenAsync(Author author, InvestigationRequest request, CancellationToken cancellationToken)
+    public async Task<EditResult<Investigation>> OpenOrJoinAsync(
+        ChangeAuthor author, InvestigationRequest request, CancellationToken cancellationToken)
     {
         if (format.Level < FormatLevel.Fourth)
         {
-            return Edit<Investigation>.Refused(
+            return EditResult<Investigation>.FromRefusal(
                 ApiError.ClusterUpgrading, "Investigations are unavailable until all servers and workers are upgraded; see GET /api/v1/cluster.");
         }
 
         // If two people open one concurrently, the second attempt joins the winner's.
         for (var attempt = 0; attempt < 2; attempt++)
         {
-            if (await investigations.Open(author.Actor.Tenant, request.Ticket, cancellationToken) is { } open)
-                return await JoinAsync(author, open, request, cancellationToken);
+            if (await investigations.FindOpenByTicketAsync(author.Actor.Tenant, request.Ticket, cancellationToken) is { } open)
+                return await JoinInvestigationAsync(author, open, request, cancellationToken);
             if (await TryCreateAsync(author, request, cancellationToken) is { } created) return created;
         }
 
-        return Edit<Investigation>.Refused(ApiError.Unavailable, "Another request opened or closed the investigation at the same time. Try again.");
+        return EditResult<Investigation>.FromRefusal(
+            ApiError.Unavailable, "Another request opened or closed the investigation at the same time. Try again.");
     }
 
     /// <summary>Adds the actor to the participants.</summary>
     public Task AddParticipantAsync(Actor actor, StoredInvestigation open, CancellationToken cancellationToken) =>
-        UpdateAsync(actor.Tenant, open, investigation => AddParticipant(investigation, actor), null, cancellationToken);
+        UpdateWithRetryAsync(actor.Tenant, open, investigation => AddParticipant(investigation, actor), null, cancellationToken);
 
     /// <summary>Closes an investigation once all of its commands have ended.</summary>
-    public async Task<Edit<Investigation>> CloseAsync(Author author, StoredInvestigation open, string outcome, CancellationToken cancellationToken)
+    public async Task<EditResult<Investigation>> CloseInvestigationAsync(
+        ChangeAuthor author, StoredInvestigation open, string outcome, CancellationToken cancellationToken)
     {
         var (actor, id) = (author.Actor, open.Investigation.InvestigationId);
-        var runs = await sessions.Counts(actor.Tenant, new() { ParentId = id }, cancellationToken);
+        var runs = await sessions.CountByStateAsync(actor.Tenant, new() { ParentId = id }, cancellationToken);
         var active = runs.Items.Where(s => s.State is not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled))
             .Sum(s => s.Count);
         if (active > 0)
-            return Edit<Investigation>.Refused(ApiError.CommandsRunning,
+            return EditResult<Investigation>.FromRefusal(ApiError.CommandsRunning,
                 $"The investigation has {active} running or waiting command(s). Cancel them or wait for them to finish.");
 
         var entry = CreateAuditEntry(author, "investigation.close", open.Investigation);
-        var closed = await UpdateAsync(
+        var closed = await UpdateWithRetryAsync(
             actor.Tenant, open, i => i with { ClosedBy = actor.Subject, ClosedAt = time.GetUtcNow(), Outcome = outcome }, entry, cancellationToken);
         if (closed is not null) return new(closed);
 
-        var current = await investigations.Find(actor.Tenant, id, cancellationToken);
+        var current = await investigations.FindByIdAsync(actor.Tenant, id, cancellationToken);
         return current is null
-            ? Edit<Investigation>.Refused(ApiError.NotFound, "The investigation was not found.")
-            : new(null, CheckOpen(current.Investigation));
+            ? EditResult<Investigation>.FromRefusal(ApiError.NotFound, "The investigation was not found.")
+            : new(null, RefuseIfClosed(current.Investigation));
     }
 
-    private async Task<Edit<Investigation>> JoinAsync(
-        Author author, StoredInvestigation open, InvestigationRequest request, CancellationToken cancellationToken)
+    private async Task<EditResult<Investigation>> JoinInvestigationAsync(
+        ChangeAuthor author, StoredInvestigation stored, InvestigationRequest request, CancellationToken cancellationToken)
     {
-        var profile = open.Investigation.EnvironmentProfile;
+        var profile = stored.Investigation.EnvironmentProfile;
         if (CheckScope(author.Actor, profile) is { } outOfScope) return new(null, outOfScope);
         if (request.Profile is not null && request.Profile != profile)
         {
-            return Edit<Investigation>.Invalid(
+            return EditResult<Investigation>.ForInvalidField(
                 "environment_profile",
-                $"the open investigation for {request.Ticket} uses {EnvironmentProfiles.Of(profile).Name}; close it before you open another one");
+                $"the open investigation for {request.Ticket} uses {EnvironmentProfileCatalog.GetRules(profile).Name}; close it before you open another one");
         }
 
-        Investigation Join(Investigation before) => AddParticipant(before, author.Actor) with
+        Investigation ApplyJoin(Investigation before) => AddParticipant(before, author.Actor) with
         {
             Page = request.Page ?? before.Page,
             PageName = request.Page is null ? before.PageName : request.PageName,
         };
-        var entry = CreateAuditEntry(author, "investigation.join", open.Investigation);
-        return new(await UpdateAsync(author.Actor.Tenant, open, Join, entry, cancellationToken) ?? open.Investigation);
+        var entry = CreateAuditEntry(author, "investigation.join", stored.Investigation);
+        return new(await UpdateWithRetryAsync(author.Actor.Tenant, stored, ApplyJoin, entry, cancellationToken) ?? stored.Investigation);
     }
 
     /// <summary>Creates an investigation. Returns null if a concurrent request opened one first.</summary>
-    private async Task<Edit<Investigation>?> TryCreateAsync(Author author, InvestigationRequest request, CancellationToken cancellationToken)
+    private async Task<EditResult<Investigation>?> TryCreateAsync(
+        ChangeAuthor author, InvestigationRequest request, CancellationToken cancellationToken)
     {
         if (request.Profile is not { } profile)
-            return Edit<Investigation>.Invalid("environment_profile", "is required because no investigation of this ticket is open");
+            return EditResult<Investigation>.ForInvalidField("environment_profile", "is required because no investigation of this ticket is open");
         if (CheckScope(author.Actor, profile) is { } outOfScope) return new(null, outOfScope);
 
         var created = new Investigation
         {
-            InvestigationId = await ids.Next(cancellationToken),
+            InvestigationId = await ids.GetNextIdAsync(cancellationToken),
             TicketId = request.Ticket,
             EnvironmentProfile = profile,
             Reason = request.Reason,
@@ -119,11 +124,13 @@ public sealed class InvestigationService(
             PageName = request.PageName,
             Page = request.Page,
         };
-        return await investigations.Add(created, CreateAuditEntry(author, "investigation.open", created)) ? new(created) { IsNew = true } : null;
+        return await investigations.TryAddAsync(created, CreateAuditEntry(author, "investigation.open", created))
+            ? new(created) { IsNew = true }
+            : null;
     }
 
     /// <summary>Applies a change, and retries after a concurrent update. Returns null if the investigation was closed meanwhile.</summary>
-    private async Task<Investigation?> UpdateAsync(
+    private async Task<Investigation?> UpdateWithRetryAsync(
         TenantId tenant, StoredInvestigation stored, Func<Investigation, Investigation> change, AuditEntry? audit,
         CancellationToken cancellationToken)
     {
@@ -131,8 +138,8 @@ public sealed class InvestigationService(
         {
             var changed = change(stored.Investigation);
             if (changed == stored.Investigation) return changed;
-            if (await investigations.Change(tenant, stored with { Investigation = changed }, audit)) return changed;
-            if (await investigations.Find(tenant, changed.InvestigationId, cancellationToken) is not { Investigation.ClosedAt: null } newer)
+            if (await investigations.TryUpdateAsync(tenant, stored with { Investigation = changed }, audit)) return changed;
+            if (await investigations.FindByIdAsync(tenant, changed.InvestigationId, cancellationToken) is not { Investigation.ClosedAt: null } newer)
                 return null;
             stored = newer;
         }
@@ -141,10 +148,10 @@ public sealed class InvestigationService(
     }
 
     private static Investigation AddParticipant(Investigation investigation, Actor actor) =>
-        investigation.People.Length >= Investigation.MaxPeople || investigation.People.Contains(actor.Subject)
+        investigation.People.Length >= Investigation.MaxListedParticipants || investigation.People.Contains(actor.Subject)
             ? investigation
             : investigation with { People = investigation.People.Add(actor.Subject) };
 
-    private AuditEntry CreateAuditEntry(Author author, string action, Investigation investigation) =>
+    private AuditEntry CreateAuditEntry(ChangeAuthor author, string action, Investigation investigation) =>
         author.CreateAuditEntry(time.GetUtcNow(), action, $"investigation:{investigation.InvestigationId}", investigation.TicketId);
 }

@@ -11,30 +11,31 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Application.Investigations;
 
 /// <summary>Drafts a Markdown runbook from the commands and comments of an investigation.</summary>
-public sealed class RunbookDraftWriter(ISessionReader sessions, IRunComments comments, AccountLimits accounts)
+public sealed class RunbookDraftWriter(ISessionReader sessions, ISessionCommentStore comments, ServiceAccountAuthorizer accounts)
 {
     /// <summary>The maximum number of commands in a draft. The run of each command is loaded in full.</summary>
     public const int MaxCommands = 200;
 
-    public async Task<string> WriteAsync(Actor actor, Investigation investigation, CancellationToken cancellationToken)
+    public async Task<string> BuildMarkdownDraftAsync(Actor actor, Investigation investigation, CancellationToken cancellationToken)
     {
         var tenant = actor.Tenant;
-        var done = new List<(DateTimeOffset At, object What)>();
-        var filter = new SessionFilter { ParentId = investigation.InvestigationId, Limit = MaxCommands, WithSteps = false };
-        foreach (var run in (await sessions.List(tenant, filter, cancellationToken)).Items)
+        var timeline = new List<(DateTimeOffset At, object What)>();
+        var filter = new SessionFilter { ParentId = investigation.InvestigationId, Limit = MaxCommands, IncludeSteps = false };
+        foreach (var session in (await sessions.ListSessionsAsync(tenant, filter, cancellationToken)).Items)
         {
-            if (await sessions.ViewAt(tenant, run.SessionId, run.LastEventSeq, cancellationToken) is { } whole)
-                done.AddRange(ListCommands(await sessions.WithOutputs(whole, cancellationToken)).Select(c => (run.CreatedAt, (object)c)));
+            if (await sessions.GetViewAtEventAsync(tenant, session.SessionId, session.LastEventSeq, cancellationToken) is { } fullView)
+                timeline.AddRange(
+                    ListCommands(await sessions.AttachOutputTailsAsync(fullView, cancellationToken)).Select(c => (session.CreatedAt, (object)c)));
         }
 
-        var said = await comments.List(tenant, investigation.InvestigationId, RunComment.MaxOfRun, null, cancellationToken);
-        done.AddRange(said.Items.Where(c => c.Text is not null).Select(c => (c.CreatedAt, (object)new Said(c.Author, c.Text!))));
-        return PageDraft.Write(new(
-            PageDraft.IdFor(investigation.Reason ?? investigation.TicketId), investigation.Reason ?? investigation.TicketId,
-            InvestigationService.GetEnvironment(investigation).WireName(), [.. done.OrderBy(d => d.At).Select(d => d.What)])
+        var commentPage = await comments.ListCommentsAsync(tenant, investigation.InvestigationId, RunComment.MaxPerSession, null, cancellationToken);
+        timeline.AddRange(commentPage.Items.Where(c => c.Text is not null).Select(c => (c.CreatedAt, (object)new DraftComment(c.Author, c.Text!))));
+        return RunbookDraftGenerator.GenerateMarkdown(new(
+            RunbookDraftGenerator.CreateRunbookId(investigation.Reason ?? investigation.TicketId), investigation.Reason ?? investigation.TicketId,
+            InvestigationService.GetEnvironment(investigation).ToWireName(), [.. timeline.OrderBy(d => d.At).Select(d => d.What)])
         {
             Page = investigation.Page,
-            Alert = await ReadAlertInputsAsync(actor, investigation.TicketId, cancellationToken),
+            AlertValues = await ReadAlertInputsAsync(actor, investigation.TicketId, cancellationToken),
         });
     }
 
@@ -42,40 +43,41 @@ public sealed class RunbookDraftWriter(ISessionReader sessions, IRunComments com
     private async Task<IReadOnlyDictionary<string, string>> ReadAlertInputsAsync(Actor actor, string ticket, CancellationToken cancellationToken)
     {
         var tenant = actor.Tenant;
-        var filter = new SessionFilter { TicketId = ticket, Source = SessionSource.Hook, Limit = 1, WithSteps = false };
+        var filter = new SessionFilter { TicketId = ticket, Source = SessionSource.Hook, Limit = 1, IncludeSteps = false };
         var none = ImmutableDictionary<string, string>.Empty;
-        if ((await sessions.List(tenant, filter, cancellationToken)).Items is not [var run] || !accounts.Sees(actor, run.Environment)) return none;
-        if (await sessions.ViewAt(tenant, run.SessionId, 1, cancellationToken) is not { Inputs: { } inputs }) return none;
+        if ((await sessions.ListSessionsAsync(tenant, filter, cancellationToken)).Items is not [var session]
+            || !accounts.CanViewEnvironment(actor, session.Environment)) return none;
+        if (await sessions.GetViewAtEventAsync(tenant, session.SessionId, 1, cancellationToken) is not { Inputs: { } inputs }) return none;
         return inputs.Json.Select(i => (i.Key, Value: ReadString(i.Value))).Where(i => i.Value is not null)
             .ToDictionary(i => i.Key, i => i.Value!, StringComparer.Ordinal);
     }
 
-    private static IEnumerable<DoneCommand> ListCommands(SessionView run)
+    private static IEnumerable<DraftCommand> ListCommands(SessionView session)
     {
-        var inputs = run.Inputs?.Json ?? ImmutableSortedDictionary<string, string>.Empty;
-        yield return ReadCommand(run, run.Steps[0], inputs);
-        if (run.RunbookId != AdHocCommand.RunbookId || !inputs.TryGetValue("then", out var then)) yield break;
+        var inputs = session.Inputs?.Json ?? ImmutableSortedDictionary<string, string>.Empty;
+        yield return ReadCommand(session, session.Steps[0], inputs);
+        if (session.RunbookId != AdHocCommand.RunbookId || !inputs.TryGetValue("then", out var then)) yield break;
         using var document = JsonDocument.Parse(then);
-        foreach (var (at, given) in document.RootElement.EnumerateArray().Index())
+        foreach (var (index, element) in document.RootElement.EnumerateArray().Index())
         {
-            var values = given.EnumerateObject().ToImmutableSortedDictionary(g => g.Name, g => g.Value.GetRawText());
-            yield return ReadCommand(run, run.Steps[at + 1], values);
+            var values = element.EnumerateObject().ToImmutableSortedDictionary(g => g.Name, g => g.Value.GetRawText());
+            yield return ReadCommand(session, session.Steps[index + 1], values);
         }
     }
 
-    private static DoneCommand ReadCommand(SessionView run, StepView step, ImmutableSortedDictionary<string, string> inputs)
+    private static DraftCommand ReadCommand(SessionView session, StepView step, ImmutableSortedDictionary<string, string> inputs)
     {
-        string? Given(string name) => inputs.GetValueOrDefault(name) is { } json ? ReadString(json) : null;
-        var isCommand = run.RunbookId == AdHocCommand.RunbookId;
-        var typed = Given("command") ?? step.Command.ToString();
-        return new(isCommand ? typed : null, isCommand ? ReadHosts(inputs) : [])
+        string? GetInput(string name) => inputs.GetValueOrDefault(name) is { } json ? ReadString(json) : null;
+        var isCommand = session.RunbookId == AdHocCommand.RunbookId;
+        var commandText = GetInput("command") ?? step.Command.ToString();
+        return new(isCommand ? commandText : null, isCommand ? ReadHosts(inputs) : [])
         {
-            Runbook = isCommand ? null : run.RunbookId,
-            Become = Given("become"),
-            Rollback = Given("rollback"),
-            NoRollback = Given("no_rollback"),
-            Worked = run.State == SessionState.Completed || (isCommand && step.State == StepState.Succeeded),
-            Output = run.Outputs.GetValueOrDefault(step.StepNumber)?.StdoutTail ?? "",
+            Runbook = isCommand ? null : session.RunbookId,
+            Become = GetInput("become"),
+            Rollback = GetInput("rollback"),
+            NoRollbackReason = GetInput("no_rollback"),
+            Succeeded = session.State == SessionState.Completed || (isCommand && step.State == StepState.Succeeded),
+            Output = session.Outputs.GetValueOrDefault(step.StepNumber)?.StdoutTail ?? "",
         };
     }
 

@@ -20,33 +20,34 @@ public sealed class BackoutService(IGrainFactory grains, ISessionReader sessions
         [SessionState.WaitingForApproval, SessionState.Executing, SessionState.Paused, SessionState.Rollback];
 
     /// <summary>Queued runs are always cancelled. Started runs may finish unless <paramref name="cancelRunning"/> is set.</summary>
-    public async Task<Edit<BackoutResult>> BackOutAsync(Author author, string reason, bool cancelRunning, CancellationToken cancellationToken)
+    public async Task<EditResult<BackoutResult>> BackOutAsync(
+        ChangeAuthor author, string reason, bool cancelRunning, CancellationToken cancellationToken)
     {
         var flag = await grains.GetGrain<IFeatureFlags>("all")
-            .Set(author.Actor, FeatureFlagNames.WorkerOrchestration, false, false, reason, author.TraceId);
+            .SetFlagAsync(author.Actor, FeatureFlagNames.WorkerOrchestration, false, false, reason, author.TraceId);
         if (flag.Refusal is not null) return new(null, flag.Refusal);
 
         var workers = await DrainWorkersAsync(author.Actor, reason);
-        var cancel = new CancelSession(reason, Backout: true) { Actor = author.Actor, TraceId = author.TraceId };
-        var queued = await CancelRunsAsync(QueuedStates, cancel, cancellationToken);
-        var running = cancelRunning ? await CancelRunsAsync(RunningStates, cancel, cancellationToken) : 0;
+        var command = new CancelSession(reason, Backout: true) { Actor = author.Actor, TraceId = author.TraceId };
+        var queued = await CancelSessionsAsync(QueuedStates, command, cancellationToken);
+        var running = cancelRunning ? await CancelSessionsAsync(RunningStates, command, cancellationToken) : 0;
         return new(new(queued + running, workers, queued));
     }
 
     private async Task<int> DrainWorkersAsync(Actor actor, string reason)
     {
         var draining = 0;
-        foreach (var worker in await grains.GetGrain<IWorkerDirectory>("all").List())
+        foreach (var worker in await grains.GetGrain<IWorkerDirectory>("all").ListWorkersAsync())
         {
-            if (worker.InProcess || worker.State == WorkerState.Offline || !worker.Serves(actor.Tenant)) continue;
-            var reply = await grains.GetGrain<IAgentWorker>(worker.WorkerId.Value).Drain(actor, reason);
+            if (worker.InProcess || worker.State == WorkerState.Offline || !worker.IsAvailableToTenant(actor.Tenant)) continue;
+            var reply = await grains.GetGrain<IAgentWorker>(worker.WorkerId.Value).DrainAsync(actor, reason);
             if (reply.Refusal is null) draining++;
         }
 
         return draining;
     }
 
-    private async Task<int> CancelRunsAsync(SessionState[] states, CancelSession command, CancellationToken cancellationToken)
+    private async Task<int> CancelSessionsAsync(SessionState[] states, CancelSession command, CancellationToken cancellationToken)
     {
         var cancelled = 0;
         foreach (var state in states)
@@ -54,10 +55,10 @@ public sealed class BackoutService(IGrainFactory grains, ISessionReader sessions
             var filter = new SessionFilter { State = state, Limit = PageSize };
             do
             {
-                var page = await sessions.List(command.Actor.Tenant, filter, cancellationToken);
+                var page = await sessions.ListSessionsAsync(command.Actor.Tenant, filter, cancellationToken);
                 foreach (var session in page.Items)
                 {
-                    var reply = await grains.GetGrain<IExecutionSession>(session.SessionId.Value).Execute(command);
+                    var reply = await grains.GetGrain<IExecutionSession>(session.SessionId.Value).ExecuteCommandAsync(command);
                     if (reply.Refusal is null) cancelled++;
                 }
 

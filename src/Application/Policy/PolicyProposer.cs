@@ -9,7 +9,7 @@ using Cavra.Actors.Runbooks;
 namespace Cavra.Actors.Application.Policy;
 
 /// <summary>Creates proposals to change a tenant's policy. The active policy stays in effect until an admin accepts a proposal.</summary>
-public sealed class PolicyProposer(IProposalStore<PolicyProposal> proposals, PolicyDataSource policy, TimeProvider time)
+public sealed class PolicyProposer(IProposalStore<PolicyProposal> proposals, PolicyDataProvider policy, TimeProvider time)
 {
     /// <summary>
     /// Creates a proposal, or returns an identical existing one. Returns null if the limit of open proposals has been reached.
@@ -17,17 +17,17 @@ public sealed class PolicyProposer(IProposalStore<PolicyProposal> proposals, Pol
     /// <param name="actor">The proposer. The person that this actor represents cannot accept the proposal.</param>
     /// <param name="proposed">The validated policy.</param>
     /// <param name="reason">The justification that is shown to admins.</param>
-    /// <param name="onlyNews">Whether to avoid proposing again a change that was already declined against the same active policy.</param>
-    public async Task<PolicyProposal?> Propose(
-        Actor actor, PolicyData proposed, string reason, string? traceId, bool onlyNews, CancellationToken cancellationToken)
+    /// <param name="skipIfDeclined">Whether to avoid proposing again a change that was already declined against the same active policy.</param>
+    public async Task<PolicyProposal?> CreateProposalAsync(
+        Actor actor, PolicyData proposed, string reason, string? traceId, bool skipIfDeclined, CancellationToken cancellationToken)
     {
-        var current = policy.Of(actor.Tenant);
+        var current = policy.GetForTenant(actor.Tenant);
         // Makes retries idempotent: the same text from the same proposer is the same proposal.
-        var known = await proposals.ListAsync(
-            actor.Tenant, onlyNews ? null : ProposalState.Open, PolicyProposal.MaxOpen, null, cancellationToken);
-        if (known.Items.FirstOrDefault(p => p.State != ProposalState.Accepted
-            && (p.ProposedBy, p.Revision, p.Replaces) == (actor.Subject, proposed.Revision, current.Revision)) is { } same)
-            return same;
+        var existing = await proposals.ListAsync(
+            actor.Tenant, skipIfDeclined ? null : ProposalState.Open, PolicyProposal.MaxOpenPerTenant, null, cancellationToken);
+        if (existing.Items.FirstOrDefault(p => p.State != ProposalState.Accepted
+            && (p.ProposedBy, p.Revision, p.Replaces) == (actor.Subject, proposed.Revision, current.Revision)) is { } duplicate)
+            return duplicate;
         var now = time.GetUtcNow();
         var proposal = new PolicyProposal
         {

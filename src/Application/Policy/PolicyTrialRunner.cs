@@ -6,9 +6,9 @@ using Cavra.Actors.Queries;
 namespace Cavra.Actors.Application.Policy;
 
 /// <summary>Evaluates past runs against a candidate policy and the active one. It uses the thread pool, so grains must not call it.</summary>
-public sealed class PolicyTrialRunner(IPastRuns runs, PolicyDataSource policy, TimeProvider time) : IDisposable
+public sealed class PolicyTrialRunner(IPastSessionReader runs, PolicyDataProvider policy, TimeProvider time) : IDisposable
 {
-    private const int MaxRuns = 200_000;
+    private const int MaxSessions = 200_000;
     private const int PageSize = 1_000;
 
     // A trial works for one eighth of the time so that it barely affects active runs. On a busy machine it pauses less, so that 100,000
@@ -24,14 +24,15 @@ public sealed class PolicyTrialRunner(IPastRuns runs, PolicyDataSource policy, T
     public void Dispose() => _trialLock.Dispose();
 
     /// <summary>Reports the differences for runs since the given time (90 days ago by default).</summary>
-    public async Task<PolicyTrialReport> RunAsync(TenantId tenant, PolicyData candidate, DateTimeOffset? since, CancellationToken cancellationToken)
+    public async Task<PolicyTrialReport> RunTrialAsync(
+        TenantId tenant, PolicyData candidate, DateTimeOffset? since, CancellationToken cancellationToken)
     {
         var start = since ?? time.GetUtcNow() - DefaultPeriod;
         await _trialLock.WaitAsync(cancellationToken);
         try
         {
-            var trial = new PolicyTrial(policy.Of(tenant), candidate);
-            return trial.Report(start, isComplete: await EvaluateRunsAsync(trial, tenant, start, cancellationToken));
+            var trial = new PolicyTrialComparer(policy.GetForTenant(tenant), candidate);
+            return trial.BuildReport(start, isComplete: await EvaluateSessionsAsync(trial, tenant, start, cancellationToken));
         }
         finally
         {
@@ -40,21 +41,23 @@ public sealed class PolicyTrialRunner(IPastRuns runs, PolicyDataSource policy, T
     }
 
     /// <summary>Evaluates past sessions page by page. Returns false if a limit stopped the trial early.</summary>
-    private async Task<bool> EvaluateRunsAsync(PolicyTrial trial, TenantId tenant, DateTimeOffset since, CancellationToken cancellationToken)
+    private async Task<bool> EvaluateSessionsAsync(
+        PolicyTrialComparer trial, TenantId tenant, DateTimeOffset since, CancellationToken cancellationToken)
     {
         var last = new SessionId(0);
-        for (var evaluated = 0; evaluated < MaxRuns && !trial.IsTruncated; evaluated += PageSize)
+        for (var evaluated = 0; evaluated < MaxSessions && !trial.IsTruncated; evaluated += PageSize)
         {
             var started = time.GetTimestamp();
-            var page = await runs.Page(tenant, since, last, PageSize, cancellationToken);
-            var plans = await runs.Plans(tenant, [.. page.Select(r => r.PlanDigest).Distinct(StringComparer.Ordinal)], cancellationToken);
+            var page = await runs.ListSessionsAsync(tenant, since, last, PageSize, cancellationToken);
+            var plans = await runs.GetPlansByDigestAsync(
+                tenant, [.. page.Select(r => r.PlanDigest).Distinct(StringComparer.Ordinal)], cancellationToken);
             await Task.Run(
                 () =>
                 {
                     foreach (var run in page)
                     {
                         cancellationToken.ThrowIfCancellationRequested();
-                        trial.Add(run, plans[run.PlanDigest]);
+                        trial.AddSession(run, plans[run.PlanDigest]);
                     }
                 },
                 cancellationToken);
@@ -66,6 +69,6 @@ public sealed class PolicyTrialRunner(IPastRuns runs, PolicyDataSource policy, T
         return false;
     }
 
-    private static TimeSpan CalculatePause(TimeSpan worked) =>
-        TimeSpan.FromTicks(Math.Max(0, Math.Min(worked.Ticks * PauseFactor, (MaxPageDuration - worked).Ticks)));
+    private static TimeSpan CalculatePause(TimeSpan workDuration) =>
+        TimeSpan.FromTicks(Math.Max(0, Math.Min(workDuration.Ticks * PauseFactor, (MaxPageDuration - workDuration).Ticks)));
 }

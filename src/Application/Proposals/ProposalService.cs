@@ -10,17 +10,18 @@ namespace Cavra.Actors.Application.Proposals;
 public abstract class ProposalService<T>(IProposalStore<T> store, TimeProvider time)
     where T : Proposal
 {
-    protected static Refusal AlreadyDecided { get; } =
-        Refusal.Of(ApiError.ProposalDecided, "This proposal has already been accepted or declined.");
+    protected static Refusal AlreadyDecidedRefusal { get; } =
+        Refusal.Create(ApiError.ProposalDecided, "This proposal has already been accepted or declined.");
 
     protected IProposalStore<T> Store => store;
 
     protected TimeProvider Time => time;
 
     /// <summary>Accepts or declines an open proposal.</summary>
-    public async Task<Edit<T>> DecideAsync(Author author, T proposal, ProposalState state, string? notes, CancellationToken cancellationToken)
+    public async Task<EditResult<T>> DecideAsync(
+        ChangeAuthor author, T proposal, ProposalState state, string? notes, CancellationToken cancellationToken)
     {
-        if (proposal.State != ProposalState.Open) return new(null, AlreadyDecided);
+        if (proposal.State != ProposalState.Open) return new(null, AlreadyDecidedRefusal);
         if (state == ProposalState.Accepted)
         {
             var outcome = await BeginAcceptanceAsync(author, proposal, notes, cancellationToken);
@@ -33,16 +34,16 @@ public abstract class ProposalService<T>(IProposalStore<T> store, TimeProvider t
     }
 
     /// <summary>Creates the refusal for a tenant that has the maximum number of open proposals.</summary>
-    protected static Edit<T> RefuseTooMany(int maxOpen) =>
-        Edit<T>.Refused(ApiError.TooManyProposals, $"{maxOpen} proposals are already waiting for an admin to review them.");
+    protected static EditResult<T> RefuseTooManyProposals(int maxOpen) =>
+        EditResult<T>.FromRefusal(ApiError.TooManyProposals, $"{maxOpen} proposals are already waiting for an admin to review them.");
 
     /// <summary>Runs before an acceptance is saved. Returns the final outcome, or null to continue and save the decision.</summary>
-    protected abstract Task<Edit<T>?> BeginAcceptanceAsync(Author author, T proposal, string? notes, CancellationToken cancellationToken);
+    protected abstract Task<EditResult<T>?> BeginAcceptanceAsync(ChangeAuthor author, T proposal, string? notes, CancellationToken cancellationToken);
 
     /// <summary>Creates the audit entry for a decision.</summary>
-    protected abstract AuditEntry CreateDecisionEntry(Author author, T decided, DateTimeOffset now);
+    protected abstract AuditEntry CreateDecisionEntry(ChangeAuthor author, T decided, DateTimeOffset now);
 
     /// <summary>Saves a decision, or refuses it if a concurrent decision was saved first.</summary>
-    protected virtual async Task<Edit<T>> SaveDecisionAsync(T decided, AuditEntry entry, CancellationToken cancellationToken) =>
-        await store.TrySaveDecisionAsync(decided, entry) ? new(decided) : new(null, AlreadyDecided);
+    protected virtual async Task<EditResult<T>> SaveDecisionAsync(T decided, AuditEntry entry, CancellationToken cancellationToken) =>
+        await store.TrySaveDecisionAsync(decided, entry) ? new(decided) : new(null, AlreadyDecidedRefusal);
 }

@@ -13,21 +13,22 @@ namespace Cavra.Actors.Application.SampleData;
 /// <summary>Stores the sample runbooks for tenants, and keeps each one up to date until someone stores their own version of it.</summary>
 public sealed partial class SampleRunbookLoader(IGrainFactory grains, IInputFileStore files, ILogger<SampleRunbookLoader> logger)
 {
-    private const string Self = "system";
-    private const string FirstReleaseSelf = "admin";
+    private const string SystemSubject = "system";
+    private const string FirstReleaseSubject = "admin";
 
     // The only part of a sample that differs between installations. The sample that uses this path documents the substitution.
-    private const string SampleTriage = "/var/lib/cavra-actors/triage";
+    private const string SampleTriagePath = "/var/lib/cavra-actors/triage";
 
     /// <summary>Loads the runbooks in a folder. A failure is logged, and the next start retries.</summary>
-    public async Task LoadAsync(string folder, IReadOnlyList<string> tenants, DataDirectory data, CancellationToken cancellationToken)
+    public async Task LoadSamplesAsync(string folder, IReadOnlyList<string> tenants, DataDirectory data, CancellationToken cancellationToken)
     {
-        var samples = LoadedSamples.Read(data);
-        var isWhole = true;
+        var samples = LoadedSampleTracker.Load(data);
+        var allStored = true;
         foreach (var file in Directory.EnumerateFiles(folder).Where(f => Path.GetExtension(f) is ".yaml" or ".md").Order(StringComparer.Ordinal))
         {
-            var text = (await File.ReadAllTextAsync(file, cancellationToken)).Replace(SampleTriage, data.Triage, StringComparison.Ordinal);
-            var id = RunbookLoader.IdOf(text) ?? Path.GetFileNameWithoutExtension(file);
+            var text = (await File.ReadAllTextAsync(file, cancellationToken))
+                .Replace(SampleTriagePath, data.TriageSocketDirectory, StringComparison.Ordinal);
+            var id = RunbookLoader.ReadRunbookId(text) ?? Path.GetFileNameWithoutExtension(file);
             foreach (var tenant in tenants)
                 try
                 {
@@ -36,51 +37,51 @@ public sealed partial class SampleRunbookLoader(IGrainFactory grains, IInputFile
                 catch (Exception e) when (!cancellationToken.IsCancellationRequested)
                 {
                     // The machine or database is busy. The server runs without this sample and retries on the next start.
-                    Missed(e, id);
-                    isWhole = false;
+                    LogSampleStoreFailed(e, id);
+                    allStored = false;
                 }
         }
 
         // Save the digests only if every sample was stored. With a partial record, the next start would mistake samples from the first
         // release for user edits.
-        if (isWhole) samples.Write();
+        if (allStored) samples.Save();
     }
 
-    private async Task StoreSampleAsync(string tenant, string id, string text, string file, LoadedSamples samples)
+    private async Task StoreSampleAsync(string tenant, string id, string text, string file, LoadedSampleTracker samples)
     {
         var catalog = grains.GetGrain<IRunbookCatalog>(tenant);
-        var newest = await catalog.Get(id, null);
-        if (newest is not null && await catalog.Retirement(id) is not null) return;
-        if (newest is not null && newest.Source != text && !IsFromFile(newest, samples, tenant))
+        var newest = await catalog.GetRunbookAsync(id, null);
+        if (newest is not null && await catalog.GetRetirementAsync(id) is not null) return;
+        if (newest is not null && newest.Source != text && !IsUnmodifiedSample(newest, samples, tenant))
         {
             // Warn only if the file has changed since it was last loaded, not on every start.
-            if (!samples.Has(tenant, id, text)) Kept(id, newest.Version, newest.CreatedBy, file);
+            if (!samples.IsLastLoadedText(tenant, id, text)) LogUserVersionKept(id, newest.Version, newest.CreatedBy, file);
             return;
         }
 
         var folders = await StoreFoldersAsync(new TenantId(tenant), text, file);
         if (newest?.Source != text || folders.Values.Any(digest => !newest.CanonicalJson.Contains(digest, StringComparison.Ordinal)))
         {
-            var actor = new Actor { Subject = Self, Tenant = new TenantId(tenant), Roles = [Roles.Admin] };
+            var actor = new Actor { Subject = SystemSubject, Tenant = new TenantId(tenant), Roles = [Roles.Admin] };
             var type = Path.GetExtension(file) == ".md" ? "text/markdown" : "application/yaml";
-            var reply = await catalog.Put(new PutRunbook(actor, id, text, type, null, null) { Folders = folders });
-            if (reply.Refusal is { } refusal) Refused(id, refusal.Detail);
-            else if (reply.Problems.Length > 0) Refused(id, $"line {reply.Problems[0].Line}: {reply.Problems[0].Message}");
+            var reply = await catalog.SaveRunbookAsync(new PutRunbook(actor, id, text, type, null, null) { Folders = folders });
+            if (reply.Refusal is { } refusal) LogSampleRefused(id, refusal.Detail);
+            else if (reply.Problems.Length > 0) LogSampleRefused(id, $"line {reply.Problems[0].Line}: {reply.Problems[0].Message}");
             // A change to comments alone creates no new version, so the stored text can differ from the file.
             newest = reply.Document;
         }
 
-        if (newest is not null) samples.Note(tenant, id, newest.Source);
+        if (newest is not null) samples.RecordLoadedText(tenant, id, newest.Source);
     }
 
     private async Task<ImmutableSortedDictionary<string, string>> StoreFoldersAsync(TenantId tenant, string text, string file)
     {
         var stored = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
-        foreach (var path in RunbookLoader.FoldersOf(text))
+        foreach (var path in RunbookLoader.ReadFolderPaths(text))
         {
-            var archive = PackedFolder.Pack(Path.GetFullPath(path, Path.GetDirectoryName(file)!), InputFile.MaxBytes);
+            var archive = DirectoryPacker.CreateTarArchive(Path.GetFullPath(path, Path.GetDirectoryName(file)!), InputFile.MaxBytes);
             stored[path] = Convert.ToHexStringLower(SHA256.HashData(archive));
-            await files.Save(tenant, stored[path], archive, CancellationToken.None);
+            await files.TrySaveAsync(tenant, stored[path], archive, CancellationToken.None);
         }
 
         return stored.ToImmutable();
@@ -90,6 +91,8 @@ public sealed partial class SampleRunbookLoader(IGrainFactory grains, IInputFile
     /// Returns whether the latest version came from the sample file and not from a user. The first release stored samples as <c>admin</c>
     /// and recorded no digests, so in that case version 1 is treated as the file's.
     /// </summary>
-    private static bool IsFromFile(RunbookDocument newest, LoadedSamples samples, string tenant) => newest.CreatedBy == Self
-        || (samples.AreNew ? newest.Version == 1 && newest.CreatedBy == FirstReleaseSelf : samples.Has(tenant, newest.RunbookId, newest.Source));
+    private static bool IsUnmodifiedSample(RunbookDocument newest, LoadedSampleTracker samples, string tenant) => newest.CreatedBy == SystemSubject
+        || (samples.IsFirstLoad
+            ? newest.Version == 1 && newest.CreatedBy == FirstReleaseSubject
+            : samples.IsLastLoadedText(tenant, newest.RunbookId, newest.Source));
 }

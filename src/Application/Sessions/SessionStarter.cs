@@ -16,64 +16,72 @@ namespace Cavra.Actors.Application.Sessions;
 /// Starts sessions: creates the plan, allocates an ID, then creates the session, which exists only once its first commit succeeds. Users,
 /// service accounts, schedules and webhooks all start sessions here, so the same policy applies to all of them.
 /// </summary>
-public sealed class SessionStarter(IGrainFactory grains, ISessionIds ids, IIdempotencyStore marks, AccountLimits accounts)
+public sealed class SessionStarter(IGrainFactory grains, ISessionIdGenerator ids, IIdempotencyStore idempotency, ServiceAccountAuthorizer accounts)
 {
     /// <summary>Starts a session or returns a refusal. No session is created if the request is refused.</summary>
-    public async Task<SessionStart> Start(SessionAsk ask, CancellationToken cancellationToken = default)
+    public async Task<SessionStartResult> StartSessionAsync(SessionStartRequest startRequest, CancellationToken cancellationToken = default)
     {
-        var (request, tenant) = (ask.Request with { Origin = ask.Origin }, ask.Request.Actor.Tenant);
-        var planned = await grains.GetGrain<IRunbookCatalog>(tenant.Value).Plan(request);
-        if (accounts.Scope(request, planned.Plan) is { } outside) return new() { Refusal = outside };
-        var glass = await BreakGlassFor(grains, request, planned);
-        if (planned.Plan is null || (planned.Problems.Length > 0 && glass is null)) return new() { Refusal = planned.Problems[0], IsPlanned = false };
-        if (ask.OnlyLooks && Changes(planned.Plan) is { } changes) return new() { Refusal = changes, IsPlanned = false };
+        var (request, tenant) = (startRequest.Request with { Origin = startRequest.Origin }, startRequest.Request.Actor.Tenant);
+        var planned = await grains.GetGrain<IRunbookCatalog>(tenant.Value).PlanSessionAsync(request);
+        if (accounts.CheckScope(request, planned.Plan) is { } scopeRefusal) return new() { Refusal = scopeRefusal };
+        var breakGlassId = await FindBreakGlassOverrideAsync(grains, request, planned);
+        if (planned.Plan is null || (planned.Problems.Length > 0 && breakGlassId is null))
+            return new() { Refusal = planned.Problems[0], IsPlanned = false };
+        if (startRequest.IsReadOnly && RefuseIfMutating(planned.Plan) is { } lockRefusal) return new() { Refusal = lockRefusal, IsPlanned = false };
 
-        var (start, used) = await accounts.TakeStart(request.Actor, planned.Plan);
-        if (used is not null) return new() { Refusal = used };
-        var useWorkers = await UsesWorkers(tenant);
-        var id = await ids.Next(cancellationToken);
-        var alone = await DeclareAlone(ask, planned, id);
-        if (alone is { Refusal: { } unnoted }) return new() { Refusal = unnoted };
-        var reply = await grains.GetGrain<IExecutionSession>(id.Value).Execute(new CreateSession
+        var (reservationId, budgetRefusal) = await accounts.ReserveStartBudgetAsync(request.Actor, planned.Plan);
+        if (budgetRefusal is not null) return new() { Refusal = budgetRefusal };
+        var useWorkers = await IsOrchestrationEnabledAsync(tenant);
+        var id = await ids.GetNextIdAsync(cancellationToken);
+        var emergency = await DeclareEmergencyAsync(startRequest, planned, id);
+        if (emergency is { Refusal: { } emergencyRefusal }) return new() { Refusal = emergencyRefusal };
+        var reply = await grains.GetGrain<IExecutionSession>(id.Value).ExecuteCommandAsync(new CreateSession
         {
             Actor = request.Actor,
             TicketId = request.TicketId,
             Plan = planned.Plan,
             UseWorkers = useWorkers,
-            BreakGlass = alone?.Item?.BreakGlassId ?? glass,
-            Origin = ask.Origin,
-            Inputs = GivenInputs.Of(request.Command?.ToInputs() ?? request.InputsJson),
-            Facts = PlanFacts.Of(request, ask.Origin, planned) with { Limits = accounts.Limits(request.Actor) },
-            ParentId = ask.ParentId,
-            TraceId = ask.TraceId,
-            Traceparent = ask.Traceparent,
-            Idempotency = ask.Idempotency,
+            BreakGlass = emergency?.Item?.BreakGlassId ?? breakGlassId,
+            Origin = startRequest.Origin,
+            Inputs = GivenInputs.CreateIfStorable(request.Command?.ToInputs() ?? request.InputsJson),
+            Facts = SessionFactsBuilder.Build(request, startRequest.Origin, planned) with { Limits = accounts.GetRequesterLimits(request.Actor) },
+            ParentId = startRequest.ParentId,
+            TraceId = startRequest.TraceId,
+            Traceparent = startRequest.Traceparent,
+            Idempotency = startRequest.Idempotency,
         });
-        if (alone is not null && (reply.Replayed || reply.Refusal is not null))
-            await grains.GetGrain<IBreakGlass>(tenant.Value).Withdraw(request.Actor, id, ask.TraceId);
-        if (start is { } counted && (reply.Replayed || reply.Refusal is not null)) await accounts.ReturnStart(tenant, counted);
-        if (reply.Replayed) return new() { Earlier = await Earlier(tenant, ask.Idempotency!, cancellationToken) };
+        if (emergency is not null && (reply.Replayed || reply.Refusal is not null))
+            await grains.GetGrain<IBreakGlass>(tenant.Value).WithdrawEmergencyChangeAsync(request.Actor, id, startRequest.TraceId);
+        if (reservationId is { } reservation && (reply.Replayed || reply.Refusal is not null))
+            await accounts.ReleaseStartBudgetAsync(tenant, reservation);
+        if (reply.Replayed)
+            return new() { ExistingSessionId = await GetExistingSessionIdAsync(tenant, startRequest.Idempotency!, cancellationToken) };
         if (reply.Refusal is not null) return new() { Refusal = reply.Refusal };
         var view = reply.View ?? throw new InvalidOperationException($"creating run {id} returned neither a result nor an error");
-        return new() { View = useWorkers && !await UsesWorkers(tenant) ? await LeftByBackout(view, ask.TraceId) : view };
+        return new()
+        {
+            View = useWorkers && !await IsOrchestrationEnabledAsync(tenant)
+            ? await CancelAfterBackoutAsync(view, startRequest.TraceId)
+            : view
+        };
     }
 
     /// <summary>
     /// Returns the active break-glass grant that overrides unsatisfiable quorums. Returns null if there is none or the plan has other
     /// problems. Preview and start share this check so that they agree.
     /// </summary>
-    public static async ValueTask<string?> BreakGlassFor(IGrainFactory grains, PlanRequest request, PlanReply planned) =>
+    public static async ValueTask<string?> FindBreakGlassOverrideAsync(IGrainFactory grains, PlanRequest request, PlanReply planned) =>
         planned is { Plan: not null, Problems.Length: > 0 }
         && planned.Problems.All(p => p.Code == ApiError.QuorumUnsatisfiable && p.Extra.ContainsKey("quorum"))
-            ? await grains.GetGrain<IBreakGlass>(request.Actor.Tenant.Value).ActiveFor(request.TicketId)
+            ? await grains.GetGrain<IBreakGlass>(request.Actor.Tenant.Value).FindActiveGrantIdAsync(request.TicketId)
             : null;
 
     /// <summary>
     /// Returns a refusal if the plan is mutating, or null if it is read-only. A paused parent session keeps its target locks, so its child
     /// sessions must be read-only.
     /// </summary>
-    public static Refusal? Changes(SessionPlan plan) => SessionTargets.Any(plan)
-        ? Refusal.Of(ApiError.ChangesHeldTargets,
+    public static Refusal? RefuseIfMutating(SessionPlan plan) => SessionTargetRules.HasTargets(plan)
+        ? Refusal.Create(ApiError.ChangesHeldTargets,
             "The paused run has locked these hosts. Only read-only commands can run on them until the run is resumed or ended.")
         : null;
 
@@ -81,33 +89,34 @@ public sealed class SessionStarter(IGrainFactory grains, ISessionIds ids, IIdemp
     /// Records an emergency change that bypasses approval. This happens before the session starts, so that a crash cannot leave the change
     /// without a review. Returns null if no approval was bypassed.
     /// </summary>
-    private async Task<BreakGlassReply?> DeclareAlone(SessionAsk ask, PlanReply planned, SessionId id)
+    private async Task<BreakGlassReply?> DeclareEmergencyAsync(SessionStartRequest startRequest, PlanReply planned, SessionId id)
     {
-        var request = ask.Request;
+        var request = startRequest.Request;
         if (request.Emergency is not { } reason) return null;
-        var passed = planned.Plan!.Gates.Index().Where(g => g.Item.Rules.Any(r => r.Id == EmergencyJudge.RuleId)).Select(g => g.Index).ToList();
-        if (passed.Count == 0) return null;
-        var people = passed.Where(at => at < planned.EligiblePerGate.Length).SelectMany(at => planned.EligiblePerGate[at])
+        var bypassedGates = planned.Plan!.Gates.Index().Where(g => g.Item.Rules.Any(r => r.Id == EmergencyEvaluator.RuleId))
+            .Select(g => g.Index).ToList();
+        if (bypassedGates.Count == 0) return null;
+        var approvers = bypassedGates.Where(at => at < planned.EligiblePerGate.Length).SelectMany(at => planned.EligiblePerGate[at])
             .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
         return await grains.GetGrain<IBreakGlass>(request.Actor.Tenant.Value)
-            .Declare(request.Actor, id, request.TicketId, reason, [.. people], ask.TraceId);
+            .DeclareEmergencyChangeAsync(request.Actor, id, request.TicketId, reason, [.. approvers], startRequest.TraceId);
     }
 
-    private Task<bool> UsesWorkers(TenantId tenant) =>
-        grains.GetGrain<IFeatureFlags>("all").IsEnabled(FeatureFlagNames.WorkerOrchestration, tenant);
+    private Task<bool> IsOrchestrationEnabledAsync(TenantId tenant) =>
+        grains.GetGrain<IFeatureFlags>("all").IsEnabledAsync(FeatureFlagNames.WorkerOrchestration, tenant);
 
-    private async Task<SessionId> Earlier(TenantId tenant, IdempotencyMark mark, CancellationToken cancellationToken) =>
-        (await marks.Find(tenant, mark.Key, cancellationToken))?.Session
+    private async Task<SessionId> GetExistingSessionIdAsync(TenantId tenant, IdempotencyMark mark, CancellationToken cancellationToken) =>
+        (await idempotency.FindByKeyAsync(tenant, mark.Key, cancellationToken))?.Session
             ?? throw new InvalidOperationException($"the idempotency key of a repeated start matches no run in {tenant.Value}");
 
     // Cancels a session that a backout missed because the backout ran between the flag check and the session's first commit.
-    private async Task<SessionView> LeftByBackout(SessionView view, string? trace)
+    private async Task<SessionView> CancelAfterBackoutAsync(SessionView view, string? traceId)
     {
-        var end = new CancelSession("worker orchestration was turned off while the run was starting", Backout: true)
+        var command = new CancelSession("worker orchestration was turned off while the run was starting", Backout: true)
         {
-            Actor = Actor.System(view.TenantId),
-            TraceId = trace,
+            Actor = Actor.ForSystem(view.TenantId),
+            TraceId = traceId,
         };
-        return (await grains.GetGrain<IExecutionSession>(view.SessionId.Value).Execute(end)).View ?? view;
+        return (await grains.GetGrain<IExecutionSession>(view.SessionId.Value).ExecuteCommandAsync(command)).View ?? view;
     }
 }

@@ -11,18 +11,18 @@ namespace Cavra.Actors.Application.Workers;
 /// <param name="CertificateKey">The SHA-256 of the certificate's public key, in hex. A worker name belongs to one key.</param>
 public record WorkerIdentity(WorkerId Worker, ImmutableArray<TenantId> Tenants, string CertificateKey)
 {
-    private const string EveryTenant = "*";
+    private const string AllTenantsWildcard = "*";
 
     /// <summary>The worker as an actor in audit entries.</summary>
-    public Actor Actor => Actor.Worker(Worker, Tenants.IsEmpty ? new TenantId(EveryTenant) : Tenants[0]);
+    public Actor Actor => Actor.ForWorker(Worker, Tenants.IsEmpty ? new TenantId(AllTenantsWildcard) : Tenants[0]);
 
     /// <summary>Creates the identity from a certificate and the worker name and tenant in its subject.</summary>
     public static WorkerIdentity FromCertificate(X509Certificate2 certificate, string worker, string tenant) => new(
         new WorkerId(worker),
-        tenant == EveryTenant ? [] : [new TenantId(tenant)],
+        tenant == AllTenantsWildcard ? [] : [new TenantId(tenant)],
         Convert.ToHexStringLower(SHA256.HashData(certificate.PublicKey.ExportSubjectPublicKeyInfo())));
 
     /// <summary>Replaces the fields of a registration that a worker must not choose itself.</summary>
-    public AgentRegistration ApplyTo(AgentRegistration registration) =>
+    public AgentRegistration ApplyToRegistration(AgentRegistration registration) =>
         registration with { WorkerId = Worker.Value, CertificateKey = CertificateKey, Tenants = Tenants, InProcess = false };
 }

@@ -9,99 +9,101 @@ namespace Cavra.Actors.Cli.Accounts;
 /// </summary>
 internal static class AccountCommands
 {
-    internal static readonly NamedKind Kind = new("/api/v1/accounts", "account");
+    internal static readonly ResourceCommandFactory AccountResource = new("/api/v1/accounts", "account");
 
     internal static Command Create(CliContext context) =>
         new("account", "Manage service accounts for programs and AI agents")
         {
-            AccountAdd.Create(context),
-            List(context),
-            Kind.Show(context, "Show a service account with its limits and tokens", Print),
-            Kind.Remove(context, "admin", "Remove a service account and its tokens"),
-            Change(context, "enable", "Enable a disabled service account", "enabled"),
-            Change(context, "disable", "Disable a service account without stopping its active runs", "disabled"),
+            AccountAddCommand.Create(context),
+            CreateListCommand(context),
+            AccountResource.CreateShowCommand(context, "Show a service account with its limits and tokens", PrintAccount),
+            AccountResource.CreateRemoveCommand(context, "admin", "Remove a service account and its tokens"),
+            CreateEnableOrDisableCommand(context, "enable", "Enable a disabled service account", "enabled"),
+            CreateEnableOrDisableCommand(context, "disable", "Disable a service account without stopping its active runs", "disabled"),
             AccountTokenCommands.Create(context),
-            Agents(context, "stop-agents", "Block all requests from AI agents without stopping their active runs", "stop"),
-            Agents(context, "resume-agents", "Allow requests from AI agents again", "resume"),
+            CreateAiAgentControlCommand(context, "stop-agents", "Block all requests from AI agents without stopping their active runs", "stop"),
+            CreateAiAgentControlCommand(context, "resume-agents", "Allow requests from AI agents again", "resume"),
         };
 
     /// <summary>Prints an account's properties and its tokens.</summary>
-    internal static void Print(ApiCall call, JsonElement account)
+    internal static void PrintAccount(ApiCommandContext call, JsonElement account)
     {
-        var team = account.Text("team") is { Length: > 0 } text ? $", team {text}" : "";
-        call.Printer.Facts(
-            ("account", account.Text("name")),
-            ("kind", account.Text("kind")),
-            ("for", account.Text("description")),
-            ("owner", account.Text("owner") + team),
-            ("roles", account.Text("roles")),
-            ("runbooks", Listed(account, "runbooks")),
-            ("environments", Listed(account, "environments")),
-            ("starts", Starts(account)),
-            ("expires", account.Time("expires_at")),
-            ("state", State(account, call.Context.Time.GetUtcNow()))
+        var team = account.GetText("team") is { Length: > 0 } text ? $", team {text}" : "";
+        call.Printer.PrintFields(
+            ("account", account.GetText("name")),
+            ("kind", account.GetText("kind")),
+            ("for", account.GetText("description")),
+            ("owner", account.GetText("owner") + team),
+            ("roles", account.GetText("roles")),
+            ("runbooks", FormatListOrAll(account, "runbooks")),
+            ("environments", FormatListOrAll(account, "environments")),
+            ("starts", FormatStartUsage(account)),
+            ("expires", account.GetLocalTimeText("expires_at")),
+            ("state", FormatAccountState(account, call.Context.Time.GetUtcNow()))
         );
-        foreach (var token in account.Items("tokens"))
-            call.Printer.Line(
-                $"token {token.Text("id")}: {Describe(token, call.Context.Time.GetUtcNow())}, created {token.Time("created_at")} by "
-                    + $"{token.Text("created_by")}"
+        foreach (var token in account.GetItems("tokens"))
+            call.Printer.PrintLine(
+                $"token {token.GetText("id")}: {FormatTokenStatus(token, call.Context.Time.GetUtcNow())}, created {token.GetLocalTimeText("created_at")} by "
+                    + $"{token.GetText("created_by")}"
             );
     }
 
-    private static Command List(CliContext context) =>
-        new Command("list", "List service accounts").Acting(context, "viewer", async call =>
+    private static Command CreateListCommand(CliContext context) =>
+        new Command("list", "List service accounts").WithApiHandler(context, "viewer", async call =>
         {
-            var accounts = await WholeList.Read(call, Kind.Root + "?limit=200");
-            call.Printer.Page(
+            var accounts = await PagedListReader.ReadAllPagesAsync(call, AccountResource.CollectionPath + "?limit=200");
+            call.Printer.PrintPage(
                 accounts,
-                $"no service accounts; add one with: {ThisCommand.Name} account add NAME",
-                new Column("ACCOUNT", "name"),
-                new Column("KIND", "kind"),
-                new Column("OWNER", "owner"),
-                new Column("ROLES", "roles"),
-                new Column("RUNBOOKS", account => Listed(account, "runbooks")),
-                new Column("ENVIRONMENTS", account => Listed(account, "environments")),
-                new Column("STARTS", Starts),
-                new Column("STATE", account => State(account, context.Time.GetUtcNow()))
+                $"no service accounts; add one with: {CliExecutable.Name} account add NAME",
+                new JsonTableColumn("ACCOUNT", "name"),
+                new JsonTableColumn("KIND", "kind"),
+                new JsonTableColumn("OWNER", "owner"),
+                new JsonTableColumn("ROLES", "roles"),
+                new JsonTableColumn("RUNBOOKS", account => FormatListOrAll(account, "runbooks")),
+                new JsonTableColumn("ENVIRONMENTS", account => FormatListOrAll(account, "environments")),
+                new JsonTableColumn("STARTS", FormatStartUsage),
+                new JsonTableColumn("STATE", account => FormatAccountState(account, context.Time.GetUtcNow()))
             );
-            if (call.Printer.Json) return ExitCodes.Ok;
-            var agents = await call.Api.GetAsync(Kind.Root + "/agents", call.Stop);
-            if (agents.IsTrue("stopped"))
-                call.Printer.Remark($"All AI agents were blocked by {agents.Text("by")} at {agents.Time("at")}: {agents.Text("reason")}");
+            if (call.Printer.IsJson) return ExitCodes.Ok;
+            var aiAgentStatus = await call.Api.GetAsync(AccountResource.CollectionPath + "/agents", call.CancellationToken);
+            if (aiAgentStatus.IsTrue("stopped"))
+                call.Printer.PrintStatus($"All AI agents were blocked by {aiAgentStatus.GetText("by")} at {aiAgentStatus.GetLocalTimeText("at")}: {aiAgentStatus.GetText("reason")}");
             return ExitCodes.Ok;
         });
 
-    private static Command Change(CliContext context, string verb, string description, string done)
+    private static Command CreateEnableOrDisableCommand(CliContext context, string verb, string description, string pastTense)
     {
-        var name = Kind.Name();
+        var name = AccountResource.CreateNameArgument();
         var command = new Command(verb, description) { name };
-        var reason = verb == "disable" ? Reason() : null;
+        var reason = verb == "disable" ? CreateReasonOption() : null;
         if (reason is not null)
             command.Add(reason);
-        return command.Acting(context, "admin", async call =>
+        return command.WithApiHandler(context, "admin", async call =>
         {
-            var account = await call.Api.PostAsync($"{Kind.Path(call.Value(name))}/{verb}", Members(call, reason), null, call.Stop);
-            return call.Printer.Answer(account, $"{account.Text("name")} {done}");
+            var account = await call.Api.PostAsync(
+                $"{AccountResource.GetResourcePath(call.GetValue(name))}/{verb}", CreateReasonBodyWriter(call, reason), null, call.CancellationToken);
+            return call.Printer.PrintResponse(account, $"{account.GetText("name")} {pastTense}");
         });
     }
 
-    private static Command Agents(CliContext context, string name, string description, string verb)
+    private static Command CreateAiAgentControlCommand(CliContext context, string name, string description, string verb)
     {
         var command = new Command(name, description);
-        var reason = verb == "stop" ? Reason() : null;
+        var reason = verb == "stop" ? CreateReasonOption() : null;
         if (reason is not null)
             command.Add(reason);
-        return command.Acting(context, "admin", async call =>
+        return command.WithApiHandler(context, "admin", async call =>
         {
-            var agents = await call.Api.PostAsync($"{Kind.Root}/agents/{verb}", Members(call, reason), null, call.Stop);
-            return call.Printer.Answer(
-                agents,
-                verb == "stop" ? $"all AI agents are blocked; to unblock them, run: {ThisCommand.Name} account "
+            var aiAgentStatus = await call.Api.PostAsync(
+                $"{AccountResource.CollectionPath}/agents/{verb}", CreateReasonBodyWriter(call, reason), null, call.CancellationToken);
+            return call.Printer.PrintResponse(
+                aiAgentStatus,
+                verb == "stop" ? $"all AI agents are blocked; to unblock them, run: {CliExecutable.Name} account "
                     + "resume-agents" : "AI agents are unblocked");
         });
     }
 
-    private static Option<string> Reason() =>
+    private static Option<string> CreateReasonOption() =>
         new("--reason")
         {
             Description = "Reason to include in the error message for each blocked request",
@@ -109,39 +111,41 @@ internal static class AccountCommands
             HelpName = "TEXT",
         };
 
-    private static Action<Utf8JsonWriter> Members(ApiCall call, Option<string>? reason) =>
+    private static Action<Utf8JsonWriter> CreateReasonBodyWriter(ApiCommandContext call, Option<string>? reason) =>
         json =>
         {
             if (reason is not null)
-                json.WriteString("reason", call.Value(reason));
+                json.WriteString("reason", call.GetValue(reason));
         };
 
-    private static string Listed(JsonElement account, string name) => account.Text(name) is { Length: > 0 } text ? text : "all";
+    private static string FormatListOrAll(JsonElement account, string propertyName) =>
+        account.GetText(propertyName) is { Length: > 0 } text ? text : "all";
 
-    private static string Starts(JsonElement account)
+    private static string FormatStartUsage(JsonElement account)
     {
-        var (most, perHost) = (account.Text("starts_per_day"), account.Text("starts_per_host_per_day"));
-        var used = account.Text("starts_in_last_day") + (most.Length > 0 ? $" of {most}" : "") + " in 24 h";
+        var (dailyLimit, perHost) = (account.GetText("starts_per_day"), account.GetText("starts_per_host_per_day"));
+        var used = account.GetText("starts_in_last_day") + (dailyLimit.Length > 0 ? $" of {dailyLimit}" : "") + " in 24 h";
         return perHost.Length > 0 ? $"{used}, {perHost} on one host" : used;
     }
 
-    private static string State(JsonElement account, DateTimeOffset now)
+    private static string FormatAccountState(JsonElement account, DateTimeOffset now)
     {
         if (!account.IsTrue("enabled"))
-            return $"disabled: {account.Text("disabled_reason")}";
-        if (IsOver(account, now))
+            return $"disabled: {account.GetText("disabled_reason")}";
+        if (IsExpired(account, now))
             return "expired";
-        return account.Items("tokens").Any(t => t.Text("revoked_at").Length == 0 && !IsOver(t, now)) ? "enabled" : "enabled, no token";
+        return account.GetItems("tokens").Any(t => t.GetText("revoked_at").Length == 0 && !IsExpired(t, now)) ? "enabled" : "enabled, no token";
     }
 
-    private static string Describe(JsonElement token, DateTimeOffset now)
+    private static string FormatTokenStatus(JsonElement token, DateTimeOffset now)
     {
-        if (token.Text("revoked_at").Length > 0)
-            return $"revoked {token.Time("revoked_at")} by {token.Text("revoked_by")}";
-        var used = token.Text("last_used_at").Length > 0 ? $"used {token.Time("last_used_at")}" : "never used";
-        return $"{(IsOver(token, now) ? "expired" : "until")} {token.Time("expires_at")}, {used}";
+        if (token.GetText("revoked_at").Length > 0)
+            return $"revoked {token.GetLocalTimeText("revoked_at")} by {token.GetText("revoked_by")}";
+        var used = token.GetText("last_used_at").Length > 0 ? $"used {token.GetLocalTimeText("last_used_at")}" : "never used";
+        return $"{(IsExpired(token, now) ? "expired" : "until")} {token.GetLocalTimeText("expires_at")}, {used}";
     }
 
-    private static bool IsOver(JsonElement thing, DateTimeOffset now) =>
-        DateTimeOffset.TryParse(thing.Text("expires_at"), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var end) && end <= now;
+    private static bool IsExpired(JsonElement resource, DateTimeOffset now) =>
+        DateTimeOffset.TryParse(resource.GetText("expires_at"), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var expiresAt)
+            && expiresAt <= now;
 }

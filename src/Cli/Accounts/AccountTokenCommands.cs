@@ -10,60 +10,65 @@ namespace Cavra.Actors.Cli.Accounts;
 internal static class AccountTokenCommands
 {
     internal static Command Create(CliContext context) =>
-        new("token", "Create, rotate and revoke service account tokens") { Make(context), Rotate(context), Revoke(context) };
+        new("token", "Create, rotate and revoke service account tokens") { CreateIssueCommand(context), CreateRotateCommand(
+            context), CreateRevokeCommand(context) };
 
-    private static Argument<string> Token() => new("TOKEN") { Description = "Token ID, as shown by cavra account show" };
+    private static Argument<string> CreateTokenIdArgument() => new("TOKEN") { Description = "Token ID, as shown by cavra account show" };
 
-    private static Option<TimeSpan?> Expires() => LifeTime.Option("--expires-in", "Token lifetime, up to 366d (default: 90d)");
+    private static Option<TimeSpan?> CreateExpiresInOption() =>
+        LifetimeOptionHelper.CreateDurationOption("--expires-in", "Token lifetime, up to 366d (default: 90d)");
 
-    private static Command Make(CliContext context)
+    private static Command CreateIssueCommand(CliContext context)
     {
-        var (name, expires) = (AccountCommands.Kind.Name(), Expires());
+        var (name, expires) = (AccountCommands.AccountResource.CreateNameArgument(), CreateExpiresInOption());
         var command = new Command("create", "Create a token and print it once to standard output") { name, expires };
-        return command.Acting(context, "admin", async call =>
-            Print(call, await call.Api.PostAsync(
-                AccountCommands.Kind.Path(call.Value(name)) + "/tokens", json => LifeTime.Write(json, context, call.Value(expires)), null, call.Stop)));
+        return command.WithApiHandler(context, "admin", async call =>
+            PrintNewToken(call, await call.Api.PostAsync(
+                AccountCommands.AccountResource.GetResourcePath(call.GetValue(name)) + "/tokens",
+                json => LifetimeOptionHelper.WriteExpiresAt(json, context, call.GetValue(expires)), null, call.CancellationToken)));
     }
 
-    private static Command Rotate(CliContext context)
+    private static Command CreateRotateCommand(CliContext context)
     {
-        var (name, token, expires) = (AccountCommands.Kind.Name(), Token(), Expires());
-        var overlap = LifeTime.Option("--overlap", "How long the old token stays valid, up to 7d (default: 1h)");
+        var (name, token, expires) = (AccountCommands.AccountResource.CreateNameArgument(), CreateTokenIdArgument(), CreateExpiresInOption());
+        var overlap = LifetimeOptionHelper.CreateDurationOption("--overlap", "How long the old token stays valid, up to 7d (default: 1h)");
         var command = new Command("rotate", "Create a replacement token and expire the old one after an overlap period")
         {
             name, token, expires, overlap,
         };
-        return command.Acting(context, "admin", async call =>
+        return command.WithApiHandler(context, "admin", async call =>
         {
-            void Members(Utf8JsonWriter json)
+            void WriteRequestBody(Utf8JsonWriter json)
             {
-                LifeTime.Write(json, context, call.Value(expires));
-                if (call.Value(overlap) is { } given) json.WriteNumber("overlap_minutes", (long)Math.Ceiling(given.TotalMinutes));
+                LifetimeOptionHelper.WriteExpiresAt(json, context, call.GetValue(expires));
+                if (call.GetValue(overlap) is { } duration) json.WriteNumber("overlap_minutes", (long)Math.Ceiling(duration.TotalMinutes));
             }
 
-            return Print(call, await call.Api.PostAsync($"{Path(call, name, token)}/rotate", Members, null, call.Stop));
+            return PrintNewToken(
+                call, await call.Api.PostAsync($"{GetTokenPath(call, name, token)}/rotate", WriteRequestBody, null, call.CancellationToken));
         });
     }
 
-    private static Command Revoke(CliContext context)
+    private static Command CreateRevokeCommand(CliContext context)
     {
-        var (name, token) = (AccountCommands.Kind.Name(), Token());
-        return new Command("revoke", "Revoke a token without stopping the runs it started") { name, token }.Acting(context, "admin", async call =>
+        var (name, token) = (AccountCommands.AccountResource.CreateNameArgument(), CreateTokenIdArgument());
+        return new Command("revoke", "Revoke a token without stopping the runs it started") { name, token }.WithApiHandler(context,
+            "admin", async call =>
         {
-            var account = await call.Api.DeleteAsync(Path(call, name, token), call.Stop);
-            return call.Printer.Answer(account, $"revoked token {call.Value(token)} of account {account.Text("name")}");
+            var account = await call.Api.DeleteAsync(GetTokenPath(call, name, token), call.CancellationToken);
+            return call.Printer.PrintResponse(account, $"revoked token {call.GetValue(token)} of account {account.GetText("name")}");
         });
     }
 
-    private static string Path(ApiCall call, Argument<string> name, Argument<string> token) =>
-        $"{AccountCommands.Kind.Path(call.Value(name))}/tokens/{Uri.EscapeDataString(call.Value(token))}";
+    private static string GetTokenPath(ApiCommandContext call, Argument<string> name, Argument<string> token) =>
+        $"{AccountCommands.AccountResource.GetResourcePath(call.GetValue(name))}/tokens/{Uri.EscapeDataString(call.GetValue(token))}";
 
-    private static int Print(ApiCall call, JsonElement made)
+    private static int PrintNewToken(ApiCommandContext call, JsonElement token)
     {
-        if (call.Printer.WroteJson(made)) return ExitCodes.Ok;
-        call.Printer.Line(made.Text("secret"));
-        call.Printer.Remark(
-            $"Token {made.Text("id")} for {made.Text("account.name")} expires {made.Time("expires_at")}. It will not be shown again. Pass it to the "
+        if (call.Printer.TryPrintJson(token)) return ExitCodes.Ok;
+        call.Printer.PrintLine(token.GetText("secret"));
+        call.Printer.PrintStatus(
+            $"Token {token.GetText("id")} for {token.GetText("account.name")} expires {token.GetLocalTimeText("expires_at")}. It will not be shown again. Pass it to the "
                 + "program as CAVRA_TOKEN."
         );
         return ExitCodes.Ok;

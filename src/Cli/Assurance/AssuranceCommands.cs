@@ -8,47 +8,48 @@ namespace Cavra.Actors.Cli.Assurance;
 /// <summary>Implements <c>cavra assurance</c>, which manages rollback drill notifications, their audit exports and the retry worker.</summary>
 internal static class AssuranceCommands
 {
-    internal const string Drills = "/runtime/go-pilot/rollback-drill-notifications";
-    private const string Audits = Drills + "/acknowledgements/audit-delivery";
+    internal const string DrillsPath = "/runtime/go-pilot/rollback-drill-notifications";
+    private const string AuditDeliveryPath = DrillsPath + "/acknowledgements/audit-delivery";
 
     internal static Command Create(CliContext context) =>
         new("assurance", "Manage rollback drills and retry failed deliveries of audit reports")
         {
-            Health(context),
-            ScheduleCommand.Create(context),
-            Deliver(context),
-            Acknowledge(context),
-            PlanRetry(context),
-            RunWorker(context),
+            CreateHealthCommand(context),
+            DrillScheduleCommand.Create(context),
+            CreateDeliverCommand(context),
+            CreateAcknowledgeCommand(context),
+            CreatePlanRetryCommand(context),
+            CreateRunWorkerCommand(context),
         };
 
-    private static Command Health(CliContext context) =>
+    private static Command CreateHealthCommand(CliContext context) =>
         new Command("health",
-            "Show the health of the worker that retries failed audit deliveries, with recommended actions").Acting(context, "viewer", async call =>
+            "Show the health of the worker that retries failed audit deliveries, with recommended actions")
+                .WithApiHandler(context, "viewer", async call =>
         {
-            var health = await call.Api.GetAsync(Audits + "/worker-health", call.Stop);
-            if (call.Printer.WroteJson(health))
+            var health = await call.Api.GetAsync(AuditDeliveryPath + "/worker-health", call.CancellationToken);
+            if (call.Printer.TryPrintJson(health))
                 return ExitCodes.Ok;
-            call.Printer.Facts(
-                ("health", health.Text("alert_level")),
-                ("state", health.Text("health_id")),
-                ("last run", health.Time("latest_run_at")),
-                ("failed deliveries", health.Text("connector_delivery_failure_count")),
-                ("retryable", health.Text("retryable_count"))
+            call.Printer.PrintFields(
+                ("health", health.GetText("alert_level")),
+                ("state", health.GetText("health_id")),
+                ("last run", health.GetLocalTimeText("latest_run_at")),
+                ("failed deliveries", health.GetText("connector_delivery_failure_count")),
+                ("retryable", health.GetText("retryable_count"))
             );
-            foreach (var (alert, advice) in health.Items("alerts").Zip(health.Items("recommendations")))
-                call.Printer.Line($"{alert.Text("severity")}: {alert.Text("message")} {JsonRead.Shown(advice)}");
+            foreach (var (alert, advice) in health.GetItems("alerts").Zip(health.GetItems("recommendations")))
+                call.Printer.PrintLine($"{alert.GetText("severity")}: {alert.GetText("message")} {ApiJsonExtensions.ToDisplayString(advice)}");
             return ExitCodes.Ok;
         });
 
-    private static Command Deliver(CliContext context)
+    private static Command CreateDeliverCommand(CliContext context)
     {
-        var what = new Argument<string>("TYPE")
+        var messageType = new Argument<string>("TYPE")
         {
             Description = "What to send: drill (a drill notification), audit (the acknowledgement audit export) or alert (a retry worker health "
                 + "alert)",
         };
-        what.AcceptOnlyFromAmong("drill", "audit", "alert");
+        messageType.AcceptOnlyFromAmong("drill", "audit", "alert");
         var provider = new Option<string>("--provider", "-p")
         {
             Description = "Comma-separated connector types to send to",
@@ -62,42 +63,49 @@ internal static class AssuranceCommands
         };
         var force = new Option<bool>("--force") { Description = "Send even if no drill is due or the alert was already sent" };
         return new Command("deliver",
-            "Send a drill notification, audit export or health alert") { what, provider, schedule, force }.Acting(context, "operator", async call =>
+            "Send a drill notification, audit export or health alert") { messageType, provider, schedule, force }.WithApiHandler(context,
+                "operator", async call =>
         {
-            var path = call.Value(what) switch { "drill" => Drills + "/deliver", "audit" => Audits, _ => Audits + "/worker-health-alerts/deliver" };
-            var answer = await call.Api.PostAsync(
+            var path = call.GetValue(messageType) switch
+            {
+                "drill" => DrillsPath + "/deliver",
+                "audit" => AuditDeliveryPath,
+                _ =>
+                AuditDeliveryPath + "/worker-health-alerts/deliver"
+            };
+            var response = await call.Api.PostAsync(
                 path,
                 json =>
                 {
                     json.WriteString("generated_by", "cli");
-                    json.WriteString(call.Value(what) == "audit" ? "delivery_provider" : "provider", call.Value(provider));
-                    if (call.Value(schedule) is { } id && call.Value(what) != "alert") json.WriteString("schedule_id", id);
-                    if (call.Value(force) && call.Value(what) != "audit") json.WriteBoolean("force", true);
+                    json.WriteString(call.GetValue(messageType) == "audit" ? "delivery_provider" : "provider", call.GetValue(provider));
+                    if (call.GetValue(schedule) is { } id && call.GetValue(messageType) != "alert") json.WriteString("schedule_id", id);
+                    if (call.GetValue(force) && call.GetValue(messageType) != "audit") json.WriteBoolean("force", true);
                 },
-                RunStart.NewKey(),
-                call.Stop);
-            if (!call.Printer.WroteJson(answer))
+                RunStartCommand.CreateIdempotencyKey(),
+                call.CancellationToken);
+            if (!call.Printer.TryPrintJson(response))
             {
-                call.Printer.Facts(
-                    ("event", answer.Text("delivery.event_id")),
-                    ("plan", answer.Text("plan.plan_id")),
-                    ("audit package", answer.Text("audit_package.audit_id"))
+                call.Printer.PrintFields(
+                    ("event", response.GetText("delivery.event_id")),
+                    ("plan", response.GetText("plan.plan_id")),
+                    ("audit package", response.GetText("audit_package.audit_id"))
                 );
-                call.Printer.Table(
-                    answer.Items("delivery.deliveries"),
+                call.Printer.PrintTable(
+                    response.GetItems("delivery.deliveries"),
                     "nothing was sent: there is no problem to report, or it was already reported",
-                    new Column("PROVIDER", "provider"),
-                    new Column("DELIVERED", "success"),
-                    new Column("STATUS", "status_code"),
-                    new Column("ATTEMPTS", "attempt_count"),
-                    new Column("ERROR", "error"));
+                    new JsonTableColumn("PROVIDER", "provider"),
+                    new JsonTableColumn("DELIVERED", "success"),
+                    new JsonTableColumn("STATUS", "status_code"),
+                    new JsonTableColumn("ATTEMPTS", "attempt_count"),
+                    new JsonTableColumn("ERROR", "error"));
             }
 
-            return answer.IsTrue("success") ? ExitCodes.Ok : ExitCodes.Failed;
+            return response.IsTrue("success") ? ExitCodes.Ok : ExitCodes.Failed;
         });
     }
 
-    private static Command Acknowledge(CliContext context)
+    private static Command CreateAcknowledgeCommand(CliContext context)
     {
         var id = new Argument<string>("ID")
         {
@@ -109,7 +117,7 @@ internal static class AssuranceCommands
             Required = true,
             HelpName = "TYPE",
         };
-        var by = new Option<string>("--by")
+        var acknowledgedBy = new Option<string>("--by")
         {
             Description = "Name or role to show on the acknowledgement (the signed-in user is also recorded)",
             DefaultValueFactory = _ => "cli",
@@ -126,58 +134,60 @@ internal static class AssuranceCommands
         {
             id,
             provider,
-            by,
+            acknowledgedBy,
             state,
             notes,
-        }.Acting(context, "operator", async call =>
+        }.WithApiHandler(context, "operator", async call =>
         {
-            var about = call.Value(id);
-            var place = about.StartsWith("gordackhealth-", StringComparison.Ordinal) ? Audits + "/worker-health-alerts/"
-                : about.StartsWith("gordackretry-", StringComparison.Ordinal) ? Audits + "/retry-plans/" : Drills + "/";
-            var answer = await call.Api.PostAsync(
-                $"{place}{Uri.EscapeDataString(about)}/acknowledgements",
+            var subjectId = call.GetValue(id);
+            var basePath = subjectId.StartsWith("gordackhealth-", StringComparison.Ordinal) ? AuditDeliveryPath + "/worker-health-alerts/"
+                : subjectId.StartsWith("gordackretry-", StringComparison.Ordinal) ? AuditDeliveryPath + "/retry-plans/" : DrillsPath + "/";
+            var response = await call.Api.PostAsync(
+                $"{basePath}{Uri.EscapeDataString(subjectId)}/acknowledgements",
                 json =>
                 {
-                    json.WriteString("provider", call.Value(provider));
-                    json.WriteString("acknowledged_by", call.Value(by));
-                    if (call.Value(state) is { } said) json.WriteString("acknowledgement_state", said);
-                    if (call.Value(notes) is { } text) json.WriteString("notes", text);
+                    json.WriteString("provider", call.GetValue(provider));
+                    json.WriteString("acknowledged_by", call.GetValue(acknowledgedBy));
+                    if (call.GetValue(state) is { } stateValue) json.WriteString("acknowledgement_state", stateValue);
+                    if (call.GetValue(notes) is { } text) json.WriteString("notes", text);
                 },
-                RunStart.NewKey(),
-                call.Stop
+                RunStartCommand.CreateIdempotencyKey(),
+                call.CancellationToken
             );
-            if (!call.Printer.WroteJson(answer))
-                call.Printer.Line($"{about} at {answer.Text("acknowledgement.provider")}: {answer.Text("acknowledgement.acknowledgement_state")}");
+            if (!call.Printer.TryPrintJson(response))
+                call.Printer.PrintLine(
+                    $"{subjectId} at {response.GetText("acknowledgement.provider")}: {response.GetText("acknowledgement.acknowledgement_state")}");
             return ExitCodes.Ok;
         });
     }
 
-    private static Command PlanRetry(CliContext context) =>
-        new Command("plan-retry", "Plan retries for failed audit deliveries without sending anything").Acting(context, "operator", async call =>
+    private static Command CreatePlanRetryCommand(CliContext context) =>
+        new Command("plan-retry", "Plan retries for failed audit deliveries without sending anything")
+            .WithApiHandler(context, "operator", async call =>
         {
-            var answer = await call.Api.PostAsync(
-                Audits + "/retry-plan",
+            var response = await call.Api.PostAsync(
+                AuditDeliveryPath + "/retry-plan",
                 json => json.WriteString("generated_by", "cli"),
-                RunStart.NewKey(),
-                call.Stop
+                RunStartCommand.CreateIdempotencyKey(),
+                call.CancellationToken
             );
-            if (call.Printer.WroteJson(answer))
+            if (call.Printer.TryPrintJson(response))
                 return ExitCodes.Ok;
-            call.Printer.Facts(("plan", answer.Text("plan.retry_plan_id")));
-            call.Printer.Table(
-                answer.Items("plan.retry_decisions"),
+            call.Printer.PrintFields(("plan", response.GetText("plan.retry_plan_id")));
+            call.Printer.PrintTable(
+                response.GetItems("plan.retry_decisions"),
                 "no failed deliveries",
-                new Column("DELIVERY", "delivery_id"),
-                new Column("PROVIDER", "provider"),
-                new Column("ACTION", "action"),
-                new Column("FAILED", "retry_count"),
-                new Column("NEXT", d => d.Time("next_retry_at")),
-                new Column("REASON", "reason")
+                new JsonTableColumn("DELIVERY", "delivery_id"),
+                new JsonTableColumn("PROVIDER", "provider"),
+                new JsonTableColumn("ACTION", "action"),
+                new JsonTableColumn("FAILED", "retry_count"),
+                new JsonTableColumn("NEXT", d => d.GetLocalTimeText("next_retry_at")),
+                new JsonTableColumn("REASON", "reason")
             );
             return ExitCodes.Ok;
         });
 
-    private static Command RunWorker(CliContext context)
+    private static Command CreateRunWorkerCommand(CliContext context)
     {
         var live = new Option<bool>("--live") { Description = "Send the retries that have been accepted, instead of doing a dry run" };
         var interval = new Option<int>("--interval")
@@ -187,40 +197,41 @@ internal static class AssuranceCommands
             HelpName = "N",
         };
         var disable = new Option<bool>("--disable") { Description = "Disable the retry worker's schedule" };
-        return new Command("run-worker", "Retry failed audit deliveries (a dry run unless you pass --live)") { live, interval, disable }.Acting(
+        return new Command(
+            "run-worker", "Retry failed audit deliveries (a dry run unless you pass --live)") { live, interval, disable }.WithApiHandler(
             context,
             "operator",
             async call =>
             {
-                var answer = await call.Api.PostAsync(
-                    Audits + "/worker-run",
+                var response = await call.Api.PostAsync(
+                    AuditDeliveryPath + "/worker-run",
                     json =>
                     {
                         json.WriteString("generated_by", "cli");
-                        json.WriteBoolean("dry_run", !call.Value(live));
+                        json.WriteBoolean("dry_run", !call.GetValue(live));
                         json.WriteStartObject("schedule");
-                        json.WriteNumber("interval_minutes", call.Value(interval));
-                        json.WriteBoolean("enabled", !call.Value(disable));
+                        json.WriteNumber("interval_minutes", call.GetValue(interval));
+                        json.WriteBoolean("enabled", !call.GetValue(disable));
                         json.WriteEndObject();
                     },
-                    RunStart.NewKey(),
-                    call.Stop
+                    RunStartCommand.CreateIdempotencyKey(),
+                    call.CancellationToken
                 );
-                if (call.Printer.WroteJson(answer))
+                if (call.Printer.TryPrintJson(response))
                     return ExitCodes.Ok;
-                call.Printer.Facts(
-                    ("run", answer.Text("run.run_id")),
-                    ("status", answer.Text("run.status")),
-                    ("dry", answer.Text("run.dry_run")),
-                    ("window ends", answer.Time("run.schedule.window_end"))
+                call.Printer.PrintFields(
+                    ("run", response.GetText("run.run_id")),
+                    ("status", response.GetText("run.status")),
+                    ("dry", response.GetText("run.dry_run")),
+                    ("window ends", response.GetLocalTimeText("run.schedule.window_end"))
                 );
-                call.Printer.Table(
-                    answer.Items("retry_results"),
+                call.Printer.PrintTable(
+                    response.GetItems("retry_results"),
                     "nothing to retry",
-                    new Column("DELIVERY", "decision.delivery_id"),
-                    new Column("PROVIDER", "decision.provider"),
-                    new Column("DELIVERED", "delivery.success"),
-                    new Column("SKIPPED", "skipped")
+                    new JsonTableColumn("DELIVERY", "decision.delivery_id"),
+                    new JsonTableColumn("PROVIDER", "decision.provider"),
+                    new JsonTableColumn("DELIVERED", "delivery.success"),
+                    new JsonTableColumn("SKIPPED", "skipped")
                 );
                 return ExitCodes.Ok;
             }

@@ -14,61 +14,63 @@ internal static class SaasCommands
     internal static Command Create(CliContext context)
     {
         var contract = new Command("contract", "Print the public API contract for the SaaS service");
-        contract.SetAction(_ => Print(context, SaasContract.Description));
+        contract.SetAction(_ => PrintContractJson(context, SaasContractBuilder.BuildContractDescription));
         return new Command("saas", "Print SaaS contract requests and responses")
         {
             contract,
-            Automation(context),
-            Handoff(context),
+            CreateAutomationCommand(context),
+            CreateHandoffCommand(context),
         };
     }
 
-    private static Command Handoff(CliContext context)
+    private static Command CreateHandoffCommand(CliContext context)
     {
-        var fields = new Fields();
+        var fields = new ContractFieldBinder();
         var command = new Command("worker-handoff", "Print the request and response for handing workers over to the SaaS service")
         {
-            fields.Tenant,
-            fields.Text("--requested-by", "requested_by"),
-            fields.Text("--deployment-environment", "deployment_environment"),
-            fields.Text("--worker-mode", "worker_mode", string.Join("|", SaasHandoff.Modes)),
-            fields.Texts("--required-check", "required_checks"),
-            fields.Texts("--worker-target", "worker_targets"),
-            fields.Text("--handoff-status", "handoff_status", string.Join("|", SaasHandoff.Statuses)),
-            fields.Text("--scheduler-ref", "scheduler_ref"),
-            fields.Text("--evidence-sink-ref", "evidence_sink_ref"),
-            fields.Text("--retry-policy-ref", "retry_policy_ref"),
-            fields.Text("--worker-owner", "worker_owner"),
-            fields.Texts("--blocker", "blockers"),
+            fields.TenantArgument,
+            fields.AddStringOption("--requested-by", "requested_by"),
+            fields.AddStringOption("--deployment-environment", "deployment_environment"),
+            fields.AddStringOption("--worker-mode", "worker_mode", string.Join("|", SaasHandoffRequest.Modes)),
+            fields.AddStringListOption("--required-check", "required_checks"),
+            fields.AddStringListOption("--worker-target", "worker_targets"),
+            fields.AddStringOption("--handoff-status", "handoff_status", string.Join("|", SaasHandoffRequest.Statuses)),
+            fields.AddStringOption("--scheduler-ref", "scheduler_ref"),
+            fields.AddStringOption("--evidence-sink-ref", "evidence_sink_ref"),
+            fields.AddStringOption("--retry-policy-ref", "retry_policy_ref"),
+            fields.AddStringOption("--worker-owner", "worker_owner"),
+            fields.AddStringListOption("--blocker", "blockers"),
         };
-        command.SetAction(parsed => Print(context, () => SaasContract.WorkerHandoff(SaasHandoff.Read(fields.Read(parsed)), NewId())));
+        command.SetAction(parsed => PrintContractJson(
+            context, () => SaasContractBuilder.BuildWorkerHandoff(SaasHandoffRequest.FromFields(fields.ReadFields(parsed)), CreateCorrelationId())));
         return command;
     }
 
-    private static Command Automation(CliContext context)
+    private static Command CreateAutomationCommand(CliContext context)
     {
-        var fields = new Fields();
+        var fields = new ContractFieldBinder();
         var command = new Command("operating-automation", "Print the request and response for automating SaaS operations")
         {
-            fields.Tenant,
-            fields.Text("--requested-by", "requested_by"),
-            fields.Text("--automation-scope", "automation_scope"),
-            fields.Text("--automation-cadence", "automation_cadence"),
-            fields.Texts("--required-check", "required_checks"),
-            fields.Texts("--blocker", "blockers"),
+            fields.TenantArgument,
+            fields.AddStringOption("--requested-by", "requested_by"),
+            fields.AddStringOption("--automation-scope", "automation_scope"),
+            fields.AddStringOption("--automation-cadence", "automation_cadence"),
+            fields.AddStringListOption("--required-check", "required_checks"),
+            fields.AddStringListOption("--blocker", "blockers"),
         };
-        foreach (var status in SaasAutomation.StatusFields)
-            command.Add(fields.Text("--" + status.Replace('_', '-'), status, string.Join("|", SaasAutomation.StatusWords)));
-        command.SetAction(parsed => Print(context, () => SaasContract.OperatingAutomation(SaasAutomation.Read(fields.Read(parsed)), NewId())));
+        foreach (var status in SaasAutomationRequest.StatusFields)
+            command.Add(fields.AddStringOption("--" + status.Replace('_', '-'), status, string.Join("|", SaasAutomationRequest.StatusValues)));
+        command.SetAction(parsed => PrintContractJson(context,
+            () => SaasContractBuilder.BuildOperatingAutomation(SaasAutomationRequest.FromFields(fields.ReadFields(parsed)), CreateCorrelationId())));
         return command;
     }
 
-    private static int Print(CliContext context, Func<JsonObject> make)
+    private static int PrintContractJson(CliContext context, Func<JsonObject> buildJson)
     {
         try
         {
-            using var document = JsonDocument.Parse(make().ToJsonString());
-            new Printer(context, json: true).Document(document.RootElement);
+            using var document = JsonDocument.Parse(buildJson().ToJsonString());
+            new CliOutputPrinter(context, isJson: true).PrintJson(document.RootElement);
             return ExitCodes.Ok;
         }
         catch (ContractViolationException e)
@@ -77,41 +79,41 @@ internal static class SaasCommands
         }
     }
 
-    private static string NewId() => SaasContract.CorrelationId(RandomNumberGenerator.GetBytes(6));
+    private static string CreateCorrelationId() => SaasContractBuilder.CreateCorrelationId(RandomNumberGenerator.GetBytes(6));
 
     /// <summary>
     /// Maps command-line options to fields of the contract's request body. Unspecified options are omitted, so that the contract's defaults
     /// apply.
     /// </summary>
-    private sealed class Fields
+    private sealed class ContractFieldBinder
     {
         private readonly List<(string Name, Func<ParseResult, JsonNode?> Read)> _fields = [];
 
-        internal Argument<string> Tenant { get; } = new("TENANT_ID") { Description = "Tenant ID" };
+        internal Argument<string> TenantArgument { get; } = new("TENANT_ID") { Description = "Tenant ID" };
 
-        internal Option<string?> Text(string option, string field, string help = "TEXT")
+        internal Option<string?> AddStringOption(string optionName, string field, string help = "TEXT")
         {
-            var made = new Option<string?>(option) { Description = $"Value of the {field} field", HelpName = help };
-            _fields.Add((field, parsed => parsed.GetValue(made) is { } text ? JsonValue.Create(text) : null));
-            return made;
+            var created = new Option<string?>(optionName) { Description = $"Value of the {field} field", HelpName = help };
+            _fields.Add((field, parsed => parsed.GetValue(created) is { } text ? JsonValue.Create(text) : null));
+            return created;
         }
 
-        internal Option<string[]> Texts(string option, string field)
+        internal Option<string[]> AddStringListOption(string optionName, string field)
         {
-            var made = new Option<string[]>(option) { Description = $"Item to add to the {field} list (repeatable)", HelpName = "TEXT" };
+            var created = new Option<string[]>(optionName) { Description = $"Item to add to the {field} list (repeatable)", HelpName = "TEXT" };
             _fields.Add(
                 (field, parsed =>
-                    parsed.GetValue(made) is { Length: > 0 } texts ? new JsonArray([.. texts.Select(t => (JsonNode)JsonValue.Create(t))]) : null
+                    parsed.GetValue(created) is { Length: > 0 } texts ? new JsonArray([.. texts.Select(t => (JsonNode)JsonValue.Create(t))]) : null
                 )
             );
-            return made;
+            return created;
         }
 
         /// <summary>Builds the request fields from the parsed options.</summary>
         /// <exception cref="ContractViolationException">A value looks like a secret.</exception>
-        internal PublicFields Read(ParseResult parsed)
+        internal PublicFieldReader ReadFields(ParseResult parsed)
         {
-            var body = new JsonObject { ["tenant_id"] = parsed.GetValue(Tenant) };
+            var body = new JsonObject { ["tenant_id"] = parsed.GetValue(TenantArgument) };
             foreach (var (name, read) in _fields)
             {
                 if (read(parsed) is { } value) body[name] = value;
@@ -119,9 +121,9 @@ internal static class SaasCommands
 
             using var document = JsonDocument.Parse(body.ToJsonString());
             var root = document.RootElement.Clone();
-            return PublicScreen.Body(root, "tenant_id", "requested_by") is { } sensitive
+            return SensitiveDataGuard.FindViolationInBody(root, "tenant_id", "requested_by") is { } sensitive
                 ? throw new ContractViolationException(sensitive)
-                : new PublicFields(root);
+                : new PublicFieldReader(root);
         }
     }
 }

@@ -8,7 +8,7 @@ namespace Cavra.Actors.Cli.BreakGlass;
 /// <summary>Implements <c>cavra break-glass</c>, which manages emergency access.</summary>
 internal static class BreakGlassCommands
 {
-    private const string Path = "/api/v1/break-glass";
+    private const string BasePath = "/api/v1/break-glass";
 
     internal static Command Create(CliContext context) =>
         new(
@@ -17,13 +17,13 @@ internal static class BreakGlassCommands
                 + "(cavra approve --role admin) replaces a missing quorum. An auditor reviews and closes it."
         )
         {
-            Request(context),
-            Confirm(context),
-            Review(context),
-            List(context),
+            CreateRequestCommand(context),
+            CreateConfirmCommand(context),
+            CreateReviewCommand(context),
+            CreateListCommand(context),
         };
 
-    private static Command Request(CliContext context)
+    private static Command CreateRequestCommand(CliContext context)
     {
         var ticket = new Option<string>("--ticket", "-t")
         {
@@ -34,71 +34,74 @@ internal static class BreakGlassCommands
         var reason = new Option<string>("--reason", "-r") { Description = "Reason, recorded in the audit log", Required = true, HelpName = "TEXT" };
         var hours = new Option<int>("--hours") { Description = "Duration in hours, from 1 to 4", DefaultValueFactory = _ => 1, HelpName = "N" };
         var command = new Command("request", "Request emergency access, which another admin must confirm") { ticket, reason, hours };
-        return command.Acting(context, "admin", async call => Print(call, await call.Api.PostAsync(
-            Path,
+        return command.WithApiHandler(context, "admin", async call => PrintBreakGlassRequest(call, await call.Api.PostAsync(
+            BasePath,
             json =>
             {
-                json.WriteString("ticket_id", call.Value(ticket));
-                json.WriteString("reason", call.Value(reason));
-                json.WriteNumber("hours", call.Value(hours));
+                json.WriteString("ticket_id", call.GetValue(ticket));
+                json.WriteString("reason", call.GetValue(reason));
+                json.WriteNumber("hours", call.GetValue(hours));
             },
-            RunStart.NewKey(),
-            call.Stop)));
+            RunStartCommand.CreateIdempotencyKey(),
+            call.CancellationToken)));
     }
 
-    private static Command Confirm(CliContext context)
+    private static Command CreateConfirmCommand(CliContext context)
     {
-        var id = Id();
+        var id = CreateIdArgument();
         var command = new Command("confirm", "Confirm another admin's request and activate emergency access") { id };
-        return command.Acting(context, "admin2", async call =>
-            Print(call, await call.Api.PostAsync(Of(call.Value(id), "/confirm"), _ => { }, RunStart.NewKey(), call.Stop))
+        return command.WithApiHandler(context, "admin2", async call =>
+            PrintBreakGlassRequest(call, await call.Api.PostAsync(
+                GetRequestPath(call.GetValue(id), "/confirm"), _ => { }, RunStartCommand.CreateIdempotencyKey(), call.CancellationToken))
         );
     }
 
-    private static Command Review(CliContext context)
+    private static Command CreateReviewCommand(CliContext context)
     {
-        var id = Id();
+        var id = CreateIdArgument();
         var notes = new Option<string>("--notes", "-n") { Description = "How the emergency access was used", Required = true, HelpName = "TEXT" };
         var command = new Command("review", "Review and close a request, ending any active access (auditors only)") { id, notes };
-        return command.Acting(context, "auditor", async call => Print(call, await call.Api.PostAsync(
-            Of(call.Value(id), "/review"), json => json.WriteString("notes", call.Value(notes)), RunStart.NewKey(), call.Stop)));
+        return command.WithApiHandler(context, "auditor", async call => PrintBreakGlassRequest(call, await call.Api.PostAsync(
+            GetRequestPath(call.GetValue(id), "/review"), json => json.WriteString("notes", call.GetValue(notes)),
+            RunStartCommand.CreateIdempotencyKey(), call.CancellationToken)));
     }
 
-    private static Command List(CliContext context)
+    private static Command CreateListCommand(CliContext context)
     {
         var command = new Command("list", "List break-glass requests, newest first");
-        return command.Acting(context, "viewer", async call =>
+        return command.WithApiHandler(context, "viewer", async call =>
         {
-            var page = await call.Api.GetAsync(Path + "?limit=200", call.Stop);
-            return call.Printer.Page(
+            var page = await call.Api.GetAsync(BasePath + "?limit=200", call.CancellationToken);
+            return call.Printer.PrintPage(
                 page,
                 "no break-glass requests",
-                new Column("ID", "break_glass_id"),
-                new Column("TICKET", "ticket_id"),
-                new Column("STATE", "state"),
-                new Column("REQUESTED BY", "requested_by"),
-                new Column("CONFIRMED BY", "confirmed_by"),
-                new Column("UNTIL", item => item.Time("expires_at")),
-                new Column("REVIEW DUE", item => item.Time("review_due_at")),
-                new Column("REASON", "reason"));
+                new JsonTableColumn("ID", "break_glass_id"),
+                new JsonTableColumn("TICKET", "ticket_id"),
+                new JsonTableColumn("STATE", "state"),
+                new JsonTableColumn("REQUESTED BY", "requested_by"),
+                new JsonTableColumn("CONFIRMED BY", "confirmed_by"),
+                new JsonTableColumn("UNTIL", item => item.GetLocalTimeText("expires_at")),
+                new JsonTableColumn("REVIEW DUE", item => item.GetLocalTimeText("review_due_at")),
+                new JsonTableColumn("REASON", "reason"));
         });
     }
 
-    private static Argument<string> Id() => new("ID") { Description = "Break-glass request ID (bg-...)" };
+    private static Argument<string> CreateIdArgument() => new("ID") { Description = "Break-glass request ID (bg-...)" };
 
-    private static string Of(string id, string rest) => string.Create(CultureInfo.InvariantCulture, $"{Path}/{Uri.EscapeDataString(id)}{rest}");
+    private static string GetRequestPath(string id, string suffix) =>
+        string.Create(CultureInfo.InvariantCulture, $"{BasePath}/{Uri.EscapeDataString(id)}{suffix}");
 
-    private static int Print(ApiCall call, JsonElement item)
+    private static int PrintBreakGlassRequest(ApiCommandContext call, JsonElement request)
     {
-        if (call.Printer.WroteJson(item)) return ExitCodes.Ok;
-        call.Printer.Facts(
-            ("break-glass", item.Text("break_glass_id")),
-            ("state", item.Text("state")),
-            ("ticket", item.Text("ticket_id")),
-            ("requested by", item.Text("requested_by")),
-            ("confirmed by", item.Text("confirmed_by")),
-            ("until", item.Time("expires_at")),
-            ("review due", item.Time("review_due_at")));
+        if (call.Printer.TryPrintJson(request)) return ExitCodes.Ok;
+        call.Printer.PrintFields(
+            ("break-glass", request.GetText("break_glass_id")),
+            ("state", request.GetText("state")),
+            ("ticket", request.GetText("ticket_id")),
+            ("requested by", request.GetText("requested_by")),
+            ("confirmed by", request.GetText("confirmed_by")),
+            ("until", request.GetLocalTimeText("expires_at")),
+            ("review due", request.GetLocalTimeText("review_due_at")));
         return ExitCodes.Ok;
     }
 }

@@ -13,12 +13,12 @@ internal static class CompletionCommand
     {
         var shell = new Argument<string>("SHELL") { Description = "Shell to generate the script for" };
         shell.AcceptOnlyFromAmong("bash", "zsh", "fish");
-        var command = new Command("completion", "Generate shell completion scripts") { shell, Words(context) };
-        command.SetAction(parsed => context.Out.Write(Script(parsed.GetRequiredValue(shell))));
+        var command = new Command("completion", "Generate shell completion scripts") { shell, CreateWordsCommand(context) };
+        command.SetAction(parsed => context.Out.Write(LoadScript(parsed.GetRequiredValue(shell))));
         return command;
     }
 
-    private static Command Words(CliContext context)
+    private static Command CreateWordsCommand(CliContext context)
     {
         var words = new Argument<string[]>("WORD")
         {
@@ -27,16 +27,17 @@ internal static class CompletionCommand
         };
         var command = new Command("words", "Print completion candidates and their descriptions, separated by a tab") { words };
         command.Hidden = true;
-        command.SetAction(async (parsed, stop) =>
+        command.SetAction(async (parsed, cancellationToken) =>
         {
-            foreach (var (word, about) in await Candidates.Of(context, parsed.GetValue(words) ?? [], stop))
-                await context.Out.WriteLineAsync($"{word}\t{SafeText.Line(about)}");
+            foreach (var (word, description) in await ShellCompletionProvider.GetCompletionsAsync(
+                context, parsed.GetValue(words) ?? [], cancellationToken))
+                await context.Out.WriteLineAsync($"{word}\t{TerminalTextEscaper.EscapeLine(description)}");
             return ExitCodes.Ok;
         });
         return command;
     }
 
-    private static string Script(string shell)
+    private static string LoadScript(string shell)
     {
         using var stream = typeof(CompletionCommand).Assembly.GetManifestResourceStream("completion/cavra." + shell)!;
         using var reader = new StreamReader(stream);

@@ -11,126 +11,130 @@ namespace Cavra.Actors.Cli.Connection;
 internal sealed class ApiClient : IDisposable
 {
     // Longer than the slowest response (long polls end after 25 s), but short enough to detect an unresponsive server promptly.
-    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan[] Pauses = [TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(8)];
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan[] RetryDelays = [TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(4),
+        TimeSpan.FromSeconds(8)];
     private readonly HttpClient _http;
     private readonly Func<TimeSpan, CancellationToken, Task> _delay;
-    private readonly Action<string> _remark;
+    private readonly Action<string> _reportRetry;
 
     /// <summary>Creates a client for the given server and token.</summary>
     /// <param name="delay">Waits between retries.</param>
-    /// <param name="remark">Prints a message that explains why a request is being retried.</param>
-    internal ApiClient(ApiTarget target, Func<TimeSpan, CancellationToken, Task>? delay = null, Action<string>? remark = null)
+    /// <param name="reportRetry">Prints a message that explains why a request is being retried.</param>
+    internal ApiClient(ApiConnectionSettings target, Func<TimeSpan, CancellationToken, Task>? delay = null, Action<string>? reportRetry = null)
     {
-        (Target, _delay, _remark) = (target, delay ?? Task.Delay, remark ?? (_ => { }));
-        _http = new HttpClient(new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(10), AllowAutoRedirect = false }) { Timeout = Timeout };
+        (Target, _delay, _reportRetry) = (target, delay ?? Task.Delay, reportRetry ?? (_ => { }));
+        _http = new HttpClient(
+            new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(10), AllowAutoRedirect = false })
+        { Timeout = RequestTimeout };
         _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", target.Token);
     }
 
-    internal ApiTarget Target { get; }
+    internal ApiConnectionSettings Target { get; }
 
     internal Task<JsonElement> GetAsync(string path, CancellationToken cancellationToken) =>
-        JsonAsync(HttpMethod.Get, path, null, null, cancellationToken);
+        SendForJsonAsync(HttpMethod.Get, path, null, null, cancellationToken);
 
     /// <summary>
     /// Sends a POST request with a JSON body. If an idempotency key is given, retries for about 15 seconds while the outcome is unknown.
     /// </summary>
-    /// <exception cref="NoVerdictException">The outcome was still unknown after the last attempt.</exception>
+    /// <exception cref="UnknownOutcomeException">The outcome was still unknown after the last attempt.</exception>
     internal async Task<JsonElement> PostAsync(
         string path,
-        Action<Utf8JsonWriter> members,
+        Action<Utf8JsonWriter> writeProperties,
         string? idempotencyKey,
         CancellationToken cancellationToken
     )
     {
-        (string, string)? key = idempotencyKey is null ? null : ("Idempotency-Key", idempotencyKey);
-        for (var tries = 0; ; tries++)
+        (string, string)? header = idempotencyKey is null ? null : ("Idempotency-Key", idempotencyKey);
+        for (var retries = 0; ; retries++)
         {
             try
             {
-                return await JsonAsync(HttpMethod.Post, path, JsonBody(members), key, cancellationToken);
+                return await SendForJsonAsync(HttpMethod.Post, path, CreateJsonContent(writeProperties), header, cancellationToken);
             }
-            catch (NoVerdictException e) when (idempotencyKey is not null && tries < Pauses.Length)
+            catch (UnknownOutcomeException e) when (idempotencyKey is not null && retries < RetryDelays.Length)
             {
-                _remark($"request not confirmed, retrying in {Pauses[tries].TotalSeconds:0} s (it will not be applied twice): "
+                _reportRetry($"request not confirmed, retrying in {RetryDelays[retries].TotalSeconds:0} s (it will not be applied twice): "
                     + $"{e.Message.Split('\n')[0]}");
-                await _delay(Pauses[tries], cancellationToken);
+                await _delay(RetryDelays[retries], cancellationToken);
             }
         }
     }
 
     /// <summary>Sends an idempotent PUT request with a JSON body.</summary>
-    internal Task<JsonElement> PutAsync(string path, Action<Utf8JsonWriter> members, CancellationToken cancellationToken) =>
-        JsonAsync(HttpMethod.Put, path, JsonBody(members), null, cancellationToken);
+    internal Task<JsonElement> PutAsync(string path, Action<Utf8JsonWriter> writeProperties, CancellationToken cancellationToken) =>
+        SendForJsonAsync(HttpMethod.Put, path, CreateJsonContent(writeProperties), null, cancellationToken);
 
     internal Task<JsonElement> DeleteAsync(string path, CancellationToken cancellationToken) =>
-        JsonAsync(HttpMethod.Delete, path, null, null, cancellationToken);
+        SendForJsonAsync(HttpMethod.Delete, path, null, null, cancellationToken);
 
     /// <summary>Sends a request with a body of any content type, or no body, and returns the JSON response.</summary>
     internal Task<JsonElement> SendAsync(HttpMethod method, string path, HttpContent? body, CancellationToken cancellationToken) =>
-        JsonAsync(method, path, body, null, cancellationToken);
+        SendForJsonAsync(method, path, body, null, cancellationToken);
 
     /// <summary>Replaces a resource only if it still has the given digest, using <c>If-Match</c>.</summary>
-    internal Task<JsonElement> ReplaceAsync(string path, HttpContent body, string digest, CancellationToken cancellationToken) =>
-        JsonAsync(HttpMethod.Put, path, body, ("If-Match", $"\"{digest}\""), cancellationToken);
+    internal Task<JsonElement> PutIfMatchAsync(string path, HttpContent body, string digest, CancellationToken cancellationToken) =>
+        SendForJsonAsync(HttpMethod.Put, path, body, ("If-Match", $"\"{digest}\""), cancellationToken);
 
     /// <summary>Sends a GET request and returns the raw response body.</summary>
-    internal async Task<byte[]> BytesAsync(string path, CancellationToken cancellationToken)
+    internal async Task<byte[]> GetBytesAsync(string path, CancellationToken cancellationToken)
     {
-        var (status, body) = await SendAsync(HttpMethod.Get, path, null, null, cancellationToken);
-        return IsSuccess(status) ? body : throw Problem.From(status, body);
+        var (status, body) = await SendForBytesAsync(HttpMethod.Get, path, null, null, cancellationToken);
+        return IsSuccess(status) ? body : throw ApiErrorTranslator.ToException(status, body);
     }
 
     /// <summary>
     /// Streams a response of any length to the destination. Throws if the connection breaks, so a download is never silently truncated.
     /// </summary>
-    internal async Task CopyAsync(string path, Func<Stream> to, CancellationToken cancellationToken)
+    internal async Task DownloadAsync(string path, Func<Stream> openDestination, CancellationToken cancellationToken)
     {
         try
         {
-            using var request = new HttpRequestMessage(HttpMethod.Get, Address(path));
+            using var request = new HttpRequestMessage(HttpMethod.Get, BuildUrl(path));
             using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
             if (!IsSuccess(response.StatusCode))
-                throw Problem.From(response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken));
-            await using var file = to();
+                throw ApiErrorTranslator.ToException(response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken));
+            await using var file = openDestination();
             await response.Content.CopyToAsync(file, cancellationToken);
         }
         catch (Exception e) when (e is HttpRequestException or HttpIOException)
         {
-            throw new CliFailureException($"the connection to the server at {Target.Api} failed: {e.Message} Is `{ThisCommand.Name} up` running?");
+            throw new CliFailureException(
+                $"the connection to the server at {Target.BaseUrl} failed: {e.Message} Is `{CliExecutable.Name} up` running?");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new CliFailureException($"{Target.Api} did not respond within {Timeout.TotalSeconds:0} s.");
+            throw new CliFailureException($"{Target.BaseUrl} did not respond within {RequestTimeout.TotalSeconds:0} s.");
         }
     }
 
     /// <summary>Downloads the remaining bytes of a file of known size. Resumes with a range request if the connection breaks.</summary>
-    internal async Task AppendAsync(string path, FileStream to, long size, CancellationToken cancellationToken)
+    internal async Task ResumeDownloadAsync(string path, FileStream destination, long size, CancellationToken cancellationToken)
     {
-        for (var tries = 0; to.Length < size;)
+        for (var retries = 0; destination.Length < size;)
         {
-            var before = to.Length;
+            var offset = destination.Length;
             try
             {
-                using var request = new HttpRequestMessage(HttpMethod.Get, Address(path));
-                if (before > 0) request.Headers.Range = new RangeHeaderValue(before, null);
+                using var request = new HttpRequestMessage(HttpMethod.Get, BuildUrl(path));
+                if (offset > 0) request.Headers.Range = new RangeHeaderValue(offset, null);
                 using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
                 if (!IsSuccess(response.StatusCode))
-                    throw Problem.From(response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken));
-                if (response.StatusCode != HttpStatusCode.PartialContent) to.SetLength(0);
-                await response.Content.CopyToAsync(to, cancellationToken);
+                    throw ApiErrorTranslator.ToException(response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellationToken));
+                if (response.StatusCode != HttpStatusCode.PartialContent) destination.SetLength(0);
+                await response.Content.CopyToAsync(destination, cancellationToken);
             }
             catch (Exception e)
                 when (e is HttpRequestException or HttpIOException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
             {
-                tries = to.Length > before ? 0 : tries;
-                if (tries == Pauses.Length)
+                retries = destination.Length > offset ? 0 : retries;
+                if (retries == RetryDelays.Length)
                     throw new CliFailureException(
-                        $"the connection to the server at {Target.Api} failed: {e.Message} The partial download was kept. Run the same command again "
+                        $"the connection to the server at {Target.BaseUrl} failed: {e.Message} The partial download was kept. Run the same command again "
                             + "to resume it.");
-                _remark($"connection lost, resuming in {Pauses[tries].TotalSeconds:0} s");
-                await _delay(Pauses[tries++], cancellationToken);
+                _reportRetry($"connection lost, resuming in {RetryDelays[retries].TotalSeconds:0} s");
+                await _delay(RetryDelays[retries++], cancellationToken);
             }
         }
     }
@@ -141,27 +145,29 @@ internal sealed class ApiClient : IDisposable
     /// Builds the request URL. Rejects <c>.</c> and <c>..</c> segments, which URL normalization would resolve so that the request reads or
     /// deletes a different resource.
     /// </summary>
-    private string Address(string path)
+    private string BuildUrl(string path)
     {
-        var address = Target.Api.AbsoluteUri.TrimEnd('/') + path;
-        return PathSegments.Dots(address) is { } dots ? throw new CliFailureException($"{dots} is not a valid name.", ExitCodes.Usage) : address;
+        var url = Target.BaseUrl.AbsoluteUri.TrimEnd('/') + path;
+        return UrlDotSegmentDetector.FindDotSegment(url) is { } dots
+            ? throw new CliFailureException($"{dots} is not a valid name.", ExitCodes.Usage)
+            : url;
     }
 
     private static bool IsSuccess(HttpStatusCode status) => (int)status is >= 200 and < 300;
 
-    private static ByteArrayContent JsonBody(Action<Utf8JsonWriter> members)
+    private static ByteArrayContent CreateJsonContent(Action<Utf8JsonWriter> writeProperties)
     {
         using var buffer = new MemoryStream();
         using (var json = new Utf8JsonWriter(buffer))
         {
             json.WriteStartObject();
-            members(json);
+            writeProperties(json);
             json.WriteEndObject();
         }
         return new ByteArrayContent(buffer.ToArray()) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
     }
 
-    private async Task<JsonElement> JsonAsync(
+    private async Task<JsonElement> SendForJsonAsync(
         HttpMethod method,
         string path,
         HttpContent? body,
@@ -169,21 +175,21 @@ internal sealed class ApiClient : IDisposable
         CancellationToken cancellationToken
     )
     {
-        var (status, answer) = await SendAsync(method, path, body, header, cancellationToken);
-        if (!IsSuccess(status)) throw Problem.From(status, answer);
+        var (status, responseBody) = await SendForBytesAsync(method, path, body, header, cancellationToken);
+        if (!IsSuccess(status)) throw ApiErrorTranslator.ToException(status, responseBody);
         try
         {
-            using var document = JsonDocument.Parse(answer.Length > 0 ? answer : "{}"u8.ToArray());
+            using var document = JsonDocument.Parse(responseBody.Length > 0 ? responseBody : "{}"u8.ToArray());
             return document.RootElement.Clone();
         }
         catch (JsonException)
         {
             throw new CliFailureException(
-                $"{Target.Api} returned a response for {path} that is not JSON: {Start(answer)}. Check that the URL points to a Cavra server.");
+                $"{Target.BaseUrl} returned a response for {path} that is not JSON: {GetBodyPreview(responseBody)}. Check that the URL points to a Cavra server.");
         }
     }
 
-    private async Task<(HttpStatusCode Status, byte[] Body)> SendAsync(
+    private async Task<(HttpStatusCode Status, byte[] Body)> SendForBytesAsync(
         HttpMethod method,
         string path,
         HttpContent? body,
@@ -191,7 +197,7 @@ internal sealed class ApiClient : IDisposable
         CancellationToken cancellationToken
     )
     {
-        using var request = new HttpRequestMessage(method, Address(path)) { Content = body };
+        using var request = new HttpRequestMessage(method, BuildUrl(path)) { Content = body };
         if (header is var (name, value) && !request.Headers.TryAddWithoutValidation(name, value))
             throw new CliFailureException(
                 $"the {name.Replace('-', ' ').ToLowerInvariant()} contains characters that are not allowed in an HTTP header.", ExitCodes.Usage);
@@ -202,17 +208,17 @@ internal sealed class ApiClient : IDisposable
         }
         catch (HttpRequestException e) when (e.HttpRequestError is HttpRequestError.ResponseEnded or HttpRequestError.Unknown)
         {
-            throw new NoVerdictException($"lost the connection to the server at {Target.Api}: {e.Message}");
+            throw new UnknownOutcomeException($"lost the connection to the server at {Target.BaseUrl}: {e.Message}");
         }
         catch (HttpRequestException e)
         {
-            throw new NoApiException($"cannot reach the server at {Target.Api}: {e.Message} Is `{ThisCommand.Name} up` running?");
+            throw new ApiUnreachableException($"cannot reach the server at {Target.BaseUrl}: {e.Message} Is `{CliExecutable.Name} up` running?");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new NoVerdictException($"{Target.Api} did not respond within {Timeout.TotalSeconds:0} s.");
+            throw new UnknownOutcomeException($"{Target.BaseUrl} did not respond within {RequestTimeout.TotalSeconds:0} s.");
         }
     }
 
-    private static string Start(byte[] answer) => Encoding.UTF8.GetString(answer.AsSpan(0, Math.Min(80, answer.Length)));
+    private static string GetBodyPreview(byte[] body) => Encoding.UTF8.GetString(body.AsSpan(0, Math.Min(80, body.Length)));
 }

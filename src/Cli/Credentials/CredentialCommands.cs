@@ -13,26 +13,26 @@ namespace Cavra.Actors.Cli.Credentials;
 /// </summary>
 internal static class CredentialCommands
 {
-    private const int ShortestSecret = 4;
+    private const int MinSecretLength = 4;
     private static readonly string[] Environments = ["dev", "staging", "prod"];
 
     internal static Command Create(CliContext context) =>
         new("credential", "Manage credentials and list their leases")
         {
-            Put(context),
-            List(context),
-            LeaseList.Create(context),
-            Remove(context),
-            Rekey(context),
+            CreatePutCommand(context),
+            CreateListCommand(context),
+            CredentialLeasesCommand.Create(context),
+            CreateRemoveCommand(context),
+            CreateRekeyCommand(context),
         };
 
-    private static Argument<string> Id() => new("ID") { Description = "Credential ID, as referenced in runbooks" };
+    private static Argument<string> CreateIdArgument() => new("ID") { Description = "Credential ID, as referenced in runbooks" };
 
-    private static string Path(string id) => "/api/v1/credentials/" + Uri.EscapeDataString(id);
+    private static string GetCredentialPath(string id) => "/api/v1/credentials/" + Uri.EscapeDataString(id);
 
-    private static Command Put(CliContext context)
+    private static Command CreatePutCommand(CliContext context)
     {
-        var id = Id();
+        var id = CreateIdArgument();
         var scope = new Option<string>("--scope")
         {
             Description = "Environment to set the value for; other environments are unchanged",
@@ -55,85 +55,85 @@ internal static class CredentialCommands
             vault.Database,
             vault.Mount,
         };
-        return command.Acting(context, "admin", async call =>
+        return command.WithApiHandler(context, "admin", async call =>
         {
             var source = vault.ToQuery(call);
-            var query = $"?scope={call.Value(scope)}{Part("capability", call.Value(capability))}{source}";
-            using var value = source.Length == 0 ? await Read(context, call.Stop) : null;
+            var query = $"?scope={call.GetValue(scope)}{FormatQueryParameter("capability", call.GetValue(capability))}{source}";
+            using var value = source.Length == 0 ? await ReadSecretFromStdinAsync(context, call.CancellationToken) : null;
             using var body = value is null
                 ? null
                 : new ReadOnlyMemoryContent(value.Memory) { Headers = { ContentType = new MediaTypeHeaderValue("application/octet-stream") } };
-            var stored = await call.Api.SendAsync(HttpMethod.Put, Path(call.Value(id)) + query, body, call.Stop);
-            Print(call, stored, "stored");
+            var stored = await call.Api.SendAsync(HttpMethod.Put, GetCredentialPath(call.GetValue(id)) + query, body, call.CancellationToken);
+            PrintCredential(call, stored, "stored");
             return ExitCodes.Ok;
         });
     }
 
-    private static Command List(CliContext context) =>
-        new Command("list", "List credentials (values are never shown)").Acting(context, "admin", async call =>
+    private static Command CreateListCommand(CliContext context) =>
+        new Command("list", "List credentials (values are never shown)").WithApiHandler(context, "admin", async call =>
         {
-            var page = await call.Api.GetAsync("/api/v1/credentials?limit=200", call.Stop);
-            return call.Printer.Page(
+            var page = await call.Api.GetAsync("/api/v1/credentials?limit=200", call.CancellationToken);
+            return call.Printer.PrintPage(
                 page,
-                $"no credentials; add one with: {ThisCommand.Name} credential put ID --scope dev < FILE",
-                new Column("CREDENTIAL", "credential_id"),
-                new Column("SCOPE", "scope"),
-                new Column("MISSING", credential => Missing(page, credential)),
-                new Column("CAPABILITY", "capability"),
-                new Column("SOURCE", Describe),
-                new Column("VERSION", "version"),
-                new Column("UPDATED", credential => credential.Time("updated_at")),
-                new Column("BY", "updated_by")
+                $"no credentials; add one with: {CliExecutable.Name} credential put ID --scope dev < FILE",
+                new JsonTableColumn("CREDENTIAL", "credential_id"),
+                new JsonTableColumn("SCOPE", "scope"),
+                new JsonTableColumn("MISSING", credential => FormatMissingEnvironments(page, credential)),
+                new JsonTableColumn("CAPABILITY", "capability"),
+                new JsonTableColumn("SOURCE", FormatSource),
+                new JsonTableColumn("VERSION", "version"),
+                new JsonTableColumn("UPDATED", credential => credential.GetLocalTimeText("updated_at")),
+                new JsonTableColumn("BY", "updated_by")
             );
         });
 
     /// <summary>
     /// Lists the environments in which a credential has no value. A runbook that uses the credential is rejected in those environments.
     /// </summary>
-    private static string Missing(JsonElement page, JsonElement credential)
+    private static string FormatMissingEnvironments(JsonElement page, JsonElement credential)
     {
-        var all = page.Items("items").ToList();
+        var credentials = page.GetItems("items").ToList();
         // The last credential on this page may have more scopes on the next page.
-        if (page.Text("next_cursor").Length > 0 && all[^1].Text("credential_id") == credential.Text("credential_id")) return "";
-        var known = all.Where(c => c.Text("credential_id") == credential.Text("credential_id")).Select(c => c.Text("scope"));
-        return string.Join(", ", Environments.Except(known));
+        if (page.GetText("next_cursor").Length > 0 && credentials[^1].GetText("credential_id") == credential.GetText("credential_id")) return "";
+        var scopes = credentials.Where(c => c.GetText("credential_id") == credential.GetText("credential_id")).Select(c => c.GetText("scope"));
+        return string.Join(", ", Environments.Except(scopes));
     }
 
-    private static Command Remove(CliContext context)
+    private static Command CreateRemoveCommand(CliContext context)
     {
-        var id = Id();
+        var id = CreateIdArgument();
         var scope = new Option<string?>("--scope") { Description = "Remove only the value for this environment", HelpName = "dev|staging|prod" };
         scope.AcceptOnlyFromAmong(Environments);
         var command = new Command("remove", "Remove a credential from one or all environments") { id, scope };
-        return command.Acting(context, "admin", async call =>
+        return command.WithApiHandler(context, "admin", async call =>
         {
-            var query = call.Value(scope) is { } one ? "?scope=" + one : "";
-            var removed = await call.Api.DeleteAsync(Path(call.Value(id)) + query, call.Stop);
-            if (query.Length > 0 || call.Printer.Json) Print(call, removed, "removed");
-            else call.Printer.Line($"{call.Value(id)} removed from all environments");
+            var query = call.GetValue(scope) is { } environment ? "?scope=" + environment : "";
+            var removed = await call.Api.DeleteAsync(GetCredentialPath(call.GetValue(id)) + query, call.CancellationToken);
+            if (query.Length > 0 || call.Printer.IsJson) PrintCredential(call, removed, "removed");
+            else call.Printer.PrintLine($"{call.GetValue(id)} removed from all environments");
             return ExitCodes.Ok;
         });
     }
 
-    private static Command Rekey(CliContext context) =>
+    private static Command CreateRekeyCommand(CliContext context) =>
         new Command("rekey",
-            "Re-encrypt all credentials with the newest key (see docs/guides/installation-key.md)").Acting(context, "admin", async call =>
+            "Re-encrypt all credentials with the newest key (see docs/guides/installation-key.md)").WithApiHandler(context, "admin", async call =>
         {
-            var done = await call.Api.PostAsync("/api/v1/admin/rekey", _ => { }, RunStart.NewKey(), call.Stop);
-            var left = done.GetProperty("left").GetInt32();
-            if (call.Printer.Json) call.Printer.Document(done);
-            else call.Printer.Line($"Re-encrypted {done.Text("sealed")} values with key {done.Text("key_id")}.");
-            if (left == 0) call.Printer.Remark("You can now remove the older keys from each server's key file. Keep only the last line.");
+            var result = await call.Api.PostAsync("/api/v1/admin/rekey", _ => { }, RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
+            var failedCount = result.GetProperty("left").GetInt32();
+            if (call.Printer.IsJson) call.Printer.PrintJson(result);
+            else call.Printer.PrintLine($"Re-encrypted {result.GetText("sealed")} values with key {result.GetText("key_id")}.");
+            if (failedCount == 0) call.Printer.PrintStatus("You can now remove the older keys from each server's key file. Keep only the last line.");
             else throw new CliFailureException(
-                $"{left} values could not be decrypted with this server's key file. See the server log for their IDs.");
+                $"{failedCount} values could not be decrypted with this server's key file. See the server log for their IDs.");
             return ExitCodes.Ok;
         });
 
-    private static async Task<SecretBuffer> Read(CliContext context, CancellationToken cancellationToken)
+    private static async Task<SecretBuffer> ReadSecretFromStdinAsync(CliContext context, CancellationToken cancellationToken)
     {
-        if (context.CanAsk)
+        if (context.CanPrompt)
             throw new CliFailureException(
-                $"the value cannot be typed at a terminal because it would be visible. Redirect it from a file: {ThisCommand.Name} credential put ID "
+                $"the value cannot be typed at a terminal because it would be visible. Redirect it from a file: {CliExecutable.Name} credential put ID "
                     + "--scope S < FILE",
                 ExitCodes.Usage
             );
@@ -142,54 +142,54 @@ internal static class CredentialCommands
         {
             await using var input = context.OpenInput();
             // Allow two extra bytes for the trailing line ending, which is removed below.
-            value = await SecretBuffer.ReadToEnd(input, SecretBuffer.LargestSecret + 2, cancellationToken)
-                ?? throw new CliFailureException($"the value is larger than {SecretBuffer.LargestSecret} bytes.", ExitCodes.Usage);
+            value = await SecretBuffer.ReadToEndAsync(input, SecretBuffer.MaxSecretBytes + 2, cancellationToken)
+                ?? throw new CliFailureException($"the value is larger than {SecretBuffer.MaxSecretBytes} bytes.", ExitCodes.Usage);
         }
         catch (SecretMemoryException e)
         {
             throw new CliFailureException(e.Message);
         }
 
-        DropLineEnding(value);
-        if (value.Length is >= ShortestSecret and <= SecretBuffer.LargestSecret)
+        TrimTrailingNewline(value);
+        if (value.Length is >= MinSecretLength and <= SecretBuffer.MaxSecretBytes)
             return value;
         var problem =
-            value.Length < ShortestSecret
-                ? $"the value must be at least {ShortestSecret} characters long so that it can be masked in output."
-                : $"the value is larger than {SecretBuffer.LargestSecret} bytes.";
+            value.Length < MinSecretLength
+                ? $"the value must be at least {MinSecretLength} characters long so that it can be masked in output."
+                : $"the value is larger than {SecretBuffer.MaxSecretBytes} bytes.";
         value.Wipe();
         throw new CliFailureException(problem, ExitCodes.Usage);
     }
 
     // Strip the newline that `echo` appends to a password. Keep the final newline of a multiline value, because ssh rejects a key file
     // without it.
-    private static void DropLineEnding(SecretBuffer value)
+    private static void TrimTrailingNewline(SecretBuffer value)
     {
         if (value.GetSpan().TrimEnd("\r\n"u8).ContainsAny((byte)'\n', (byte)0))
             return;
         if (value.GetSpan().EndsWith("\n"u8))
-            value.Shorten(value.Length - 1);
+            value.Truncate(value.Length - 1);
         if (value.GetSpan().EndsWith("\r"u8))
-            value.Shorten(value.Length - 1);
+            value.Truncate(value.Length - 1);
     }
 
-    private static string Part(string name, string? value) => value is null ? "" : $"&{name}={Uri.EscapeDataString(value)}";
+    private static string FormatQueryParameter(string name, string? value) => value is null ? "" : $"&{name}={Uri.EscapeDataString(value)}";
 
-    private static string Describe(JsonElement credential) =>
-        credential.Text("source") switch
+    private static string FormatSource(JsonElement credential) =>
+        credential.GetText("source") switch
         {
-            "vault_kv" => $"vault {credential.Text("vault_mount")}/{credential.Text("vault_path")}#{credential.Text("vault_field")}",
-            "vault_database" => $"vault {credential.Text("vault_mount")}/{credential.Text("vault_path")}",
+            "vault_kv" => $"vault {credential.GetText("vault_mount")}/{credential.GetText("vault_path")}#{credential.GetText("vault_field")}",
+            "vault_database" => $"vault {credential.GetText("vault_mount")}/{credential.GetText("vault_path")}",
             var source => source,
         };
 
-    private static void Print(ApiCall call, JsonElement credential, string what)
+    private static void PrintCredential(ApiCommandContext call, JsonElement credential, string action)
     {
-        if (call.Printer.Json)
-            call.Printer.Document(credential);
+        if (call.Printer.IsJson)
+            call.Printer.PrintJson(credential);
         else
-            call.Printer.Line(
-                $"{credential.Text("credential_id")} {what}: scope {credential.Text("scope")}, {Describe(credential)}, version {credential.Text("version")}"
+            call.Printer.PrintLine(
+                $"{credential.GetText("credential_id")} {action}: scope {credential.GetText("scope")}, {FormatSource(credential)}, version {credential.GetText("version")}"
             );
     }
 }

@@ -25,28 +25,30 @@ internal sealed class VaultSourceOptions
     };
 
     /// <summary>Returns the query parameters for the Vault options, or an empty string if the value goes in Cavra's encrypted store.</summary>
-    internal string ToQuery(ApiCall call) => (call.Value(Kv), call.Value(Database), call.Value(Mount)?.Trim('/')) switch
+    internal string ToQuery(ApiCommandContext call) => (call.GetValue(Kv), call.GetValue(Database), call.GetValue(Mount)?.Trim('/')) switch
     {
         (null, null, null) => "",
-        (null, null, _) => throw Usage("--vault-mount needs --vault-kv or --vault-database."),
-        (not null, not null, _) => throw Usage("--vault-kv and --vault-database cannot be used together."),
+        (null, null, _) => throw CreateUsageError("--vault-mount needs --vault-kv or --vault-database."),
+        (not null, not null, _) => throw CreateUsageError("--vault-kv and --vault-database cannot be used together."),
         // A role name has no slash, so everything before the last one is the mount.
-        (null, { } role, var mount) => "&source=vault_database" + SplitPath(role, mount, role.LastIndexOf('/'), "--vault-database", "database/ROLE"),
+        (null, { } role, var mount) =>
+            "&source=vault_database" + BuildMountAndPathQuery(role, mount, role.LastIndexOf('/'), "--vault-database", "database/ROLE"),
         ({ } kv, null, var mount) => kv.Split('#', 2) is [var path, var field]
-            ? "&source=vault_kv" + SplitPath(path, mount, path.IndexOf('/', StringComparison.Ordinal), "--vault-kv", "secret/app/db#password")
+            ? "&source=vault_kv"
+                + BuildMountAndPathQuery(path, mount, path.IndexOf('/', StringComparison.Ordinal), "--vault-kv", "secret/app/db#password")
                 + "&vault_field=" + Uri.EscapeDataString(field)
-            : throw Usage("--vault-kv must look like secret/app/db#password."),
+            : throw CreateUsageError("--vault-kv must look like secret/app/db#password."),
     };
 
-    private static string SplitPath(string path, string? mount, int defaultMountLength, string option, string example)
+    private static string BuildMountAndPathQuery(string path, string? mount, int defaultMountLength, string option, string example)
     {
         if (mount is not null && !path.StartsWith(mount + "/", StringComparison.Ordinal))
-            throw Usage($"{option} '{path}' does not start with the mount '{mount}'. Give the full path: {mount}/{path}");
+            throw CreateUsageError($"{option} '{path}' does not start with the mount '{mount}'. Give the full path: {mount}/{path}");
         var length = mount?.Length ?? defaultMountLength;
         return length > 0
             ? $"&vault_mount={Uri.EscapeDataString(path[..length])}&vault_path={Uri.EscapeDataString(path[(length + 1)..])}"
-            : throw Usage($"{option} must look like {example}.");
+            : throw CreateUsageError($"{option} must look like {example}.");
     }
 
-    private static CliFailureException Usage(string message) => new(message, ExitCodes.Usage);
+    private static CliFailureException CreateUsageError(string message) => new(message, ExitCodes.Usage);
 }

@@ -10,15 +10,15 @@ internal static class EvidenceCommands
 {
     internal static Command Create(CliContext context) => new("evidence", "Download and verify signed audit evidence")
     {
-        Get(context),
-        EvidenceArchive.Create(context),
-        EvidenceVerify.Create(context),
-        EvidenceControl.Create(context),
+        CreateGetCommand(context),
+        EvidenceArchiveCommand.Create(context),
+        EvidenceVerifyCommand.Create(context),
+        EvidenceControlCommand.Create(context),
     };
 
-    private static Command Get(CliContext context)
+    private static Command CreateGetCommand(CliContext context)
     {
-        var id = RunCommands.Id();
+        var id = RunCommands.CreateIdArgument();
         var output = new Option<FileInfo>("--output", "-o")
         {
             Description = "Output file, which must not exist",
@@ -26,10 +26,11 @@ internal static class EvidenceCommands
             HelpName = "FILE",
         };
         var command = new Command("get", "Download the signed evidence for a run") { id, output };
-        return command.Saving(context, "auditor", async call =>
+        return command.WithRawApiHandler(context, "auditor", async call =>
         {
-            var path = await NewFile.Save(call, call.Value(output)!.ToString(), RunCommands.Path(call.Value(id), "/evidence"));
-            await context.Out.WriteLineAsync($"{path}\nverify it with: {ThisCommand.Name} evidence verify {path}");
+            var path = await EvidenceDownloader.SaveToNewFileAsync(
+                call, call.GetValue(output)!.ToString(), RunCommands.GetSessionPath(call.GetValue(id), "/evidence"));
+            await context.Out.WriteLineAsync($"{path}\nverify it with: {CliExecutable.Name} evidence verify {path}");
             return ExitCodes.Ok;
         });
     }

@@ -8,83 +8,91 @@ namespace Cavra.Actors.Cli.Hooks;
 /// <summary>Implements <c>cavra hook</c>, which manages the webhooks that start runs from alerts (see docs/guides/webhooks.md).</summary>
 internal static class HookCommands
 {
-    internal static readonly NamedKind Kind = new("/api/v1/hooks", "hook");
+    internal static readonly ResourceCommandFactory Resource = new("/api/v1/hooks", "hook");
 
-    private static readonly JsonElement NoAlert = JsonElement.Parse("""{"outcome": "no alert"}""");
+    private static readonly JsonElement NoAlertPlaceholder = JsonElement.Parse("""{"outcome": "no alert"}""");
 
     internal static Command Create(CliContext context) => new("hook", "Manage webhooks that start runs from alerts")
     {
-        HookAdd.Create(context),
-        List(context),
-        Kind.Show(context, "Show a webhook and its rules (-o json prints the format that hook add --file reads)", Print),
-        Kind.Remove(context, "admin", "Remove a webhook and its deliveries without stopping its runs"),
-        Deliveries(context),
-        HookWaiting.List(context),
-        HookWaiting.Drop(context),
-        HookTest.Create(context),
-        HookSecret.Create(context),
+        HookAddCommand.Create(context),
+        CreateListCommand(context),
+        Resource.CreateShowCommand(context, "Show a webhook and its rules (-o json prints the format that hook add --file reads)", PrintHook),
+        Resource.CreateRemoveCommand(context, "admin", "Remove a webhook and its deliveries without stopping its runs"),
+        CreateDeliveriesCommand(context),
+        HookQueueCommands.CreateWaitingCommand(context),
+        HookQueueCommands.CreateDropCommand(context),
+        HookTestCommand.Create(context),
+        HookSecretCommand.Create(context),
     };
 
     /// <summary>Returns the URL to which the provider sends alerts.</summary>
-    internal static string Address(ApiCall call, JsonElement hook) => call.Api.Target.Api.ToString().TrimEnd('/') + hook.Text("path");
+    internal static string GetWebhookUrl(ApiCommandContext call, JsonElement hook) =>
+        call.Api.Target.BaseUrl.ToString().TrimEnd('/') + hook.GetText("path");
 
     /// <summary>Formats an alert's outcome as a single line.</summary>
-    internal static string Outcome(JsonElement alert)
+    internal static string FormatAlertOutcome(JsonElement alert)
     {
-        var outcome = alert.Text("waits_until").Length > 0 ? "queued" : alert.Text("outcome").Replace('_', ' ');
-        var detail = alert.Text("detail");
+        var outcome = alert.GetText("waits_until").Length > 0 ? "queued" : alert.GetText("outcome").Replace('_', ' ');
+        var detail = alert.GetText("detail");
         return detail.Length == 0 ? outcome : $"{outcome}: {detail}";
     }
 
-    private static Command List(CliContext context) => Kind.List(
+    private static Command CreateListCommand(CliContext context) => Resource.CreateListCommand(
         context,
         "List webhooks",
-        $"no webhooks; add one with: {ThisCommand.Name} hook add NAME --kind alertmanager --ticket INC-{{{{/labels/alertname}}}} --runbook RUNBOOK",
-        new Column("HOOK", "name"),
-        new Column("KIND", "kind"),
-        new Column("RULES", h => h.Items("rules").Count().ToString(CultureInfo.InvariantCulture)),
-        new Column("PATH", "path"),
-        new Column("WAITING", h => h.Number("waiting") > 0 ? h.Text("waiting") : ""),
-        new Column("UPDATED", h => h.Time("updated_at")),
-        new Column("BY", "updated_by"));
+        $"no webhooks; add one with: {CliExecutable.Name} hook add NAME --kind alertmanager --ticket INC-{{{{/labels/alertname}}}} --runbook RUNBOOK",
+        new JsonTableColumn("HOOK", "name"),
+        new JsonTableColumn("KIND", "kind"),
+        new JsonTableColumn("RULES", h => h.GetItems("rules").Count().ToString(CultureInfo.InvariantCulture)),
+        new JsonTableColumn("PATH", "path"),
+        new JsonTableColumn("WAITING", h => h.GetInt64OrNull("waiting") > 0 ? h.GetText("waiting") : ""),
+        new JsonTableColumn("UPDATED", h => h.GetLocalTimeText("updated_at")),
+        new JsonTableColumn("BY", "updated_by"));
 
-    private static Command Deliveries(CliContext context)
+    private static Command CreateDeliveriesCommand(CliContext context)
     {
-        var name = Kind.Name();
-        return new Command("deliveries", "List a webhook's recent deliveries and their outcomes") { name }.Acting(context, "viewer", async call =>
+        var name = Resource.CreateNameArgument();
+        return new Command("deliveries", "List a webhook's recent deliveries and their outcomes") { name }.WithApiHandler(context,
+            "viewer", async call =>
         {
-            var page = await call.Api.GetAsync(Kind.Path(call.Value(name)) + "/deliveries?limit=50", call.Stop);
-            var rows = page.Items("items").SelectMany(d => d.Items("alerts").DefaultIfEmpty(NoAlert).Select(a => (Delivery: d, Alert: a)));
-            return call.Printer.Answer(page, () => call.Printer.Table(
-                rows.Select(r => new JsonObject { ["delivery"] = JsonObject.Create(r.Delivery), ["alert"] = JsonObject.Create(r.Alert) }.Element()),
+            var page = await call.Api.GetAsync(Resource.GetResourcePath(call.GetValue(name)) + "/deliveries?limit=50", call.CancellationToken);
+            var rows = page.GetItems("items")
+                .SelectMany(d => d.GetItems("alerts").DefaultIfEmpty(NoAlertPlaceholder).Select(a => (Delivery: d, Alert: a)));
+            return call.Printer.PrintResponse(page, () => call.Printer.PrintTable(
+                rows.Select(
+                    r => new JsonObject { ["delivery"] = JsonObject.Create(r.Delivery), ["alert"] = JsonObject.Create(r.Alert) }.ToJsonElement()),
                 "no deliveries yet",
-                new Column("AT", r => r.At("delivery").Time("received_at")),
-                new Column("ALERT", "alert.summary"),
-                new Column("RULE", "alert.rule"),
-                new Column("RUN", "alert.session_id"),
-                new Column("OUTCOME", r => Outcome(r.At("alert")))));
+                new JsonTableColumn("AT", r => r.GetByPath("delivery").GetLocalTimeText("received_at")),
+                new JsonTableColumn("ALERT", "alert.summary"),
+                new JsonTableColumn("RULE", "alert.rule"),
+                new JsonTableColumn("RUN", "alert.session_id"),
+                new JsonTableColumn("OUTCOME", r => FormatAlertOutcome(r.GetByPath("alert")))));
         });
     }
 
     /// <summary>Prints a webhook's settings and rules.</summary>
-    internal static void Print(ApiCall call, JsonElement hook)
+    internal static void PrintHook(ApiCommandContext call, JsonElement hook)
     {
-        call.Printer.Facts(
-            ("hook", hook.Text("name")), ("kind", hook.Text("kind")), ("address", Address(call, hook)),
-            ("limits", $"{hook.Text("starts_per_minute")} runs per minute, {hook.Text("live_runs")} active runs"),
-            ("waiting", hook.Number("waiting") > 0 ? $"{hook.Text("waiting")} alerts; see: {ThisCommand.Name} hook waiting {hook.Text("name")}" : ""),
-            ("owner", hook.Text("owner")), ("updated", $"{hook.Time("updated_at")} by {hook.Text("updated_by")}, version {hook.Text("version")}"));
-        foreach (var rule in hook.Items("rules"))
+        call.Printer.PrintFields(
+            ("hook", hook.GetText("name")), ("kind", hook.GetText("kind")), ("address", GetWebhookUrl(call, hook)),
+            ("limits", $"{hook.GetText("starts_per_minute")} runs per minute, {hook.GetText("live_runs")} active runs"),
+            ("waiting", hook.GetInt64OrNull("waiting") > 0
+                ? $"{hook.GetText("waiting")} alerts; see: {CliExecutable.Name} hook waiting {hook.GetText("name")}"
+                : ""),
+            ("owner", hook.GetText("owner")),
+            ("updated", $"{hook.GetLocalTimeText("updated_at")} by {hook.GetText("updated_by")}, version {hook.GetText("version")}"));
+        foreach (var rule in hook.GetItems("rules"))
         {
-            var when = rule.Items("when").Select(Condition);
-            call.Printer.Line($"rule {rule.Text("name")}: {(when.Any() ? string.Join(" and ", when) : "every alert")}");
-            call.Printer.Line($"  ticket {rule.Text("ticket")}, runbook {(rule.Text("runbook") is { Length: > 0 } id ? id : "matched by ticket")}");
+            var conditions = rule.GetItems("when").Select(FormatCondition);
+            call.Printer.PrintLine($"rule {rule.GetText("name")}: {(conditions.Any() ? string.Join(" and ", conditions) : "every alert")}");
+            call.Printer.PrintLine(
+                $"  ticket {rule.GetText("ticket")}, runbook {(rule.GetText("runbook") is { Length: > 0 } id ? id : "matched by ticket")}");
         }
     }
 
-    private static string Condition(JsonElement condition)
+    private static string FormatCondition(JsonElement condition)
     {
-        var test = condition.EnumerateObject().FirstOrDefault(m => m.Name != "pointer" && m.Value.ValueKind != JsonValueKind.Null);
-        return $"{condition.Text("pointer")} {test.Name?.Replace('_', ' ')} {JsonRead.Shown(test.Value)}";
+        var comparison = condition.EnumerateObject().FirstOrDefault(m => m.Name != "pointer" && m.Value.ValueKind != JsonValueKind.Null);
+        return $"{condition.GetText("pointer")} {comparison.Name?.Replace('_', ' ')} {ApiJsonExtensions.ToDisplayString(comparison.Value)}";
     }
 }

@@ -8,22 +8,22 @@ namespace Cavra.Actors.Cli.Hosts;
 /// <summary>Implements <c>cavra host</c>, which manages the machines that steps can reach over SSH (see docs/guides/hosts.md).</summary>
 internal static class HostCommands
 {
-    internal static readonly NamedKind Kind = new("/api/v1/hosts", "host");
+    internal static readonly ResourceCommandFactory Resource = new("/api/v1/hosts", "host");
 
     internal static Command Create(CliContext context) => new("host", "Manage the inventory of SSH hosts")
     {
-        HostAdd.Create(context),
-        List(context),
-        Kind.Show(context, "Show a host with its key fingerprints and recent steps", ShowWithHistory),
-        Kind.Remove(context, "admin", "Remove a host from the inventory"),
-        HostScan.Create(context),
-        HostCheck.Create(context),
-        HostLoginsControl.OfHosts(context),
-        HostCa.Create(context),
-        HostFileImport.Create(context),
+        HostAddCommand.Create(context),
+        CreateListCommand(context),
+        Resource.CreateShowCommand(context, "Show a host with its key fingerprints and recent steps", PrintHostWithHistoryAsync),
+        Resource.CreateRemoveCommand(context, "admin", "Remove a host from the inventory"),
+        HostScanCommand.Create(context),
+        HostCheckCommand.Create(context),
+        HostLoginAuditCommands.CreateHostAuditCommand(context),
+        HostCaCommand.Create(context),
+        HostImportCommand.Create(context),
     };
 
-    internal static Option<string?> Environment(string description)
+    internal static Option<string?> CreateEnvironmentOption(string description)
     {
         var option = new Option<string?>("--environment", "-e") { Description = description, HelpName = "dev|staging|prod" };
         option.AcceptOnlyFromAmong("dev", "staging", "prod");
@@ -31,93 +31,95 @@ internal static class HostCommands
     }
 
     /// <summary>Builds a query string, omitting parameters that have no value.</summary>
-    internal static string Query(params (string Name, string? Value)[] parameters) =>
+    internal static string BuildQueryString(params (string Name, string? Value)[] parameters) =>
         "?" + string.Join('&', parameters.Where(p => !string.IsNullOrEmpty(p.Value)).Select(p => $"{p.Name}={Uri.EscapeDataString(p.Value!)}"));
 
-    private static Command List(CliContext context)
+    private static Command CreateListCommand(CliContext context)
     {
         var labels = new Option<string[]>("--label", "-l")
         {
             Description = "Filter by label, such as role=web, site=fra|ams or role!=db (repeatable)",
             HelpName = "KEY=VALUE",
         };
-        var environment = Environment("Filter by environment");
+        var environment = CreateEnvironmentOption("Filter by environment");
         var source = new Option<string?>("--source") { Description = "Filter by import source", HelpName = "NAME" };
         var text = new Option<string?>("--text") { Description = "Filter by text in the name or address", HelpName = "TEXT" };
         var missing = new Option<bool>("--missing") { Description = "Show only hosts that are no longer in the source they were imported from" };
         var command = new Command("list", "List hosts") { labels, environment, source, text, missing };
-        return command.Acting(context, "viewer", async call =>
+        return command.WithApiHandler(context, "viewer", async call =>
         {
-            var query = Query(
-                ("limit", "200"), ("label", string.Join(',', call.Value(labels) ?? [])), ("environment", call.Value(environment)),
-                ("source", call.Value(source)), ("text", call.Value(text)), ("missing", call.Value(missing) ? "true" : null));
-            var hosts = await WholeList.Read(call, "/api/v1/hosts" + query);
-            return call.Printer.Page(
+            var query = BuildQueryString(
+                ("limit", "200"), ("label", string.Join(',', call.GetValue(labels) ?? [])), ("environment", call.GetValue(environment)),
+                ("source", call.GetValue(source)), ("text", call.GetValue(text)), ("missing", call.GetValue(missing) ? "true" : null));
+            var hosts = await PagedListReader.ReadAllPagesAsync(call, "/api/v1/hosts" + query);
+            return call.Printer.PrintPage(
                 hosts,
-                $"no hosts found; add one with: {ThisCommand.Name} host add NAME --address A --user U --environment dev",
-                new Column("HOST", "name"),
-                new Column("ENVIRONMENT", "environment"),
-                new Column("LOGIN", Login),
-                new Column("JUMP HOST", "jump_host"),
-                new Column("KEY", Key),
-                new Column("LABELS", Labels),
-                new Column("STATE", State));
+                $"no hosts found; add one with: {CliExecutable.Name} host add NAME --address A --user U --environment dev",
+                new JsonTableColumn("HOST", "name"),
+                new JsonTableColumn("ENVIRONMENT", "environment"),
+                new JsonTableColumn("LOGIN", FormatLogin),
+                new JsonTableColumn("JUMP HOST", "jump_host"),
+                new JsonTableColumn("KEY", FormatAuthentication),
+                new JsonTableColumn("LABELS", FormatLabels),
+                new JsonTableColumn("STATE", FormatState));
         });
     }
 
     /// <summary>Prints a host's settings and key fingerprints.</summary>
-    internal static void Print(ApiCall call, JsonElement host)
+    internal static void PrintHost(ApiCommandContext call, JsonElement host)
     {
-        call.Printer.Facts(
-            ("host", host.Text("name")), ("environment", host.Text("environment")), ("login", Login(host)), ("through", host.Text("jump_host")),
-            ("key", Key(host)), ("escalation", Become(host)),
-            ("labels", Labels(host)), ("source", host.Text("source")), ("state", State(host)),
-            ("updated", $"{host.Time("updated_at")} by {host.Text("updated_by")}, version {host.Text("version")}"));
-        foreach (var (key, fingerprint) in host.Items("host_keys").Zip(host.Items("host_key_fingerprints")))
-            call.Printer.Line($"host key     {JsonRead.Shown(key).Split(' ')[0]} {JsonRead.Shown(fingerprint)}");
+        call.Printer.PrintFields(
+            ("host", host.GetText("name")), ("environment", host.GetText("environment")), ("login", FormatLogin(host)),
+            ("through", host.GetText("jump_host")),
+            ("key", FormatAuthentication(host)), ("escalation", FormatPrivilegeEscalation(host)),
+            ("labels", FormatLabels(host)), ("source", host.GetText("source")), ("state", FormatState(host)),
+            ("updated", $"{host.GetLocalTimeText("updated_at")} by {host.GetText("updated_by")}, version {host.GetText("version")}"));
+        foreach (var (key, fingerprint) in host.GetItems("host_keys").Zip(host.GetItems("host_key_fingerprints")))
+            call.Printer.PrintLine(
+                $"host key     {ApiJsonExtensions.ToDisplayString(key).Split(' ')[0]} {ApiJsonExtensions.ToDisplayString(fingerprint)}");
     }
 
-    private static async Task ShowWithHistory(ApiCall call, JsonElement host)
+    private static async Task PrintHostWithHistoryAsync(ApiCommandContext call, JsonElement host)
     {
-        Print(call, host);
-        var steps = await call.Api.GetAsync(Kind.Path(host.Text("name")) + "/history?limit=20", call.Stop);
-        call.Printer.Table(
-            steps.Items("items"),
+        PrintHost(call, host);
+        var steps = await call.Api.GetAsync(Resource.GetResourcePath(host.GetText("name")) + "/history?limit=20", call.CancellationToken);
+        call.Printer.PrintTable(
+            steps.GetItems("items"),
             "no steps ran on this host in the last 30 days",
-            new Column("AT", step => step.Time("at")),
-            new Column("RUN", "session_id"),
-            new Column("TICKET", "ticket_id"),
-            new Column("STEP", "step_name"),
-            new Column("STATE", Runs.HostResult.FormatState),
-            new Column("EXIT", "exit_code"),
-            new Column("BY", "requested_by"),
-            new Column("DETAIL", "detail"));
-        if (steps.Text("next_cursor").Length > 0) call.Printer.Remark($"more: {ThisCommand.Name} run list --host {host.Text("name")}");
+            new JsonTableColumn("AT", step => step.GetLocalTimeText("at")),
+            new JsonTableColumn("RUN", "session_id"),
+            new JsonTableColumn("TICKET", "ticket_id"),
+            new JsonTableColumn("STEP", "step_name"),
+            new JsonTableColumn("STATE", Runs.HostResultFormatter.FormatState),
+            new JsonTableColumn("EXIT", "exit_code"),
+            new JsonTableColumn("BY", "requested_by"),
+            new JsonTableColumn("DETAIL", "detail"));
+        if (steps.GetText("next_cursor").Length > 0) call.Printer.PrintStatus($"more: {CliExecutable.Name} run list --host {host.GetText("name")}");
     }
 
-    private static string Login(JsonElement host)
+    private static string FormatLogin(JsonElement host)
     {
-        var (address, port) = (host.Text("address"), host.Text("port"));
-        var place = address.Contains(':', StringComparison.Ordinal) ? $"[{address}]" : address;
-        return $"{host.Text("user")}@{place}{(port == "22" ? "" : ":" + port)}";
+        var (address, port) = (host.GetText("address"), host.GetText("port"));
+        var hostPart = address.Contains(':', StringComparison.Ordinal) ? $"[{address}]" : address;
+        return $"{host.GetText("user")}@{hostPart}{(port == "22" ? "" : ":" + port)}";
     }
 
-    private static string Key(JsonElement host) => host.Text("certificate") != "true" ? host.Text("key_credential")
-        : "by certificate" + (host.Text("login_from") is { Length: > 0 } from ? $" from {from}" : "");
+    private static string FormatAuthentication(JsonElement host) => host.GetText("certificate") != "true" ? host.GetText("key_credential")
+        : "by certificate" + (host.GetText("login_from") is { Length: > 0 } from ? $" from {from}" : "");
 
-    private static string Become(JsonElement host) => host.Text("become_credential") is { Length: > 0 } password
-        ? $"{host.Text("become_method")}, password {password}"
-        : host.Text("become_method");
+    private static string FormatPrivilegeEscalation(JsonElement host) => host.GetText("become_credential") is { Length: > 0 } password
+        ? $"{host.GetText("become_method")}, password {password}"
+        : host.GetText("become_method");
 
-    private static string Labels(JsonElement host)
+    private static string FormatLabels(JsonElement host)
     {
-        if (host.At("labels") is not { ValueKind: JsonValueKind.Object } labels) return "";
-        return string.Join(", ", labels.EnumerateObject().Select(l => $"{l.Name}={JsonRead.Shown(l.Value)}"));
+        if (host.GetByPath("labels") is not { ValueKind: JsonValueKind.Object } labels) return "";
+        return string.Join(", ", labels.EnumerateObject().Select(l => $"{l.Name}={ApiJsonExtensions.ToDisplayString(l.Value)}"));
     }
 
-    private static string State(JsonElement host)
+    private static string FormatState(JsonElement host)
     {
-        if (host.Text("missing_since").Length > 0) return $"missing since {host.Time("missing_since")}";
-        return host.Items("host_keys").Any() ? "ready" : "no host key";
+        if (host.GetText("missing_since").Length > 0) return $"missing since {host.GetLocalTimeText("missing_since")}";
+        return host.GetItems("host_keys").Any() ? "ready" : "no host key";
     }
 }

@@ -17,7 +17,7 @@ internal sealed class DoCommand
     };
     private readonly Option<string?> _ticket = new("--ticket", "-t")
     {
-        Description = $"Ticket of the investigation (default: {InvestigationApi.Variable}, or your only open investigation)",
+        Description = $"Ticket of the investigation (default: {InvestigationResolver.TicketVariableName}, or your only open investigation)",
         HelpName = "ID",
     };
     private readonly Option<long?> _run = new("--run")
@@ -54,71 +54,79 @@ internal sealed class DoCommand
 
     internal static Command Create(CliContext context)
     {
-        var own = new DoCommand();
+        var instance = new DoCommand();
         var command = new Command("do", "Run a command in an investigation\nExits with the command's exit code.")
         {
-            own._command, own._ticket, own._run, own._hosts, own._become, own._timeout, own._rollback, own._noRollback, own._reason, own._use,
-            own._input, own._comment, own._noStdin,
+            instance._command, instance._ticket, instance._run, instance._hosts, instance._become, instance._timeout, instance._rollback,
+            instance._noRollback, instance._reason, instance._use,
+            instance._input, instance._comment, instance._noStdin,
         };
         command.Validators.Add(result =>
         {
-            var isCommand = result.GetValue(own._command) is { Length: > 0 };
-            bool[] given = [isCommand, result.GetValue(own._use) is not null, result.GetValue(own._comment) is not null];
-            if (given.Count(g => g) != 1) result.AddError("Specify exactly one of: a command after --, --use RUNBOOK or --comment TEXT.");
+            var isCommand = result.GetValue(instance._command) is { Length: > 0 };
+            bool[] modesSpecified = [isCommand, result.GetValue(instance._use) is not null, result.GetValue(instance._comment) is not null];
+            if (modesSpecified.Count(g => g) != 1) result.AddError("Specify exactly one of: a command after --, --use RUNBOOK or --comment TEXT.");
         });
-        return command.Acting(context, "operator", own.Act);
+        return command.WithApiHandler(context, "operator", instance.ExecuteAsync);
     }
 
-    private async Task<int> Act(ApiCall call)
+    private async Task<int> ExecuteAsync(ApiCommandContext call)
     {
-        var place = call.Value(_run) is { } run
-            ? RunCommands.Path(run)
-            : InvestigationApi.Path(await InvestigationApi.Current(call, call.Value(_ticket)));
-        if (call.Value(_comment) is { } words)
+        var parentPath = call.GetValue(_run) is { } sessionId
+            ? RunCommands.GetSessionPath(sessionId)
+            : InvestigationResolver.GetApiPath(await InvestigationResolver.ResolveOpenInvestigationAsync(call, call.GetValue(_ticket)));
+        if (call.GetValue(_comment) is { } commentText)
         {
-            var comment = await call.Api.PostAsync(place + "/comments", json => json.WriteString("text", words), RunStart.NewKey(), call.Stop);
-            return call.Printer.Answer(comment, () => { });
+            var comment = await call.Api.PostAsync(parentPath + "/comments", json => json.WriteString("text", commentText),
+                RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
+            return call.Printer.PrintResponse(comment, () => { });
         }
 
-        var inputs = await RunInputs.Read(call, call.Value(_use), call.Value(_input) ?? []);
+        var inputs = await InputArgumentParser.ResolveInputsAsync(call, call.GetValue(_use), call.GetValue(_input) ?? []);
         // A single argument is a quoted shell command. Several arguments are the words of a command, and each one is quoted.
-        var command = call.Value(_command) switch
+        var command = call.GetValue(_command) switch
         {
             null or [] => null,
-            [var typed] => typed,
-            var several => string.Join(' ', several.Select(ShellQuoting.Quote)),
+            [var shellCommand] => shellCommand,
+            var argv => string.Join(' ', argv.Select(ShellQuoting.Quote)),
         };
-        var stdin = call.Value(_noStdin) || (command is not null && !CommandInput.MayRead(command)) ? null : PipedInput.Open(call.Context);
-        var piped = stdin is null ? [] : await stdin.ReadAsync(call.Stop);
+        var stdin = call.GetValue(_noStdin) || (command is not null && !StdinEmbedder.MayReadStdin(command))
+            ? null
+            : PipedInputReader.StartIfRedirected(call.Context);
+        var piped = stdin is null ? [] : await stdin.ReadToEndAsync(call.CancellationToken);
         if (piped is null)
         {
-            call.Printer.Remark("no data arrived on standard input, so the command runs without input; add --no-stdin to avoid waiting for it");
+            call.Printer.PrintStatus("no data arrived on standard input, so the command runs without input; add --no-stdin to avoid waiting for it");
         }
         else if (piped.Length > 0)
         {
-            command = CommandInput.Attach(command ?? throw CommandInput.Refuse("runbook steps cannot read standard input"), piped);
-            call.Printer.Remark($"sending {piped.Length} bytes of standard input as part of the command; anyone who can view the run can read this data");
+            command = StdinEmbedder.EmbedInput(
+                command ?? throw StdinEmbedder.CreateNotDeliveredError("runbook steps cannot read standard input"), piped);
+            call.Printer.PrintStatus(
+                $"sending {piped.Length} bytes of standard input as part of the command; anyone who can view the run can read this data");
         }
 
-        var session = await call.Api.PostAsync(place + "/commands", json => Write(json, call, command, inputs), RunStart.NewKey(), call.Stop);
-        return await Follow(call, session, piped is null ? stdin : null);
+        var session = await call.Api.PostAsync(parentPath + "/commands", json => WriteRequestBody(json, call, command, inputs),
+            RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
+        return await WatchCommandAsync(call, session, piped is null ? stdin : null);
     }
 
-    private void Write(Utf8JsonWriter json, ApiCall call, string? command, IReadOnlyList<(string Name, JsonElement Value)> inputs)
+    private void WriteRequestBody(
+        Utf8JsonWriter json, ApiCommandContext call, string? command, IReadOnlyList<(string Name, JsonElement Value)> inputs)
     {
-        void Optional(string name, string? value)
+        void WriteIfNotNull(string name, string? value)
         {
             if (value is not null) json.WriteString(name, value);
         }
 
-        Optional("command", command);
-        Optional("runbook_id", call.Value(_use));
-        Optional("become", call.Value(_become));
-        Optional("timeout", call.Value(_timeout));
-        Optional("rollback", call.Value(_rollback));
-        Optional("no_rollback", call.Value(_noRollback));
-        Optional("reason", call.Value(_reason));
-        if (call.Value(_hosts) is { Length: > 0 } hosts)
+        WriteIfNotNull("command", command);
+        WriteIfNotNull("runbook_id", call.GetValue(_use));
+        WriteIfNotNull("become", call.GetValue(_become));
+        WriteIfNotNull("timeout", call.GetValue(_timeout));
+        WriteIfNotNull("rollback", call.GetValue(_rollback));
+        WriteIfNotNull("no_rollback", call.GetValue(_noRollback));
+        WriteIfNotNull("reason", call.GetValue(_reason));
+        if (call.GetValue(_hosts) is { Length: > 0 } hosts)
         {
             json.WriteStartArray("hosts");
             foreach (var host in hosts.SelectMany(h => h.Split(' ', StringSplitOptions.RemoveEmptyEntries))) json.WriteStringValue(host);
@@ -137,51 +145,52 @@ internal sealed class DoCommand
     }
 
     /// <summary>Streams the run's output until the run stops, and returns the exit code.</summary>
-    /// <param name="idle">Standard input that had no data when the run started. Null if the input was fully read or is not used.</param>
-    private static async Task<int> Follow(ApiCall call, JsonElement session, PipedInput? idle)
+    /// <param name="idleStdin">Standard input that had no data when the run started. Null if the input was fully read or is not used.</param>
+    private static async Task<int> WatchCommandAsync(ApiCommandContext call, JsonElement session, PipedInputReader? idleStdin)
     {
-        var watched = new WatchedRun(session, 0);
-        await using WatchView view = call.Printer.Json ? new JsonLinesView(call) : new CommandView(call, watched);
+        var watched = new WatchedSession(session, 0);
+        await using SessionWatchView view = call.Printer.IsJson ? new JsonLinesWatchView(call) : new RemoteCommandView(call, watched);
         var isInputDropped = false;
         try
         {
-            var following = new RunWatcher(call, watched, view, leaveWhenPaused: true).FollowAsync();
-            if (idle is not null) await Task.WhenAny(following, idle.Arrival);
-            isInputDropped = idle?.Arrival is { IsCompletedSuccessfully: true } arrival && await arrival > 0;
+            var watchTask = new SessionEventWatcher(call, watched, view, stopWhenPaused: true).WatchAsync();
+            if (idleStdin is not null) await Task.WhenAny(watchTask, idleStdin.FirstRead);
+            isInputDropped = idleStdin?.FirstRead is { IsCompletedSuccessfully: true } arrival && await arrival > 0;
             if (isInputDropped) await CancelForLateInputAsync(call, watched);
-            await following;
+            await watchTask;
         }
-        catch (OperationCanceledException) when (call.Stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (call.CancellationToken.IsCancellationRequested)
         {
-            call.Printer.Remark(
-                $"stopped watching; run {watched.Id} is still active. To cancel it: {ThisCommand.Name} run cancel {watched.Id} --reason TEXT");
-            return ExitCodes.GoesOn;
+            call.Printer.PrintStatus(
+                $"stopped watching; run {watched.Id} is still active. To cancel it: {CliExecutable.Name} run cancel {watched.Id} --reason TEXT");
+            return ExitCodes.StillRunning;
         }
 
         await view.CloseAsync();
-        var isOutputDamaged = view is CommandView printed && printed.ReportDamage();
+        var isOutputDamaged = view is RemoteCommandView commandView && commandView.WarnIfOutputAltered();
         if (watched.Steps.Select(s => s.ExitCode).FirstOrDefault(c => c is > 0) is { } code) return code;
-        if (watched.State != "completed") call.Printer.Remark(watched.Verdict());
-        return isInputDropped || (isOutputDamaged && watched.State == "completed") ? ExitCodes.Failed : ExitCodes.Mirror(watched.State);
+        if (watched.State != "completed") call.Printer.PrintStatus(watched.FormatSummary());
+        return isInputDropped || (isOutputDamaged && watched.State == "completed") ? ExitCodes.Failed : ExitCodes.FromSessionState(watched.State);
     }
 
     /// <summary>
     /// Cancels a run that has not started executing. A running command is left to finish, because killing it could do more harm.
     /// </summary>
-    private static async Task CancelForLateInputAsync(ApiCall call, WatchedRun watched)
+    private static async Task CancelForLateInputAsync(ApiCommandContext call, WatchedSession watched)
     {
-        call.Printer.Remark($"stdin_not_delivered: standard input arrived after run {watched.Id} was submitted without it. "
-            + $"Save the input to a file first, then use: {ThisCommand.Name} do ... < FILE");
+        call.Printer.PrintStatus($"stdin_not_delivered: standard input arrived after run {watched.Id} was submitted without it. "
+            + $"Save the input to a file first, then use: {CliExecutable.Name} do ... < FILE");
         if (watched.HasEnded || watched.State is "executing" or "rollback") return;
         try
         {
             await call.Api.PostAsync(
-                RunCommands.Path(watched.Id, "/cancel"),
-                json => json.WriteString("reason", "standard input arrived after the command was submitted"), RunStart.NewKey(), call.Stop);
+                RunCommands.GetSessionPath(watched.Id, "/cancel"),
+                json => json.WriteString("reason", "standard input arrived after the command was submitted"), RunStartCommand.CreateIdempotencyKey(),
+                call.CancellationToken);
         }
         catch (CliFailureException error)
         {
-            call.Printer.Remark($"run {watched.Id} could not be cancelled: {error.Message}");
+            call.Printer.PrintStatus($"run {watched.Id} could not be cancelled: {error.Message}");
         }
     }
 }

@@ -8,7 +8,7 @@ namespace Cavra.Actors.Cli.Investigations;
 /// <summary>Implements <c>cavra investigate</c>, which opens, joins, shows and closes the investigation for a ticket.</summary>
 internal static class InvestigateCommand
 {
-    private static readonly Dictionary<string, string> Profiles = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, string> ProfilesByEnvironment = new(StringComparer.Ordinal)
     {
         ["dev"] = "dev-flex",
         ["staging"] = "staging-standard",
@@ -28,7 +28,7 @@ internal static class InvestigateCommand
             Description = "Environment to run commands in",
             HelpName = "dev|staging|prod",
         };
-        environment.AcceptOnlyFromAmong([.. Profiles.Keys]);
+        environment.AcceptOnlyFromAmong([.. ProfilesByEnvironment.Keys]);
         var profile = new Option<string?>("--profile", "-p")
         {
             Description = "Environment profile to use instead of --environment",
@@ -53,37 +53,39 @@ internal static class InvestigateCommand
         };
         command.Validators.Add(result =>
         {
-            Option[] own = [environment, profile, reason, page, close, evidence];
-            if (result.GetValue(ticket) is null && own.Any(o => result.GetResult(o) is not null))
+            Option[] ticketOptions = [environment, profile, reason, page, close, evidence];
+            if (result.GetValue(ticket) is null && ticketOptions.Any(o => result.GetResult(o) is not null))
                 result.AddError("Specify a TICKET.");
         });
-        return command.Acting(context, "operator", async call =>
+        return command.WithApiHandler(context, "operator", async call =>
         {
-            if (call.Value(ticket) is not { Length: > 0 } named) return await List(call);
-            if (call.Value(evidence) is { } to) return await InvestigationEvidence.Save(call, named, to);
-            if (call.Value(close) is { } outcome) return await Close(call, named, outcome);
-            var wanted = call.Value(profile) ?? (call.Value(environment) is { } where ? Profiles[where] : null);
-            return await Open(call, named, wanted, call.Value(reason), call.Value(page));
+            if (call.GetValue(ticket) is not { Length: > 0 } ticketId) return await ListOpenInvestigationsAsync(call);
+            if (call.GetValue(evidence) is { } evidenceFile)
+                return await InvestigationEvidenceDownloader.SaveEvidenceAsync(call, ticketId, evidenceFile);
+            if (call.GetValue(close) is { } outcome) return await CloseInvestigationAsync(call, ticketId, outcome);
+            var profileName = call.GetValue(profile)
+                ?? (call.GetValue(environment) is { } environmentName ? ProfilesByEnvironment[environmentName] : null);
+            return await OpenOrJoinInvestigationAsync(call, ticketId, profileName, call.GetValue(reason), call.GetValue(page));
         });
     }
 
-    private static async Task<int> List(ApiCall call) => call.Printer.Page(
-        await WholeList.Read(call, InvestigationApi.Root + "?state=open&limit=200"),
+    private static async Task<int> ListOpenInvestigationsAsync(ApiCommandContext call) => call.Printer.PrintPage(
+        await PagedListReader.ReadAllPagesAsync(call, InvestigationResolver.CollectionPath + "?state=open&limit=200"),
         "no open investigations",
-        new Column("TICKET", "ticket_id"),
-        new Column("PROFILE", "environment_profile"),
-        new Column("SINCE", i => i.Time("opened_at")),
-        new Column("PEOPLE", "people"),
-        new Column("REASON", "reason"));
+        new JsonTableColumn("TICKET", "ticket_id"),
+        new JsonTableColumn("PROFILE", "environment_profile"),
+        new JsonTableColumn("SINCE", i => i.GetLocalTimeText("opened_at")),
+        new JsonTableColumn("PEOPLE", "people"),
+        new JsonTableColumn("REASON", "reason"));
 
-    private static async Task<int> Open(ApiCall call, string ticket, string? profile, string? reason, string? file)
+    private static async Task<int> OpenOrJoinInvestigationAsync(ApiCommandContext call, string ticket, string? profile, string? reason, string? file)
     {
-        var page = file is null ? null : Encoding.UTF8.GetString(TextFile.Utf8(file, await TextFile.Read(
-            call.Context, file, Investigation.MaxPage, $"{Investigation.MaxPage / 1024} KiB", call.Stop)));
+        var page = file is null ? null : Encoding.UTF8.GetString(UserTextFileReader.ConvertToUtf8(file, await UserTextFileReader.ReadBytesAsync(
+            call.Context, file, Investigation.MaxPageLength, $"{Investigation.MaxPageLength / 1024} KiB", call.CancellationToken)));
         JsonElement investigation;
         try
         {
-            investigation = await call.Api.PostAsync(InvestigationApi.Root, json =>
+            investigation = await call.Api.PostAsync(InvestigationResolver.CollectionPath, json =>
             {
                 json.WriteString("ticket_id", ticket);
                 if (profile is not null) json.WriteString("environment_profile", profile);
@@ -91,33 +93,36 @@ internal static class InvestigateCommand
                 if (page is null) return;
                 json.WriteString("page_name", Path.GetFileName(file));
                 json.WriteString("page", page);
-            }, null, call.Stop);
+            }, null, call.CancellationToken);
         }
-        catch (CliFailureException e) when (profile is null && e.Message.Contains("no investigation of this ticket is open", StringComparison.Ordinal))
+        catch (CliFailureException e)
+            when (profile is null && e.Message.Contains("no investigation of this ticket is open", StringComparison.Ordinal))
         {
             // No investigation is open, so show the most recent closed one.
-            investigation = await Past(call, ticket) ?? throw new CliFailureException(
+            investigation = await FindLatestInvestigationAsync(call, ticket) ?? throw new CliFailureException(
                 $"{ticket} has no investigation yet. To open one, add --environment dev, staging or prod", ExitCodes.Usage);
         }
 
-        if (call.Printer.WroteJson(investigation)) return ExitCodes.Ok;
-        await Timeline.Print(call, investigation);
-        if (investigation.Text("closed_at").Length == 0)
-            call.Printer.Remark($"to run a command: {call.Context.CommandName} do --hosts HOSTS -- COMMAND");
+        if (call.Printer.TryPrintJson(investigation)) return ExitCodes.Ok;
+        await InvestigationTimelinePrinter.PrintTimelineAsync(call, investigation);
+        if (investigation.GetText("closed_at").Length == 0)
+            call.Printer.PrintStatus($"to run a command: {call.Context.CommandName} do --hosts HOSTS -- COMMAND");
         return ExitCodes.Ok;
     }
 
-    private static async Task<JsonElement?> Past(ApiCall call, string ticket)
+    private static async Task<JsonElement?> FindLatestInvestigationAsync(ApiCommandContext call, string ticket)
     {
-        var page = await call.Api.GetAsync($"{InvestigationApi.Root}?limit=1&ticket_id={Uri.EscapeDataString(ticket)}", call.Stop);
-        return page.Items("items").Select(i => (JsonElement?)i).FirstOrDefault();
+        var page = await call.Api.GetAsync(
+            $"{InvestigationResolver.CollectionPath}?limit=1&ticket_id={Uri.EscapeDataString(ticket)}", call.CancellationToken);
+        return page.GetItems("items").Select(i => (JsonElement?)i).FirstOrDefault();
     }
 
-    private static async Task<int> Close(ApiCall call, string ticket, string outcome)
+    private static async Task<int> CloseInvestigationAsync(ApiCommandContext call, string ticket, string outcome)
     {
-        var open = await InvestigationApi.Newest(call, ticket, isOpen: true);
-        var closed = await call.Api.PostAsync(InvestigationApi.Path(open, "/close"), json => json.WriteString("outcome", outcome), null, call.Stop);
-        return call.Printer.Answer(closed,
+        var open = await InvestigationResolver.GetLatestForTicketAsync(call, ticket, openOnly: true);
+        var closed = await call.Api.PostAsync(
+            InvestigationResolver.GetApiPath(open, "/close"), json => json.WriteString("outcome", outcome), null, call.CancellationToken);
+        return call.Printer.PrintResponse(closed,
             $"{ticket} closed. To create a runbook from it: {call.Context.CommandName} runbook draft {ticket} --out FILE.md");
     }
 }

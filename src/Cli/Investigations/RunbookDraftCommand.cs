@@ -15,20 +15,20 @@ internal static class RunbookDraftCommand
             HelpName = "FILE.md",
         };
         var command = new Command("draft", "Draft a Markdown runbook from an investigation's successful commands and comments") { ticket, file };
-        return command.Acting(context, "operator", async call =>
+        return command.WithApiHandler(context, "operator", async call =>
         {
-            var investigation = await InvestigationApi.Newest(call, call.Value(ticket));
-            var page = await call.Api.BytesAsync(InvestigationApi.Path(investigation, "/draft"), call.Stop);
-            if (call.Value(file) is not { } name)
+            var investigation = await InvestigationResolver.GetLatestForTicketAsync(call, call.GetValue(ticket));
+            var markdown = await call.Api.GetBytesAsync(InvestigationResolver.GetApiPath(investigation, "/draft"), call.CancellationToken);
+            if (call.GetValue(file) is not { } name)
             {
-                foreach (var line in Encoding.UTF8.GetString(page).TrimEnd('\n').Split('\n')) call.Printer.Line(line);
+                foreach (var line in Encoding.UTF8.GetString(markdown).TrimEnd('\n').Split('\n')) call.Printer.PrintLine(line);
                 return ExitCodes.Ok;
             }
 
             // Never overwrite an existing file, which may be a draft that the user has edited.
-            await using (var to = new FileStream(Path.GetFullPath(name, call.Context.CurrentDirectory), FileMode.CreateNew))
-                await to.WriteAsync(page, call.Stop);
-            call.Printer.Line(
+            await using (var stream = new FileStream(Path.GetFullPath(name, call.Context.CurrentDirectory), FileMode.CreateNew))
+                await stream.WriteAsync(markdown, call.CancellationToken);
+            call.Printer.PrintLine(
                 $"{name}: review the open points with `{call.Context.CommandName} runbook check {name}`, then save it with "
                     + $"`{call.Context.CommandName} runbook apply {name}`");
             return ExitCodes.Ok;

@@ -8,10 +8,10 @@ internal static class McpCommand
 {
     internal static Command Create(CliContext context) =>
         new Command("mcp", "Run an MCP server for AI agents over stdio")
-            .Saving(context, "operator", async call =>
+            .WithRawApiHandler(context, "operator", async call =>
             {
-                using var bridge = new McpBridge(call.Api.Target, context);
-                await bridge.Run(call.Stop);
+                using var bridge = new McpStdioBridge(call.Api.Target, context);
+                await bridge.RunAsync(call.CancellationToken);
                 return ExitCodes.Ok;
             });
 }

@@ -8,12 +8,12 @@ namespace Cavra.Actors.Cli.Notifications;
 /// <summary>Implements <c>cavra notification</c>, which lists and resends the messages sent to notification providers.</summary>
 internal static class NotificationCommands
 {
-    private const string Path = "/api/v1/notifications";
+    private const string CollectionPath = "/api/v1/notifications";
 
     internal static Command Create(CliContext context) =>
-        new("notification", "List and resend notifications") { List(context), Resend(context) };
+        new("notification", "List and resend notifications") { CreateListCommand(context), CreateResendCommand(context) };
 
-    private static Command List(CliContext context)
+    private static Command CreateListCommand(CliContext context)
     {
         var state = new Option<string>("--state")
         {
@@ -24,34 +24,36 @@ internal static class NotificationCommands
         state.AcceptOnlyFromAmong("dead", "pending", "delivered", "all");
         var connector = new Option<string?>("--connector") { Description = "Filter by connector", HelpName = "NAME" };
         var command = new Command("list", "List notifications, newest first (default: dead letters only)") { state, connector };
-        return command.Acting(context, "admin", async call =>
+        return command.WithApiHandler(context, "admin", async call =>
         {
-            var only = call.Value(connector) is { } name ? $"&connector={Uri.EscapeDataString(name)}" : "";
-            var page = await call.Api.GetAsync($"{Path}?state={call.Value(state)}&limit=200{only}", call.Stop);
-            return call.Printer.Page(
+            var providerFilter = call.GetValue(connector) is { } name ? $"&connector={Uri.EscapeDataString(name)}" : "";
+            var page = await call.Api.GetAsync($"{CollectionPath}?state={call.GetValue(state)}&limit=200{providerFilter}", call.CancellationToken);
+            return call.Printer.PrintPage(
                 page,
-                $"no notifications found (state: {(call.Value(state) == "all" ? "there" : call.Value(state))})",
-                new Column("ID", "notification_id"),
-                new Column("CONNECTOR", "connector"),
-                new Column("EVENT", "event"),
-                new Column("RUN", "session_id"),
-                new Column("STATE", "state"),
-                new Column("ATTEMPTS", "attempts"),
-                new Column("AT", item => item.Time("created_at")),
-                new Column("ERROR", "last_error"));
+                $"no notifications found (state: {(call.GetValue(state) == "all" ? "there" : call.GetValue(state))})",
+                new JsonTableColumn("ID", "notification_id"),
+                new JsonTableColumn("CONNECTOR", "connector"),
+                new JsonTableColumn("EVENT", "event"),
+                new JsonTableColumn("RUN", "session_id"),
+                new JsonTableColumn("STATE", "state"),
+                new JsonTableColumn("ATTEMPTS", "attempts"),
+                new JsonTableColumn("AT", item => item.GetLocalTimeText("created_at")),
+                new JsonTableColumn("ERROR", "last_error"));
         });
     }
 
-    private static Command Resend(CliContext context)
+    private static Command CreateResendCommand(CliContext context)
     {
         var id = new Argument<long>("ID") { Description = "Notification ID" };
         var command = new Command("resend", "Resend a notification with the same ID, so that receivers can detect duplicates") { id };
-        return command.Acting(context, "admin", async call =>
+        return command.WithApiHandler(context, "admin", async call =>
         {
-            var number = call.Value(id).ToString(CultureInfo.InvariantCulture);
-            var answer = await call.Api.PostAsync($"{Path}/{number}/resend", _ => { }, RunStart.NewKey(), call.Stop);
-            return call.Printer.Answer(
-                answer, $"notification {number} to {answer.Text("connector")} ({answer.Text("event")}) is {answer.Text("state")}");
+            var number = call.GetValue(id).ToString(CultureInfo.InvariantCulture);
+            var notification = await call.Api.PostAsync(
+                $"{CollectionPath}/{number}/resend", _ => { }, RunStartCommand.CreateIdempotencyKey(), call.CancellationToken);
+            return call.Printer.PrintResponse(
+                notification,
+                $"notification {number} to {notification.GetText("connector")} ({notification.GetText("event")}) is {notification.GetText("state")}");
         });
     }
 }

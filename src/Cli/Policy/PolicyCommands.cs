@@ -14,31 +14,32 @@ internal static class PolicyCommands
 {
     internal static Command Create(CliContext context) => new("policy", "Validate, test and update policies")
     {
-        Check(context),
-        Test(context),
-        PolicyTry.Create(context),
-        PolicyProposals.Show(context),
-        PolicyProposals.Propose(context),
-        PolicyProposals.Proposals(context),
+        CreateCheckCommand(context),
+        CreateTestCommand(context),
+        PolicyTryCommand.Create(context),
+        PolicyProposalCommands.CreateShowPolicyCommand(context),
+        PolicyProposalCommands.CreateProposeCommand(context),
+        PolicyProposalCommands.CreateProposalCommand(context),
     };
 
-    private static Command Check(CliContext context)
+    private static Command CreateCheckCommand(CliContext context)
     {
         var file = new Argument<string>("FILE") { Description = "Policy file" };
         var command = new Command("check", "Validate a policy file") { file };
-        if (!ManagedProgram.IsThis) return command.ByManagedProgram();
-        command.SetAction(async (parsed, stop) =>
+        if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
+        command.SetAction(async (parsed, cancellationToken) =>
         {
-            var data = await Load(context, parsed.GetValue(file)!, stop);
+            var data = await LoadPolicyAsync(context, parsed.GetValue(file)!, cancellationToken);
             await context.Out.WriteLineAsync($"{parsed.GetValue(file)} is valid (revision {data.Revision[..12]}).");
-            foreach (var doubt in PolicyDoubts.Contradictions(data))
-                await context.Out.WriteLineAsync(SafeText.Line($"warning: {parsed.GetValue(file)}:{doubt.Line}: {doubt.Message}"));
+            foreach (var warning in PolicyLinter.FindContradictions(data))
+                await context.Out.WriteLineAsync(
+                    TerminalTextEscaper.EscapeLine($"warning: {parsed.GetValue(file)}:{warning.Line}: {warning.Message}"));
             return ExitCodes.Ok;
         });
         return command;
     }
 
-    private static Command Test(CliContext context)
+    private static Command CreateTestCommand(CliContext context)
     {
         var cases = new Argument<string>("CASES") { Description = "Test case file, such as policies/cases.yaml" };
         var file = new Option<string?>("--data") { Description = "Policy file to test (default: the built-in policy)", HelpName = "FILE" };
@@ -47,48 +48,50 @@ internal static class PolicyCommands
             cases,
             file,
         };
-        if (!ManagedProgram.IsThis) return command.ByManagedProgram();
-        command.SetAction(async (parsed, stop) =>
+        if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
+        command.SetAction(async (parsed, cancellationToken) =>
         {
             var path = parsed.GetValue(cases)!;
-            if (PolicyCases.Read(await Text(context, path, stop), out var problems) is not { } rows)
-                throw Unusable(path, problems);
-            var data = parsed.GetValue(file) is { } given ? await Load(context, given, stop) : PolicyData.Default;
-            var wrong = 0;
-            foreach (var row in rows)
-                wrong += Judge(context, path, row, data);
-            await context.Out.WriteLineAsync($"{rows.Length - wrong} passed, {wrong} failed");
-            return wrong == 0 ? ExitCodes.Ok : ExitCodes.Failed;
+            if (PolicyCaseParser.Parse(await ReadTextFileAsync(context, path, cancellationToken), out var problems) is not { } testCases)
+                throw CreateInvalidFileError(path, problems);
+            var data = parsed.GetValue(file) is { } policyFile ? await LoadPolicyAsync(context, policyFile, cancellationToken) : PolicyData.Default;
+            var failedCount = 0;
+            foreach (var testCase in testCases)
+                failedCount += RunTestCase(context, path, testCase, data);
+            await context.Out.WriteLineAsync($"{testCases.Length - failedCount} passed, {failedCount} failed");
+            return failedCount == 0 ? ExitCodes.Ok : ExitCodes.Failed;
         });
         return command;
     }
 
     /// <summary>Evaluates a test case under each profile and prints any mismatches.</summary>
     /// <returns>1 if the case failed, otherwise 0.</returns>
-    private static int Judge(CliContext context, string path, PolicyCase row, PolicyData data)
+    private static int RunTestCase(CliContext context, string path, PolicyCase testCase, PolicyData data)
     {
-        var isWrong = false;
-        foreach (var (profile, expected) in PolicyCases.Columns.Zip(row.Verdicts))
+        var hasFailed = false;
+        foreach (var (profile, expected) in PolicyCaseParser.Columns.Zip(testCase.ExpectedVerdicts))
         {
-            var answer = row.Judge(profile, data);
-            if (answer.Mismatch(row, expected) is not { } mismatch)
+            var result = testCase.Evaluate(profile, data);
+            if (result.DescribeMismatch(testCase, expected) is not { } mismatch)
                 continue;
-            isWrong = true;
-            context.Out.WriteLine(SafeText.Line($"{path}:{row.Line}: {EnvironmentProfiles.Of(profile).Name}: {row.Command}: {mismatch}"));
+            hasFailed = true;
+            context.Out.WriteLine(TerminalTextEscaper.EscapeLine(
+                $"{path}:{testCase.Line}: {EnvironmentProfileCatalog.GetRules(profile).Name}: {testCase.Command}: {mismatch}"));
         }
 
-        return isWrong ? 1 : 0;
+        return hasFailed ? 1 : 0;
     }
 
-    private static async Task<PolicyData> Load(CliContext context, string path, CancellationToken stop) =>
-        PolicyData.Load(await Text(context, path, stop), out var problems, path) ?? throw Unusable(path, problems);
+    private static async Task<PolicyData> LoadPolicyAsync(CliContext context, string path, CancellationToken cancellationToken) =>
+        PolicyData.Load(await ReadTextFileAsync(context, path, cancellationToken), out var problems, path)
+            ?? throw CreateInvalidFileError(path, problems);
 
-    internal static async Task<string> Text(CliContext context, string path, CancellationToken stop)
+    internal static async Task<string> ReadTextFileAsync(CliContext context, string path, CancellationToken cancellationToken)
     {
         try
         {
-            var bytes = await File.ReadAllBytesAsync(Path.GetFullPath(path, context.CurrentDirectory), stop);
-            return Encoding.UTF8.GetString(TextFile.Utf8(path, bytes));
+            var bytes = await File.ReadAllBytesAsync(Path.GetFullPath(path, context.CurrentDirectory), cancellationToken);
+            return Encoding.UTF8.GetString(UserTextFileReader.ConvertToUtf8(path, bytes));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -96,6 +99,7 @@ internal static class PolicyCommands
         }
     }
 
-    private static CliFailureException Unusable(string path, IReadOnlyList<RunbookProblem> problems) =>
-        new(string.Join('\n', problems.Select(p => $"{path}:{p.Line}:{p.Column}: {(p.Path.Length > 0 ? p.Path + ": " : "")}{p.Message}")), ExitCodes.Failed);
+    private static CliFailureException CreateInvalidFileError(string path, IReadOnlyList<RunbookProblem> problems) =>
+        new(string.Join('\n', problems.Select(p => $"{path}:{p.Line}:{p.Column}: {(p.Path.Length > 0 ? p.Path + ": " : "")}{p.Message}")),
+            ExitCodes.Failed);
 }

@@ -9,108 +9,113 @@ namespace Cavra.Actors.Cli.Retention;
 /// </summary>
 internal static class RetentionCommands
 {
-    private const string Root = "/api/v1/retention";
+    private const string ApiPath = "/api/v1/retention";
 
     internal static Command Create(CliContext context) => new("retention", "Manage data retention and legal holds")
     {
-        Status(context),
-        Plan(context),
-        Holds(context),
-        Hold(context),
-        Lift(context),
+        CreateStatusCommand(context),
+        CreatePlanCommand(context),
+        CreateListHoldsCommand(context),
+        CreatePlaceHoldCommand(context),
+        CreateLiftHoldCommand(context),
     };
 
-    private static Command Status(CliContext context) =>
-        new Command("status", "Show retention rules and cleanup progress").Acting(context, "auditor", async call =>
+    private static Command CreateStatusCommand(CliContext context) =>
+        new Command("status", "Show retention rules and cleanup progress").WithApiHandler(context, "auditor", async call =>
         {
-            var status = await call.Api.GetAsync(Root, call.Stop);
-            if (call.Printer.WroteJson(status)) return ExitCodes.Ok;
-            var sweep = status.At("last_sweep");
+            var status = await call.Api.GetAsync(ApiPath, call.CancellationToken);
+            if (call.Printer.TryPrintJson(status)) return ExitCodes.Ok;
+            var sweep = status.GetByPath("last_sweep");
             var hasSwept = sweep.ValueKind == JsonValueKind.Object;
-            call.Printer.Facts(
+            call.Printer.PrintFields(
                 ("retention", status.IsTrue("enabled") ? "on" : "off: data is kept indefinitely"),
-                ("holds", status.Text("holds")),
+                ("holds", status.GetText("holds")),
                 (
                     "last cleanup",
                     !hasSwept ? "none yet"
-                    : sweep.Text("ended_at").Length > 0 ? $"finished {sweep.Time("ended_at")}"
-                    : $"running since {sweep.Time("began_at")}"
+                    : sweep.GetText("ended_at").Length > 0 ? $"finished {sweep.GetLocalTimeText("ended_at")}"
+                    : $"running since {sweep.GetLocalTimeText("began_at")}"
                 ),
-                ("archived", hasSwept ? sweep.Text("archived") : ""),
-                ("output removed", hasSwept ? sweep.Text("output_removed") : ""),
-                ("events removed", hasSwept ? sweep.Text("events_removed") : ""),
-                ("problem", hasSwept ? sweep.Text("problem") : ""));
-            call.Printer.Table(
-                status.Items("rules"), "", new Column("ENVIRONMENT", "environment"), new Column("OUTPUT", r => Days(r, "output_days")),
-                new Column("EVENTS", r => Days(r, "events_days")));
-            return hasSwept && sweep.Text("problem").Length > 0 ? ExitCodes.Failed : ExitCodes.Ok;
+                ("archived", hasSwept ? sweep.GetText("archived") : ""),
+                ("output removed", hasSwept ? sweep.GetText("output_removed") : ""),
+                ("events removed", hasSwept ? sweep.GetText("events_removed") : ""),
+                ("problem", hasSwept ? sweep.GetText("problem") : ""));
+            call.Printer.PrintTable(
+                status.GetItems("rules"), "", new JsonTableColumn("ENVIRONMENT", "environment"),
+                new JsonTableColumn("OUTPUT", r => FormatRetentionPeriod(r, "output_days")),
+                new JsonTableColumn("EVENTS", r => FormatRetentionPeriod(r, "events_days")));
+            return hasSwept && sweep.GetText("problem").Length > 0 ? ExitCodes.Failed : ExitCodes.Ok;
         });
 
-    private static Command Plan(CliContext context) =>
-        new Command("plan", "Preview what the next cleanup would remove").Acting(context, "auditor", async call =>
+    private static Command CreatePlanCommand(CliContext context) =>
+        new Command("plan", "Preview what the next cleanup would remove").WithApiHandler(context, "auditor", async call =>
         {
-            var plan = await call.Api.GetAsync(Root + "/plan", call.Stop);
-            if (call.Printer.WroteJson(plan)) return ExitCodes.Ok;
-            call.Printer.Table(
-                plan.Items("items"), "retention is off: nothing would be removed", new Column("ENVIRONMENT", "environment"),
-                new Column("ARCHIVE", "archive"), new Column("REMOVE OUTPUT", "remove_output"), new Column("REMOVE EVENTS", "remove_events"));
-            foreach (var run in plan.Items("items").SelectMany(e => e.Items("oldest")))
-                call.Printer.Line($"run {run.Text("session_id")} for {run.Text("ticket_id")}, ended {run.Time("ended_at")}");
+            var plan = await call.Api.GetAsync(ApiPath + "/plan", call.CancellationToken);
+            if (call.Printer.TryPrintJson(plan)) return ExitCodes.Ok;
+            call.Printer.PrintTable(
+                plan.GetItems("items"), "retention is off: nothing would be removed", new JsonTableColumn("ENVIRONMENT", "environment"),
+                new JsonTableColumn("ARCHIVE", "archive"), new JsonTableColumn("REMOVE OUTPUT", "remove_output"),
+                new JsonTableColumn("REMOVE EVENTS", "remove_events"));
+            foreach (var run in plan.GetItems("items").SelectMany(e => e.GetItems("oldest")))
+                call.Printer.PrintLine($"run {run.GetText("session_id")} for {run.GetText("ticket_id")}, ended {run.GetLocalTimeText("ended_at")}");
             return ExitCodes.Ok;
         });
 
-    private static Command Holds(CliContext context) =>
-        new Command("holds", "List legal holds").Acting(context, "auditor", async call =>
+    private static Command CreateListHoldsCommand(CliContext context) =>
+        new Command("holds", "List legal holds").WithApiHandler(context, "auditor", async call =>
         {
-            var holds = await WholeList.Read(call, Root + "/holds?limit=200");
-            return call.Printer.Page(
+            var holds = await PagedListReader.ReadAllPagesAsync(call, ApiPath + "/holds?limit=200");
+            return call.Printer.PrintPage(
                 holds,
                 "no legal holds",
-                new Column("HELD", h => $"{h.Text("kind")} {h.Text("subject")}"),
-                new Column("BY", "held_by"),
-                new Column("SINCE", h => h.Time("held_at")),
-                new Column("REASON", "reason")
+                new JsonTableColumn("HELD", h => $"{h.GetText("kind")} {h.GetText("subject")}"),
+                new JsonTableColumn("BY", "held_by"),
+                new JsonTableColumn("SINCE", h => h.GetLocalTimeText("held_at")),
+                new JsonTableColumn("REASON", "reason")
             );
         });
 
-    private static Command Hold(CliContext context)
+    private static Command CreatePlaceHoldCommand(CliContext context)
     {
-        var (run, ticket) = Subject();
+        var (run, ticket) = CreateHoldTargetOptions();
         var reason = new Option<string>("--reason", "-r") { Description = "Reason, recorded in the audit log", Required = true, HelpName = "TEXT" };
         return new Command("hold", "Place a legal hold on a run or on all runs for a ticket") { run, ticket, reason }
-            .Acting(context, "admin", async call =>
+            .WithApiHandler(context, "admin", async call =>
             {
-                OneOf(call.Value(run), call.Value(ticket));
-                var hold = await call.Api.PostAsync(Root + "/holds", json =>
+                RequireExactlyOneTarget(call.GetValue(run), call.GetValue(ticket));
+                var hold = await call.Api.PostAsync(ApiPath + "/holds", json =>
                 {
-                    if (call.Value(run) is { } id) json.WriteNumber("run", id);
-                    if (call.Value(ticket) is { } name) json.WriteString("ticket", name);
-                    json.WriteString("reason", call.Value(reason));
-                }, null, call.Stop);
-                return call.Printer.Answer(hold, $"{hold.Text("kind")} {hold.Text("subject")} is on legal hold");
+                    if (call.GetValue(run) is { } id) json.WriteNumber("run", id);
+                    if (call.GetValue(ticket) is { } name) json.WriteString("ticket", name);
+                    json.WriteString("reason", call.GetValue(reason));
+                }, null, call.CancellationToken);
+                return call.Printer.PrintResponse(hold, $"{hold.GetText("kind")} {hold.GetText("subject")} is on legal hold");
             });
     }
 
-    private static Command Lift(CliContext context)
+    private static Command CreateLiftHoldCommand(CliContext context)
     {
-        var (run, ticket) = Subject();
-        return new Command("lift", "Lift a legal hold so that retention rules apply again") { run, ticket }.Acting(context, "admin", async call =>
+        var (run, ticket) = CreateHoldTargetOptions();
+        return new Command("lift", "Lift a legal hold so that retention rules apply again") { run, ticket }.WithApiHandler(context,
+            "admin", async call =>
         {
-            OneOf(call.Value(run), call.Value(ticket));
-            var id = call.Value(run) is { } number ? string.Create(CultureInfo.InvariantCulture, $"run:{number}") : $"ticket:{call.Value(ticket)}";
-            var hold = await call.Api.DeleteAsync($"{Root}/holds/{Uri.EscapeDataString(id)}", call.Stop);
-            return call.Printer.Answer(hold, $"{hold.Text("kind")} {hold.Text("subject")} is no longer on legal hold");
+            RequireExactlyOneTarget(call.GetValue(run), call.GetValue(ticket));
+            var id = call.GetValue(run) is { } number
+                ? string.Create(CultureInfo.InvariantCulture, $"run:{number}")
+                : $"ticket:{call.GetValue(ticket)}";
+            var hold = await call.Api.DeleteAsync($"{ApiPath}/holds/{Uri.EscapeDataString(id)}", call.CancellationToken);
+            return call.Printer.PrintResponse(hold, $"{hold.GetText("kind")} {hold.GetText("subject")} is no longer on legal hold");
         });
     }
 
-    private static (Option<int?> Run, Option<string?> Ticket) Subject() => (
+    private static (Option<int?> Run, Option<string?> Ticket) CreateHoldTargetOptions() => (
         new("--run") { Description = "Run ID", HelpName = "ID" },
         new("--ticket", "-t") { Description = "Ticket ID; covers all its runs, including future ones", HelpName = "TICKET" });
 
-    private static void OneOf(int? run, string? ticket)
+    private static void RequireExactlyOneTarget(int? sessionId, string? ticket)
     {
-        if (run is null == ticket is null) throw new CliFailureException("specify either --run or --ticket.", ExitCodes.Usage);
+        if (sessionId is null == ticket is null) throw new CliFailureException("specify either --run or --ticket.", ExitCodes.Usage);
     }
 
-    private static string Days(JsonElement rule, string name) => rule.Text(name) is { Length: > 0 } days ? $"{days} d" : "kept";
+    private static string FormatRetentionPeriod(JsonElement rule, string name) => rule.GetText(name) is { Length: > 0 } days ? $"{days} d" : "kept";
 }

@@ -16,23 +16,24 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
 
     // The API's maximum request body size.
     private const int MaxBytes = 1 << 20;
-    private const int MostBeside = 1000;
+    private const int MaxSiblingFiles = 1000;
 
     // The file to read when the path is a directory, which may also contain scripts and examples.
-    private const string Skill = "SKILL.md";
+    private const string SkillFileName = "SKILL.md";
 
     internal static RunbookFile Read(CliContext context, string path)
     {
-        if (Directory.Exists(System.IO.Path.GetFullPath(path, context.CurrentDirectory))) path = System.IO.Path.Combine(path, Skill);
-        var full = System.IO.Path.GetFullPath(path, context.CurrentDirectory);
+        if (Directory.Exists(System.IO.Path.GetFullPath(path, context.CurrentDirectory))) path = System.IO.Path.Combine(path, SkillFileName);
+        var fullPath = System.IO.Path.GetFullPath(path, context.CurrentDirectory);
         try
         {
-            var length = new FileInfo(full).Length;
+            var length = new FileInfo(fullPath).Length;
             if (length > MaxBytes)
                 throw new CliFailureException($"{path} is {length} bytes; the limit for a runbook is {MaxBytes}.", ExitCodes.Usage);
-            return new RunbookFile(path, TextFile.Utf8(path, File.ReadAllBytes(full)), full.EndsWith(".json", StringComparison.OrdinalIgnoreCase))
+            return new RunbookFile(path, UserTextFileReader.ConvertToUtf8(path, File.ReadAllBytes(fullPath)),
+                fullPath.EndsWith(".json", StringComparison.OrdinalIgnoreCase))
             {
-                Folder = System.IO.Path.GetDirectoryName(full)!,
+                Folder = System.IO.Path.GetDirectoryName(fullPath)!,
             };
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -41,51 +42,52 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
         }
     }
 
-    internal ByteArrayContent Content() => new(Bytes)
+    internal ByteArrayContent ToHttpContent() => new(Bytes)
     {
-        Headers = { ContentType = new MediaTypeHeaderValue(IsJson ? "application/json" : IsPage ? "text/markdown" : "application/yaml") },
+        Headers = { ContentType = new MediaTypeHeaderValue(IsJson ? "application/json" : IsMarkdown ? "text/markdown" : "application/yaml") },
     };
 
     /// <summary>
     /// Sorts the files so that each comes after the runbooks that it uses, because saving a runbook pins their latest versions.
     /// </summary>
-    internal static IReadOnlyList<RunbookFile> InOrderOfUse(IReadOnlyList<RunbookFile> files) => UseOrder.Of(files, f => f.Id(), f => f.Uses());
+    internal static IReadOnlyList<RunbookFile> SortByDependencies(IReadOnlyList<RunbookFile> files) =>
+        RunbookDependencySorter.SortByDependencies(files, f => f.GetIdForUpload(), f => f.GetUsedRunbookIds());
 
     /// <summary>Returns warnings, in the API's format, for secrets written in the file and for inputs that request a secret.</summary>
-    internal IEnumerable<string> Warnings()
+    internal IEnumerable<string> GetSecretWarnings()
     {
         var text = Encoding.UTF8.GetString(Bytes);
-        return WrittenSecret.Find(text).Select(s => s.ToString())
-            .Concat(RunbookLoader.SecretInputsOf(text, Format).Select(i =>
+        return HardcodedSecretFinding.FindSecrets(text).Select(s => s.ToString())
+            .Concat(RunbookLoader.FindSecretLikeInputs(text, Format).Select(i =>
                 string.Create(CultureInfo.InvariantCulture, $"line {i.Line}, column {i.Column}: {i.Path}: {i.Message}")));
     }
 
     /// <summary>Returns the IDs of the runbooks that this file uses directly.</summary>
-    internal IReadOnlyList<string> Uses() => RunbookLoader.UsesOf(Encoding.UTF8.GetString(Bytes), Format);
+    internal IReadOnlyList<string> GetUsedRunbookIds() => RunbookLoader.ReadUsedRunbookIds(Encoding.UTF8.GetString(Bytes), Format);
 
     /// <summary>Returns the open points that an import left for the user to resolve, each with its file position.</summary>
-    internal IEnumerable<string> OpenPoints() => RunbookLoader.OwnProblems(Encoding.UTF8.GetString(Bytes), Format)
-        .Where(p => p.Code == OpenPoint.Code)
+    internal IEnumerable<string> GetOpenPoints() => RunbookLoader.ValidateStandalone(Encoding.UTF8.GetString(Bytes), Format)
+        .Where(p => p.Code == ImportOpenPoints.ErrorCode)
         .Select(p => $"{Path}:{p.Line}:{p.Column}: {p.Message}");
 
     /// <summary>Parses and validates the runbook with the same loader as the server.</summary>
-    internal LoadedRunbook Load(IUsableRunbooks usable) => RunbookLoader.Load(Encoding.UTF8.GetString(Bytes), Format, usable);
+    internal RunbookLoadResult LoadRunbook(IUsedRunbookResolver resolver) => RunbookLoader.Load(Encoding.UTF8.GetString(Bytes), Format, resolver);
 
     /// <summary>Reads the other YAML and JSON files in this file's directory, sorted by name. Unreadable files are skipped.</summary>
-    internal IReadOnlyList<RunbookFile> Beside(CliContext context)
+    internal IReadOnlyList<RunbookFile> ReadSiblingFiles(CliContext context)
     {
         var folder = System.IO.Path.GetDirectoryName(Path) ?? "";
         var names = Directory.EnumerateFiles(System.IO.Path.GetFullPath(folder.Length > 0 ? folder : ".", context.CurrentDirectory))
-            .Where(IsRunbook)
-            .Take(MostBeside)
+            .Where(HasYamlOrJsonExtension)
+            .Take(MaxSiblingFiles)
             .Select(file => System.IO.Path.GetFileName(file))
             .Order(StringComparer.Ordinal);
-        var found = new List<RunbookFile>();
+        var siblings = new List<RunbookFile>();
         foreach (var name in names.Where(n => n != System.IO.Path.GetFileName(Path)))
         {
             try
             {
-                found.Add(Read(context, System.IO.Path.Combine(folder, name)));
+                siblings.Add(Read(context, System.IO.Path.Combine(folder, name)));
             }
             catch (CliFailureException)
             {
@@ -93,51 +95,55 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
             }
         }
 
-        return found;
+        return siblings;
     }
 
-    internal bool IsPage => System.IO.Path.GetExtension(Path).ToLowerInvariant() is ".md" or ".markdown";
+    internal bool IsMarkdown => System.IO.Path.GetExtension(Path).ToLowerInvariant() is ".md" or ".markdown";
 
-    private RunbookFormat Format => IsJson ? RunbookFormat.Json : IsPage ? RunbookFormat.Markdown : RunbookFormat.Yaml;
+    private RunbookFormat Format => IsJson ? RunbookFormat.Json : IsMarkdown ? RunbookFormat.Markdown : RunbookFormat.Yaml;
 
-    private static bool IsRunbook(string path) => System.IO.Path.GetExtension(path).ToLowerInvariant() is ".yaml" or ".yml" or ".json";
+    private static bool HasYamlOrJsonExtension(string path) => System.IO.Path.GetExtension(path).ToLowerInvariant() is ".yaml" or ".yml" or ".json";
 
-    internal static async Task<JsonElement> PutAsync(ApiClient api, RunbookFile file, CancellationToken cancellationToken)
+    internal static async Task<JsonElement> UploadAsync(ApiClient api, RunbookFile file, CancellationToken cancellationToken)
     {
-        if (file.Id() is not { Length: > 0 } id)
-            throw await file.WithoutId(api, cancellationToken);
-        var folders = await RunbookFolders.Store(
-            api, RunbookLoader.FoldersOf(Encoding.UTF8.GetString(file.Bytes), file.Format), file.Folder, cancellationToken);
-        return await api.SendAsync(HttpMethod.Put, $"/api/v1/runbooks/{Uri.EscapeDataString(id)}{folders}", file.Content(), cancellationToken);
+        if (file.GetIdForUpload() is not { Length: > 0 } id)
+            throw await file.CreateMissingIdErrorAsync(api, cancellationToken);
+        var folderQuery = await RunbookFolderUploader.UploadFoldersAsync(
+            api, RunbookLoader.ReadFolderPaths(Encoding.UTF8.GetString(file.Bytes), file.Format), file.Folder, cancellationToken);
+        return await api.SendAsync(
+            HttpMethod.Put, $"/api/v1/runbooks/{Uri.EscapeDataString(id)}{folderQuery}", file.ToHttpContent(), cancellationToken);
     }
 
     /// <summary>Returns the runbook ID declared in the document, in any format, or null if it cannot be read.</summary>
-    internal string? OwnId() => RunbookLoader.IdOf(Encoding.UTF8.GetString(Bytes), Format);
+    internal string? GetDeclaredId() => RunbookLoader.ReadRunbookId(Encoding.UTF8.GetString(Bytes), Format);
 
     /// <summary>
     /// Returns the ID to use in the request URL, or an empty string if none is found. The server verifies that it matches the document.
     /// </summary>
-    private string Id() =>
-        IsJson ? JsonId() : IsPage ? OwnId() ?? "" : YamlId().Match(Encoding.UTF8.GetString(Bytes)) is { Success: true } match ? match.Groups["id"].Value : "";
+    private string GetIdForUpload() =>
+        IsJson ? ReadIdFromJson() : IsMarkdown
+            ? GetDeclaredId() ?? ""
+            : YamlIdRegex().Match(Encoding.UTF8.GetString(Bytes)) is { Success: true } match ? match.Groups["id"].Value : "";
 
     /// <summary>
     /// Builds the error for a file without a readable ID. The server validates the document so that the error can point to the faulty line.
     /// </summary>
-    private async Task<CliFailureException> WithoutId(ApiClient api, CancellationToken cancellationToken)
+    private async Task<CliFailureException> CreateMissingIdErrorAsync(ApiClient api, CancellationToken cancellationToken)
     {
-        var answer = IsJson ? default : await api.SendAsync(HttpMethod.Post, "/api/v1/runbooks/validate", Content(), cancellationToken);
-        var problems = answer.Items("problems").Select(p => $"{Path}:{p.Text("line")}:{p.Text("column")}: {p.Text("message")}").ToList();
+        var validation = IsJson ? default : await api.SendAsync(HttpMethod.Post, "/api/v1/runbooks/validate", ToHttpContent(), cancellationToken);
+        var problems = validation.GetItems("problems")
+            .Select(p => $"{Path}:{p.GetText("line")}:{p.GetText("column")}: {p.GetText("message")}").ToList();
         return new CliFailureException(
             problems.Count > 0 ? string.Join("\n  ", problems) : $"{Path} has no top-level runbook_id.",
             ExitCodes.Usage);
     }
 
-    private string JsonId()
+    private string ReadIdFromJson()
     {
         try
         {
             using var document = JsonDocument.Parse(Bytes);
-            return document.RootElement.Text("runbook_id");
+            return document.RootElement.GetText("runbook_id");
         }
         catch (JsonException e)
         {
@@ -150,5 +156,5 @@ internal sealed partial record RunbookFile(string Path, byte[] Bytes, bool IsJso
         RegexOptions.Multiline | RegexOptions.ExplicitCapture,
         matchTimeoutMilliseconds: 1000
     )]
-    private static partial Regex YamlId();
+    private static partial Regex YamlIdRegex();
 }

@@ -7,24 +7,24 @@ internal static class RunCommands
 {
     internal static Command Create(CliContext context) => new("run", "Start, watch and manage runs")
     {
-        RunStart.Create(context),
-        RunPreview.Create(context),
-        RunList.Create(context),
-        RunShow.Create(context),
-        RunWatch.Create(context),
-        RunOutput.Create(context),
-        RunFiles.Create(context),
-        RunWhy.Create(context),
-        RunCompare.Create(context),
-        RunComment.Create(context),
-        RunAnswer.Create(context),
-        RunControl.Pause(context),
-        RunControl.Cancel(context),
-        RunControl.Directive(context),
-        RunControl.Rollback(context),
+        RunStartCommand.Create(context),
+        RunPreviewCommand.Create(context),
+        RunListCommand.Create(context),
+        RunShowCommand.Create(context),
+        RunWatchCommand.Create(context),
+        RunOutputCommand.Create(context),
+        RunFilesCommand.Create(context),
+        RunWhyCommand.Create(context),
+        RunCompareCommand.Create(context),
+        RunCommentCommand.Create(context),
+        RunAnswerCommand.Create(context),
+        RunControlCommands.CreatePauseCommand(context),
+        RunControlCommands.CreateCancelCommand(context),
+        RunControlCommands.CreateDirectiveCommand(context),
+        RunControlCommands.CreateRollbackCommand(context),
     };
 
-    internal static Argument<long> Id() => new("ID") { Description = "Run ID" };
+    internal static Argument<long> CreateIdArgument() => new("ID") { Description = "Run ID" };
 
-    internal static string Path(long id, string rest = "") => $"/api/v1/executions/{id}{rest}";
+    internal static string GetSessionPath(long id, string suffix = "") => $"/api/v1/executions/{id}{suffix}";
 }

@@ -7,126 +7,136 @@ namespace Cavra.Actors.Cli.Schedules;
 /// <summary>Implements <c>cavra schedule</c>, which manages recurring runs (see docs/guides/schedules.md).</summary>
 internal static class ScheduleCommands
 {
-    internal static readonly NamedKind Kind = new("/api/v1/schedules", "schedule");
+    internal static readonly ResourceCommandFactory Resource = new("/api/v1/schedules", "schedule");
 
     internal static Command Create(CliContext context) => new("schedule", "Manage scheduled runs")
     {
-        ScheduleAdd.Create(context),
-        List(context),
-        Show(context),
-        Next(context),
-        Run(context),
-        Change(context, "pause", "Pause a schedule", needsReason: true),
-        Change(context, "resume", "Resume a schedule at its next run time", needsReason: false),
-        Kind.Remove(context, "operator", "Remove a schedule and its history without stopping its runs"),
+        ScheduleAddCommand.Create(context),
+        CreateListCommand(context),
+        CreateShowCommand(context),
+        CreateNextCommand(context),
+        CreateRunNowCommand(context),
+        CreatePauseOrResumeCommand(context, "pause", "Pause a schedule", needsReason: true),
+        CreatePauseOrResumeCommand(context, "resume", "Resume a schedule at its next run time", needsReason: false),
+        Resource.CreateRemoveCommand(context, "operator", "Remove a schedule and its history without stopping its runs"),
     };
 
     /// <summary>Prints a schedule and its next run times, or the raw response for JSON output.</summary>
-    internal static int Print(ApiCall call, JsonElement schedule) => call.Printer.Answer(schedule, () =>
+    internal static int PrintSchedule(ApiCommandContext call, JsonElement schedule) => call.Printer.PrintResponse(schedule, () =>
     {
-        call.Printer.Facts(
-            ("schedule", schedule.Text("name")), ("runbook", schedule.Text("runbook_id")),
-            ("steps", schedule.Text("only_reads") == "true" ? "read-only steps only" : ""), ("ticket", schedule.Text("ticket_id")),
-            ("dates", Rule(schedule)), ("quiet", string.Join(", ", schedule.Items("quiet").Select(JsonRead.Shown))),
-            ("catch up", schedule.Text("catch_up")), ("state", State(schedule)),
-            ("owner", schedule.Text("owner")), ("updated", $"{schedule.Time("updated_at")} by {schedule.Text("updated_by")}"));
-        Dates(call, schedule);
+        call.Printer.PrintFields(
+            ("schedule", schedule.GetText("name")), ("runbook", schedule.GetText("runbook_id")),
+            ("steps", schedule.GetText("only_reads") == "true" ? "read-only steps only" : ""), ("ticket", schedule.GetText("ticket_id")),
+            ("dates", FormatRecurrence(schedule)), ("quiet", string.Join(", ", schedule.GetItems("quiet").Select(ApiJsonExtensions.ToDisplayString))),
+            ("catch up", schedule.GetText("catch_up")), ("state", FormatState(schedule)),
+            ("owner", schedule.GetText("owner")), ("updated", $"{schedule.GetLocalTimeText("updated_at")} by {schedule.GetText("updated_by")}"));
+        PrintNextRunTimes(call, schedule);
     });
 
-    private static Command List(CliContext context) => Kind.List(
+    private static Command CreateListCommand(CliContext context) => Resource.CreateListCommand(
         context,
         "List schedules",
-        $"no schedules; add one with: {ThisCommand.Name} schedule add NAME --runbook ID --cron '0 3 * * *'",
-        new Column("SCHEDULE", "name"),
-        new Column("RUNBOOK", "runbook_id"),
-        new Column("WHEN", Rule),
-        new Column("NEXT", s => s.Items("next").Select(d => d.Text("local")).FirstOrDefault() ?? ""),
-        new Column("LAST RUN", s => s.At("last_run") is { ValueKind: JsonValueKind.Object } run ? Result(run) : ""),
-        new Column("STATE", State));
+        $"no schedules; add one with: {CliExecutable.Name} schedule add NAME --runbook ID --cron '0 3 * * *'",
+        new JsonTableColumn("SCHEDULE", "name"),
+        new JsonTableColumn("RUNBOOK", "runbook_id"),
+        new JsonTableColumn("WHEN", FormatRecurrence),
+        new JsonTableColumn("NEXT", s => s.GetItems("next").Select(d => d.GetText("local")).FirstOrDefault() ?? ""),
+        new JsonTableColumn("LAST RUN", s => s.GetByPath("last_run") is { ValueKind: JsonValueKind.Object } run ? FormatTriggerResult(run) : ""),
+        new JsonTableColumn("STATE", FormatState));
 
-    private static Command Show(CliContext context)
+    private static Command CreateShowCommand(CliContext context)
     {
-        var name = Kind.Name();
-        return new Command("show", "Show a schedule with its next run times and history") { name }.Acting(context, "viewer", async call =>
+        var name = Resource.CreateNameArgument();
+        return new Command("show", "Show a schedule with its next run times and history") { name }.WithApiHandler(context, "viewer", async call =>
         {
-            Print(call, await call.Api.GetAsync(Kind.Path(call.Value(name)), call.Stop));
-            if (call.Printer.Json) return ExitCodes.Ok;
-            var runs = await call.Api.GetAsync(Kind.Path(call.Value(name)) + "/runs", call.Stop);
-            call.Printer.Line("");
-            call.Printer.Table(
-                runs.Items("items"),
+            PrintSchedule(call, await call.Api.GetAsync(Resource.GetResourcePath(call.GetValue(name)), call.CancellationToken));
+            if (call.Printer.IsJson) return ExitCodes.Ok;
+            var runs = await call.Api.GetAsync(Resource.GetResourcePath(call.GetValue(name)) + "/runs", call.CancellationToken);
+            call.Printer.PrintLine("");
+            call.Printer.PrintTable(
+                runs.GetItems("items"),
                 "no runs yet",
-                new Column("DUE", r => r.Text("due_at").Length > 0 ? r.Time("due_at") : $"{r.Time("at")} by {r.Text("by")}"),
-                new Column("COUNT", "count"),
-                new Column("RUN", "session_id"),
-                new Column("RESULT", Result),
-                new Column("DETAIL", "detail"));
+                new JsonTableColumn(
+                    "DUE", r => r.GetText("due_at").Length > 0 ? r.GetLocalTimeText("due_at") : $"{r.GetLocalTimeText("at")} by {r.GetText("by")}"),
+                new JsonTableColumn("COUNT", "count"),
+                new JsonTableColumn("RUN", "session_id"),
+                new JsonTableColumn("RESULT", FormatTriggerResult),
+                new JsonTableColumn("DETAIL", "detail"));
             return ExitCodes.Ok;
         });
     }
 
-    private static Command Next(CliContext context)
+    private static Command CreateNextCommand(CliContext context)
     {
-        var name = Kind.Name();
+        var name = Resource.CreateNameArgument();
         name.Arity = ArgumentArity.ZeroOrOne;
-        var rule = new ScheduleRule();
+        var rule = new ScheduleTimingOptions();
         var command = new Command("next", "Show the next ten run times for a saved schedule, or preview a cron expression or interval") { name };
-        rule.AddTo(command);
-        return command.Acting(context, "operator", async call =>
+        rule.AddToCommand(command);
+        return command.WithApiHandler(context, "operator", async call =>
         {
-            var found = call.Value(name) is { Length: > 0 } stored
-                ? await call.Api.GetAsync(Kind.Path(stored), call.Stop)
-                : await call.Api.PostAsync(Kind.Root + "/preview", rule.Fields(call), null, call.Stop);
-            return call.Printer.Answer(found, () => Dates(call, found));
+            var schedule = call.GetValue(name) is { Length: > 0 } scheduleName
+                ? await call.Api.GetAsync(Resource.GetResourcePath(scheduleName), call.CancellationToken)
+                : await call.Api.PostAsync(Resource.CollectionPath + "/preview", rule.CreateBodyWriter(call), null, call.CancellationToken);
+            return call.Printer.PrintResponse(schedule, () => PrintNextRunTimes(call, schedule));
         });
     }
 
-    private static Command Run(CliContext context)
+    private static Command CreateRunNowCommand(CliContext context)
     {
-        var name = Kind.Name();
+        var name = Resource.CreateNameArgument();
         var command = new Command("run", "Run a schedule now with you as the requester, even if the schedule is paused") { name };
-        return command.Acting(context, "operator", async call =>
+        return command.WithApiHandler(context, "operator", async call =>
         {
-            var run = await call.Api.PostAsync(Kind.Path(call.Value(name)) + "/run", static _ => { }, Guid.NewGuid().ToString("N"), call.Stop);
-            return call.Printer.Answer(run, $"run {run.Text("session_id")} started; see: {ThisCommand.Name} run watch {run.Text("session_id")}");
+            var run = await call.Api.PostAsync(
+                Resource.GetResourcePath(call.GetValue(name)) + "/run", static _ => { }, Guid.NewGuid().ToString("N"), call.CancellationToken);
+            return call.Printer.PrintResponse(
+                run, $"run {run.GetText("session_id")} started; see: {CliExecutable.Name} run watch {run.GetText("session_id")}");
         });
     }
 
-    private static Command Change(CliContext context, string verb, string description, bool needsReason)
+    private static Command CreatePauseOrResumeCommand(CliContext context, string verb, string description, bool needsReason)
     {
-        var name = Kind.Name();
+        var name = Resource.CreateNameArgument();
         var reason = new Option<string>("--reason") { Description = "Reason for the change", Required = needsReason, HelpName = "TEXT" };
         var command = new Command(verb, description) { name };
         if (needsReason) command.Add(reason);
-        return command.Acting(context, "operator", async call =>
+        return command.WithApiHandler(context, "operator", async call =>
         {
-            Action<Utf8JsonWriter> body = needsReason ? json => json.WriteString("reason", call.Value(reason)) : static _ => { };
-            return Print(call, await call.Api.PostAsync($"{Kind.Path(call.Value(name))}/{verb}", body, null, call.Stop));
+            Action<Utf8JsonWriter> body = needsReason ? json => json.WriteString("reason", call.GetValue(reason)) : static _ => { };
+            return PrintSchedule(
+                call, await call.Api.PostAsync($"{Resource.GetResourcePath(call.GetValue(name))}/{verb}", body, null, call.CancellationToken));
         });
     }
 
-    private static void Dates(ApiCall call, JsonElement schedule)
+    private static void PrintNextRunTimes(ApiCommandContext call, JsonElement schedule)
     {
-        foreach (var date in schedule.Items("next")) call.Printer.Line(date.Text("local"));
+        foreach (var date in schedule.GetItems("next")) call.Printer.PrintLine(date.GetText("local"));
     }
 
-    private static string Rule(JsonElement schedule) =>
-        schedule.Text("every") is { Length: > 0 } every ? "every " + every : $"{schedule.Text("cron")}{Days(schedule)} {schedule.Text("time_zone")}";
+    private static string FormatRecurrence(JsonElement schedule) =>
+        schedule.GetText("every") is { Length: > 0 } every
+            ? "every " + every
+            : $"{schedule.GetText("cron")}{FormatCronDaysNote(schedule)} {schedule.GetText("time_zone")}";
 
     // Call out this mode because it differs from crontab, which runs when either day field matches.
-    private static string Days(JsonElement schedule) => schedule.Text("cron_days") == "both" ? " (day of month and day of week must both match)" : "";
+    private static string FormatCronDaysNote(JsonElement schedule) =>
+        schedule.GetText("cron_days") == "both" ? " (day of month and day of week must both match)" : "";
 
-    private static string State(JsonElement schedule)
+    private static string FormatState(JsonElement schedule)
     {
-        if (schedule.At("paused") is { ValueKind: JsonValueKind.Object } paused) return $"paused by {paused.Text("by")}: {paused.Text("reason")}";
-        return schedule.Text("refused_in_a_row") is { Length: > 0 } refused && refused != "0" ? $"rejected {refused} times in a row" : "active";
+        if (schedule.GetByPath("paused") is { ValueKind: JsonValueKind.Object } paused)
+            return $"paused by {paused.GetText("by")}: {paused.GetText("reason")}";
+        return schedule.GetText("refused_in_a_row") is { Length: > 0 } rejectionCount && rejectionCount != "0"
+            ? $"rejected {rejectionCount} times in a row"
+            : "active";
     }
 
     // For a run that was started, show its current state.
-    private static string Result(JsonElement run) => run.Text("outcome") switch
+    private static string FormatTriggerResult(JsonElement run) => run.GetText("outcome") switch
     {
-        "started" => run.Text("state") is { Length: > 0 } state ? StateNames.FormatRun(state) : "started",
-        "refused" => $"rejected: {run.Text("code")}",
-        _ => run.Text("code"),
+        "started" => run.GetText("state") is { Length: > 0 } state ? StateNameFormatter.FormatSessionState(state) : "started",
+        "refused" => $"rejected: {run.GetText("code")}",
+        _ => run.GetText("code"),
     };
 }

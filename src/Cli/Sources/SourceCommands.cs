@@ -9,67 +9,70 @@ namespace Cavra.Actors.Cli.Sources;
 /// <summary>Implements <c>cavra source</c>, which syncs runbooks from Git repositories (see docs/guides/git-repositories.md).</summary>
 internal static class SourceCommands
 {
-    internal static readonly NamedKind Kind = new("/api/v1/sources", "source");
+    internal static readonly ResourceCommandFactory Resource = new("/api/v1/sources", "source");
 
     internal static Command Create(CliContext context) => new("source", "Sync runbooks from Git repositories")
     {
-        SourceAdd.Create(context),
-        List(context),
-        Kind.Show(context, "Show a repository's sync status and last error", Print),
-        Look(context),
-        Kind.Remove(context, "admin", "Stop syncing a repository and keep its runbooks"),
+        SourceAddCommand.Create(context),
+        CreateListCommand(context),
+        Resource.CreateShowCommand(context, "Show a repository's sync status and last error", PrintRepositoryStatus),
+        CreateSyncCommand(context),
+        Resource.CreateRemoveCommand(context, "admin", "Stop syncing a repository and keep its runbooks"),
     };
 
     /// <summary>Syncs a repository now and prints its status. Returns a failure exit code if the sync reported a problem.</summary>
-    internal static async Task<int> LookAt(ApiCall call, string name)
+    internal static async Task<int> SyncAndPrintStatusAsync(ApiCommandContext call, string name)
     {
-        var source = await call.Api.PostAsync($"{Kind.Path(name)}/look", static _ => { }, null, call.Stop);
-        call.Printer.Answer(source, () => Print(call, source));
-        return source.At("state.problem") is { ValueKind: JsonValueKind.Object } ? ExitCodes.Failed : ExitCodes.Ok;
+        var source = await call.Api.PostAsync($"{Resource.GetResourcePath(name)}/look", static _ => { }, null, call.CancellationToken);
+        call.Printer.PrintResponse(source, () => PrintRepositoryStatus(call, source));
+        return source.GetByPath("state.problem") is { ValueKind: JsonValueKind.Object } ? ExitCodes.Failed : ExitCodes.Ok;
     }
 
-    private static Command Look(CliContext context)
+    private static Command CreateSyncCommand(CliContext context)
     {
-        var name = Kind.Name();
-        return new Command("look", "Sync a repository now") { name }.Acting(context, "operator", call => LookAt(call, call.Value(name)));
+        var name = Resource.CreateNameArgument();
+        return new Command("look", "Sync a repository now") { name }.WithApiHandler(
+            context, "operator", call => SyncAndPrintStatusAsync(call, call.GetValue(name)));
     }
 
-    private static Command List(CliContext context) => Kind.List(
+    private static Command CreateListCommand(CliContext context) => Resource.CreateListCommand(
         context,
         "List repositories",
-        $"no repositories; add one with: {ThisCommand.Name} source add NAME --git URL --path runbooks",
-        new Column("SOURCE", "name"),
-        new Column("REPOSITORY", "url"),
-        new Column("REF", "ref"),
-        new Column("COMMIT", s => Short(s.Text("state.commit.id"))),
-        new Column("RUNBOOKS", "state.runbooks"),
-        new Column("SYNCED", s => s.Time("state.taken_at")),
-        new Column("PROBLEM", "state.problem.code"));
+        $"no repositories; add one with: {CliExecutable.Name} source add NAME --git URL --path runbooks",
+        new JsonTableColumn("SOURCE", "name"),
+        new JsonTableColumn("REPOSITORY", "url"),
+        new JsonTableColumn("REF", "ref"),
+        new JsonTableColumn("COMMIT", s => ShortenCommitId(s.GetText("state.commit.id"))),
+        new JsonTableColumn("RUNBOOKS", "state.runbooks"),
+        new JsonTableColumn("SYNCED", s => s.GetLocalTimeText("state.taken_at")),
+        new JsonTableColumn("PROBLEM", "state.problem.code"));
 
-    private static void Print(ApiCall call, JsonElement source)
+    private static void PrintRepositoryStatus(ApiCommandContext call, JsonElement source)
     {
-        var every = DurationText.Format(TimeSpan.FromSeconds(source.Number("every_seconds") ?? 0));
-        var push = call.Api.Target.Api.ToString().TrimEnd('/') + source.Text("push_path");
-        var left = source.At("state") is { ValueKind: JsonValueKind.Object } state ? state.Items("left_out") : [];
-        call.Printer.Facts(
-            ("source", source.Text("name")), ("repository", $"{source.Text("url")} {source.Text("ref")} {source.Text("path")}".TrimEnd()),
-            ("sync", $"every {every}, and when the Git server posts to {push}"),
-            ("credential", source.Text("credential")), ("signers", source.Text("signers").Length > 0 ? "commits must be signed" : ""),
-            ("commit", Commit(source, "state.commit")), ("taken", source.Time("state.taken_at")), ("runbooks", source.Text("state.runbooks")),
-            ("hosts", source.Text("inventory").Length > 0 ? $"{source.Text("state.hosts")} in {source.Text("inventory")}" : ""),
-            ("policy", source.Text("state.policy_proposal") is { Length: > 0 } waits ?
-                $"a policy change is waiting for an admin to accept it: {waits}" : source.Text("policy")),
-            ("skipped", string.Join(", ", left.Select(JsonRead.Shown))),
-            ("updated", $"{source.Time("updated_at")} by {source.Text("updated_by")}"));
-        if (source.At("state.problem") is not { ValueKind: JsonValueKind.Object } problem) return;
-        var what = problem.Text("commit.id") is { Length: > 0 } ? $"commit {Commit(problem, "commit")} was rejected" : "sync failed";
-        call.Printer.Line($"{what} (since {problem.Time("since")}); the last synced content is still in use:");
-        var files = problem.Items("files").Select(f => $"{f.Text("path")}:{f.Text("line")}:{f.Text("column")}: {f.Text("message")}").ToList();
-        foreach (var line in files.Count > 0 ? files : [problem.Text("detail")]) call.Printer.Line("  " + line);
+        var interval = DurationFormat.Format(TimeSpan.FromSeconds(source.GetInt64OrNull("every_seconds") ?? 0));
+        var pushUrl = call.Api.Target.BaseUrl.ToString().TrimEnd('/') + source.GetText("push_path");
+        var skipped = source.GetByPath("state") is { ValueKind: JsonValueKind.Object } state ? state.GetItems("left_out") : [];
+        call.Printer.PrintFields(
+            ("source", source.GetText("name")), ("repository", $"{source.GetText("url")} {source.GetText("ref")} {source.GetText("path")}".TrimEnd()),
+            ("sync", $"every {interval}, and when the Git server posts to {pushUrl}"),
+            ("credential", source.GetText("credential")), ("signers", source.GetText("signers").Length > 0 ? "commits must be signed" : ""),
+            ("commit", FormatCommit(source, "state.commit")), ("taken", source.GetLocalTimeText("state.taken_at")),
+            ("runbooks", source.GetText("state.runbooks")),
+            ("hosts", source.GetText("inventory").Length > 0 ? $"{source.GetText("state.hosts")} in {source.GetText("inventory")}" : ""),
+            ("policy", source.GetText("state.policy_proposal") is { Length: > 0 } proposalId ?
+                $"a policy change is waiting for an admin to accept it: {proposalId}" : source.GetText("policy")),
+            ("skipped", string.Join(", ", skipped.Select(ApiJsonExtensions.ToDisplayString))),
+            ("updated", $"{source.GetLocalTimeText("updated_at")} by {source.GetText("updated_by")}"));
+        if (source.GetByPath("state.problem") is not { ValueKind: JsonValueKind.Object } problem) return;
+        var summary = problem.GetText("commit.id") is { Length: > 0 } ? $"commit {FormatCommit(problem, "commit")} was rejected" : "sync failed";
+        call.Printer.PrintLine($"{summary} (since {problem.GetLocalTimeText("since")}); the last synced content is still in use:");
+        var files = problem.GetItems("files")
+            .Select(f => $"{f.GetText("path")}:{f.GetText("line")}:{f.GetText("column")}: {f.GetText("message")}").ToList();
+        foreach (var line in files.Count > 0 ? files : [problem.GetText("detail")]) call.Printer.PrintLine("  " + line);
     }
 
-    private static string Commit(JsonElement of, string path) => of.Text($"{path}.id") is { Length: > 0 } id
-        ? $"{Short(id)} {of.Text($"{path}.subject")} ({of.Text($"{path}.author")}, {of.Time($"{path}.at")})" : "";
+    private static string FormatCommit(JsonElement element, string path) => element.GetText($"{path}.id") is { Length: > 0 } id
+        ? $"{ShortenCommitId(id)} {element.GetText($"{path}.subject")} ({element.GetText($"{path}.author")}, {element.GetLocalTimeText($"{path}.at")})" : "";
 
-    private static string Short(string id) => id[..Math.Min(id.Length, RunbookOrigin.ShortHash)];
+    private static string ShortenCommitId(string id) => id[..Math.Min(id.Length, RunbookOrigin.ShortHashLength)];
 }

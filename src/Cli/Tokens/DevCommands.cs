@@ -9,21 +9,21 @@ namespace Cavra.Actors.Cli.Tokens;
 /// </summary>
 internal static class DevCommands
 {
-    internal static Command Create(CliContext context) => new("dev", "Create tokens for a development instance") { Token(context) };
+    internal static Command Create(CliContext context) => new("dev", "Create tokens for a development instance") { CreateTokenCommand(context) };
 
-    private static Command Token(CliContext context)
+    private static Command CreateTokenCommand(CliContext context)
     {
         var subject = new Option<string>("--sub") { Description = "Token subject", Required = true, HelpName = "NAME" };
         var tenant = new Option<string>("--tenant") { Description = "Tenant ID", DefaultValueFactory = _ => "demo", HelpName = "TENANT" };
-        var roles = Many("--role", "Role: viewer, operator, approver, admin or auditor (repeatable)");
-        var groups = Many("--group", "Group used in approval quorums, such as sre or dba (repeatable)");
+        var roles = CreateRepeatableOption("--role", "Role: viewer, operator, approver, admin or auditor (repeatable)");
+        var groups = CreateRepeatableOption("--group", "Group used in approval quorums, such as sre or dba (repeatable)");
         var owner = new Option<string?>("--owner")
         {
             Description = "Owner of the service account (the account's approvals are attributed to its owner)",
             HelpName = "NAME",
         };
-        var expires = Duration("--expires-in", "Token lifetime; a negative value creates an expired token", "1h");
-        var notBefore = Duration("--not-before", "Delay before the token becomes valid", "0s");
+        var expires = CreateDurationOption("--expires-in", "Token lifetime; a negative value creates an expired token", "1h");
+        var notBefore = CreateDurationOption("--not-before", "Delay before the token becomes valid", "0s");
         var audience = new Option<string?>("--aud") { Description = "Audience (default: the instance's audience)", HelpName = "AUD" };
         var issuerName = new Option<string?>("--iss") { Description = "Issuer (default: the instance's issuer)", HelpName = "ISS" };
         var keyId = new Option<string?>("--kid") { Description = "Key ID in the token header (default: the signing key's ID)", HelpName = "KID" };
@@ -42,8 +42,8 @@ internal static class DevCommands
         };
         command.SetAction(parsed =>
         {
-            using var issuer = FindIssuer(context);
-            var request = new TokenRequest
+            using var issuer = LoadDevelopmentIssuer(context);
+            var request = new DevelopmentTokenRequest
             {
                 Subject = parsed.GetRequiredValue(subject),
                 Tenant = parsed.GetRequiredValue(tenant),
@@ -51,42 +51,42 @@ internal static class DevCommands
                 Owner = parsed.GetValue(owner),
                 ExpiresIn = parsed.GetRequiredValue(expires),
                 NotBefore = parsed.GetRequiredValue(notBefore),
-                Audience = parsed.GetValue(audience) ?? context.Variable("CAVRA_AUDIENCE") ?? DevelopmentIssuer.DefaultAudience,
-                Issuer = parsed.GetValue(issuerName) ?? context.Variable("CAVRA_ISSUER") ?? DevelopmentIssuer.DefaultIssuer,
+                Audience = parsed.GetValue(audience) ?? context.GetVariable("CAVRA_AUDIENCE") ?? DevelopmentTokenIssuer.DefaultAudience,
+                Issuer = parsed.GetValue(issuerName) ?? context.GetVariable("CAVRA_ISSUER") ?? DevelopmentTokenIssuer.DefaultIssuer,
                 KeyId = parsed.GetValue(keyId),
             };
-            context.Out.WriteLine(issuer.Mint(request, context.Time));
+            context.Out.WriteLine(issuer.CreateToken(request, context.Time));
             return ExitCodes.Ok;
         });
         return command;
     }
 
-    private static DevelopmentIssuer FindIssuer(CliContext context)
+    private static DevelopmentTokenIssuer LoadDevelopmentIssuer(CliContext context)
     {
-        var data = ApiTarget.FindData(context);
-        var running = ApiTarget.FindDevFile(context);
-        if (context.Variable("CAVRA_JWKS") is not null || (running is not null && running.Jwks != data.Jwks))
+        var data = ApiConnectionSettings.FindDataDirectory(context);
+        var devFile = ApiConnectionSettings.FindDevFile(context);
+        if (context.GetVariable("CAVRA_JWKS") is not null || (devFile is not null && devFile.Jwks != data.JwksFile))
             throw new CliFailureException("this instance uses an identity provider (CAVRA_JWKS). Get a token from that provider instead.");
-        return DevelopmentIssuer.Load(data)
+        return DevelopmentTokenIssuer.LoadIfExists(data)
             ?? throw new CliFailureException(
                 $"{data.Root} has no development key. Run `{context.CommandName} up` to create one, or set CAVRA_DATA to another data directory."
             );
     }
 
-    private static Option<string[]> Many(string name, string description) =>
+    private static Option<string[]> CreateRepeatableOption(string name, string description) =>
         new(name) { Description = description, AllowMultipleArgumentsPerToken = true, HelpName = "NAME" };
 
-    private static Option<TimeSpan> Duration(string name, string description, string whenAbsent) => new(name)
+    private static Option<TimeSpan> CreateDurationOption(string name, string description, string defaultValue) => new(name)
     {
-        Description = description + $" (default: {whenAbsent})",
+        Description = description + $" (default: {defaultValue})",
         HelpName = "DURATION",
         CustomParser = result =>
         {
-            var text = result.Tokens.Count > 0 ? result.Tokens[0].Value : whenAbsent;
-            if (!DurationText.TryParse(text, out var duration)) result.AddError(
+            var text = result.Tokens.Count > 0 ? result.Tokens[0].Value : defaultValue;
+            if (!CliDurationParser.TryParse(text, out var duration)) result.AddError(
                 $"'{text}' is not a valid duration. Use a value such as 90s, 10m, 1h30m or 00:10:00.");
             return duration;
         },
-        DefaultValueFactory = _ => DurationText.TryParse(whenAbsent, out var duration) ? duration : default,
+        DefaultValueFactory = _ => CliDurationParser.TryParse(defaultValue, out var duration) ? duration : default,
     };
 }

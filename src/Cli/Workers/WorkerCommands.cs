@@ -12,27 +12,27 @@ internal static class WorkerCommands
     {
         var command = new Command("worker", "Manage the workers that run steps")
         {
-            List(context),
-            Show(context),
-            Steer(context, "drain", "Stop assigning runs to a worker and let its active runs finish"),
-            Steer(context, "undrain", "Resume assigning runs to a drained worker"),
-            Steer(
+            CreateListCommand(context),
+            CreateShowCommand(context),
+            CreateWorkerActionCommand(context, "drain", "Stop assigning runs to a worker and let its active runs finish"),
+            CreateWorkerActionCommand(context, "undrain", "Resume assigning runs to a drained worker"),
+            CreateWorkerActionCommand(
                 context,
                 "unregister",
                 "Unregister a worker and free its name\nStop the worker first, or it will register again.",
-                isReasonNeeded: false
+                requiresReason: false
             ),
-            WorkerEnroll.Create(context),
+            WorkerEnrollCommand.Create(context),
         };
-        WorkerCheck.AddTo(command, context);
+        WorkerCheckCliCommand.AddToCommand(command, context);
         return command;
     }
 
-    private static Argument<string> Id() => new("ID") { Description = "Worker ID" };
+    private static Argument<string> CreateIdArgument() => new("ID") { Description = "Worker ID" };
 
-    private static string Path(string id, string rest = "") => $"/api/v1/workers/{Uri.EscapeDataString(id)}{rest}";
+    private static string GetWorkerPath(string id, string suffix = "") => $"/api/v1/workers/{Uri.EscapeDataString(id)}{suffix}";
 
-    private static Command List(CliContext context)
+    private static Command CreateListCommand(CliContext context)
     {
         var state = new Option<string?>("--state")
         {
@@ -41,84 +41,87 @@ internal static class WorkerCommands
         };
         var environment = new Option<string?>("--environment") { Description = "Filter by environment: dev, staging or prod", HelpName = "ENV" };
         var command = new Command("list", "List workers") { state, environment };
-        return command.Acting(context, "viewer", async call =>
+        return command.WithApiHandler(context, "viewer", async call =>
         {
-            var query = "?limit=200" + Filter("state", call.Value(state)) + Filter("environment", call.Value(environment));
-            var page = await call.Api.GetAsync("/api/v1/workers" + query, call.Stop);
-            return call.Printer.Page(
+            var query = "?limit=200" + FormatQueryParameter("state", call.GetValue(state))
+                + FormatQueryParameter("environment", call.GetValue(environment));
+            var page = await call.Api.GetAsync("/api/v1/workers" + query, call.CancellationToken);
+            return call.Printer.PrintPage(
                 page,
                 "no workers are registered",
-                new Column("WORKER", "worker_id"),
-                new Column("STATE", worker => StateNames.FormatWorker(worker.Text("state"))),
-                new Column("LOAD", worker => $"{Load(worker)}/{worker.Text("max_concurrency")}"),
-                new Column("ENVIRONMENTS", "environments"),
-                new Column("CAPABILITIES", "capabilities"),
-                new Column("SEGMENT", "network_segment"),
-                new Column("HEARTBEAT", worker => worker.Time("last_heartbeat_at")),
-                new Column("VERSION", "version"),
-                new Column("REASON", "reason"));
+                new JsonTableColumn("WORKER", "worker_id"),
+                new JsonTableColumn("STATE", worker => StateNameFormatter.FormatWorkerState(worker.GetText("state"))),
+                new JsonTableColumn("LOAD", worker => $"{GetUsedSlotCount(worker)}/{worker.GetText("max_concurrency")}"),
+                new JsonTableColumn("ENVIRONMENTS", "environments"),
+                new JsonTableColumn("CAPABILITIES", "capabilities"),
+                new JsonTableColumn("SEGMENT", "network_segment"),
+                new JsonTableColumn("HEARTBEAT", worker => worker.GetLocalTimeText("last_heartbeat_at")),
+                new JsonTableColumn("VERSION", "version"),
+                new JsonTableColumn("REASON", "reason"));
         });
     }
 
-    private static Command Show(CliContext context)
+    private static Command CreateShowCommand(CliContext context)
     {
-        var id = Id();
+        var id = CreateIdArgument();
         var command = new Command("show", "Show a worker") { id };
-        return command.Acting(context, "viewer", async call =>
+        return command.WithApiHandler(context, "viewer", async call =>
         {
-            var worker = await call.Api.GetAsync(Path(call.Value(id)), call.Stop);
-            return call.Printer.Answer(worker, () => Print(call.Printer, worker));
+            var worker = await call.Api.GetAsync(GetWorkerPath(call.GetValue(id)), call.CancellationToken);
+            return call.Printer.PrintResponse(worker, () => PrintWorker(call.Printer, worker));
         });
     }
 
-    private static Command Steer(CliContext context, string verb, string description, bool isReasonNeeded = true)
+    private static Command CreateWorkerActionCommand(CliContext context, string verb, string description, bool requiresReason = true)
     {
-        var id = Id();
+        var id = CreateIdArgument();
         var reason = new Option<string?>("--reason", "-r")
         {
             Description = "Reason, recorded in the audit log",
-            Required = isReasonNeeded,
+            Required = requiresReason,
             HelpName = "TEXT",
         };
         var command = new Command(verb, description) { id, reason };
-        return command.Acting(context, "admin", async call =>
+        return command.WithApiHandler(context, "admin", async call =>
         {
             var worker = await call.Api.PostAsync(
-                Path(call.Value(id), "/" + verb),
+                GetWorkerPath(call.GetValue(id), "/" + verb),
                 json =>
                 {
-                    if (call.Value(reason) is { } why) json.WriteString("reason", why);
+                    if (call.GetValue(reason) is { } reasonText) json.WriteString("reason", reasonText);
                 },
-                RunStart.NewKey(),
-                call.Stop
+                RunStartCommand.CreateIdempotencyKey(),
+                call.CancellationToken
             );
-            return call.Printer.Answer(worker, () => Print(call.Printer, worker));
+            return call.Printer.PrintResponse(worker, () => PrintWorker(call.Printer, worker));
         });
     }
 
-    private static string Filter(string name, string? value) => value is null ? "" : $"&{name}={Uri.EscapeDataString(value)}";
+    private static string FormatQueryParameter(string name, string? value) => value is null ? "" : $"&{name}={Uri.EscapeDataString(value)}";
 
     /// <summary>Returns the number of occupied slots. Sessions that are waiting for a person do not occupy one.</summary>
-    private static long Load(JsonElement worker) => (worker.Number("current_load") ?? 0) - (worker.Number("waiting") ?? 0);
+    private static long GetUsedSlotCount(JsonElement worker) =>
+        (worker.GetInt64OrNull("current_load") ?? 0) - (worker.GetInt64OrNull("waiting") ?? 0);
 
-    private static void Print(Printer printer, JsonElement worker)
+    private static void PrintWorker(CliOutputPrinter printer, JsonElement worker)
     {
-        printer.Facts(
-            ("worker", worker.Text("worker_id")),
-            ("state", StateNames.FormatWorker(worker.Text("state")) + (worker.Text("reason") is { Length: > 0 } reason ? $" ({reason})" : "")),
-            ("load", $"{Load(worker)} of {worker.Text("max_concurrency")}"),
-            ("runs", worker.Text("sessions")),
-            ("environments", worker.Text("environments")),
-            ("capabilities", worker.Text("capabilities")),
-            ("segment", worker.Text("network_segment")),
-            ("sandbox", worker.Text("sandbox")),
-            ("transport", worker.Text("transport")),
-            ("version", worker.Text("version")),
-            ("registered", worker.Time("registered_at")),
-            ("heartbeat", worker.Time("last_heartbeat_at")));
-        foreach (var assignment in worker.Items("assignments"))
-            printer.Line(
-                $"assignment {assignment.Text("assignment_id")}: run {assignment.Text("session_id")}{(assignment.IsTrue("running") ? ", running a step" : "")}"
+        printer.PrintFields(
+            ("worker", worker.GetText("worker_id")),
+            ("state", StateNameFormatter.FormatWorkerState(worker.GetText("state"))
+                + (worker.GetText("reason") is { Length: > 0 } reason ? $" ({reason})" : "")),
+            ("load", $"{GetUsedSlotCount(worker)} of {worker.GetText("max_concurrency")}"),
+            ("runs", worker.GetText("sessions")),
+            ("environments", worker.GetText("environments")),
+            ("capabilities", worker.GetText("capabilities")),
+            ("segment", worker.GetText("network_segment")),
+            ("sandbox", worker.GetText("sandbox")),
+            ("transport", worker.GetText("transport")),
+            ("version", worker.GetText("version")),
+            ("registered", worker.GetLocalTimeText("registered_at")),
+            ("heartbeat", worker.GetLocalTimeText("last_heartbeat_at")));
+        foreach (var assignment in worker.GetItems("assignments"))
+            printer.PrintLine(
+                $"assignment {assignment.GetText("assignment_id")}: run {assignment.GetText("session_id")}{(assignment.IsTrue("running") ? ", running a step" : "")}"
             );
     }
 }

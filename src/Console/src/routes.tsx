@@ -7,7 +7,7 @@ import { Empty } from './design/Mark'
 import { Shell } from './shell/Shell'
 import { PageProblem } from './shell/PageProblem'
 
-// The first part of each path is also known to the server (ConsolePages/ConsolePage.cs), which sends this script for it.
+// The first part of each path is also known to the server (ConsolePages/WebConsoleMiddleware.cs), which sends this script for it.
 
 const root = createRootRoute({ component: Shell, errorComponent: PageProblem, notFoundComponent: () => <Empty icon="search" title="Page not found" /> })
 const home = createRoute({ getParentRoute: () => root, path: '/', component: lazyRouteComponent(() => patiently(() => import('./home/HomePage')), 'HomePage') })

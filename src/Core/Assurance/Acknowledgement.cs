@@ -73,26 +73,26 @@ public sealed record Acknowledgement
     /// <summary>Creates the acknowledgement document for a command.</summary>
     /// <param name="kind">The document kind: a notification, health alert or retry acknowledgement.</param>
     /// <param name="subject">The signed-in user.</param>
-    public static Acknowledgement Of(string kind, Acknowledge said, string subject, DateTimeOffset now)
+    public static Acknowledgement FromCommand(string kind, Acknowledge command, string subject, DateTimeOffset now)
     {
         var document = new Acknowledgement
         {
-            SchemaVersion = AssuranceNames.Schema(kind),
-            AcknowledgementId = said.Id,
-            Provider = said.Provider,
-            AcknowledgementState = said.State,
+            SchemaVersion = AssuranceNames.GetSchemaVersion(kind),
+            AcknowledgementId = command.Id,
+            Provider = command.Provider,
+            AcknowledgementState = command.State,
             AcknowledgedBy = subject,
-            AcknowledgedAs = said.AcknowledgedBy == subject ? null : said.AcknowledgedBy,
+            AcknowledgedAs = command.AcknowledgedBy == subject ? null : command.AcknowledgedBy,
             AcknowledgedSubject = subject,
             AcknowledgedAt = now,
-            ExternalRef = said.ExternalRef,
-            Notes = said.Notes,
+            ExternalRef = command.ExternalRef,
+            Notes = command.Notes,
         };
         return kind switch
         {
-            AssuranceNames.NotificationAck => document with { ScheduleId = said.About, PlanId = said.PlanId },
-            AssuranceNames.HealthAlertAck => document with { HealthId = said.About, PlanId = said.PlanId },
-            _ => document with { RetryPlanId = said.About, DeliveryId = said.DeliveryId ?? "", AuditId = said.AuditId ?? "" },
+            AssuranceNames.NotificationAck => document with { ScheduleId = command.About, PlanId = command.PlanId },
+            AssuranceNames.HealthAlertAck => document with { HealthId = command.About, PlanId = command.PlanId },
+            _ => document with { RetryPlanId = command.About, DeliveryId = command.DeliveryId ?? "", AuditId = command.AuditId ?? "" },
         };
     }
 }

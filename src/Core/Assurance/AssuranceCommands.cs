@@ -108,5 +108,5 @@ public sealed record Acknowledge(
 [GenerateSerializer, Alias("cavra.assurance-reply"), Immutable]
 public sealed record AssuranceReply(string? Json, Refusal? Refusal = null, bool Replayed = false)
 {
-    public static AssuranceReply No(ApiError code, string detail) => new(null, Refusal.Of(code, detail));
+    public static AssuranceReply CreateRefusal(ApiError code, string detail) => new(null, Refusal.Create(code, detail));
 }

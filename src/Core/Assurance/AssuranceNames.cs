@@ -23,18 +23,18 @@ public static class AssuranceNames
         HandoffReadiness = "worker-handoff-readiness";
 
     /// <summary>The <c>metadata_kind</c> of connector deliveries.</summary>
-    public const string Delivery = "release-connector-delivery";
+    public const string DeliveryMetadataKind = "release-connector-delivery";
 
     /// <summary>The values of <c>connector_delivery_source</c>, which identify what a delivery contained.</summary>
     public const string
-        FromNotification = "go_backend_rollback_drill_notification",
-        FromAudit = "go_backend_rollback_drill_acknowledgement_audit",
-        FromHealthAlert = "go_backend_rollback_drill_acknowledgement_audit_worker_health_alert";
+        NotificationSource = "go_backend_rollback_drill_notification",
+        AuditSource = "go_backend_rollback_drill_acknowledgement_audit",
+        HealthAlertSource = "go_backend_rollback_drill_acknowledgement_audit_worker_health_alert";
 
     private const string MetadataPrefix = "go-backend-rollback-drill-";
 
     /// <summary>All document kinds that are stored as evidence.</summary>
-    public static readonly ImmutableArray<string> Kinds =
+    public static readonly ImmutableArray<string> DocumentKinds =
     [
         NotificationPlan, NotificationAck, AuditPackage, AuditDeliveryPlan, RetryPlan, RetryAck, WorkerRun, HealthAlertPlan, HealthAlertAck,
         Recovery, HandoffReadiness,
@@ -54,18 +54,18 @@ public static class AssuranceNames
     public static readonly ImmutableArray<string> RetryStates = [Accepted, "deferred", "escalated", "resolved", "dismissed"];
 
     /// <summary>Returns the <c>metadata_kind</c> for a document kind.</summary>
-    public static string Metadata(string kind) => MetadataPrefix + kind;
+    public static string GetMetadataKind(string kind) => MetadataPrefix + kind;
 
     /// <summary>Returns the <c>schema_version</c> for a document kind.</summary>
-    public static string Schema(string kind) => $"cavra.go-backend-pilot.rollback-drill-{kind}.v1";
+    public static string GetSchemaVersion(string kind) => $"cavra.go-backend-pilot.rollback-drill-{kind}.v1";
 
     /// <summary>Returns the name of the dashboard field that counts rows of a <c>metadata_kind</c>.</summary>
-    public static string CountField(string metadataKind) =>
+    public static string GetCountFieldName(string metadataKind) =>
         (metadataKind.StartsWith(MetadataPrefix, StringComparison.Ordinal) ? metadataKind[MetadataPrefix.Length..] : metadataKind).Replace('-', '_')
         + "_count";
 
     /// <summary>Returns a deterministic ID: the prefix followed by 16 hex digits of the SHA-256 hash of the parts.</summary>
-    public static string Fingerprint(string prefix, params IEnumerable<string> parts)
+    public static string CreateDeterministicId(string prefix, params IEnumerable<string> parts)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         foreach (var part in parts)

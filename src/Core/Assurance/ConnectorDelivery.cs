@@ -15,13 +15,14 @@ public sealed record ConnectorDelivery(
 )
 {
     /// <summary>Creates the evidence record from the per-provider results of sending an event.</summary>
-    public static ConnectorDelivery Of(string eventType, string eventId, DateTimeOffset now, ImmutableArray<ProviderDelivery> deliveries) =>
+    public static ConnectorDelivery FromResults(string eventType, string eventId, DateTimeOffset now, ImmutableArray<ProviderDelivery> deliveries) =>
         new("cavra.connector.delivery.v1", AssuranceNames.Product, eventType, eventId, now, deliveries.All(d => d.Success), deliveries);
 
     /// <summary>Returns the providers that the event was sent to.</summary>
-    public ImmutableArray<string> To() => [.. Deliveries.Select(d => d.Provider).Distinct(StringComparer.Ordinal)];
+    public ImmutableArray<string> GetProviders() => [.. Deliveries.Select(d => d.Provider).Distinct(StringComparer.Ordinal)];
 
-    public ImmutableArray<string> Failed() => [.. Deliveries.Where(d => !d.Success).Select(d => d.Provider).Distinct(StringComparer.Ordinal)];
+    public ImmutableArray<string> GetFailedProviders() =>
+        [.. Deliveries.Where(d => !d.Success).Select(d => d.Provider).Distinct(StringComparer.Ordinal)];
 }
 
 /// <summary>The result of all attempts to deliver to one provider.</summary>

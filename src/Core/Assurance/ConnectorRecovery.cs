@@ -4,7 +4,9 @@ namespace Cavra.Actors.Assurance;
 
 /// <summary>Evidence that a provider accepted a previously failing delivery, which closes the earlier failures.</summary>
 /// <param name="EventId">The ID of the delivered event's subject: a schedule, an audit delivery or a health state.</param>
-/// <param name="FailedDeliveryIds">The row IDs of the failed deliveries, newest first, up to <see cref="RecoveryRules.MostFailures"/>.</param>
+/// <param name="FailedDeliveryIds">
+/// The row IDs of the failed deliveries, newest first, up to <see cref="DeliveryRecoveryBuilder.MaxFailures"/>.
+/// </param>
 /// <param name="RecoveredDeliveryId">The row ID of the successful delivery.</param>
 public sealed record ConnectorRecovery(
     string SchemaVersion,
@@ -32,32 +34,33 @@ public sealed record ConnectorRecovery(
 }
 
 /// <summary>Determines which earlier failures a successful delivery resolves. All methods are pure.</summary>
-public static class RecoveryRules
+public static class DeliveryRecoveryBuilder
 {
     /// <summary>The maximum number of consecutive failures examined. Longer sequences are reported as this number.</summary>
-    public const int MostFailures = 100;
+    public const int MaxFailures = 100;
 
     /// <summary>Builds the recovery record that closes a provider's consecutive failures. Returns null if there were no failures.</summary>
-    /// <param name="earlier">The JSON rows of earlier deliveries of the same event to this provider, newest first.</param>
+    /// <param name="earlierRows">The JSON rows of earlier deliveries of the same event to this provider, newest first.</param>
     /// <param name="source">The <c>connector_delivery_source</c> of the deliveries.</param>
-    /// <param name="row">The row ID of the successful delivery.</param>
-    public static ConnectorRecovery? Close(
-        string provider, IEnumerable<string> earlier, ConnectorDelivery delivery, string source, string row, string generatedBy,
-        Acceptance? by = null)
+    /// <param name="rowId">The row ID of the successful delivery.</param>
+    public static ConnectorRecovery? BuildRecovery(
+        string provider, IEnumerable<string> earlierRows, ConnectorDelivery delivery, string source, string rowId, string generatedBy,
+        Acceptance? acceptance = null)
     {
-        var failures = earlier.Select(Read).TakeWhile(e => e.Failed.Contains(provider)).ToArray();
+        var failures = earlierRows.Select(ParseDeliveryRow).TakeWhile(e => e.Failed.Contains(provider)).ToArray();
         if (failures.Length == 0) return null;
         return new(
-            AssuranceNames.Schema(AssuranceNames.Recovery), AssuranceNames.Product, AssuranceNames.Fingerprint("gordrecovery-", row, provider),
+            AssuranceNames.GetSchemaVersion(AssuranceNames.Recovery), AssuranceNames.Product,
+            AssuranceNames.CreateDeterministicId("gordrecovery-", rowId, provider),
             delivery.GeneratedAt, generatedBy, provider, source, delivery.EventId, failures.Length, failures[^1].At, failures[0].At,
-            [.. failures.Select(f => f.Id)], row, ["closes-failures-that-a-delivery-made-good", "holds-no-connector-secrets"])
+            [.. failures.Select(f => f.Id)], rowId, ["closes-failures-that-a-delivery-made-good", "holds-no-connector-secrets"])
         {
-            AcknowledgementId = by?.AcknowledgementId,
-            AcknowledgedBy = by?.Subject,
+            AcknowledgementId = acceptance?.AcknowledgementId,
+            AcknowledgedBy = acceptance?.Subject,
         };
     }
 
-    private static (string Id, DateTimeOffset At, ImmutableArray<string?> Failed) Read(string row)
+    private static (string Id, DateTimeOffset At, ImmutableArray<string?> Failed) ParseDeliveryRow(string row)
     {
         using var json = JsonDocument.Parse(row);
         var fields = json.RootElement;

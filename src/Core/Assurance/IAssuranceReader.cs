@@ -7,14 +7,14 @@ namespace Cavra.Actors.Assurance;
 /// <param name="Kind">The row's <c>metadata_kind</c>.</param>
 /// <param name="Id">The row's <c>session_id</c>, unique within its kind.</param>
 /// <param name="Providers">All providers that the document refers to.</param>
-/// <param name="Pending">For a plan, the providers that must acknowledge it. For a delivery, the providers that failed.</param>
+/// <param name="PendingProviders">For a plan, the providers that must acknowledge it. For a delivery, the providers that failed.</param>
 /// <param name="Json">The complete row as JSON.</param>
 public sealed record EvidenceRow(
     string Kind,
     string Id,
-    DateTimeOffset At,
+    DateTimeOffset CreatedAt,
     ImmutableArray<string> Providers,
-    ImmutableArray<string> Pending,
+    ImmutableArray<string> PendingProviders,
     string Json
 );
 
@@ -34,7 +34,7 @@ public sealed record EvidenceFilter
     public ImmutableSortedDictionary<string, string> Fields { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 
     /// <summary>Whether to match only rows about the retry worker's health.</summary>
-    public bool OfHealth { get; init; }
+    public bool HealthOnly { get; init; }
 
     /// <summary>Whether the row's plan must have suppressed a provider.</summary>
     public bool? Suppressed { get; init; }
@@ -64,15 +64,15 @@ public sealed record EvidencePage(ImmutableArray<string> Rows, int Total);
 public sealed record EvidenceCount(string Kind, string? Source, bool Failed, int Count);
 
 /// <summary>A provider that was notified and has not acknowledged the notification.</summary>
-public sealed record OutstandingAcknowledgement(string About, string Provider, string PlanId);
+public sealed record OutstandingAcknowledgement(string SubjectId, string Provider, string PlanId);
 
 /// <summary>Reads a tenant's release assurance evidence and state.</summary>
 public interface IAssuranceReader
 {
     /// <summary>Returns a page of matching evidence rows, newest first.</summary>
-    Task<EvidencePage> List(TenantId tenant, EvidenceFilter filter, int limit, int offset, CancellationToken cancellationToken);
+    Task<EvidencePage> ListEvidenceAsync(TenantId tenant, EvidenceFilter filter, int limit, int offset, CancellationToken cancellationToken);
 
-    Task<ImmutableArray<EvidenceCount>> Counts(TenantId tenant, CancellationToken cancellationToken);
+    Task<ImmutableArray<EvidenceCount>> CountEvidenceByKindAsync(TenantId tenant, CancellationToken cancellationToken);
 
     /// <summary>
     /// Returns the providers that have yet to acknowledge. For each schedule or health state, only the newest plan that notified a provider
@@ -80,7 +80,7 @@ public interface IAssuranceReader
     /// </summary>
     /// <param name="planKind">The <c>metadata_kind</c> of the plans.</param>
     /// <param name="acknowledgementKind">The <c>metadata_kind</c> of their acknowledgements.</param>
-    Task<ImmutableArray<OutstandingAcknowledgement>> Outstanding(
+    Task<ImmutableArray<OutstandingAcknowledgement>> GetOutstandingAcknowledgementsAsync(
         TenantId tenant,
         string planKind,
         string acknowledgementKind,
@@ -88,14 +88,14 @@ public interface IAssuranceReader
     );
 
     /// <summary>Returns, for each schedule or health state, the newest plan of this kind that notified a provider.</summary>
-    Task<ImmutableArray<string>> NewestPlans(TenantId tenant, string planKind, CancellationToken cancellationToken);
+    Task<ImmutableArray<string>> GetNewestPlansAsync(TenantId tenant, string planKind, CancellationToken cancellationToken);
 
     /// <summary>Returns the newest acknowledgement of this kind for each combination of provider and schedule or health state.</summary>
-    Task<ImmutableArray<string>> NewestAcknowledgements(TenantId tenant, string acknowledgementKind, CancellationToken cancellationToken);
+    Task<ImmutableArray<string>> GetNewestAcknowledgementsAsync(TenantId tenant, string acknowledgementKind, CancellationToken cancellationToken);
 
     /// <summary>Returns a mutable state document as JSON, or null if the tenant has none with this kind and name.</summary>
-    Task<string?> State(TenantId tenant, string kind, string name, CancellationToken cancellationToken);
+    Task<string?> FindStateAsync(TenantId tenant, string kind, string name, CancellationToken cancellationToken);
 
     /// <summary>Returns a page of the active states of a kind, newest first.</summary>
-    Task<Page<string>> States(TenantId tenant, string kind, int limit, string? cursor, CancellationToken cancellationToken);
+    Task<Page<string>> ListActiveStatesAsync(TenantId tenant, string kind, int limit, string? cursor, CancellationToken cancellationToken);
 }

@@ -29,44 +29,45 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
         "fish",
     };
 
-    private static readonly HashSet<string> DecidesPrograms = new(StringComparer.Ordinal)
+    private static readonly HashSet<string> ExecutionVariables = new(StringComparer.Ordinal)
     {
         "PATH", "ENV", "BASH_ENV", "SHELLOPTS", "BASHOPTS", "PS4", "PROMPT_COMMAND", "PYTHONPATH", "PYTHONSTARTUP", "PERL5LIB", "PERL5OPT", "RUBYOPT",
         "NODE_OPTIONS", "GCONV_PATH", "PSQL_PAGER", "PAGER", "PSQLRC", "OPENSSL_CONF", "OPENSSL_ENGINES", "OPENSSL_MODULES",
         "BASH_CMDS", "BASH_ALIASES",
     };
 
-    private readonly List<FoundCommand> _commands = [];
+    private readonly List<AnalyzedCommand> _commands = [];
     private readonly List<(string Kind, string Detail)> _opaque = [];
     private readonly HashSet<string> _functions = new(StringComparer.Ordinal);
-    private readonly List<FoundCommand> _variants = [];
+    private readonly List<AnalyzedCommand> _variants = [];
     private int _triedVariants;
     private int _depth;
     private string? _account;
 
     /// <summary>Analyzes a command that may run on inventory hosts, optionally as another account through the given programs (sudo, doas).</summary>
-    public static CommandFacts Analyze(StepCommand command, bool isOnHosts, string? account = null, IEnumerable<string>? becomePrograms = null)
+    public static CommandAnalysisResult Analyze(
+        StepCommand command, bool isOnHosts, string? account = null, IEnumerable<string>? becomePrograms = null)
     {
         var analyzer = new CommandAnalyzer(isOnHosts);
         if (account is not null)
         {
             // Report `become` as a sudo or doas call so that policy rules on those programs also match it.
             analyzer._account = account;
-            ShellWord[] arguments = [.. BecomeArguments(account, command).Select(a => new ShellWord(a))];
+            ShellWord[] arguments = [.. BuildBecomeArguments(account, command).Select(a => new ShellWord(a))];
             foreach (var program in becomePrograms ?? [])
-                analyzer.Add(program, arguments, CommandOrigin.Argv);
+                analyzer.AddProgram(program, arguments, CommandOrigin.Argv);
         }
 
-        return analyzer.Find(command);
+        return analyzer.CollectFacts(command);
     }
 
-    public static CommandFacts Analyze(StepCommand command) => new CommandAnalyzer(isOnHosts: false).Find(command);
+    public static CommandAnalysisResult Analyze(StepCommand command) => new CommandAnalyzer(isOnHosts: false).CollectFacts(command);
 
     /// <summary>Builds the sudo arguments that run the command as the given user.</summary>
-    public static IEnumerable<string> BecomeArguments(string account, StepCommand command) =>
+    public static IEnumerable<string> BuildBecomeArguments(string account, StepCommand command) =>
         ["-u", account, "--", .. command.Shell ? ["/bin/sh"] : command.Argv];
 
-    private CommandFacts Find(StepCommand command)
+    private CommandAnalysisResult CollectFacts(StepCommand command)
     {
         if (command.Shell)
             AddStepScript(command.Argv[0]);
@@ -75,7 +76,7 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
         _functions.ExceptWith(_commands.Where(c => !c.IsFunction).Select(c => c.Path));
         foreach (var name in _commands.Where(c => c.Program == "unset" && c.Arguments is not [{ Text: "-v" }, ..]).SelectMany(c => c.Arguments))
             _functions.RemoveWhere(function => name.Dynamic ? !name.Text.Contains('[', StringComparison.Ordinal) : name.Text == function);
-        return new CommandFacts([.. _commands, .. _variants], _opaque, _functions);
+        return new CommandAnalysisResult([.. _commands, .. _variants], _opaque, _functions);
     }
 
     /// <summary>
@@ -84,42 +85,42 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
     /// </summary>
     private void AddStepScript(string script)
     {
-        var interpreter = ScriptInterpreter.Of(script);
+        var interpreter = ShebangInterpreter.FromScript(script);
         if (interpreter is { IsShell: false })
         {
-            Add(interpreter.Path, [new ShellWord(script)], CommandOrigin.Argv);
+            AddProgram(interpreter.Path, [new ShellWord(script)], CommandOrigin.Argv);
             return;
         }
 
-        Add("/bin/sh", [], CommandOrigin.StepShell);
-        AddScript(script, ShellScript.IsBash(interpreter?.Program));
+        AddProgram("/bin/sh", [], CommandOrigin.StepShell);
+        AddScript(script, ShellScriptParser.SupportsBashSyntax(interpreter?.Program));
     }
 
     private void AddScript(string script, bool isBash = false, ImmutableHashSet<string>? inherited = null)
     {
-        var parsed = ShellScript.Parse(script, isBash);
-        CheckVariables(parsed.Assigned.Select(a => a.Name));
+        var parsed = ShellScriptParser.Parse(script, isBash);
+        ReportUnsafeVariables(parsed.AssignedValues.Select(a => a.Name));
         _functions.UnionWith(parsed.Functions);
         if (parsed.Error is not null)
-            Hide(OpaqueKinds.Unreadable, parsed.Error);
+            ReportOpaque(OpaqueCommandKinds.Unreadable, parsed.Error);
         foreach (var command in parsed.Commands)
         {
             foreach (var target in command.Writes)
-                _commands.Add(new FoundCommand
+                _commands.Add(new AnalyzedCommand
                 {
                     Program = "(write)",
                     Path = "(write)",
                     Arguments = [target],
                     Origin = CommandOrigin.Script,
                     Subcommand = new Subcommand(null, []),
-                    As = _account,
+                    BecomeUser = _account,
                 });
-            if (command.Words.Count == 0 || command.Words[0].Text is ShellScript.Test or ShellScript.Arithmetic)
+            if (command.Words.Count == 0 || command.Words[0].Text is ShellScriptParser.TestPseudoProgram or ShellScriptParser.ArithmeticPseudoProgram)
                 continue;
-            var first = _commands.Count;
+            var firstIndex = _commands.Count;
             AddCommand(command.Words, CommandOrigin.Script, inherited?.Union(command.Scope.Defined) ?? command.Scope.Defined);
-            foreach (var found in _commands.Skip(first).Where(c => c.Reads && parsed.Assigned.Count > 0))
-                AddVariants(found, parsed);
+            foreach (var found in _commands.Skip(firstIndex).Where(c => c.AppearsReadOnly && parsed.AssignedValues.Count > 0))
+                AddMutatingVariants(found, parsed);
         }
     }
 
@@ -127,19 +128,20 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
     /// Adds the variants of a read-only command in which a variable's constant value makes it mutating, as in
     /// <c>action=-delete; find . "$action"</c>. Rules and the allow list then treat the value as if it were written inline.
     /// </summary>
-    private void AddVariants(FoundCommand command, ParsedScript script)
+    private void AddMutatingVariants(AnalyzedCommand command, ParsedScript script)
     {
         foreach (var (index, word) in command.Arguments.Index().Where(a => a.Item.Variable is not null))
         {
-            foreach (var (name, value) in script.Assigned.Where(a => a.Name == word.Variable && !a.Value.Dynamic))
+            foreach (var (name, value) in script.AssignedValues.Where(a => a.Name == word.Variable && !a.Value.Dynamic))
             {
                 if (++_triedVariants > MaxVariants)
                     return;
                 var text = value.Text.StartsWith(name + "=", StringComparison.Ordinal) ? value.Text[(name.Length + 1)..] : value.Text;
                 List<ShellWord> arguments = [.. command.Arguments];
                 arguments[index] = new ShellWord(text);
-                if (!word.Splits && !ReadingCommands.OnlyReads(command.Program, arguments, out _))
-                    _variants.Add(command with { Arguments = arguments, Reads = false, Subcommand = Subcommand.Of(command.Program, arguments) });
+                if (!word.Splits && !ReadOnlyCommandCatalog.AppearsReadOnly(command.Program, arguments, out _))
+                    _variants.Add(
+                        command with { Arguments = arguments, AppearsReadOnly = false, Subcommand = Subcommand.Parse(command.Program, arguments) });
             }
         }
     }
@@ -154,35 +156,35 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
             return;
         if (++_depth > MaxDepth)
         {
-            Hide(OpaqueKinds.Unreadable, "wrapper commands are nested too deeply");
+            ReportOpaque(OpaqueCommandKinds.Unreadable, "wrapper commands are nested too deeply");
             return;
         }
 
         var program = words[0];
         if (program.Dynamic)
         {
-            var from = program.Text.Length == 0 ? "" : $" from {program.Text}";
-            Hide(OpaqueKinds.DynamicProgram, $"the program name is computed{from} at run time");
+            var sourceNote = program.Text.Length == 0 ? "" : $" from {program.Text}";
+            ReportOpaque(OpaqueCommandKinds.DynamicProgram, $"the program name is computed{sourceNote} at run time");
         }
         else
         {
-            Add(program.Text, [.. words.Skip(1)], origin, functions?.Contains(program.Text) == true);
-            AddInner(InnerCommands.NameOf(program.Text), [.. words.Skip(1)], origin, functions);
+            AddProgram(program.Text, [.. words.Skip(1)], origin, functions?.Contains(program.Text) == true);
+            AddNestedCommands(NestedCommandFinder.GetProgramName(program.Text), [.. words.Skip(1)], origin, functions);
         }
 
         _depth--;
     }
 
-    private void Add(string path, IReadOnlyList<ShellWord> arguments, CommandOrigin origin, bool isFunction = false)
+    private void AddProgram(string path, IReadOnlyList<ShellWord> arguments, CommandOrigin origin, bool isFunction = false)
     {
         if (path.Length == 0 || path.Any(c => c is <= ' ' or > '~'))
-            Hide(OpaqueKinds.LookAlike, "the program name contains spaces, control characters or non-ASCII letters");
-        var program = InnerCommands.NameOf(path);
-        var sql = SqlArguments.Find(program, arguments, origin == CommandOrigin.Script, out var hidden);
-        if (hidden is not null)
-            Hide(OpaqueKinds.HiddenSql, hidden);
-        var subcommand = Subcommand.Of(program, arguments);
-        _commands.Add(new FoundCommand
+            ReportOpaque(OpaqueCommandKinds.LookAlike, "the program name contains spaces, control characters or non-ASCII letters");
+        var program = NestedCommandFinder.GetProgramName(path);
+        var sql = SqlArgumentExtractor.FindStatementKinds(program, arguments, origin == CommandOrigin.Script, out var hiddenSqlReason);
+        if (hiddenSqlReason is not null)
+            ReportOpaque(OpaqueCommandKinds.HiddenSql, hiddenSqlReason);
+        var subcommand = Subcommand.Parse(program, arguments);
+        _commands.Add(new AnalyzedCommand
         {
             Program = program,
             Path = path,
@@ -190,83 +192,83 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
             Origin = origin,
             IsFunction = isFunction,
             Sql = sql,
-            Reads = ReadingCommands.OnlyReads(program, arguments, out var hosts),
+            AppearsReadOnly = ReadOnlyCommandCatalog.AppearsReadOnly(program, arguments, out var hosts),
             Hosts = program == "curl" && hosts.Count == 0 ? [.. subcommand.Operands.Select(o => o.Text)] : hosts,
-            Writes = WrittenFiles.Of(program, arguments),
+            Writes = WrittenFileAnalyzer.FindWrittenFiles(program, arguments),
             Subcommand = subcommand,
-            As = isOnHosts && BecomeWords.IsBecome(program) ? BecomeWords.Of(program, arguments)?.Account : _account,
+            BecomeUser = isOnHosts && BecomeInvocation.IsSudoOrDoas(program) ? BecomeInvocation.Parse(program, arguments)?.Account : _account,
         });
     }
 
-    private void AddInner(string program, IReadOnlyList<ShellWord> arguments, CommandOrigin origin, ImmutableHashSet<string>? functions)
+    private void AddNestedCommands(string program, IReadOnlyList<ShellWord> arguments, CommandOrigin origin, ImmutableHashSet<string>? functions)
     {
         if (Shells.Contains(program))
-            AddShell(arguments, origin, ShellScript.IsBash(program));
+            AddShellInvocation(arguments, origin, ShellScriptParser.SupportsBashSyntax(program));
         else if (program == "find")
-            foreach (var inner in InnerCommands.OfFind(arguments))
+            foreach (var inner in NestedCommandFinder.ParseFindExecCommands(arguments))
                 AddCommand(inner, origin);
         else if (program == "ssh")
-            AddSsh(arguments, origin);
+            AddSshCommand(arguments, origin);
         else if (program is "docker" or "podman" or "kubectl" or "oc")
-            AddCommand(RemoteCommand.OfExec(program, arguments), CommandOrigin.Script);
+            AddCommand(RemoteCommandParser.ParseContainerExecCommand(program, arguments), CommandOrigin.Script);
         else if (program is "eval" or "." or "source" or "alias" or "fc")
-            Hide(OpaqueKinds.HiddenScript, $"{program} runs code that policy cannot inspect");
+            ReportOpaque(OpaqueCommandKinds.HiddenScript, $"{program} runs code that policy cannot inspect");
         else if (program is "export" or "readonly" or "declare" or "typeset" or "local")
-            CheckVariables(arguments.Select(a => a.Text.Split('=', '[', '+')[0]));
+            ReportUnsafeVariables(arguments.Select(a => a.Text.Split('=', '[', '+')[0]));
         else if (program == "read" || (program == "printf" && HasOption(arguments.Take(1), 'v')))
-            CheckVariables(arguments.Select(a => a.Text.Split('[')[0]));
+            ReportUnsafeVariables(arguments.Select(a => a.Text.Split('[')[0]));
         else if (program == "hash" && HasOption(arguments, 'p'))
-            Hide(OpaqueKinds.Environment, "hash -p changes which program a command name runs");
+            ReportOpaque(OpaqueCommandKinds.Environment, "hash -p changes which program a command name runs");
         else if ((program == "jobs" && HasOption(arguments, 'x')) || (program is "mapfile" or "readarray" && HasOption(arguments, 'C')))
-            Hide(OpaqueKinds.HiddenScript, $"{program} runs a command that policy cannot inspect");
+            ReportOpaque(OpaqueCommandKinds.HiddenScript, $"{program} runs a command that policy cannot inspect");
         else if (program == "trap" && arguments.Count > 1)
-            AddText(arguments[0], inherited: functions);
-        else if (isOnHosts && BecomeWords.IsBecome(program) && BecomeWords.Of(program, arguments) is { } become)
-            AddBecome(become, arguments, origin);
-        else if (Wrapper.Find(program) is { } wrapper)
-            AddWrapped(program, wrapper, arguments, origin);
+            AddScriptFromWord(arguments[0], inherited: functions);
+        else if (isOnHosts && BecomeInvocation.IsSudoOrDoas(program) && BecomeInvocation.Parse(program, arguments) is { } become)
+            AddBecomeCommand(become, arguments, origin);
+        else if (WrapperCommandSyntax.FindByProgram(program) is { } wrapper)
+            AddWrappedCommand(program, wrapper, arguments, origin);
     }
 
     private static bool HasOption(IEnumerable<ShellWord> arguments, char letter) =>
         arguments.Any(a => a.Text.StartsWith('-') && a.Text.Contains(letter, StringComparison.Ordinal));
 
-    private void AddBecome(BecomeWords become, IReadOnlyList<ShellWord> arguments, CommandOrigin origin)
+    private void AddBecomeCommand(BecomeInvocation become, IReadOnlyList<ShellWord> arguments, CommandOrigin origin)
     {
-        CheckVariables(become.Assigned);
-        var before = _account;
+        ReportUnsafeVariables(become.AssignedVariables);
+        var previousAccount = _account;
         _account = become.Account;
-        AddCommand([.. arguments.Skip(become.Index)], origin);
-        _account = before;
+        AddCommand([.. arguments.Skip(become.CommandIndex)], origin);
+        _account = previousAccount;
     }
 
-    private void AddWrapped(string program, Wrapper wrapper, IReadOnlyList<ShellWord> arguments, CommandOrigin origin)
+    private void AddWrappedCommand(string program, WrapperCommandSyntax wrapper, IReadOnlyList<ShellWord> arguments, CommandOrigin origin)
     {
         if (
             program == "env"
             && arguments.Any(a => a.Text.StartsWith("-S", StringComparison.Ordinal) || a.Text.StartsWith("--split-string", StringComparison.Ordinal))
         )
-            Hide(OpaqueKinds.HiddenScript, "env -S builds a command from a string");
+            ReportOpaque(OpaqueCommandKinds.HiddenScript, "env -S builds a command from a string");
         if (program is "flock" or "runuser" && arguments.Any(a => a.Text is "-c" or "--command"))
-            Hide(OpaqueKinds.HiddenScript, $"{program} passes a string to a shell");
-        var inner = wrapper.InnerIndex(arguments, out var assigned);
-        CheckVariables(assigned);
-        if (inner < 0)
+            ReportOpaque(OpaqueCommandKinds.HiddenScript, $"{program} passes a string to a shell");
+        var innerIndex = wrapper.FindInnerCommandIndex(arguments, out var assigned);
+        ReportUnsafeVariables(assigned);
+        if (innerIndex < 0)
             return;
-        List<ShellWord> words = [.. arguments.Skip(inner)];
+        List<ShellWord> words = [.. arguments.Skip(innerIndex)];
         if (program == "watch")
         {
             // `watch` joins its arguments and passes them to a shell.
-            AddText(new ShellWord(string.Join(' ', words.Select(w => w.Text)), words.Exists(w => w.Dynamic)));
+            AddScriptFromWord(new ShellWord(string.Join(' ', words.Select(w => w.Text)), words.Exists(w => w.Dynamic)));
             return;
         }
 
-        if (wrapper.AppendsUnknown)
+        if (wrapper.AppendsDynamicArguments)
             words.Add(new ShellWord("", Dynamic: true, Splits: true));
         AddCommand(words, origin);
     }
 
     /// <summary>Analyzes a shell invocation: <c>sh -c text</c>, <c>sh file</c>, or a shell that reads standard input.</summary>
-    private void AddShell(IReadOnlyList<ShellWord> arguments, CommandOrigin origin, bool isBash)
+    private void AddShellInvocation(IReadOnlyList<ShellWord> arguments, CommandOrigin origin, bool isBash)
     {
         for (var i = 0; i < arguments.Count; i++)
         {
@@ -283,7 +285,7 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
                 && word.Text.Contains('c', StringComparison.Ordinal)
             )
             {
-                AddShellText(arguments, i + 1, isBash);
+                AddShellScriptArgument(arguments, i + 1, isBash);
                 return;
             }
             else if (!word.Text.StartsWith('-') && !word.Text.StartsWith('+'))
@@ -298,47 +300,47 @@ internal sealed class CommandAnalyzer(bool isOnHosts)
         }
 
         if (origin == CommandOrigin.Script || arguments.Any(a => a.Dynamic))
-            Hide(OpaqueKinds.HiddenScript, "a shell reads its commands from standard input");
+            ReportOpaque(OpaqueCommandKinds.HiddenScript, "a shell reads its commands from standard input");
     }
 
     /// <summary>Analyzes the remote command of an ssh call in the same way as a local command.</summary>
-    private void AddSsh(IReadOnlyList<ShellWord> arguments, CommandOrigin origin)
+    private void AddSshCommand(IReadOnlyList<ShellWord> arguments, CommandOrigin origin)
     {
-        var remote = RemoteCommand.OfSsh(arguments, out var local);
-        if (local)
-            Hide(OpaqueKinds.HiddenScript, "an ssh option starts a local program");
+        var remote = RemoteCommandParser.ParseSshCommand(arguments, out var runsLocalProgram);
+        if (runsLocalProgram)
+            ReportOpaque(OpaqueCommandKinds.HiddenScript, "an ssh option starts a local program");
         if (remote is { } text)
-            AddText(text);
+            AddScriptFromWord(text);
         else if (origin == CommandOrigin.Script)
-            Hide(OpaqueKinds.HiddenScript, "ssh passes its standard input to a remote shell");
+            ReportOpaque(OpaqueCommandKinds.HiddenScript, "ssh passes its standard input to a remote shell");
     }
 
-    private void AddShellText(IReadOnlyList<ShellWord> arguments, int index, bool isBash)
+    private void AddShellScriptArgument(IReadOnlyList<ShellWord> arguments, int index, bool isBash)
     {
         while (index < arguments.Count && !arguments[index].Dynamic && arguments[index].Text.StartsWith('-'))
             index++;
         if (index < arguments.Count)
-            AddText(arguments[index], isBash);
+            AddScriptFromWord(arguments[index], isBash);
     }
 
-    private void AddText(ShellWord text, bool isBash = false, ImmutableHashSet<string>? inherited = null)
+    private void AddScriptFromWord(ShellWord text, bool isBash = false, ImmutableHashSet<string>? inherited = null)
     {
         if (text.Dynamic)
-            Hide(OpaqueKinds.HiddenScript, "a shell runs a string that is computed at run time");
+            ReportOpaque(OpaqueCommandKinds.HiddenScript, "a shell runs a string that is computed at run time");
         else
             AddScript(text.Text, isBash, inherited);
     }
 
-    private void CheckVariables(IEnumerable<string> names)
+    private void ReportUnsafeVariables(IEnumerable<string> names)
     {
         foreach (var name in names)
         {
-            if (DecidesPrograms.Contains(name) || name.StartsWith("LD_", StringComparison.Ordinal))
-                Hide(OpaqueKinds.Environment, $"it sets {name}, which affects which programs run");
+            if (ExecutionVariables.Contains(name) || name.StartsWith("LD_", StringComparison.Ordinal))
+                ReportOpaque(OpaqueCommandKinds.Environment, $"it sets {name}, which affects which programs run");
         }
     }
 
-    private void Hide(string kind, string detail)
+    private void ReportOpaque(string kind, string detail)
     {
         if (!_opaque.Contains((kind, detail)))
             _opaque.Add((kind, detail));

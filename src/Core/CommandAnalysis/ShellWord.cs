@@ -4,8 +4,8 @@ namespace Cavra.Actors.CommandAnalysis;
 /// <param name="Text">The literal text. For a dynamic word, only its literal parts.</param>
 /// <param name="Dynamic">Whether part of the word is known only at run time (a variable, substitution or glob pattern).</param>
 /// <param name="Splits">Whether the word may expand to several words or none (an unquoted expansion).</param>
-/// <param name="Uses">The space-separated variable names and substitution texts that the dynamic part depends on, if tracked.</param>
-internal readonly record struct ShellWord(string Text, bool Dynamic = false, bool Splits = false, string? Uses = null)
+/// <param name="Dependencies">The space-separated variable names and substitution texts that the dynamic part depends on, if tracked.</param>
+internal readonly record struct ShellWord(string Text, bool Dynamic = false, bool Splits = false, string? Dependencies = null)
 {
     /// <summary>The variable name if the word is exactly <c>$name</c> or <c>"$name"</c>; otherwise null.</summary>
     public string? Variable { get; init; }
@@ -13,15 +13,16 @@ internal readonly record struct ShellWord(string Text, bool Dynamic = false, boo
     /// <summary>Joins words into a single command string, as ssh and watch do.</summary>
     public static ShellWord Join(IEnumerable<ShellWord> words)
     {
-        var all = words.ToList();
-        return new ShellWord(string.Join(' ', all.Select(w => w.Text)), all.Exists(w => w.Dynamic), Uses: UsesOf(all));
+        var wordList = words.ToList();
+        return new ShellWord(
+            string.Join(' ', wordList.Select(w => w.Text)), wordList.Exists(w => w.Dynamic), Dependencies: CombineDependencies(wordList));
     }
 
     /// <summary>Returns the combined dependencies of the words, or null if they have none.</summary>
-    public static string? UsesOf(IEnumerable<ShellWord> words)
+    public static string? CombineDependencies(IEnumerable<ShellWord> words)
     {
-        var uses = string.Join(' ', words.Select(w => w.Uses).Where(u => u is not null));
-        return uses.Length == 0 ? null : uses;
+        var dependencies = string.Join(' ', words.Select(w => w.Dependencies).Where(u => u is not null));
+        return dependencies.Length == 0 ? null : dependencies;
     }
 }
 
@@ -37,27 +38,27 @@ internal sealed record ScriptCommand(IReadOnlyList<string> Assignments, IReadOnl
     public HereDocument? Document { get; init; }
 
     /// <summary>The shell functions that the command can call.</summary>
-    public FunctionScope Scope { get; init; } = new([], null);
+    public ShellFunctionScope Scope { get; init; } = new([], null);
 
-    /// <summary>The <see cref="ShellWord.Uses"/> value for a word that may depend on anything in the script.</summary>
-    public const string Anything = "?";
+    /// <summary>The <see cref="ShellWord.Dependencies"/> value for a word that may depend on anything in the script.</summary>
+    public const string AnyDependency = "?";
 }
 
 /// <summary>A here-document. Its body follows the command's line, so it is filled in after the command has been parsed.</summary>
 internal sealed class HereDocument
 {
-    /// <summary>The dependencies of the body, in the format of <see cref="ShellWord.Uses"/>, or null for constant text.</summary>
-    public string? Uses { get; set; }
+    /// <summary>The dependencies of the body, in the format of <see cref="ShellWord.Dependencies"/>, or null for constant text.</summary>
+    public string? Dependencies { get; set; }
 }
 
 /// <summary>The quoting context of a template within a shell script.</summary>
-internal enum ScriptContext
+internal enum ShellQuotingContext
 {
     /// <summary>Any other context, such as a comment, here-document, backquotes or parameter expansion.</summary>
     Other,
 
     /// <summary>Outside quotes, where a word is expected.</summary>
-    Plain,
+    Unquoted,
 
     /// <summary>Inside double quotes.</summary>
     DoubleQuoted,
@@ -76,5 +77,5 @@ internal enum ScriptContext
 internal sealed record ParsedScript(IReadOnlyList<ScriptCommand> Commands, IReadOnlySet<string> Functions, string? Error)
 {
     /// <summary>The values assigned to variables, including loop variables.</summary>
-    public IReadOnlyList<(string Name, ShellWord Value)> Assigned { get; init; } = [];
+    public IReadOnlyList<(string Name, ShellWord Value)> AssignedValues { get; init; } = [];
 }

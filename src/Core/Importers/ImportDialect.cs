@@ -26,30 +26,30 @@ internal static class ImportDialect
         var isJson = IsJson(text);
         try
         {
-            return isJson ? JsonTree.Read(text, JsonOptions) : YamlTree.Read(text, YamlOptions);
+            return isJson ? JsonTreeReader.Parse(text, JsonOptions) : YamlTreeReader.Parse(text, YamlOptions);
         }
-        catch (TreeException error) when (isJson)
+        catch (TreeReadException error) when (isJson)
         {
             // Report only the line. The parser's message quotes the file, which can contain secrets.
             throw new ImportException(ImportException.Malformed, error.Mark.Line, "the JSON is invalid, truncated or nested too deeply");
         }
-        catch (TreeException error)
+        catch (TreeReadException error)
         {
             throw error.InnerException is null ? ConvertStructureError(error) : ConvertSyntaxError(text, error.InnerException);
         }
     }
 
-    private static ImportException ConvertStructureError(TreeException error)
+    private static ImportException ConvertStructureError(TreeReadException error)
     {
-        var code = error.Error is TreeError.TooDeep or TreeError.TooManyNodes ? ImportException.TooLarge : ImportException.Malformed;
+        var code = error.Error is TreeReadError.TooDeep or TreeReadError.TooManyNodes ? ImportException.TooLarge : ImportException.Malformed;
         return new ImportException(code, error.Mark.Line, error.Error switch
         {
-            TreeError.MultipleDocuments => "only one YAML document is allowed; move the second document to its own file",
-            TreeError.TooDeep => $"nested deeper than {MaxDepth} levels",
-            TreeError.TooManyNodes => $"more than {MaxYamlNodes} values after aliases are expanded",
-            TreeError.NonScalarKey => "a key must be plain text",
-            TreeError.DuplicateKey => $"duplicate field {error.Detail}",
-            TreeError.UndefinedAlias => $"the alias *{error.Detail} refers to an undefined anchor",
+            TreeReadError.MultipleDocuments => "only one YAML document is allowed; move the second document to its own file",
+            TreeReadError.TooDeep => $"nested deeper than {MaxDepth} levels",
+            TreeReadError.TooManyNodes => $"more than {MaxYamlNodes} values after aliases are expanded",
+            TreeReadError.NonScalarKey => "a key must be plain text",
+            TreeReadError.DuplicateKey => $"duplicate field {error.Detail}",
+            TreeReadError.UndefinedAlias => $"the alias *{error.Detail} refers to an undefined anchor",
             _ => "invalid YAML: Unexpected content.",
         });
     }
@@ -57,7 +57,7 @@ internal static class ImportDialect
     private static ImportException ConvertSyntaxError(string text, Exception cause)
     {
         // Prefer the runbook loader's message, which explains how to fix the error.
-        if (Encoding.UTF8.GetByteCount(text) <= RunbookLoader.MaxBytes && RunbookLoader.OwnProblems(text) is [{ Path: "" } problem])
+        if (Encoding.UTF8.GetByteCount(text) <= RunbookLoader.MaxBytes && RunbookLoader.ValidateStandalone(text) is [{ Path: "" } problem])
             return new ImportException(ImportException.Malformed, problem.Line, $"invalid YAML: {problem.Message}");
         var line = cause is YamlException yamlError ? (int)yamlError.Start.Line : 0;
         return new ImportException(ImportException.Malformed, line, $"invalid YAML: {cause.Message}");

@@ -7,9 +7,9 @@ namespace Cavra.Actors.Importers;
 
 /// <summary>A runbook converted from another tool's file, with the parts that could not be converted.</summary>
 /// <param name="Text">The runbook's YAML, validated by the loader.</param>
-/// <param name="Missing">The parts that were not imported, in source order.</param>
-/// <param name="Uses">The IDs of the runbooks that it uses. Their existence is not checked.</param>
-internal sealed record ImportedRunbook(string Text, IReadOnlyList<MissingPart> Missing, IReadOnlyList<string> Uses)
+/// <param name="MissingParts">The parts that were not imported, in source order.</param>
+/// <param name="UsedRunbookIds">The IDs of the runbooks that it uses. Their existence is not checked.</param>
+internal sealed record ImportedRunbook(string Text, IReadOnlyList<MissingPart> MissingParts, IReadOnlyList<string> UsedRunbookIds)
 {
     /// <summary>The maximum size of a file to import, in bytes.</summary>
     internal const int MaxBytes = 8 << 20;
@@ -18,16 +18,16 @@ internal sealed record ImportedRunbook(string Text, IReadOnlyList<MissingPart> M
     /// <param name="file">The file name, used in titles and comments.</param>
     /// <param name="id">The runbook ID, or null to derive it from the title.</param>
     /// <exception cref="ImportException">The file cannot be converted to a runbook.</exception>
-    internal static ImportedRunbook Of(string file, string text, string? id = null)
+    internal static ImportedRunbook FromSourceFile(string file, string text, string? id = null)
     {
         try
         {
-            var draft = Read(file, text.ReplaceLineEndings("\n"));
-            draft.Id = id ?? IdOf(draft.Title);
-            DefaultValues.Settle(draft);
-            var written = DraftCheck.Settle(draft);
-            var uses = draft.Steps.Select(s => s.Use).OfType<string>().Distinct(StringComparer.Ordinal);
-            return new ImportedRunbook(written, [.. draft.Missing.OrderBy(m => m.Line)], [.. uses]);
+            var draft = ParseDraft(file, text.ReplaceLineEndings("\n"));
+            draft.Id = id ?? CreateIdFromTitle(draft.Title);
+            InputDefaultNormalizer.NormalizeDefaults(draft);
+            var yaml = DraftRepairer.RepairAndSerialize(draft);
+            var uses = draft.Steps.Select(s => s.UsedRunbookId).OfType<string>().Distinct(StringComparer.Ordinal);
+            return new ImportedRunbook(yaml, [.. draft.MissingParts.OrderBy(m => m.Line)], [.. uses]);
         }
         catch (RegexMatchTimeoutException)
         {
@@ -35,35 +35,37 @@ internal sealed record ImportedRunbook(string Text, IReadOnlyList<MissingPart> M
         }
     }
 
-    private static RunbookDraft Read(string file, string text)
+    private static RunbookDraft ParseDraft(string file, string text)
     {
         if (string.IsNullOrWhiteSpace(text)) throw new ImportException(ImportException.UnknownFormat, 0, "the file is empty");
-        if (text.AsSpan().TrimStart().StartsWith("<")) return RundeckJob.Read(RundeckXml.Read(text), file);
-        if (AdHocCommands.IsOne(text)) return AdHocCommands.Read(text, file);
+        if (text.AsSpan().TrimStart().StartsWith("<")) return RundeckJobImporter.ImportJob(RundeckXmlParser.ParseJobs(text), file);
+        if (AnsibleAdHocImporter.IsAdHocCommandList(text)) return AnsibleAdHocImporter.Import(text, file);
         var root = ImportDialect.Read(text);
         // Accept a single job or play that is not wrapped in a list.
         var list = root is RawMap ? new RawList(root.Line, [root]) : root as RawList;
-        if (list is not null && RundeckJob.IsOne(list)) return RundeckJob.Read(list, file);
-        if (list is not null && AnsiblePlaybook.IsOne(list)) return AnsiblePlaybook.Read(list, file);
+        if (list is not null && RundeckJobImporter.IsJobList(list)) return RundeckJobImporter.ImportJob(list, file);
+        if (list is not null && AnsiblePlaybookImporter.IsPlaybook(list)) return AnsiblePlaybookImporter.Import(list, file);
         throw new ImportException(ImportException.UnknownFormat, root?.Line ?? 1,
             "unrecognized file format; expected a Rundeck job (YAML or XML), an Ansible playbook, a list of ansible commands or an AWX export");
     }
 
     /// <summary>Derives a runbook ID from a title.</summary>
-    internal static string IdOf(string title)
+    internal static string CreateIdFromTitle(string title)
     {
-        var words = string.Concat(title.Where(c => char.GetUnicodeCategory(c) != UnicodeCategory.NonSpacingMark).Select(Letter))
+        var words = string.Concat(title.Where(c => char.GetUnicodeCategory(c) != UnicodeCategory.NonSpacingMark).Select(ToAsciiOrSpace))
             .Split(' ', StringSplitOptions.RemoveEmptyEntries);
         var id = "rb-" + (words.Length == 0 ? "imported" : string.Join('-', words));
         return id.Length > 64 ? id[..64].TrimEnd('-') : id;
     }
 
     // Strips diacritics from European letters. A lookup table is needed because the runtime has no culture data.
-    private static char Letter(char c)
+    private static char ToAsciiOrSpace(char c)
     {
-        const string marked = "àáâãäåāăąçćčďđèéêëēėęěğģìíîïīįıķłļľñńņňòóôõöøōőřśşšșťţțùúûüūůűųýÿźżž";
+        const string accented = "àáâãäåāăąçćčďđèéêëēėęěğģìíîïīįıķłļľñńņňòóôõöøōőřśşšșťţțùúûüūůűųýÿźżž";
         const string plain = "aaaaaaaaacccddeeeeeeeeggiiiiiiiklllnnnnoooooooorsssstttuuuuuuuuyyzzz";
-        var small = char.ToLowerInvariant(c);
-        return char.IsAsciiLetterOrDigit(small) ? small : marked.IndexOf(small, StringComparison.Ordinal) is >= 0 and var at ? plain[at] : ' ';
+        var lower = char.ToLowerInvariant(c);
+        return char.IsAsciiLetterOrDigit(lower)
+            ? lower
+            : accented.IndexOf(lower, StringComparison.Ordinal) is >= 0 and var index ? plain[index] : ' ';
     }
 }

@@ -4,11 +4,11 @@ namespace Cavra.Actors.Importers;
 
 /// <summary>A part of the source file that was not imported into the runbook.</summary>
 /// <param name="Line">The part's line in the source file.</param>
-/// <param name="Instead">What the user can do to get the same effect.</param>
-/// <param name="IsOpen">
-/// Whether the part affects what runs, so that the user must resolve it before saving (see <see cref="Runbooks.Model.OpenPoint"/>).
+/// <param name="Workaround">What the user can do to get the same effect.</param>
+/// <param name="IsOpenPoint">
+/// Whether the part affects what runs, so that the user must resolve it before saving (see <see cref="Runbooks.Model.ImportOpenPoints"/>).
 /// </param>
-internal sealed record MissingPart(int Line, string What, string Instead, bool IsOpen = false);
+internal sealed record MissingPart(int Line, string Description, string Workaround, bool IsOpenPoint = false);
 
 /// <summary>A mutable runbook that an importer builds from another tool's file.</summary>
 /// <param name="source">A description of the origin, written as the runbook's header comment.</param>
@@ -27,7 +27,7 @@ internal sealed class RunbookDraft(string source, string file, string title)
 
     internal List<DraftStep> Steps { get; } = [];
 
-    internal List<MissingPart> Missing { get; } = [];
+    internal List<MissingPart> MissingParts { get; } = [];
 
     /// <summary>The open points that are not attached to a step.</summary>
     internal List<string> OpenPoints { get; } = [];
@@ -35,29 +35,31 @@ internal sealed class RunbookDraft(string source, string file, string title)
     /// <summary>
     /// Reports a missing part that either does not affect what runs or cannot be overlooked, such as a required input or a credential.
     /// </summary>
-    internal void Miss(int line, string what, string instead) => Add(new MissingPart(line, what, instead));
+    internal void ReportMissing(int line, string description, string workaround) => TryAddMissingPart(new MissingPart(line, description, workaround));
 
     /// <summary>Reports a missing part that affects what runs, such as the order, the hosts, a condition or a command.</summary>
-    internal void Open(int line, string what, string instead)
+    internal void AddOpenPoint(int line, string description, string workaround)
     {
-        if (Add(new MissingPart(line, what, instead, IsOpen: true))) OpenPoints.Add(PointOf(line, what, instead));
+        if (TryAddMissingPart(new MissingPart(line, description, workaround, IsOpenPoint: true)))
+            OpenPoints.Add(FormatOpenPoint(line, description, workaround));
     }
 
     /// <summary>Reports a step that cannot be imported and adds a placeholder at its position.</summary>
-    internal void MissStep(int line, string name, string what, string instead) => Steps.Add(ToWrite(line, name, what, instead));
+    internal void AddPlaceholderStep(int line, string name, string description, string workaround) =>
+        Steps.Add(CreatePlaceholderStep(line, name, description, workaround));
 
     /// <summary>Reports an open point and returns a placeholder for a step that the user must write.</summary>
-    internal DraftStep ToWrite(int line, string name, string what, string instead)
+    internal DraftStep CreatePlaceholderStep(int line, string name, string description, string workaround)
     {
-        Add(new MissingPart(line, what, instead, IsOpen: true));
-        return new DraftStep(line, name) { ToDo = PointOf(line, what, instead) };
+        TryAddMissingPart(new MissingPart(line, description, workaround, IsOpenPoint: true));
+        return new DraftStep(line, name) { ToDo = FormatOpenPoint(line, description, workaround) };
     }
 
     /// <summary>
     /// Adds an input for the operator to select hosts when the source's host pattern cannot be translated. Returns a reference to the
     /// input.
     /// </summary>
-    internal string HostsInput(int line)
+    internal string GetOrAddHostsInput(int line)
     {
         const string name = "target_hosts";
         if (!Inputs.Exists(i => i.Name == name))
@@ -69,11 +71,11 @@ internal sealed class RunbookDraft(string source, string file, string title)
     /// Combines the steps from an index onward into a group that runs host by host. Returns false if the steps target different hosts or
     /// use other runbooks.
     /// </summary>
-    internal bool Group(int from)
+    internal bool TryGroupSteps(int startIndex)
     {
-        var steps = Steps[from..];
-        var places = steps.Where(s => s.ToDo is null).Select(s => (s.Hosts, s.Rollout)).Distinct().ToList();
-        if (steps.Exists(s => s.Use is not null) || places is not [({ } hosts, var rollout)])
+        var steps = Steps[startIndex..];
+        var targets = steps.Where(s => s.ToDo is null).Select(s => (s.Hosts, s.Rollout)).Distinct().ToList();
+        if (steps.Exists(s => s.UsedRunbookId is not null) || targets is not [({ } hosts, var rollout)])
             return false;
         var group = new DraftGroup(hosts, rollout);
         steps.ForEach(s => s.Group = group);
@@ -81,7 +83,7 @@ internal sealed class RunbookDraft(string source, string file, string title)
     }
 
     /// <summary>Returns the runbook's top-level entries: one list for each step group and a single-item list for each ungrouped step.</summary>
-    internal IEnumerable<List<DraftStep>> Together()
+    internal IEnumerable<List<DraftStep>> GetTopLevelEntries()
     {
         for (var i = 0; i < Steps.Count;)
         {
@@ -92,12 +94,12 @@ internal sealed class RunbookDraft(string source, string file, string title)
         }
     }
 
-    private string PointOf(int line, string what, string instead) => $"{what} ({file}:{line}): {instead}";
+    private string FormatOpenPoint(int line, string description, string workaround) => $"{description} ({file}:{line}): {workaround}";
 
-    private bool Add(MissingPart part)
+    private bool TryAddMissingPart(MissingPart part)
     {
-        if (Missing.Contains(part)) return false;
-        Missing.Add(part);
+        if (MissingParts.Contains(part)) return false;
+        MissingParts.Add(part);
         return true;
     }
 }
@@ -116,7 +118,7 @@ internal sealed class DraftInput(int line, string name)
     internal string? Default { get; set; }
 
     /// <summary>The default values of a list input.</summary>
-    internal IReadOnlyList<string> Defaults { get; set; } = [];
+    internal IReadOnlyList<string> DefaultItems { get; set; } = [];
 
     internal string? Pattern { get; set; }
 
@@ -128,29 +130,29 @@ internal sealed class DraftInput(int line, string name)
     internal int? MaxLength { get; init; }
 
     /// <summary>Whether a script uses the input outside quotes, where a shell would split and expand its value.</summary>
-    internal bool IsBare { get; private set; }
+    internal bool IsUsedUnquoted { get; private set; }
 
     /// <summary>Whether a script uses the input inside double quotes, where a shell would expand variables but not remove quotes.</summary>
-    internal bool IsInText { get; private set; }
+    internal bool IsUsedInDoubleQuotes { get; private set; }
 
     /// <summary>Whether the input is used literally, either inside single quotes or as a module argument.</summary>
-    internal bool IsAsItIs { get; private set; }
+    internal bool IsUsedLiterally { get; private set; }
 
     /// <summary>Records a use of the input in a script, given the quote or bracket that encloses it.</summary>
-    internal void StandsAt(char open)
+    internal void RecordUsage(char openDelimiter)
     {
-        IsBare |= open is ' ' or '(';
-        IsInText |= open == '"';
-        IsAsItIs |= open == '\'';
+        IsUsedUnquoted |= openDelimiter is ' ' or '(';
+        IsUsedInDoubleQuotes |= openDelimiter == '"';
+        IsUsedLiterally |= openDelimiter == '\'';
     }
 
     /// <summary>Returns a copy of the input's definition for a runbook that uses this runbook.</summary>
-    internal DraftInput Copy() => new(Line, Name)
+    internal DraftInput CopyDefinition() => new(Line, Name)
     {
         Type = Type,
         IsRequired = IsRequired,
         Default = Default,
-        Defaults = Defaults,
+        DefaultItems = DefaultItems,
         Pattern = Pattern,
         Enum = Enum,
         Description = Description,
@@ -158,7 +160,7 @@ internal sealed class DraftInput(int line, string name)
     };
 
     /// <summary>Converts a name to a valid runbook input name.</summary>
-    internal static string NameOf(string name)
+    internal static string SanitizeName(string name)
     {
         var safe = string.Concat(name.Select(c => char.IsAsciiLetterOrDigit(c) ? c : '_'));
         safe = safe.Length == 0 || char.IsAsciiDigit(safe[0]) ? "_" + safe : safe;
@@ -180,24 +182,24 @@ internal sealed class DraftStep(int line, string name)
     internal string Name { get; } = name;
 
     /// <summary>The ID of the runbook whose steps this step includes, or null.</summary>
-    internal string? Use { get; init; }
+    internal string? UsedRunbookId { get; init; }
 
     /// <summary>The input values passed to the included runbook.</summary>
-    internal SortedDictionary<string, string> With { get; } = new(StringComparer.Ordinal);
+    internal SortedDictionary<string, string> InputValues { get; } = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// The playbook folder of an Ansible step. When it is set, <see cref="Words"/> holds the arguments for the Ansible connector.
+    /// The playbook folder of an Ansible step. When it is set, <see cref="Arguments"/> holds the arguments for the Ansible connector.
     /// </summary>
-    internal string? Playbooks { get; init; }
+    internal string? PlaybookFolder { get; init; }
 
     /// <summary>The question that a manual step asks instead of running a command, or null.</summary>
-    internal string? Ask { get; init; }
+    internal string? Question { get; init; }
 
     /// <summary>The script for <c>/bin/sh</c>, or empty if the step has none.</summary>
     internal string Script { get; set; } = "";
 
     /// <summary>The argument list of a command that needs no shell. Empty if the step has a script.</summary>
-    internal IReadOnlyList<string> Words { get; set; } = [];
+    internal IReadOnlyList<string> Arguments { get; set; } = [];
 
     /// <summary>The condition under which the step runs, or null to always run it.</summary>
     internal string? When { get; set; }
@@ -209,14 +211,14 @@ internal sealed class DraftStep(int line, string name)
     internal string? Hosts { get; set; }
 
     /// <summary>Whether the step can target more than one host, in which case host order matters.</summary>
-    internal bool HasSeveralHosts => AreSeveral(Hosts);
+    internal bool CanTargetMultipleHosts => CanMatchMultipleHosts(Hosts);
 
-    internal static bool AreSeveral(string? hosts) => hosts is not null && (hosts == "all" || !InventoryHost.IsName(hosts));
+    internal static bool CanMatchMultipleHosts(string? hosts) => hosts is not null && (hosts == "all" || !InventoryHost.IsValidName(hosts));
 
     internal DraftRollout? Rollout { get; set; }
 
     /// <summary>The user that the step switches to on the host, or null.</summary>
-    internal string? Become { get; init; }
+    internal string? BecomeUser { get; init; }
 
     /// <summary>The step group that contains this step, or null.</summary>
     internal DraftGroup? Group { get; set; }

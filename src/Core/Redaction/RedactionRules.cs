@@ -8,20 +8,20 @@ namespace Cavra.Actors.Redaction;
 public sealed class RedactionRules
 {
     /// <summary>The maximum number of custom patterns.</summary>
-    public const int MostPatterns = 200;
+    public const int MaxPatterns = 200;
 
-    private const int MaxId = 64;
+    private const int MaxIdLength = 64;
 
-    private RedactionRules(ImmutableArray<RedactionRule> rules) => Table = new RuleTable(rules);
+    private RedactionRules(ImmutableArray<RedactionRule> rules) => Table = new RuleAnchorAutomaton(rules);
 
     /// <summary>The built-in rules, without any custom patterns.</summary>
-    public static RedactionRules BuiltIn { get; } = new(BuiltInRules.All);
+    public static RedactionRules BuiltIn { get; } = new(BuiltInRedactionRules.All);
 
-    internal RuleTable Table { get; }
+    internal RuleAnchorAutomaton Table { get; }
 
     /// <summary>Returns a copy with the rules that have the given IDs removed and other rules added.</summary>
-    internal RedactionRules With(IEnumerable<RedactionRule> others, IReadOnlyCollection<string> without) =>
-        new([.. Table.Rules.Where(r => !without.Contains(r.Id)), .. others]);
+    internal RedactionRules ReplaceRules(IEnumerable<RedactionRule> addedRules, IReadOnlyCollection<string> removedIds) =>
+        new([.. Table.Rules.Where(r => !removedIds.Contains(r.Id)), .. addedRules]);
 
     /// <summary>
     /// Parses custom patterns and combines them with the built-in rules. Each line has the form <c>id: pattern</c>, in the syntax described
@@ -32,25 +32,27 @@ public sealed class RedactionRules
     {
         var rules = ImmutableArray.CreateBuilder<RedactionRule>();
         var problems = ImmutableArray.CreateBuilder<string>();
-        var number = 0;
+        var lineNumber = 0;
         foreach (var line in text.Split('\n').Select(l => l.Trim()))
         {
-            number++;
+            lineNumber++;
             if (line.Length == 0 || line[0] == '#')
                 continue;
             try
             {
-                rules.Add(Line(line));
+                rules.Add(ParseRuleLine(line));
             }
-            catch (PatternException error)
+            catch (RedactionPatternException error)
             {
-                problems.Add($"line {number}: {error.Message}");
+                problems.Add($"line {lineNumber}: {error.Message}");
             }
         }
 
-        if (rules.Count > MostPatterns)
-            problems.Add($"more than {MostPatterns} patterns");
-        return problems.Count == 0 ? new RedactionRules([.. BuiltInRules.All, .. rules]) : throw new RedactionRulesException(problems.ToImmutable());
+        if (rules.Count > MaxPatterns)
+            problems.Add($"more than {MaxPatterns} patterns");
+        return problems.Count == 0
+            ? new RedactionRules([.. BuiltInRedactionRules.All, .. rules])
+            : throw new RedactionRulesException(problems.ToImmutable());
     }
 
     /// <summary>Loads custom patterns from a file in the format accepted by <see cref="Parse"/>.</summary>
@@ -67,13 +69,13 @@ public sealed class RedactionRules
         }
     }
 
-    private static RedactionRule Line(string line)
+    private static RedactionRule ParseRuleLine(string line)
     {
         var colon = line.IndexOf(':', StringComparison.Ordinal);
         var id = colon < 0 ? "" : line[..colon].TrimEnd();
-        if (id.Length is 0 or > MaxId || !id.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.'))
-            throw new PatternException($"expected 'id: pattern', where the ID has 1 to {MaxId} letters, digits, '_', '-' or '.'");
-        return PatternReader.Read(id, line[(colon + 1)..].TrimStart());
+        if (id.Length is 0 or > MaxIdLength || !id.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-' or '.'))
+            throw new RedactionPatternException($"expected 'id: pattern', where the ID has 1 to {MaxIdLength} letters, digits, '_', '-' or '.'");
+        return RedactionPatternParser.Parse(id, line[(colon + 1)..].TrimStart());
     }
 }
 

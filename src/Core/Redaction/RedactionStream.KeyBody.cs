@@ -27,17 +27,17 @@ public sealed partial class RedactionStream
     {
         var lineStart = FindLineStart(endLine);
         if (lineStart <= 0 || _text.Span[lineStart..endLine].ContainsAnyExcept(" \t"u8)) return;
-        var start = FindKeyBody(lineStart, out _);
+        var start = FindKeyBodyStart(lineStart, out _);
         if (start == lineStart) return;
         // Skip the indentation, which may already have been emitted.
         start += _text.Span[start..].IndexOfAnyExcept(" \t"u8);
-        if (_isCounted) _redactor.Count(rule);
-        AddMask(_origin + start, _origin + lineStart - 1);
-        _matches?.TryAdd((-1, _origin + start), new(rule, start, lineStart - 1));
+        if (_isCounted) _redactor.RecordRuleMatch(rule);
+        AddMaskedRange(_bufferOffset + start, _bufferOffset + lineStart - 1);
+        _matches?.TryAdd((-1, _bufferOffset + start), new(rule, start, lineStart - 1));
     }
 
     /// <summary>Returns the position of the first byte that could still be part of a key body and must be held back.</summary>
-    private long GetHeldKeyBody(bool isPatient)
+    private long FindKeyBodyHoldPosition(bool holdWeakPrefixes)
     {
         var lineStart = FindLineStart(_text.Length);
         if (lineStart < 0) return Length;
@@ -45,21 +45,21 @@ public sealed partial class RedactionStream
         var marker = "-----END "u8;
         var isEndLine = !line.IsEmpty && (marker.StartsWith(line) || (line.StartsWith(marker) && line.Length <= MaxEndLine));
         if (!isEndLine && (line.Length > MaxFullLine || line.ContainsAnyExcept(Base64Bytes))) return Length;
-        var start = FindKeyBody(lineStart, out var hasKeyWidth);
+        var start = FindKeyBodyStart(lineStart, out var hasKeyWidth);
         // When the stream is idle, hold back only lines with the width that OpenSSL or OpenSSH uses.
-        return (!isPatient && !hasKeyWidth) || (start == lineStart && (isEndLine || line.IsEmpty)) ? Length : _origin + start;
+        return (!holdWeakPrefixes && !hasKeyWidth) || (start == lineStart && (isEndLine || line.IsEmpty)) ? Length : _bufferOffset + start;
     }
 
     /// <summary>
     /// Returns the start of the base64 lines before <paramref name="end"/>, or <paramref name="end"/> itself if there are none.
     /// </summary>
-    private int FindKeyBody(int end, out bool hasKeyWidth)
+    private int FindKeyBodyStart(int end, out bool hasKeyWidth)
     {
-        var (start, at, shortLines, hasFullLine) = (end, end, 0, false);
+        var (start, position, shortLines, hasFullLine) = (end, end, 0, false);
         hasKeyWidth = false;
-        while (at > 0 && FindLineStart(at - 1) is var lineStart and >= 0 && end - lineStart <= MaxKeyBody)
+        while (position > 0 && FindLineStart(position - 1) is var lineStart and >= 0 && end - lineStart <= MaxKeyBody)
         {
-            var line = _text.Span[lineStart..(at - 1)].TrimStart(" \t"u8).TrimEnd((byte)'\r');
+            var line = _text.Span[lineStart..(position - 1)].TrimStart(" \t"u8).TrimEnd((byte)'\r');
             if (line.IsEmpty || line.Length > MaxFullLine || line.ContainsAnyExcept(Base64Bytes)) break;
             var isEncoded = line.Length >= MinEncodedLine && line[1..].ContainsAnyInRange((byte)'A', (byte)'Z')
                 && line.ContainsAnyInRange((byte)'a', (byte)'z');
@@ -67,8 +67,8 @@ public sealed partial class RedactionStream
             if (line.Length >= MinFullLine && (isEncoded || line.StartsWith("AAAA"u8)))
                 (start, hasFullLine, hasKeyWidth) = (lineStart, true, hasKeyWidth || line.Length is 64 or 70);
             else if (hasFullLine || ++shortLines > MaxShortLines) break;
-            else if (start == at && isEncoded && line.Length % 2 == 0) start = lineStart;
-            at = lineStart;
+            else if (start == position && isEncoded && line.Length % 2 == 0) start = lineStart;
+            position = lineStart;
         }
 
         return start;
@@ -77,8 +77,8 @@ public sealed partial class RedactionStream
     /// <summary>Returns the start of the line that ends at <paramref name="end"/>; -1 if the line is longer than the context.</summary>
     private int FindLineStart(int end)
     {
-        var from = Math.Max(0, end - Context);
+        var from = Math.Max(0, end - ContextLength);
         var lineBreak = _text.Span[from..end].LastIndexOf((byte)'\n');
-        return lineBreak >= 0 ? from + lineBreak + 1 : _origin == 0 && end < Context ? 0 : -1;
+        return lineBreak >= 0 ? from + lineBreak + 1 : _bufferOffset == 0 && end < ContextLength ? 0 : -1;
     }
 }

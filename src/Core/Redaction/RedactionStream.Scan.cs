@@ -5,18 +5,18 @@ namespace Cavra.Actors.Redaction;
 
 public sealed partial class RedactionStream
 {
-    private void Scan(int from)
+    private void ScanBuffer(int start)
     {
-        for (var at = from; at < _text.Length;)
+        for (var index = start; index < _text.Length;)
         {
             if (_attempts.Count == 0)
-                at += Run(_text.Span[at..]);
-            if (at < _text.Length)
-                Follow(at++);
+                index += SkipPlainText(_text.Span[index..]);
+            if (index < _text.Length)
+                ProcessByte(index++);
         }
 
         // Catch up on the current command now, because emitted bytes are discarded before the next chunk.
-        FollowCommand(_text.Length);
+        ScanForCommandEnd(_text.Length);
     }
 
     /// <summary>
@@ -24,21 +24,21 @@ public sealed partial class RedactionStream
     /// the slow path.
     /// </summary>
     /// <returns>The number of bytes skipped.</returns>
-    private int Run(ReadOnlySpan<byte> text)
+    private int SkipPlainText(ReadOnlySpan<byte> text)
     {
-        var secretRow = _secrets!.Row(_node);
-        if (secretRow < 0 || _unwrapped >= 0 || _decoded.IsOpen)
+        var secretRow = _secrets!.GetTableRow(_secretNode);
+        if (secretRow < 0 || _unwrappedNode >= 0 || _decoded.IsActive)
             return 0;
         ref var bytes = ref MemoryMarshal.GetReference(text);
-        ref var secretTable = ref MemoryMarshal.GetArrayDataReference(_secrets.Table);
-        ref var secretClasses = ref MemoryMarshal.GetArrayDataReference(_secrets.Classes);
-        ref var ruleTable = ref MemoryMarshal.GetArrayDataReference(_rules.Next);
-        ref var ruleClasses = ref MemoryMarshal.GetArrayDataReference(_rules.Classes);
-        var ruleRow = _row;
-        nint at = 0;
-        for (nint length = text.Length; at < length; at++)
+        ref var secretTable = ref MemoryMarshal.GetArrayDataReference(_secrets.Transitions);
+        ref var secretClasses = ref MemoryMarshal.GetArrayDataReference(_secrets.ByteClasses);
+        ref var ruleTable = ref MemoryMarshal.GetArrayDataReference(_rules.Transitions);
+        ref var ruleClasses = ref MemoryMarshal.GetArrayDataReference(_rules.ByteClasses);
+        var ruleRow = _ruleRow;
+        nint index = 0;
+        for (nint length = text.Length; index < length; index++)
         {
-            nint b = Unsafe.Add(ref bytes, at);
+            nint b = Unsafe.Add(ref bytes, index);
             // Use unsigned offsets to keep sign extension out of the dependency chain between states.
             var nextSecret = Unsafe.Add(ref secretTable, (nuint)(uint)(secretRow + Unsafe.Add(ref secretClasses, b)));
             var nextRule = Unsafe.Add(ref ruleTable, (nuint)(uint)(ruleRow + Unsafe.Add(ref ruleClasses, b)));
@@ -47,87 +47,88 @@ public sealed partial class RedactionStream
             (secretRow, ruleRow) = (nextSecret, nextRule);
         }
 
-        (_node, _row) = (_secrets.Node(secretRow), ruleRow);
-        return (int)at;
+        (_secretNode, _ruleRow) = (_secrets.GetNodeForRow(secretRow), ruleRow);
+        return (int)index;
     }
 
     /// <summary>Slow path. Feeds one byte to the active attempts and both automata, and starts any rule whose anchor ends there.</summary>
-    private void Follow(int at)
+    private void ProcessByte(int index)
     {
-        var b = _text.Span[at];
-        FollowAttempts(b, _origin + at);
-        FollowSecrets(at);
-        var row = _rules.Next[_row + _rules.Classes[b]];
-        _row = row < 0 ? ~row : row;
+        var b = _text.Span[index];
+        AdvanceAttempts(b, _bufferOffset + index);
+        AdvanceSecretMatching(index);
+        var row = _rules.Transitions[_ruleRow + _rules.ByteClasses[b]];
+        _ruleRow = row < 0 ? ~row : row;
         if (row >= 0)
             return;
-        var begun = _rules.Begun(_row).AsSpan();
+        var startedRules = _rules.GetRulesStartingAt(_ruleRow).AsSpan();
         // Program-specific rules are sorted last, so the loop can stop at the first one when no command is active.
-        if (_programs != 0)
-            FollowCommand(at + 1);
-        foreach (ref readonly var rule in begun)
+        if (_programGroups != 0)
+            ScanForCommandEnd(index + 1);
+        foreach (ref readonly var rule in startedRules)
         {
-            if (rule.Within != 0 && _programs == 0)
+            if (rule.Within != 0 && _programGroups == 0)
                 return;
-            if (rule.Within == 0 || (rule.Within & _programs) != 0)
-                Try(rule.Rule, rule.Length, at + 1);
+            if (rule.Within == 0 || (rule.Within & _programGroups) != 0)
+                StartRuleMatch(rule.Rule, rule.Length, index + 1);
         }
     }
 
-    private void FollowSecrets(int at)
+    private void AdvanceSecretMatching(int index)
     {
-        var b = _text.Span[at];
+        var b = _text.Span[index];
         var isBreak = b is (byte)'\n' or (byte)'\r';
-        if (b == '%' && !_decoded.IsOpen && !_secrets!.IsEmpty)
-            _decoded.Open(_secrets, _node, _text.Span, at, _origin);
-        var next = _secrets!.Step(_node, b, isBreak && _node != 0 && IsWrapped(_secrets.Depth(_node), at));
-        var isPassedOver = isBreak && next == _node;
-        if (isPassedOver || _unwrapped >= 0)
-            _unwrapped = _secrets.Step(_unwrapped >= 0 ? _unwrapped : _node, b, isWrapped: false);
+        if (b == '%' && !_decoded.IsActive && !_secrets!.IsEmpty)
+            _decoded.ActivateFromState(_secrets, _secretNode, _text.Span, index, _bufferOffset);
+        var next = _secrets!.GetNextState(_secretNode, b, isBreak && _secretNode != 0 && IsLineWrap(_secrets.GetNodeDepth(_secretNode), index));
+        var isBreakSkipped = isBreak && next == _secretNode;
+        if (isBreakSkipped || _unwrappedNode >= 0)
+            _unwrappedNode = _secrets.GetNextState(_unwrappedNode >= 0 ? _unwrappedNode : _secretNode, b, isWrapped: false);
         // Drop the second state when it is at the root or equals the main state, because it can no longer find anything extra.
-        if (_unwrapped == 0 || _unwrapped == next)
-            _unwrapped = -1;
-        _node = next;
-        if (_unwrapped > 0)
-            MaskFound(_unwrapped, at);
-        if (!isPassedOver)
-            MaskFound(next, at);
-        if (_decoded.IsOpen)
-            _decoded.Follow(b, _origin + at, isBreak && _decoded.Depth > 0 && IsWrapped(_decoded.Depth, at), next, _mask);
+        if (_unwrappedNode == 0 || _unwrappedNode == next)
+            _unwrappedNode = -1;
+        _secretNode = next;
+        if (_unwrappedNode > 0)
+            MaskSecretAtNode(_unwrappedNode, index);
+        if (!isBreakSkipped)
+            MaskSecretAtNode(next, index);
+        if (_decoded.IsActive)
+            _decoded.ProcessByte(
+                b, _bufferOffset + index, isBreak && _decoded.MatchedLength > 0 && IsLineWrap(_decoded.MatchedLength, index), next, _onDecodedMatch);
     }
 
-    private void MaskFound(int node, int at)
+    private void MaskSecretAtNode(int node, int index)
     {
-        if (_secrets!.Output(node) is not (> 0 and var found))
+        if (_secrets!.GetLongestMatchNode(node) is not (> 0 and var outputNode))
             return;
-        MaskFound(found, _origin + _secrets.Start(found, _text.Span, at + 1), _origin + at + 1);
+        MaskSecretRange(outputNode, _bufferOffset + _secrets.FindMatchStart(outputNode, _text.Span, index + 1), _bufferOffset + index + 1);
     }
 
-    private void MaskFound(int found, long start, long end)
+    private void MaskSecretRange(int outputNode, long start, long end)
     {
-        FoundValue ??= _redactor.IdOf(_secrets!.Owner(found));
+        FirstFoundCredentialId ??= _redactor.GetCredentialId(_secrets!.GetSecretIndex(outputNode));
         // Count adjacent fragments of a long value, and its overlapping encoded forms, as one hit.
         if (start > _lastValueEnd && _isCounted)
-            _redactor.CountValue(_secrets!.Owner(found));
+            _redactor.RecordSecretMatch(_secrets!.GetSecretIndex(outputNode));
         _lastValueEnd = end;
-        AddMask(start, end);
+        AddMaskedRange(start, end);
     }
 
     /// <summary>
     /// Returns whether a line break may have been inserted into a secret by wrapping. This is assumed if enough of the secret precedes the
     /// break, or if the line has a width used by base64, openssl, xxd, mail or terminals.
     /// </summary>
-    /// <param name="seen">The number of bytes of the secret matched before the break.</param>
-    /// <param name="at">The index of the line break.</param>
-    private bool IsWrapped(int seen, int at)
+    /// <param name="matchedLength">The number of bytes of the secret matched before the break.</param>
+    /// <param name="index">The index of the line break.</param>
+    private bool IsLineWrap(int matchedLength, int index)
     {
-        if (seen >= SurePrefix)
+        if (matchedLength >= MinSecretPrefixLength)
             return true;
-        var before = _text.Span[Math.Max(0, at - Context)..at];
-        var line = before.LastIndexOf((byte)'\n') + 1;
-        if (line == 0 && (_origin > 0 || at > Context))
+        var before = _text.Span[Math.Max(0, index - ContextLength)..index];
+        var lineStart = before.LastIndexOf((byte)'\n') + 1;
+        if (lineStart == 0 && (_bufferOffset > 0 || index > ContextLength))
             return false;
-        var width = before.Length - line;
+        var width = before.Length - lineStart;
         if (width > 0 && before[^1] == (byte)'\r')
             width--;
         return width is 60 or 64 or 70 or 72 or 76 or 80;

@@ -11,68 +11,68 @@ namespace Cavra.Actors.Redaction;
 public sealed partial class RedactionStream : IDisposable
 {
     /// <summary>The number of emitted bytes that are retained, to check the text before a word and the length of a line.</summary>
-    internal const int Context = 96;
+    internal const int ContextLength = 96;
 
     /// <summary>If the stream ends with at least this many leading bytes of a secret, they are masked.</summary>
-    private const int SurePrefix = 8;
+    private const int MinSecretPrefixLength = 8;
 
     private readonly Redactor _redactor;
-    private readonly RuleTable _rules;
-    private readonly PinnedBytes _text = new(4096);
-    private readonly ArrayBufferWriter<byte> _shown = new();
+    private readonly RuleAnchorAutomaton _rules;
+    private readonly PinnedByteBuffer _text = new(4096);
+    private readonly ArrayBufferWriter<byte> _output = new();
     private readonly List<(long Start, long End)> _masks = [];
-    private readonly List<Attempt> _attempts = [];
-    private readonly DecodedView _decoded = new();
-    private readonly DecodedView.Sink _mask;
+    private readonly List<RuleMatchAttempt> _attempts = [];
+    private readonly PercentEncodedSecretMatcher _decoded = new();
+    private readonly PercentEncodedSecretMatcher.EncodedMatchHandler _onDecodedMatch;
     private SecretAutomaton? _secrets;
-    private int _node;
+    private int _secretNode;
 
     /// <summary>
-    /// The secret automaton's state if line breaks are not skipped, or -1 if it equals <see cref="_node"/>. A break that wraps one secret
+    /// The secret automaton's state if line breaks are not skipped, or -1 if it equals <see cref="_secretNode"/>. A break that wraps one secret
     /// may be a literal part of another.
     /// </summary>
-    private int _unwrapped = -1;
-    private int _row;
-    private long _origin;
-    private long _emitted;
+    private int _unwrappedNode = -1;
+    private int _ruleRow;
+    private long _bufferOffset;
+    private long _emittedTo;
     private long _maskedTo = -1;
     private long _lastValueEnd = -1;
 
     private readonly bool _isCounted;
 
-    /// <summary>The individual rule matches. Non-null only during <see cref="FindMatches"/>.</summary>
-    private Dictionary<(int Rule, long Start), RuleMatch>? _matches;
+    /// <summary>The individual rule matches. Non-null only during <see cref="FindRuleMatches"/>.</summary>
+    private Dictionary<(int Rule, long Start), RedactionRuleMatch>? _matches;
 
     internal RedactionStream(Redactor redactor, bool isCounted = true) =>
-        (_redactor, _rules, _mask, _isCounted) = (redactor, redactor.Rules.Table, MaskFound, isCounted);
+        (_redactor, _rules, _onDecodedMatch, _isCounted) = (redactor, redactor.Rules.Table, MaskSecretRange, isCounted);
 
     /// <summary>The number of rule matches in progress.</summary>
-    internal int Attempts => _attempts.Count;
+    internal int AttemptCount => _attempts.Count;
 
-    internal long HeldBytes => Length - _emitted;
+    internal long HeldBytes => Length - _emittedTo;
 
     /// <summary>Whether any bytes are being held back.</summary>
     public bool IsHolding => HeldBytes > 0;
 
     /// <summary>The ID of the first credential whose value was found, or null if none was found.</summary>
-    public string? FoundValue { get; private set; }
+    public string? FirstFoundCredentialId { get; private set; }
 
     /// <summary>Whether anything was masked.</summary>
     public bool HasMasked => _maskedTo >= 0;
 
-    private long Length => _origin + _text.Length;
+    private long Length => _bufferOffset + _text.Length;
 
     /// <summary>Appends bytes to the stream.</summary>
     /// <returns>The masked output that is safe to emit now, valid until the next call.</returns>
-    public ReadOnlySpan<byte> Push(ReadOnlySpan<byte> bytes)
+    public ReadOnlySpan<byte> Append(ReadOnlySpan<byte> bytes)
     {
-        lock (_redactor.Gate)
+        lock (_redactor.SyncRoot)
         {
-            Begin();
-            var from = _text.Length;
-            _text.Add(bytes);
-            Scan(from);
-            return Emit(Held(isPatient: true));
+            PrepareForInput();
+            var start = _text.Length;
+            _text.Append(bytes);
+            ScanBuffer(start);
+            return EmitMaskedOutput(FindHoldPosition(holdWeakPrefixes: true));
         }
     }
 
@@ -81,12 +81,12 @@ public sealed partial class RedactionStream : IDisposable
     /// of a registered secret and the body of a token stay held indefinitely.
     /// </summary>
     /// <returns>The masked output that is safe to emit now, valid until the next call.</returns>
-    public ReadOnlySpan<byte> Idle()
+    public ReadOnlySpan<byte> FlushOnIdle()
     {
-        lock (_redactor.Gate)
+        lock (_redactor.SyncRoot)
         {
-            Begin();
-            return Emit(Held(isPatient: false));
+            PrepareForInput();
+            return EmitMaskedOutput(FindHoldPosition(holdWeakPrefixes: false));
         }
     }
 
@@ -95,54 +95,54 @@ public sealed partial class RedactionStream : IDisposable
     /// are stored separately and were already redacted once.
     /// </summary>
     /// <returns>The remaining masked output, valid until the next call.</returns>
-    public ReadOnlySpan<byte> Cut()
+    public ReadOnlySpan<byte> FlushAll()
     {
-        lock (_redactor.Gate)
+        lock (_redactor.SyncRoot)
         {
-            Begin();
-            MatchLikely();
-            Decide();
-            return Emit(Length);
+            PrepareForInput();
+            MatchPartialTokens();
+            ResolveUndecidedAttempts();
+            return EmitMaskedOutput(Length);
         }
     }
 
     /// <summary>Ends the stream. A truncated secret is masked if enough of it is present to recognize it.</summary>
     /// <returns>The remaining masked output, valid until the next call.</returns>
-    public ReadOnlySpan<byte> End()
+    public ReadOnlySpan<byte> Complete()
     {
-        lock (_redactor.Gate)
+        lock (_redactor.SyncRoot)
         {
-            Begin();
-            Finish();
-            return Emit(Length);
+            PrepareForInput();
+            MaskTrailingSecrets();
+            return EmitMaskedOutput(Length);
         }
     }
 
     /// <summary>Returns the byte ranges of the secrets in a complete text without producing output.</summary>
-    internal ImmutableArray<(int Start, int End)> Find(ReadOnlySpan<byte> text)
+    internal ImmutableArray<(int Start, int End)> FindSecretRanges(ReadOnlySpan<byte> text)
     {
-        lock (_redactor.Gate)
+        lock (_redactor.SyncRoot)
         {
-            Begin();
-            _text.Add(text);
-            Scan(0);
-            Finish();
-            var found = ImmutableArray.CreateBuilder<(int Start, int End)>();
+            PrepareForInput();
+            _text.Append(text);
+            ScanBuffer(0);
+            MaskTrailingSecrets();
+            var ranges = ImmutableArray.CreateBuilder<(int Start, int End)>();
             foreach (var (start, end) in _masks)
             {
-                if (found.Count > 0 && found[^1].End >= start) found[^1] = (found[^1].Start, Math.Max(found[^1].End, (int)end));
-                else found.Add(((int)start, (int)end));
+                if (ranges.Count > 0 && ranges[^1].End >= start) ranges[^1] = (ranges[^1].Start, Math.Max(ranges[^1].End, (int)end));
+                else ranges.Add(((int)start, (int)end));
             }
 
-            return found.ToImmutable();
+            return ranges.ToImmutable();
         }
     }
 
-    /// <summary>Returns each rule's matches in a whole text. Unlike <see cref="Find"/>, overlapping matches stay separate.</summary>
-    internal IReadOnlyCollection<RuleMatch> FindMatches(ReadOnlySpan<byte> text)
+    /// <summary>Returns each rule's matches in a whole text. Unlike <see cref="FindSecretRanges"/>, overlapping matches stay separate.</summary>
+    internal IReadOnlyCollection<RedactionRuleMatch> FindRuleMatches(ReadOnlySpan<byte> text)
     {
         var matches = _matches = [];
-        Find(text);
+        FindSecretRanges(text);
         _matches = null;
         return matches.Values;
     }
@@ -157,63 +157,65 @@ public sealed partial class RedactionStream : IDisposable
     internal void Reset()
     {
         _text.Clear();
-        _shown.ResetWrittenCount();
+        _output.ResetWrittenCount();
         _masks.Clear();
         _attempts.Clear();
-        _decoded.Close();
-        FoundValue = null;
-        _programs = 0;
-        (_secrets, _node, _unwrapped, _row, _origin, _emitted, _maskedTo, _lastValueEnd) = (null, 0, -1, 0, 0, 0, -1, -1);
+        _decoded.Deactivate();
+        FirstFoundCredentialId = null;
+        _programGroups = 0;
+        (_secrets, _secretNode, _unwrappedNode, _ruleRow, _bufferOffset, _emittedTo, _maskedTo, _lastValueEnd) = (null, 0, -1, 0, 0, 0, -1, -1);
     }
 
-    private void Finish()
+    private void MaskTrailingSecrets()
     {
-        Decide();
-        foreach (var node in (ReadOnlySpan<int>)[_node, _unwrapped])
-            if (node > 0 && _secrets!.Depth(node) >= SurePrefix)
-                AddMask(_origin + _secrets.Start(node, _text.Span, _text.Length), Length);
-        if (_decoded.Depth >= SurePrefix)
-            AddMask(_decoded.Start(Length, isPatient: true), Length);
+        ResolveUndecidedAttempts();
+        foreach (var node in (ReadOnlySpan<int>)[_secretNode, _unwrappedNode])
+            if (node > 0 && _secrets!.GetNodeDepth(node) >= MinSecretPrefixLength)
+                AddMaskedRange(_bufferOffset + _secrets.FindMatchStart(node, _text.Span, _text.Length), Length);
+        if (_decoded.MatchedLength >= MinSecretPrefixLength)
+            AddMaskedRange(_decoded.GetPartialMatchStart(Length, includeLonePercent: true), Length);
     }
 
-    private void Begin()
+    private void PrepareForInput()
     {
-        _shown.ResetWrittenCount();
-        var past = (int)(_emitted - _origin) - Context;
-        if (past > 0)
+        _output.ResetWrittenCount();
+        var discardCount = (int)(_emittedTo - _bufferOffset) - ContextLength;
+        if (discardCount > 0)
         {
-            _text.Drop(past);
-            _origin += past;
+            _text.RemoveFromStart(discardCount);
+            _bufferOffset += discardCount;
         }
 
-        var secrets = _redactor.Automaton();
+        var secrets = _redactor.GetOrBuildAutomaton();
         if (ReferenceEquals(secrets, _secrets))
             return;
         // The registered secrets changed, so rescan the held bytes with the new automaton.
-        (_secrets, _node, _unwrapped) = (secrets, 0, -1);
-        _decoded.Close();
-        for (var at = (int)(_emitted - _origin); at < _text.Length; at++)
-            FollowSecrets(at);
+        (_secrets, _secretNode, _unwrappedNode) = (secrets, 0, -1);
+        _decoded.Deactivate();
+        for (var index = (int)(_emittedTo - _bufferOffset); index < _text.Length; index++)
+            AdvanceSecretMatching(index);
     }
 
     /// <summary>Returns the stream position from which bytes must be held back.</summary>
-    private long Held(bool isPatient)
+    private long FindHoldPosition(bool holdWeakPrefixes)
     {
-        var held = Math.Min(_decoded.Start(Length, isPatient), GetHeldKeyBody(isPatient));
-        foreach (var node in (ReadOnlySpan<int>)[_node, _unwrapped])
+        var holdFrom = Math.Min(_decoded.GetPartialMatchStart(Length, holdWeakPrefixes), FindKeyBodyHoldPosition(holdWeakPrefixes));
+        foreach (var node in (ReadOnlySpan<int>)[_secretNode, _unwrappedNode])
             if (node > 0)
-                held = Math.Min(held, _origin + _secrets!.Start(node, _text.Span, _text.Length));
+                holdFrom = Math.Min(holdFrom, _bufferOffset + _secrets!.FindMatchStart(node, _text.Span, _text.Length));
         foreach (var attempt in _attempts)
             if (!attempt.IsMatch)
-                held = Math.Min(held, _rules.Rules[attempt.Rule].MaskFrom >= 0 ? attempt.MaskStart : isPatient ? attempt.Start : attempt.Body);
-        if (isPatient)
-            held = Math.Min(held, Length - _rules.Held(_row));
-        return Math.Max(held, _emitted);
+                holdFrom = Math.Min(holdFrom, _rules.Rules[attempt.Rule].MaskFrom >= 0
+                    ? attempt.MaskStart
+                    : holdWeakPrefixes ? attempt.Start : attempt.AnchorEnd);
+        if (holdWeakPrefixes)
+            holdFrom = Math.Min(holdFrom, Length - _rules.GetHoldLength(_ruleRow));
+        return Math.Max(holdFrom, _emittedTo);
     }
 
-    private void AddMask(long start, long end)
+    private void AddMaskedRange(long start, long end)
     {
-        start = Math.Max(start, _emitted);
+        start = Math.Max(start, _emittedTo);
         if (end <= start)
             return;
         if (_masks.Count > 0 && _masks[^1] is var last && last.Start <= start && last.End >= start)
@@ -222,41 +224,41 @@ public sealed partial class RedactionStream : IDisposable
             return;
         }
 
-        var at = _masks.Count;
-        while (at > 0 && _masks[at - 1].Start > start)
-            at--;
-        _masks.Insert(at, (start, end));
+        var index = _masks.Count;
+        while (index > 0 && _masks[index - 1].Start > start)
+            index--;
+        _masks.Insert(index, (start, end));
     }
 
-    private ReadOnlySpan<byte> Emit(long upTo)
+    private ReadOnlySpan<byte> EmitMaskedOutput(long upTo)
     {
         if (_masks.Count == 0)
         {
-            var plain = _text.Span[(int)(_emitted - _origin)..(int)(upTo - _origin)];
-            _emitted = upTo;
+            var plain = _text.Span[(int)(_emittedTo - _bufferOffset)..(int)(upTo - _bufferOffset)];
+            _emittedTo = upTo;
             return plain;
         }
 
-        while (_emitted < upTo)
+        while (_emittedTo < upTo)
         {
-            if (_masks.Count == 0 || _masks[0].Start > _emitted)
+            if (_masks.Count == 0 || _masks[0].Start > _emittedTo)
             {
                 var next = _masks.Count == 0 ? upTo : Math.Min(upTo, _masks[0].Start);
-                _shown.Write(_text.Span[(int)(_emitted - _origin)..(int)(next - _origin)]);
-                _emitted = next;
+                _output.Write(_text.Span[(int)(_emittedTo - _bufferOffset)..(int)(next - _bufferOffset)]);
+                _emittedTo = next;
                 continue;
             }
 
             var (start, end) = _masks[0];
             // Adjacent ranges share a single mask.
             if (start > _maskedTo)
-                _shown.Write(Redactor.Mask);
+                _output.Write(Redactor.MaskBytes);
             _maskedTo = Math.Max(_maskedTo, end);
-            _emitted = Math.Max(_emitted, Math.Min(end, upTo));
-            if (end <= _emitted)
+            _emittedTo = Math.Max(_emittedTo, Math.Min(end, upTo));
+            if (end <= _emittedTo)
                 _masks.RemoveAt(0);
         }
 
-        return _shown.WrittenSpan;
+        return _output.WrittenSpan;
     }
 }

@@ -10,37 +10,37 @@ namespace Cavra.Actors.Redaction;
 public sealed class Redactor(RedactionRules rules) : IDisposable
 {
     /// <summary>The text that replaces a secret.</summary>
-    internal static ReadOnlySpan<byte> Mask => "***"u8;
+    internal static ReadOnlySpan<byte> MaskBytes => "***"u8;
 
     /// <summary>
     /// The minimum length of a secret, in characters. Shorter values are rejected because masking them would hide much of the ordinary
     /// output.
     /// </summary>
-    public const int ShortestSecret = SecretForms.Shortest;
+    public const int MinSecretLength = SecretFormGenerator.MinFormLength;
 
     /// <summary>The maximum size of a secret, in bytes.</summary>
-    public const int LongestSecret = 64 * 1024;
+    public const int MaxSecretBytes = 64 * 1024;
 
     /// <summary>The maximum number of secrets that can be registered at the same time.</summary>
-    public const int MostSecrets = 64;
+    public const int MaxSecrets = 64;
 
     // The empty automaton holds no secrets, so it never needs to be disposed.
-    private static readonly SecretAutomaton None = SecretAutomaton.Of([]);
-    private readonly List<Registration> _registered = [];
+    private static readonly SecretAutomaton EmptyAutomaton = SecretAutomaton.FromSecrets([]);
+    private readonly List<SecretRegistration> _registered = [];
     private readonly SortedDictionary<string, long> _counts = new(StringComparer.Ordinal);
     private SecretAutomaton? _automaton;
-    private RedactionStream? _idle;
+    private RedactionStream? _cachedStream;
 
     internal RedactionRules Rules { get; } = rules;
 
-    internal Lock Gate { get; } = new();
+    internal Lock SyncRoot { get; } = new();
 
     /// <summary>Whether any secret is registered.</summary>
-    public bool HasValues
+    public bool HasSecrets
     {
         get
         {
-            lock (Gate)
+            lock (SyncRoot)
                 return _registered.Count > 0;
         }
     }
@@ -50,7 +50,7 @@ public sealed class Redactor(RedactionRules rules) : IDisposable
     {
         get
         {
-            lock (Gate)
+            lock (SyncRoot)
                 return [.. _counts.Select(c => new RedactionCount(c.Key, c.Value))];
         }
     }
@@ -64,150 +64,150 @@ public sealed class Redactor(RedactionRules rules) : IDisposable
     /// <exception cref="SecretRefusedException">
     /// The value is too short or too long, or too many are registered. The step must not run with it.
     /// </exception>
-    public IDisposable Register(string id, ReadOnlySpan<byte> value)
+    public IDisposable RegisterSecret(string id, ReadOnlySpan<byte> value)
     {
         var trimmed = value.Trim("\r\n"u8);
         // UTF-8 continuation bytes are not counted as characters.
         var characters = trimmed.Length;
         foreach (var b in trimmed)
             characters -= (b & 0xC0) == 0x80 ? 1 : 0;
-        if (characters < ShortestSecret)
+        if (characters < MinSecretLength)
             throw new SecretRefusedException(
                 "secret_too_short",
-                $"the value of {id} has fewer than {ShortestSecret} characters and cannot be masked in output"
+                $"the value of {id} has fewer than {MinSecretLength} characters and cannot be masked in output"
             );
-        if (trimmed.Length > LongestSecret)
-            throw new SecretRefusedException("secret_too_long", $"the value of {id} has more than {LongestSecret} bytes");
-        lock (Gate)
+        if (trimmed.Length > MaxSecretBytes)
+            throw new SecretRefusedException("secret_too_long", $"the value of {id} has more than {MaxSecretBytes} bytes");
+        lock (SyncRoot)
         {
-            if (_registered.Count == MostSecrets)
-                throw new SecretRefusedException("too_many_secrets", $"a step can use at most {MostSecrets} secret values");
-            var registration = new Registration(this, id, new PinnedBytes(trimmed.Length).Add(trimmed));
+            if (_registered.Count == MaxSecrets)
+                throw new SecretRefusedException("too_many_secrets", $"a step can use at most {MaxSecrets} secret values");
+            var registration = new SecretRegistration(this, id, new PinnedByteBuffer(trimmed.Length).Append(trimmed));
             _registered.Add(registration);
-            Forget();
+            InvalidateAutomaton();
             return registration;
         }
     }
 
     /// <summary>Opens a redaction stream. Use separate streams for standard output and standard error.</summary>
-    public RedactionStream Open() => new(this);
+    public RedactionStream OpenStream() => new(this);
 
     /// <summary>
-    /// Opens a stream for detection only. <see cref="RedactionStream.FoundValue"/> reports whether a registered secret appeared in any
+    /// Opens a stream for detection only. <see cref="RedactionStream.FirstFoundCredentialId"/> reports whether a registered secret appeared in any
     /// form. Matches are not counted because the stream's output is not displayed.
     /// </summary>
-    public RedactionStream Look() => new(this, isCounted: false);
+    public RedactionStream OpenDetectionStream() => new(this, isCounted: false);
 
     /// <summary>Masks the secrets in a complete text.</summary>
-    public string Text(string text)
+    public string MaskText(string text)
     {
-        var stream = Interlocked.Exchange(ref _idle, null) ?? Open();
+        var stream = Interlocked.Exchange(ref _cachedStream, null) ?? OpenStream();
         try
         {
-            var shown = Encoding.UTF8.GetString(stream.Push(Encoding.UTF8.GetBytes(text))) + Encoding.UTF8.GetString(stream.End());
+            var masked = Encoding.UTF8.GetString(stream.Append(Encoding.UTF8.GetBytes(text))) + Encoding.UTF8.GetString(stream.Complete());
             // Return the original text if nothing was masked, so that lone surrogates are preserved.
-            return stream.HasMasked ? shown : text;
+            return stream.HasMasked ? masked : text;
         }
         finally
         {
             stream.Reset();
-            _idle = stream;
+            _cachedStream = stream;
         }
     }
 
     /// <summary>
     /// Masks the secrets in a command's arguments. They are scanned together because the program determines which argument is a password.
     /// </summary>
-    public IReadOnlyList<string> Words(IReadOnlyList<string> words)
+    public IReadOnlyList<string> MaskArguments(IReadOnlyList<string> arguments)
     {
-        const string Between = "\", \"";
-        var found = Find($"\"{string.Join(Between, words)}\"");
-        if (found.IsEmpty) return words;
-        var shown = new string[words.Count];
-        var from = 1;
-        foreach (var (index, word) in words.Index())
+        const string Separator = "\", \"";
+        var ranges = FindSecretRanges($"\"{string.Join(Separator, arguments)}\"");
+        if (ranges.IsEmpty) return arguments;
+        var masked = new string[arguments.Count];
+        var offset = 1;
+        foreach (var (index, word) in arguments.Index())
         {
-            shown[index] = word;
-            foreach (var (start, end) in found.Reverse().Where(f => f.Start < from + word.Length && f.End > from))
+            masked[index] = word;
+            foreach (var (start, end) in ranges.Reverse().Where(f => f.Start < offset + word.Length && f.End > offset))
             {
-                var (first, last) = (Math.Max(0, start - from), Math.Min(word.Length, end - from));
-                shown[index] = string.Concat(shown[index].AsSpan(0, first), "***", shown[index].AsSpan(last));
+                var (first, last) = (Math.Max(0, start - offset), Math.Min(word.Length, end - offset));
+                masked[index] = string.Concat(masked[index].AsSpan(0, first), "***", masked[index].AsSpan(last));
             }
 
-            from += word.Length + Between.Length;
+            offset += word.Length + Separator.Length;
         }
 
-        return shown;
+        return masked;
     }
 
     /// <summary>Returns the character ranges of the secrets in a text.</summary>
-    internal ImmutableArray<(int Start, int End)> Find(string text)
+    internal ImmutableArray<(int Start, int End)> FindSecretRanges(string text)
     {
-        using var stream = Look();
+        using var stream = OpenDetectionStream();
         var bytes = Encoding.UTF8.GetBytes(text);
-        var (at, characters) = (0, 0);
-        return [.. stream.Find(bytes).Select(f => (Characters(f.Start), Characters(f.End)))];
+        var (byteOffset, charOffset) = (0, 0);
+        return [.. stream.FindSecretRanges(bytes).Select(f => (AdvanceToCharOffset(f.Start), AdvanceToCharOffset(f.End)))];
 
-        int Characters(int end)
+        int AdvanceToCharOffset(int end)
         {
-            characters += Encoding.UTF8.GetCharCount(bytes.AsSpan(at..end));
-            at = end;
-            return characters;
+            charOffset += Encoding.UTF8.GetCharCount(bytes.AsSpan(byteOffset..end));
+            byteOffset = end;
+            return charOffset;
         }
     }
 
     /// <summary>Zeroes all registered secrets.</summary>
     public void Dispose()
     {
-        lock (Gate)
+        lock (SyncRoot)
         {
             foreach (var registration in _registered)
                 registration.Value.Dispose();
             _registered.Clear();
-            Forget();
+            InvalidateAutomaton();
         }
 
-        Interlocked.Exchange(ref _idle, null)?.Dispose();
+        Interlocked.Exchange(ref _cachedStream, null)?.Dispose();
     }
 
     /// <summary>Returns the automaton for the currently registered secrets. The caller must hold the lock.</summary>
-    internal SecretAutomaton Automaton() =>
-        _registered.Count == 0 ? None : _automaton ??= SecretAutomaton.Of([.. _registered.Select(r => r.Value)]);
+    internal SecretAutomaton GetOrBuildAutomaton() =>
+        _registered.Count == 0 ? EmptyAutomaton : _automaton ??= SecretAutomaton.FromSecrets([.. _registered.Select(r => r.Value)]);
 
     /// <summary>Returns the credential ID of a registered secret. The caller must hold the lock.</summary>
-    internal string IdOf(int owner) => _registered[owner].Id;
+    internal string GetCredentialId(int secretIndex) => _registered[secretIndex].Id;
 
     /// <summary>Counts a match of a registered secret. The caller must hold the lock.</summary>
-    internal void CountValue(int owner) => Count(_registered[owner].Rule);
+    internal void RecordSecretMatch(int secretIndex) => RecordRuleMatch(_registered[secretIndex].Rule);
 
     /// <summary>Counts a match of a rule. The caller must hold the lock.</summary>
-    internal void Count(string rule) => _counts[rule] = _counts.GetValueOrDefault(rule) + 1;
+    internal void RecordRuleMatch(string rule) => _counts[rule] = _counts.GetValueOrDefault(rule) + 1;
 
-    private void Forget()
+    private void InvalidateAutomaton()
     {
         _automaton?.Dispose();
         _automaton = null;
     }
 
-    private void Unregister(Registration registration)
+    private void UnregisterSecret(SecretRegistration registration)
     {
-        lock (Gate)
+        lock (SyncRoot)
         {
             if (_registered.Remove(registration))
-                Forget();
+                InvalidateAutomaton();
             registration.Value.Dispose();
         }
     }
 
-    private sealed class Registration(Redactor owner, string id, PinnedBytes value) : IDisposable
+    private sealed class SecretRegistration(Redactor owner, string id, PinnedByteBuffer value) : IDisposable
     {
-        internal PinnedBytes Value { get; } = value;
+        internal PinnedByteBuffer Value { get; } = value;
 
         internal string Id => id;
 
         internal string Rule { get; } = "value:" + id;
 
-        public void Dispose() => owner.Unregister(this);
+        public void Dispose() => owner.UnregisterSecret(this);
     }
 }
 

@@ -10,17 +10,17 @@ public interface IApprovalTask : IGrainWithStringKey
 {
     /// <summary>Opens the task and returns it. Repeating the same request has no effect.</summary>
     [Alias("Open")]
-    Task<Approval> Open(ApprovalRequest request);
+    Task<Approval> OpenApprovalAsync(ApprovalRequest request);
 
     /// <summary>Records a vote and evaluates the quorum. A task is decided only once.</summary>
     [Alias("Vote")]
-    Task<ApprovalReply> Vote(ApprovalBallot ballot);
+    Task<ApprovalReply> CastVoteAsync(ApprovalBallot ballot);
 
     /// <summary>Voids an undecided task because its session ended or the covered steps changed. Idempotent.</summary>
     [Alias("Void")]
-    Task<Approval?> Void(string reason);
+    Task<Approval?> VoidApprovalAsync(string reason);
 
     /// <summary>Returns the task, or null if it was never opened.</summary>
     [Alias("View"), AlwaysInterleave]
-    Task<Approval?> View();
+    Task<Approval?> GetApprovalAsync();
 }

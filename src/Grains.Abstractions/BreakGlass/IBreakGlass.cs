@@ -16,32 +16,33 @@ public interface IBreakGlass : IGrainWithStringKey
 {
     /// <summary>Requests a grant as the first admin. If a grant with this ID already exists, returns that grant.</summary>
     [Alias("Ask")]
-    Task<BreakGlassReply> Ask(Actor actor, string id, string ticketId, string reason, int hours, string? traceId);
+    Task<BreakGlassReply> RequestGrantAsync(Actor actor, string id, string ticketId, string reason, int hours, string? traceId);
 
     /// <summary>Activates a grant with a second admin's confirmation. Repeating the call as the same admin has no effect.</summary>
     [Alias("Confirm")]
-    Task<BreakGlassReply> Confirm(Actor actor, string id, string? traceId);
+    Task<BreakGlassReply> ConfirmGrantAsync(Actor actor, string id, string? traceId);
 
     /// <summary>
     /// Closes a grant with a review by an auditor, who must not be one of the two admins. Repeating the same review has no effect.
     /// </summary>
     [Alias("Review")]
-    Task<BreakGlassReply> Review(Actor actor, string id, string notes, string? traceId);
+    Task<BreakGlassReply> ReviewGrantAsync(Actor actor, string id, string notes, string? traceId);
 
     /// <summary>
     /// Records an emergency change that an on-call engineer makes without approval. The bypassed approvers are notified, and an auditor
     /// must review the change.
     /// </summary>
     [Alias("Declare")]
-    Task<BreakGlassReply> Declare(Actor actor, SessionId session, string ticketId, string reason, ImmutableArray<string> notAsked, string? traceId);
+    Task<BreakGlassReply> DeclareEmergencyChangeAsync(
+        Actor actor, SessionId session, string ticketId, string reason, ImmutableArray<string> bypassedApprovers, string? traceId);
 
     /// <summary>Closes the emergency change record of a session that did not start.</summary>
     [Alias("Withdraw")]
-    Task<BreakGlassReply> Withdraw(Actor actor, SessionId session, string? traceId);
+    Task<BreakGlassReply> WithdrawEmergencyChangeAsync(Actor actor, SessionId session, string? traceId);
 
     /// <summary>
     /// Returns the ID of the active grant for the ticket, or for any ticket if none is specified. Returns null if no grant is active.
     /// </summary>
     [Alias("ActiveFor"), AlwaysInterleave]
-    Task<string?> ActiveFor(string? ticketId);
+    Task<string?> FindActiveGrantIdAsync(string? ticketId);
 }

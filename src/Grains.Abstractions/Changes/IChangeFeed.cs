@@ -4,18 +4,18 @@ namespace Cavra.Actors.Changes;
 
 /// <summary>
 /// Forwards changes to the API servers that observe this grain, keyed by tenant. Used only while some servers do not support streams
-/// (<see cref="Streams.EventStreams.UsesStreams"/>). The grain stores nothing; readers recover lost changes from the database.
+/// (<see cref="Streams.EventStreamRules.UsesStreams"/>). The grain stores nothing; readers recover lost changes from the database.
 /// </summary>
 [Alias("cavra.IChangeFeed")]
 public interface IChangeFeed : IGrainWithStringKey
 {
     /// <summary>Subscribes to the tenant's changes for one minute. Subscribers must renew before the subscription expires.</summary>
     [Alias("Follow")]
-    Task Follow(IChangeFollower follower);
+    Task SubscribeAsync(IChangeFollower follower);
 
     /// <summary>Forwards change notifications to all subscribers.</summary>
     [Alias("Tell"), OneWay]
-    Task Tell(ImmutableArray<Change> changes);
+    Task PublishChangesAsync(ImmutableArray<Change> changes);
 }
 
 /// <summary>An observer on an API server that has clients reading the change feed.</summary>
@@ -24,5 +24,5 @@ public interface IChangeFollower : IGrainObserver
 {
     /// <summary>Called when some of the tenant's resources have changed.</summary>
     [Alias("Changed"), OneWay]
-    Task Changed(TenantId tenant, ImmutableArray<Change> changes);
+    Task OnChangesAsync(TenantId tenant, ImmutableArray<Change> changes);
 }

@@ -13,31 +13,31 @@ public interface IDispatch : IGrainWithStringKey
 {
     /// <summary>
     /// Requests a worker. Returns either an offer, with a slot already reserved, or the queue position. A queued session is later notified
-    /// through <see cref="IExecutionSession.Nudge"/>.
+    /// through <see cref="IExecutionSession.RequestReconcileAsync"/>.
     /// </summary>
     [Alias("Request")]
-    Task<DispatchReply> Request(DispatchRequest request);
+    Task<DispatchReply> RequestWorkerAsync(DispatchRequest request);
 
     /// <summary>Removes a session from the queue and releases any offer that it did not use.</summary>
     [Alias("Withdraw")]
-    Task Withdraw(SessionId session);
+    Task WithdrawRequestAsync(SessionId session);
 
     /// <summary>Explains why a session is waiting by listing the first rule that each worker failed.</summary>
     [Alias("Explain")]
-    Task<DispatchExplanation> Explain(DispatchRequest request);
+    Task<DispatchExplanation> ExplainWaitAsync(DispatchRequest request);
 
     /// <summary>Called when a worker registers, leaves, changes or has a free slot again.</summary>
     [Alias("WorkerChanged"), OneWay]
-    Task WorkerChanged(WorkerId worker);
+    Task OnWorkerChangedAsync(WorkerId worker);
 
     /// <summary>Called with the worker directory's latest view of a worker.</summary>
     [Alias("WorkerUpdated"), OneWay]
-    Task WorkerUpdated(WorkerView worker);
+    Task OnWorkerUpdatedAsync(WorkerView worker);
 
     /// <summary>
     /// Called with a worker's current load when a slot that this dispatcher reserved is released, or when a slot that it was refused may be
     /// available.
     /// </summary>
     [Alias("WorkerLoad"), OneWay]
-    Task WorkerLoad(WorkerId worker, int currentLoad);
+    Task OnWorkerLoadChangedAsync(WorkerId worker, int currentLoad);
 }

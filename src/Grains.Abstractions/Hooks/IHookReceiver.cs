@@ -9,16 +9,16 @@ public interface IHookReceiver : IGrainWithStringKey
 {
     /// <summary>Processes a delivery and stores its record. A duplicate delivery returns the original record.</summary>
     [Alias("Receive")]
-    Task<HookDelivery> Receive(ReceivedAlerts received);
+    Task<HookDelivery> ReceiveDeliveryAsync(ReceivedAlerts received);
 
     /// <summary>
     /// Starts queued alerts in order, within the webhook's limits, and cancels waiting sessions whose alert is no longer reported. Returns
     /// true if more work is ready immediately.
     /// </summary>
     [Alias("Wake")]
-    Task<bool> Wake();
+    Task<bool> ProcessPendingWorkAsync();
 
     /// <summary>Drops all queued alerts and returns how many were dropped.</summary>
     [Alias("DropWaiting")]
-    Task<int> DropWaiting(Actor actor, string? traceId);
+    Task<int> DropWaitingAlertsAsync(Actor actor, string? traceId);
 }

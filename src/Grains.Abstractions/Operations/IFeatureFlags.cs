@@ -11,13 +11,13 @@ public interface IFeatureFlags : IGrainWithStringKey
     /// value.
     /// </summary>
     [Alias("IsEnabled"), AlwaysInterleave]
-    Task<bool> IsEnabled(string name, TenantId tenant);
+    Task<bool> IsEnabledAsync(string name, TenantId tenant);
 
     /// <summary>Returns the effective flags for a tenant.</summary>
     [Alias("List"), AlwaysInterleave]
-    Task<ImmutableArray<FeatureFlagView>> List(TenantId tenant);
+    Task<ImmutableArray<FeatureFlagView>> ListFlagsAsync(TenantId tenant);
 
     /// <summary>Sets a flag and writes an audit entry. Unknown names are refused with <c>not_found</c>.</summary>
     [Alias("Set")]
-    Task<FeatureFlagReply> Set(Actor actor, string name, bool enabled, bool global, string reason, string? traceId);
+    Task<FeatureFlagReply> SetFlagAsync(Actor actor, string name, bool enabled, bool global, string reason, string? traceId);
 }

@@ -10,5 +10,5 @@ public interface IRecovery : IGrainWithStringKey
 {
     /// <summary>Runs one sweep and returns the number of sessions that were notified.</summary>
     [Alias("Sweep")]
-    Task<int> Sweep();
+    Task<int> RunSweepAsync();
 }

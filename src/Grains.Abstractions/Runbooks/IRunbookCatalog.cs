@@ -8,39 +8,39 @@ public interface IRunbookCatalog : IGrainWithStringKey
 {
     /// <summary>Returns the newest version of every runbook, ordered by ID.</summary>
     [Alias("List")]
-    Task<ImmutableArray<RunbookSummary>> List();
+    Task<ImmutableArray<RunbookSummary>> ListRunbooksAsync();
 
     /// <summary>Returns the newest versions of the runbooks that match the query, up to its limit.</summary>
     [Alias("Find")]
-    Task<ImmutableArray<RunbookSummary>> Find(RunbookQuery query);
+    Task<ImmutableArray<RunbookSummary>> SearchRunbooksAsync(RunbookQuery query);
 
     /// <summary>Archives or restores a runbook, or deletes one that has never run.</summary>
     [Alias("Change")]
-    Task<RunbookLifeReply> Change(ChangeRunbookLife command);
+    Task<RunbookLifeReply> ChangeLifecycleAsync(ChangeRunbookLife command);
 
     /// <summary>Returns who archived the runbook and why, or null if it is not archived.</summary>
     [Alias("Retirement")]
-    Task<RunbookRetirement?> Retirement(string runbookId);
+    Task<RunbookRetirement?> GetRetirementAsync(string runbookId);
 
     /// <summary>Returns the given version of a runbook, or the newest if the version is null. Returns null if it does not exist.</summary>
     [Alias("Get")]
-    Task<RunbookDocument?> Get(string runbookId, int? version);
+    Task<RunbookDocument?> GetRunbookAsync(string runbookId, int? version);
 
     /// <summary>Saves a new version unless it is identical to the current one.</summary>
     [Alias("Put")]
-    Task<PutRunbookReply> Put(PutRunbook command);
+    Task<PutRunbookReply> SaveRunbookAsync(PutRunbook command);
 
     /// <summary>Atomically saves the runbooks of a commit and archives those whose files were deleted.</summary>
     [Alias("Take")]
-    Task<TakenRunbooks> Take(TakeRunbooks command);
+    Task<TakenRunbooks> ImportCommitAsync(TakeRunbooks command);
 
     /// <summary>Returns a document's validation errors, or an empty array if it is valid.</summary>
     [Alias("Validate")]
-    Task<ImmutableArray<RunbookProblem>> Validate(string text, string contentType);
+    Task<ImmutableArray<RunbookProblem>> ValidateRunbookAsync(string text, string contentType);
 
     /// <summary>Returns a document's validation errors and the worker capabilities that it requires.</summary>
     [Alias("Check")]
-    Task<RunbookCheck> Check(string text, string contentType);
+    Task<RunbookCheck> AnalyzeRunbookAsync(string text, string contentType);
 
     /// <summary>
     /// Builds the plan for a request, or returns the reasons it cannot start. The call has no side effects, and the result can be shared
@@ -48,5 +48,5 @@ public interface IRunbookCatalog : IGrainWithStringKey
     /// </summary>
     /// <remarks>Interleaves, because a large plan can take seconds and must not delay the tenant's other requests.</remarks>
     [Alias("Plan"), AlwaysInterleave]
-    Task<PlanReply> Plan(PlanRequest request);
+    Task<PlanReply> PlanSessionAsync(PlanRequest request);
 }

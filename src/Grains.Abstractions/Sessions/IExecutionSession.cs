@@ -13,7 +13,7 @@ public interface IExecutionSession : IGrainWithIntegerKey
 {
     /// <summary>Executes a user's command and returns the updated session or a refusal.</summary>
     [Alias("Execute")]
-    Task<SessionReply> Execute(SessionCommand command);
+    Task<SessionReply> ExecuteCommandAsync(SessionCommand command);
 
     /// <summary>
     /// Applies a worker's frames in order, in one turn and one commit. Stale or duplicate frames have no effect and are marked as such in
@@ -22,14 +22,14 @@ public interface IExecutionSession : IGrainWithIntegerKey
     /// <param name="worker">The worker, as identified by the channel's certificate.</param>
     /// <param name="frames">Up to 256 frames for this session.</param>
     [Alias("Report")]
-    Task<ImmutableArray<FrameReceipt>> Report(WorkerId worker, ImmutableArray<SessionFrame> frames);
+    Task<ImmutableArray<FrameReceipt>> ReportFramesAsync(WorkerId worker, ImmutableArray<SessionFrame> frames);
 
     /// <summary>
     /// Returns the credentials that the plan grants to a step attempt. Succeeds only while that exact command is dispatched to this worker
     /// and has not started. Does not modify the session.
     /// </summary>
     [Alias("Credentials")]
-    Task<CredentialPermit> Credentials(WorkerId worker, CredentialRun run);
+    Task<CredentialPermit> AuthorizeCredentialsAsync(WorkerId worker, CredentialRun run);
 
     /// <summary>
     /// Returns the details needed to issue an SSH certificate for a step attempt on a host. Succeeds only while that exact command is
@@ -37,79 +37,79 @@ public interface IExecutionSession : IGrainWithIntegerKey
     /// </summary>
     /// <param name="host">One of the step's hosts.</param>
     [Alias("Login")]
-    Task<LoginPermit> Login(WorkerId worker, CredentialRun run, string host);
+    Task<LoginPermit> AuthorizeLoginAsync(WorkerId worker, CredentialRun run, string host);
 
     /// <summary>Returns the session's current state, or null if the session does not exist.</summary>
     [Alias("View"), AlwaysInterleave]
-    Task<SessionView?> View();
+    Task<SessionView?> GetViewAsync();
 
     /// <summary>
     /// Waits until the session finishes or the timeout elapses, then returns its state. Returns null if the session does not exist. If the
     /// grain deactivates, the call returns an unfinished session early and the caller should retry.
     /// </summary>
-    /// <param name="wait">The timeout: at most 25 seconds, which is below the grain call timeout.</param>
+    /// <param name="timeout">The timeout: at most 25 seconds, which is below the grain call timeout.</param>
     [Alias("AwaitEnd"), AlwaysInterleave]
-    Task<SessionView?> AwaitEnd(TimeSpan wait);
+    Task<SessionView?> WaitForCompletionAsync(TimeSpan timeout);
 
     /// <summary>Explains what the session is waiting for. Returns null if the session does not exist.</summary>
     [Alias("Why")]
-    Task<WhyView?> Why();
+    Task<WhyView?> ExplainWaitAsync();
 
     /// <summary>
     /// Returns true if the session may still act on its locked targets, because it is active or one of its steps may still be running.
     /// </summary>
     [Alias("HoldsTargets"), AlwaysInterleave]
-    Task<bool> HoldsTargets();
+    Task<bool> IsUsingTargetsAsync();
 
     /// <summary>
     /// Notifies the observer of every commit until a notification fails, the observer unsubscribes or this activation ends. Observers must
     /// resubscribe periodically; the call is idempotent. Used only while some servers lack <see cref="Streams.IRunPublisher"/>.
     /// </summary>
     [Alias("Follow"), AlwaysInterleave]
-    Task Follow(ISessionFollower follower);
+    Task SubscribeAsync(ISessionFollower follower);
 
     /// <summary>Stops notifying the observer.</summary>
     [Alias("Unfollow"), AlwaysInterleave, OneWay]
-    Task Unfollow(ISessionFollower follower);
+    Task UnsubscribeAsync(ISessionFollower follower);
 
     /// <summary>
     /// Signals that something the session is waiting for may have changed. The session rechecks and reapplies the side effects that its
     /// state requires. Idempotent.
     /// </summary>
     [Alias("Nudge"), OneWay]
-    Task Nudge();
+    Task RequestReconcileAsync();
 
     /// <summary>
     /// Called when the database shows that a session deadline passed without a turn. If another activation has written since, the in-memory
     /// state is stale and is reloaded.
     /// </summary>
     [Alias("Overdue"), OneWay]
-    Task Overdue();
+    Task OnDeadlineMissedAsync();
 
     /// <summary>
     /// Called when the worker or its channel is lost (<paramref name="lost"/>) or recovers. Affects only the current assignment.
     /// </summary>
     [Alias("WorkerChanged"), OneWay]
-    Task WorkerChanged(WorkerId worker, AssignmentId assignment, bool lost);
+    Task OnWorkerConnectionChangedAsync(WorkerId worker, AssignmentId assignment, bool lost);
 
     /// <summary>
     /// Called periodically while a worker holds a slot for this session, to repair lost messages. Based on its stored state, the session
     /// either confirms the assignment or releases the slot and notifies the worker. Idempotent.
     /// </summary>
     [Alias("PlaceKept"), OneWay]
-    Task PlaceKept(WorkerId worker, AssignmentId assignment);
+    Task ReconcileWorkerSlotAsync(WorkerId worker, AssignmentId assignment);
 
     /// <summary>
     /// Called when another session needs the worker's slot, or when the worker no longer has this session. A session that is waiting for a
     /// person releases the worker and requests a new one when it continues. Other sessions ignore the call. Idempotent.
     /// </summary>
     [Alias("PlaceNeeded"), OneWay]
-    Task PlaceNeeded(WorkerId worker, AssignmentId assignment);
+    Task RequestSlotReleaseAsync(WorkerId worker, AssignmentId assignment);
 
     /// <summary>
     /// Called when the worker wants to shut down. Returns true if this session allows it: the session is waiting for a person and will
     /// continue on another worker unless this one is back by then.
     /// </summary>
     [Alias("WorkerStops")]
-    Task<bool> WorkerStops(WorkerId worker, AssignmentId assignment);
+    Task<bool> TryAllowWorkerShutdownAsync(WorkerId worker, AssignmentId assignment);
 }

@@ -10,5 +10,5 @@ public interface ISessionFollower : IGrainObserver
 {
     /// <summary>Called after the session commits events. The next call is not made until this one completes.</summary>
     [Alias("Committed")]
-    Task Committed(SessionNews news);
+    Task OnEventsCommittedAsync(SessionNews update);
 }

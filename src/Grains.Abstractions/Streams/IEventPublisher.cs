@@ -13,5 +13,5 @@ public interface IEventPublisher
     Task PublishChangesAsync(TenantId tenant, ImmutableArray<Change> changes);
 
     /// <summary>Publishes a session's new events to the inbox of one API server.</summary>
-    Task PublishRunUpdateAsync(string inbox, RunUpdate update);
+    Task PublishSessionUpdateAsync(string inbox, RunUpdate update);
 }

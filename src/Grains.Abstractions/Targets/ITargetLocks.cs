@@ -12,13 +12,13 @@ public interface ITargetLocks : IGrainWithStringKey
 {
     /// <summary>Acquires the targets, or queues the session and notifies it when they have been acquired. Idempotent.</summary>
     [Alias("Take")]
-    Task<TargetReply> Take(TargetRequest request);
+    Task<TargetReply> AcquireLocksAsync(TargetRequest request);
 
     /// <summary>Releases the session's target locks and removes it from the queue. Idempotent.</summary>
     [Alias("Release"), OneWay]
-    Task Release(SessionId session);
+    Task ReleaseLocksAsync(SessionId session);
 
     /// <summary>Returns the other sessions that hold any of the targets or are ahead in the queue for them.</summary>
     [Alias("Explain")]
-    Task<ImmutableArray<TargetLockView>> Explain(SessionId session, ImmutableArray<string> targets);
+    Task<ImmutableArray<TargetLockView>> GetBlockingLocksAsync(SessionId session, ImmutableArray<string> targets);
 }

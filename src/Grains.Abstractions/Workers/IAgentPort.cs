@@ -11,35 +11,35 @@ namespace Cavra.Actors.Workers;
 [Alias("cavra.IAgentPort"), Version(1)]
 public interface IAgentPort : IGrainWithStringKey
 {
-    /// <inheritdoc cref="IAgentWorker.Register"/>
+    /// <inheritdoc cref="IAgentWorker.RegisterWorkerAsync"/>
     [Alias("Register")]
-    Task<WorkerReply> Register(AgentRegistration registration);
+    Task<WorkerReply> RegisterWorkerAsync(AgentRegistration registration);
 
-    /// <inheritdoc cref="IAgentWorker.Heartbeat"/>
+    /// <inheritdoc cref="IAgentWorker.RecordHeartbeatAsync"/>
     [Alias("Heartbeat")]
-    Task<HeartbeatReply> Heartbeat(AgentHeartbeat heartbeat);
+    Task<HeartbeatReply> RecordHeartbeatAsync(AgentHeartbeat heartbeat);
 
-    /// <inheritdoc cref="IAgentWorker.OpenChannel"/>
+    /// <inheritdoc cref="IAgentWorker.OpenChannelAsync"/>
     [Alias("OpenChannel")]
-    Task<WorkerReply> OpenChannel(string channelId, IAgentChannel channel, TransportChannel transport);
+    Task<WorkerReply> OpenChannelAsync(string channelId, IAgentChannel channel, TransportChannel transport);
 
-    /// <inheritdoc cref="IAgentWorker.ChannelAlive"/>
+    /// <inheritdoc cref="IAgentWorker.RecordChannelPongAsync"/>
     [Alias("ChannelAlive")]
-    Task<bool> ChannelAlive(string channelId, int roundTripMs);
+    Task<bool> RecordChannelPongAsync(string channelId, int roundTripMs);
 
-    /// <inheritdoc cref="IAgentWorker.CloseChannel"/>
+    /// <inheritdoc cref="IAgentWorker.CloseChannelAsync"/>
     [Alias("CloseChannel"), OneWay]
-    Task CloseChannel(string channelId, string reason);
+    Task CloseChannelAsync(string channelId, string reason);
 
-    /// <inheritdoc cref="IAgentWorker.View"/>
+    /// <inheritdoc cref="IAgentWorker.GetWorkerViewAsync"/>
     [Alias("View"), AlwaysInterleave]
-    Task<WorkerView?> View();
+    Task<WorkerView?> GetWorkerViewAsync();
 
-    /// <inheritdoc cref="IAgentWorker.Drain"/>
+    /// <inheritdoc cref="IAgentWorker.DrainAsync"/>
     [Alias("Drain")]
-    Task<WorkerReply> Drain(Actor actor, string reason);
+    Task<WorkerReply> DrainAsync(Actor actor, string reason);
 
-    /// <inheritdoc cref="IAgentWorker.Unregister"/>
+    /// <inheritdoc cref="IAgentWorker.UnregisterAsync"/>
     [Alias("Unregister")]
-    Task<WorkerReply> Unregister();
+    Task<WorkerReply> UnregisterAsync();
 }

@@ -16,34 +16,34 @@ public interface IAgentWorker : IGrainWithStringKey
     /// Registers the worker or updates its registration. A different certificate for the same ID is refused with <c>worker_mismatch</c>.
     /// </summary>
     [Alias("Register")]
-    Task<WorkerReply> Register(AgentRegistration registration);
+    Task<WorkerReply> RegisterWorkerAsync(AgentRegistration registration);
 
     /// <summary>Records a heartbeat and returns the assignments that the worker must stop.</summary>
     [Alias("Heartbeat")]
-    Task<HeartbeatReply> Heartbeat(AgentHeartbeat heartbeat);
+    Task<HeartbeatReply> RecordHeartbeatAsync(AgentHeartbeat heartbeat);
 
     /// <summary>Attaches the observer that sends frames to the worker. Replaces any earlier channel.</summary>
     [Alias("OpenChannel")]
-    Task<WorkerReply> OpenChannel(string channelId, IAgentChannel channel, TransportChannel transport);
+    Task<WorkerReply> OpenChannelAsync(string channelId, IAgentChannel channel, TransportChannel transport);
 
     /// <summary>
     /// Records a pong and its round-trip time in milliseconds. Returns false if the grain does not know the channel, as after a
     /// reactivation; the server then reopens the channel.
     /// </summary>
     [Alias("ChannelAlive")]
-    Task<bool> ChannelAlive(string channelId, int roundTripMs);
+    Task<bool> RecordChannelPongAsync(string channelId, int roundTripMs);
 
     /// <summary>Reports that the channel has closed. Failover starts after the grace period unless another channel opens.</summary>
     [Alias("CloseChannel"), OneWay]
-    Task CloseChannel(string channelId, string reason);
+    Task CloseChannelAsync(string channelId, string reason);
 
     /// <summary>Reserves a slot for a session until it is released. If the worker is full, the reply gives the reason.</summary>
     [Alias("Reserve")]
-    Task<ReserveReply> Reserve(Reservation reservation);
+    Task<ReserveReply> ReserveSlotAsync(Reservation reservation);
 
     /// <summary>Releases the assignment's slot. Idempotent.</summary>
     [Alias("Release"), OneWay]
-    Task Release(AssignmentId assignment);
+    Task ReleaseSlotAsync(AssignmentId assignment);
 
     /// <summary>
     /// Releases a slot that was reserved but never used. Does nothing if a frame has been sent for the assignment or the slot has been
@@ -51,52 +51,52 @@ public interface IAgentWorker : IGrainWithStringKey
     /// </summary>
     /// <param name="reservation">The reservation number from <see cref="ReserveReply"/>.</param>
     [Alias("GiveBackReservation"), OneWay]
-    Task GiveBack(AssignmentId assignment, long reservation);
+    Task CancelReservationAsync(AssignmentId assignment, long reservation);
 
     /// <summary>
     /// Confirms that the session still needs this assignment. The session calls this in response to
-    /// <see cref="IExecutionSession.PlaceKept"/>. Idempotent.
+    /// <see cref="IExecutionSession.ReconcileWorkerSlotAsync"/>. Idempotent.
     /// </summary>
     [Alias("Keep"), OneWay]
-    Task Keep(SessionId session, AssignmentId assignment);
+    Task ConfirmAssignmentAsync(SessionId session, AssignmentId assignment);
 
     /// <summary>
-    /// Sends the update's frames, like <see cref="Deliver"/>, and records the session's activity. Returns false if a frame could not be
+    /// Sends the update's frames, like <see cref="DeliverFrameAsync"/>, and records the session's activity. Returns false if a frame could not be
     /// sent.
     /// </summary>
     [Alias("Update")]
-    Task<bool> Update(AssignmentUpdate update);
+    Task<bool> UpdateAssignmentAsync(AssignmentUpdate update);
 
     /// <summary>Sends the assignment's final frame if the worker is reachable, and releases the slot. Idempotent.</summary>
     [Alias("End")]
-    Task End(CancelFrame last);
+    Task EndAssignmentAsync(CancelFrame finalFrame);
 
     /// <summary>
     /// Records whether the assignment is running a step. The worker state (idle, assigned or executing) is derived from this flag.
     /// </summary>
     [Alias("MarkRunning"), OneWay]
-    Task MarkRunning(AssignmentId assignment, bool running);
+    Task MarkRunningAsync(AssignmentId assignment, bool running);
 
     /// <summary>
     /// Records whether the assignment's session is waiting for a person. Waiting sessions do not use up the worker's capacity, up to its
     /// limit for such sessions.
     /// </summary>
     [Alias("MarkWaiting"), OneWay]
-    Task MarkWaiting(AssignmentId assignment, bool waiting);
+    Task MarkWaitingAsync(AssignmentId assignment, bool waiting);
 
     /// <summary>
     /// Sends a frame to the worker. Returns false if no channel is open; the session resends when the worker reconnects. If the assignment
-    /// is unknown, as after a server restart, a slot is reserved as by <see cref="Reserve"/>.
+    /// is unknown, as after a server restart, a slot is reserved as by <see cref="ReserveSlotAsync"/>.
     /// </summary>
     [Alias("Deliver")]
-    Task<bool> Deliver(SessionFrame frame);
+    Task<bool> DeliverFrameAsync(SessionFrame frame);
 
     /// <summary>
     /// Returns true if a heartbeat received after <paramref name="since"/> no longer lists the assignment, which means that none of its
     /// commands runs on the worker.
     /// </summary>
     [Alias("HasLetGo"), AlwaysInterleave]
-    Task<bool> HasLetGo(AssignmentId assignment, DateTimeOffset since);
+    Task<bool> HasReleasedAssignmentAsync(AssignmentId assignment, DateTimeOffset since);
 
     /// <summary>
     /// Returns whether the worker has queued the assignment's command behind a running command, or null if no heartbeat has arrived after
@@ -104,30 +104,30 @@ public interface IAgentWorker : IGrainWithStringKey
     /// </summary>
     /// <param name="since">A time by which the worker must have received the command.</param>
     [Alias("LetsWait"), AlwaysInterleave]
-    Task<bool?> LetsWait(AssignmentId assignment, DateTimeOffset since);
+    Task<bool?> IsCommandQueuedAsync(AssignmentId assignment, DateTimeOffset since);
 
     /// <summary>Activates the grain, which loads its assignments from storage and monitors their deadlines. Idempotent.</summary>
     [Alias("Wake"), OneWay]
-    Task Wake();
+    Task EnsureActivatedAsync();
 
     /// <summary>Returns the worker's status as shown to operators, or null if it never registered.</summary>
     [Alias("View"), AlwaysInterleave]
-    Task<WorkerView?> View();
+    Task<WorkerView?> GetWorkerViewAsync();
 
     /// <summary>Stops assigning new sessions to the worker; existing sessions continue. Idempotent.</summary>
     [Alias("Drain")]
-    Task<WorkerReply> Drain(Actor actor, string reason);
+    Task<WorkerReply> DrainAsync(Actor actor, string reason);
 
     /// <summary>Resumes assigning sessions to a draining worker.</summary>
     [Alias("Undrain")]
-    Task<WorkerReply> Undrain(Actor actor, string reason);
+    Task<WorkerReply> StopDrainingAsync(Actor actor, string reason);
 
     /// <summary>
     /// Unregisters the worker. Refused with <c>worker_has_sessions</c> unless all of its sessions are waiting for a person. The worker gets
     /// those sessions back when it returns, unless they have moved to another worker.
     /// </summary>
     [Alias("Unregister")]
-    Task<WorkerReply> Unregister();
+    Task<WorkerReply> UnregisterAsync();
 }
 
 /// <summary>Sends frames to a worker. Implemented by the server that holds the worker's socket, or by the server's built-in engine.</summary>

@@ -6,12 +6,12 @@ public interface IWorkerDirectory : IGrainWithStringKey
 {
     /// <summary>Reports that a worker registered, changed or unregistered. The directory notifies subscribed dispatchers.</summary>
     [Alias("Changed"), OneWay]
-    Task Changed(WorkerView worker);
+    Task ReportWorkerChangeAsync(WorkerView worker);
 
     /// <summary>Returns all known workers and subscribes the calling dispatcher to changes.</summary>
     [Alias("Watch")]
-    Task<ImmutableArray<WorkerView>> Watch(string dispatchKey);
+    Task<ImmutableArray<WorkerView>> WatchWorkersAsync(string dispatchKey);
 
     [Alias("List"), AlwaysInterleave]
-    Task<ImmutableArray<WorkerView>> List();
+    Task<ImmutableArray<WorkerView>> ListWorkersAsync();
 }

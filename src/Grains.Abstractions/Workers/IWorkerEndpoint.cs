@@ -44,7 +44,7 @@ public interface IWorkerEndpoint : IGrainWithStringKey
 
     /// <summary>Records what happened to leases. <paramref name="notes"/> is a JSON array of <see cref="LeaseNote"/>. Idempotent.</summary>
     [Alias("NoteLeases")]
-    Task<EndpointReply<bool>> NoteLeasesAsync(CredentialRun run, byte[] notes);
+    Task<EndpointReply<bool>> RecordLeaseEventsAsync(CredentialRun run, byte[] notes);
 
     /// <summary>Signs SSH certificates for one login of a step.</summary>
     [Alias("CertifyLogin")]
@@ -56,11 +56,11 @@ public interface IWorkerEndpoint : IGrainWithStringKey
 
     /// <summary>Returns the maximum size of the run's next artifact and the name of the setting that limits it.</summary>
     [Alias("GetKeptFileRoom")]
-    Task<EndpointReply<(long Bytes, string Limit)>> GetKeptFileRoomAsync(SessionId session);
+    Task<EndpointReply<(long Bytes, string Limit)>> GetArtifactSizeLimitAsync(SessionId session);
 
     /// <summary>Stores a chunk of an artifact. The last call reads the whole file again to verify its digest. Idempotent.</summary>
     [Alias("KeepFile"), ResponseTimeout("02:00:00")]
-    Task<EndpointReply<(long Stored, bool IsWhole)>> KeepFileAsync(SessionId session, KeptFileChunk chunk);
+    Task<EndpointReply<(long Stored, bool IsWhole)>> StoreArtifactChunkAsync(SessionId session, KeptFileChunk chunk);
 
     /// <summary>Stops the assignment of new runs to this worker.</summary>
     [Alias("Drain")]

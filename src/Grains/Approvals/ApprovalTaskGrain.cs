@@ -26,40 +26,40 @@ internal sealed partial class ApprovalTaskGrain(IApprovalStore store, IAuditLog 
     /// An approval that is still open after this delay gets a durable reminder. Most are decided sooner, and startup recovery reactivates
     /// the open ones.
     /// </summary>
-    private static readonly TimeSpan ReminderAfter = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan DurableReminderDelay = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan ReminderPeriod = TimeSpan.FromMinutes(1);
 
     /// <summary>
     /// How long an open approval stays in memory after its last use. A closed approval uses the grain class's collection age.
     /// </summary>
-    private static readonly TimeSpan OpenStays = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan OpenApprovalLifetime = TimeSpan.FromMinutes(15);
 
-    private Approval? _task;
+    private Approval? _approval;
     private ApprovalId _id;
     private IGrainTimer? _timer;
-    private bool _reminded;
+    private bool _hasReminder;
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
         _id = new ApprovalId(this.GetPrimaryKeyString());
         _timer = this.RegisterGrainTimer(
-            static (self, _) => self.OnTimer(),
+            static (self, _) => self.OnTimerAsync(),
             this,
             new GrainTimerCreationOptions(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan) { KeepAlive = true }
         );
-        _task = await store.Load(_id);
-        Arm();
+        _approval = await store.LoadApprovalAsync(_id);
+        ScheduleTimer();
     }
 
-    public async Task<Approval> Open(ApprovalRequest request)
+    public async Task<Approval> OpenApprovalAsync(ApprovalRequest request)
     {
-        var refusal = await Execute(now => new ApprovalCommand.Open(request, now), Actor.System(request.Tenant), null);
-        return refusal is null ? _task! : throw new StoreUnavailableException(refusal.Detail);
+        var refusal = await ExecuteCommandAsync(now => new ApprovalCommand.Open(request, now), Actor.ForSystem(request.Tenant), null);
+        return refusal is null ? _approval! : throw new StoreUnavailableException(refusal.Detail);
     }
 
-    public async Task<ApprovalReply> Vote(ApprovalBallot ballot)
+    public async Task<ApprovalReply> CastVoteAsync(ApprovalBallot ballot)
     {
-        var refusal = await Execute(now => new ApprovalCommand.Vote(ballot, now), ballot.Actor, ballot.TraceId);
+        var refusal = await ExecuteCommandAsync(now => new ApprovalCommand.Vote(ballot, now), ballot.Actor, ballot.TraceId);
         if (refusal is not null && refusal.Code != ApiError.Unavailable)
         {
             var row = new AuditEntry(
@@ -72,47 +72,48 @@ internal sealed partial class ApprovalTaskGrain(IApprovalStore store, IAuditLog 
                 ballot.Actor.Ip,
                 ballot.TraceId
             );
-            await audit.Write(row, CancellationToken.None);
+            await audit.WriteEntryAsync(row, CancellationToken.None);
         }
 
-        return new(_task, refusal);
+        return new(_approval, refusal);
     }
 
-    public async Task<Approval?> Void(string reason)
+    public async Task<Approval?> VoidApprovalAsync(string reason)
     {
-        if (_task is null) return null;
-        var refusal = await Execute(now => new ApprovalCommand.Void(reason, now), Actor.System(_task.Request.Tenant), null);
-        return refusal is null ? _task : throw new StoreUnavailableException(refusal.Detail);
+        if (_approval is null) return null;
+        var refusal = await ExecuteCommandAsync(now => new ApprovalCommand.Void(reason, now), Actor.ForSystem(_approval.Request.Tenant), null);
+        return refusal is null ? _approval : throw new StoreUnavailableException(refusal.Detail);
     }
 
-    public Task<Approval?> View() => Task.FromResult(_task);
+    public Task<Approval?> GetApprovalAsync() => Task.FromResult(_approval);
 
     public async Task ReceiveReminder(string reminderName, TickStatus status)
     {
-        _reminded = true;
-        await OnTimer();
+        _hasReminder = true;
+        await OnTimerAsync();
     }
 
-    private async Task<Refusal?> Execute(Func<DateTimeOffset, ApprovalCommand> command, Actor actor, string? traceId)
+    private async Task<Refusal?> ExecuteCommandAsync(Func<DateTimeOffset, ApprovalCommand> createCommand, Actor actor, string? traceId)
     {
-        var (outcome, refusal) = await TryCarry(command, actor, traceId);
+        var (outcome, refusal) = await EvaluateAndSaveAsync(createCommand, actor, traceId);
         // Another activation saved first. Reload and evaluate the command against its state.
-        if (outcome == AppendOutcome.Conflict && await Reload()) (outcome, refusal) = await TryCarry(command, actor, traceId);
+        if (outcome == AppendOutcome.Conflict && await TryReloadApprovalAsync())
+            (outcome, refusal) = await EvaluateAndSaveAsync(createCommand, actor, traceId);
 
         if (outcome == AppendOutcome.Committed) return refusal;
 
         // The stored state is unknown, so deactivate; the next activation reloads it.
         LogSaveFailed(_id, outcome);
         DeactivateOnIdle();
-        return Refusal.Of(ApiError.Unavailable, "Could not save the approval. Try again.");
+        return Refusal.Create(ApiError.Unavailable, "Could not save the approval. Try again.");
     }
 
-    private async Task<bool> Reload()
+    private async Task<bool> TryReloadApprovalAsync()
     {
         try
         {
-            _task = await store.Load(_id);
-            Arm();
+            _approval = await store.LoadApprovalAsync(_id);
+            ScheduleTimer();
             return true;
         }
         catch (StoreUnavailableException)
@@ -121,63 +122,63 @@ internal sealed partial class ApprovalTaskGrain(IApprovalStore store, IAuditLog 
         }
     }
 
-    private async Task<(AppendOutcome Outcome, Refusal? Refusal)> TryCarry(
-        Func<DateTimeOffset, ApprovalCommand> command,
+    private async Task<(AppendOutcome Outcome, Refusal? Refusal)> EvaluateAndSaveAsync(
+        Func<DateTimeOffset, ApprovalCommand> createCommand,
         Actor actor,
         string? traceId
     )
     {
         var now = time.GetUtcNow();
-        var decision = ApprovalMachine.Decide(_task, command(now));
+        var decision = ApprovalMachine.HandleCommand(_approval, createCommand(now));
         if (decision.Events.IsEmpty) return (AppendOutcome.Committed, decision.Refusal);
-        var next = ApprovalMachine.Apply(_task, decision.Events)! with { Version = (_task?.Version ?? 0) + 1 };
-        var expired = decision.Events is [ApprovalEvent.Expired { Reason: ApprovalMachine.Sla }];
-        var rows = ApprovalProjection.Audit(next, decision.Events, expired ? Actor.System(next.Request.Tenant) : actor, traceId, now);
-        var outcome = await store.Save(next, rows, ApprovalProjection.Outbox(next, decision.Events));
+        var next = ApprovalMachine.ApplyEvents(_approval, decision.Events)! with { Version = (_approval?.Version ?? 0) + 1 };
+        var expired = decision.Events is [ApprovalEvent.Expired { Reason: ApprovalMachine.SlaReason }];
+        var rows = ApprovalProjection.BuildAuditEntries(next, decision.Events, expired ? Actor.ForSystem(next.Request.Tenant) : actor, traceId, now);
+        var outcome = await store.SaveApprovalAsync(next, rows, ApprovalProjection.BuildOutboxRows(next, decision.Events));
         if (outcome != AppendOutcome.Committed) return (outcome, null);
-        _task = next;
-        Arm();
-        if (!ApprovalMachine.IsOpen(_task)) _ = Nudge(_task.Request.Session);
+        _approval = next;
+        ScheduleTimer();
+        if (!ApprovalMachine.IsOpen(_approval)) _ = NotifySessionAsync(_approval.Request.Session);
         return (outcome, decision.Refusal);
     }
 
-    private async Task OnTimer()
+    private async Task OnTimerAsync()
     {
-        if (_task is not null)
+        if (_approval is not null)
         {
-            await Execute(now => new ApprovalCommand.Tick(now), Actor.System(_task.Request.Tenant), null);
-            if (_task is not null && ApprovalMachine.IsOpen(_task) && !_reminded) await SetReminder();
+            await ExecuteCommandAsync(now => new ApprovalCommand.Tick(now), Actor.ForSystem(_approval.Request.Tenant), null);
+            if (_approval is not null && ApprovalMachine.IsOpen(_approval) && !_hasReminder) await RegisterSlaReminderAsync();
         }
 
-        if (!ApprovalMachine.IsOpen(_task)) await EndReminder();
-        else Arm();
+        if (!ApprovalMachine.IsOpen(_approval)) await UnregisterSlaReminderAsync();
+        else ScheduleTimer();
     }
 
-    private void Arm()
+    private void ScheduleTimer()
     {
-        if (!ApprovalMachine.IsOpen(_task))
+        if (!ApprovalMachine.IsOpen(_approval))
         {
             // If a reminder is registered, fire the timer once more to unregister it.
-            _timer!.Change(_reminded ? TimeSpan.Zero : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            _timer!.Change(_hasReminder ? TimeSpan.Zero : Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
             DelayDeactivation(TimeSpan.Zero);
             return;
         }
 
-        DelayDeactivation(OpenStays);
-        var wait = Due(_task!) - time.GetUtcNow();
-        if (!_reminded && wait > ReminderAfter) wait = ReminderAfter;
-        _timer!.Change(wait > TimeSpan.Zero ? wait : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+        DelayDeactivation(OpenApprovalLifetime);
+        var delay = GetNextDeadline(_approval!) - time.GetUtcNow();
+        if (!_hasReminder && delay > DurableReminderDelay) delay = DurableReminderDelay;
+        _timer!.Change(delay > TimeSpan.Zero ? delay : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
     }
 
-    private static DateTimeOffset Due(Approval task) =>
-        ApprovalMachine.RemindAt(task) is { } remind && remind < task.Request.ExpiresAt ? remind : task.Request.ExpiresAt;
+    private static DateTimeOffset GetNextDeadline(Approval approval) =>
+        ApprovalMachine.GetReminderTime(approval) is { } remindAt && remindAt < approval.Request.ExpiresAt ? remindAt : approval.Request.ExpiresAt;
 
-    private async Task SetReminder()
+    private async Task RegisterSlaReminderAsync()
     {
-        _reminded = true;
+        _hasReminder = true;
         try
         {
-            var due = Due(_task!) - time.GetUtcNow();
+            var due = GetNextDeadline(_approval!) - time.GetUtcNow();
             await this.RegisterOrUpdateReminder(ReminderName, due > TimeSpan.Zero ? due : TimeSpan.Zero, ReminderPeriod);
         }
         catch (Exception e)
@@ -186,13 +187,13 @@ internal sealed partial class ApprovalTaskGrain(IApprovalStore store, IAuditLog 
         }
     }
 
-    private async Task EndReminder()
+    private async Task UnregisterSlaReminderAsync()
     {
-        if (!_reminded) return;
+        if (!_hasReminder) return;
         try
         {
             if (await this.GetReminder(ReminderName) is { } reminder) await this.UnregisterReminder(reminder);
-            _reminded = false;
+            _hasReminder = false;
         }
         catch (Exception e)
         {
@@ -200,15 +201,15 @@ internal sealed partial class ApprovalTaskGrain(IApprovalStore store, IAuditLog 
         }
     }
 
-    private async Task Nudge(SessionId session)
+    private async Task NotifySessionAsync(SessionId session)
     {
         try
         {
-            await GrainFactory.GetGrain<IExecutionSession>(session.Value).Nudge();
+            await GrainFactory.GetGrain<IExecutionSession>(session.Value).RequestReconcileAsync();
         }
         catch (Exception e)
         {
-            LogNudgeFailed(e, _id);
+            LogSessionNotificationFailed(e, _id);
         }
     }
 
@@ -219,5 +220,5 @@ internal sealed partial class ApprovalTaskGrain(IApprovalStore store, IAuditLog 
     private partial void LogReminderFailed(Exception error, ApprovalId approvalId);
 
     [LoggerMessage(2203, LogLevel.Debug, "Approval {ApprovalId}: could not notify its run")]
-    private partial void LogNudgeFailed(Exception error, ApprovalId approvalId);
+    private partial void LogSessionNotificationFailed(Exception error, ApprovalId approvalId);
 }

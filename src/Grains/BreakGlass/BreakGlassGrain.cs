@@ -28,113 +28,116 @@ internal sealed partial class BreakGlassGrain(IBreakGlassStore store, IAuditLog 
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        foreach (var row in await store.Open(Tenant)) Keep(row.Item, row.Version);
+        foreach (var row in await store.ListOpenItemsAsync(Tenant)) CacheItem(row.Item, row.Version);
     }
 
-    public async Task<BreakGlassReply> Ask(Actor actor, string id, string ticketId, string reason, int hours, string? traceId)
+    public async Task<BreakGlassReply> RequestGrantAsync(Actor actor, string id, string ticketId, string reason, int hours, string? traceId)
     {
-        await Fetch(id);
-        return await Execute(id, now => new BreakGlassCommand.Ask(id, actor, ticketId, reason, hours, now), actor, "break_glass.request", traceId);
+        await EnsureLoadedAsync(id);
+        return await ExecuteCommandAsync(
+            id, now => new BreakGlassCommand.RequestAccess(id, actor, ticketId, reason, hours, now), actor, "break_glass.request", traceId);
     }
 
-    public async Task<BreakGlassReply> Confirm(Actor actor, string id, string? traceId)
+    public async Task<BreakGlassReply> ConfirmGrantAsync(Actor actor, string id, string? traceId)
     {
-        await Fetch(id);
-        return await Execute(id, now => new BreakGlassCommand.Confirm(id, actor, now), actor, "break_glass.confirm", traceId);
+        await EnsureLoadedAsync(id);
+        return await ExecuteCommandAsync(id, now => new BreakGlassCommand.Confirm(id, actor, now), actor, "break_glass.confirm", traceId);
     }
 
-    public async Task<BreakGlassReply> Review(Actor actor, string id, string notes, string? traceId)
+    public async Task<BreakGlassReply> ReviewGrantAsync(Actor actor, string id, string notes, string? traceId)
     {
-        await Fetch(id);
-        return await Execute(id, now => new BreakGlassCommand.Review(id, actor, notes, now), actor, "break_glass.review", traceId);
+        await EnsureLoadedAsync(id);
+        return await ExecuteCommandAsync(id, now => new BreakGlassCommand.Review(id, actor, notes, now), actor, "break_glass.review", traceId);
     }
 
-    public async Task<BreakGlassReply> Declare(
-        Actor actor, SessionId session, string ticketId, string reason, ImmutableArray<string> notAsked, string? traceId)
+    public async Task<BreakGlassReply> DeclareEmergencyChangeAsync(
+        Actor actor, SessionId session, string ticketId, string reason, ImmutableArray<string> bypassedApprovers, string? traceId)
     {
-        var id = BreakGlassMachine.IdOf(session);
-        return await Execute(
-            id, now => new BreakGlassCommand.Declare(id, actor, session, ticketId, reason, notAsked, now), actor, "emergency.declare", traceId);
+        var id = BreakGlassMachine.GetEmergencyId(session);
+        return await ExecuteCommandAsync(
+            id, now => new BreakGlassCommand.Declare(id, actor, session, ticketId, reason, bypassedApprovers, now), actor,
+            "emergency.declare", traceId);
     }
 
-    public async Task<BreakGlassReply> Withdraw(Actor actor, SessionId session, string? traceId)
+    public async Task<BreakGlassReply> WithdrawEmergencyChangeAsync(Actor actor, SessionId session, string? traceId)
     {
-        var id = BreakGlassMachine.IdOf(session);
-        await Fetch(id);
-        return await Execute(id, now => new BreakGlassCommand.Withdraw(id, now), actor, "emergency.withdraw", traceId);
+        var id = BreakGlassMachine.GetEmergencyId(session);
+        await EnsureLoadedAsync(id);
+        return await ExecuteCommandAsync(id, now => new BreakGlassCommand.Withdraw(id, now), actor, "emergency.withdraw", traceId);
     }
 
-    public Task<string?> ActiveFor(string? ticketId)
+    public Task<string?> FindActiveGrantIdAsync(string? ticketId)
     {
-        var now = Now();
+        var now = GetTruncatedUtcNow();
         return Task.FromResult(
-            _items.Values.FirstOrDefault(i => (ticketId is null || i.TicketId == ticketId) && i.At(now).State == BreakGlassState.Active)?.BreakGlassId
+            _items.Values.FirstOrDefault(
+                i => (ticketId is null || i.TicketId == ticketId) && i.ExpireIfDue(now).State == BreakGlassState.Active)?.BreakGlassId
         );
     }
 
     public async Task ReceiveReminder(string reminderName, TickStatus status)
     {
         foreach (var id in _items.Keys.Order(StringComparer.Ordinal).ToArray())
-            await Execute(id, now => new BreakGlassCommand.Tick(id, now), Actor.System(Tenant), "break_glass.tick", null);
-        await KeepReminder();
+            await ExecuteCommandAsync(id, now => new BreakGlassCommand.Tick(id, now), Actor.ForSystem(Tenant), "break_glass.tick", null);
+        await UpdateReminderAsync();
     }
 
     /// <summary>
     /// Loads a request from the store if it is not in memory. Closed requests are not loaded on activation, but commands for them still
     /// need the correct response.
     /// </summary>
-    private async Task Fetch(string id)
+    private async Task EnsureLoadedAsync(string id)
     {
-        if (!_items.ContainsKey(id) && await store.Load(Tenant, id) is { } row) Keep(row.Item, row.Version);
+        if (!_items.ContainsKey(id) && await store.LoadItemAsync(Tenant, id) is { } row) CacheItem(row.Item, row.Version);
     }
 
-    private async Task<BreakGlassReply> Execute(
+    private async Task<BreakGlassReply> ExecuteCommandAsync(
         string id,
-        Func<DateTimeOffset, BreakGlassCommand> command,
+        Func<DateTimeOffset, BreakGlassCommand> createCommand,
         Actor actor,
         string action,
         string? traceId
     )
     {
-        var now = Now();
-        var decision = BreakGlassMachine.Decide(_items, command(now));
+        var now = GetTruncatedUtcNow();
+        var decision = BreakGlassMachine.HandleCommand(_items, createCommand(now));
         if (decision.Refusal is { } refusal)
         {
-            await audit.Write(
+            await audit.WriteEntryAsync(
                 new AuditEntry(now, actor.Subject, Tenant, action, $"break_glass:{id}", refusal.Code, actor.Ip, traceId, refusal.Detail),
                 CancellationToken.None
             );
-            return new(_items.GetValueOrDefault(id)?.At(now), refusal);
+            return new(_items.GetValueOrDefault(id)?.ExpireIfDue(now), refusal);
         }
 
-        if (decision is not { Change: { } change, After: { } after }) return new(decision.After);
+        if (decision is not { Change: { } change, UpdatedItem: { } updated }) return new(decision.UpdatedItem);
         var version = _versions.GetValueOrDefault(id) + 1;
-        var row = new AuditEntry(
+        var auditEntry = new AuditEntry(
             now,
             actor.Subject,
             Tenant,
-            BreakGlassNotices.Action(change),
+            BreakGlassProjection.GetAuditAction(change),
             $"break_glass:{id}",
             "ok",
             actor.Ip,
             traceId,
-            BreakGlassNotices.Detail(after, change)
+            BreakGlassProjection.FormatAuditDetail(updated, change)
         );
-        var outcome = await store.Save(new(after, version), [row], BreakGlassNotices.Outbox(after, change));
+        var outcome = await store.SaveItemAsync(new(updated, version), [auditEntry], BreakGlassProjection.BuildOutboxRows(updated, change));
         if (outcome != AppendOutcome.Committed)
         {
             // The write may or may not have committed. Deactivate so that the next activation reloads the row.
-            LogNotSaved(id, outcome);
+            LogSaveFailed(id, outcome);
             DeactivateOnIdle();
-            return new(null, Refusal.Of(ApiError.Unavailable, "Could not save the break-glass request. Try again."));
+            return new(null, Refusal.Create(ApiError.Unavailable, "Could not save the break-glass request. Try again."));
         }
 
-        Keep(after, version);
-        if (change != BreakGlassChange.ReviewOverdue) await KeepReminder();
-        return new(after);
+        CacheItem(updated, version);
+        if (change != BreakGlassChange.ReviewOverdue) await UpdateReminderAsync();
+        return new(updated);
     }
 
-    private void Keep(BreakGlassItem item, long version)
+    private void CacheItem(BreakGlassItem item, long version)
     {
         _items = _items.SetItem(item.BreakGlassId, item);
         _versions = _versions.SetItem(item.BreakGlassId, version);
@@ -144,15 +147,15 @@ internal sealed partial class BreakGlassGrain(IBreakGlassStore store, IAuditLog 
     /// Sets the single reminder to the earliest deadline. A late or lost tick is harmless because every query checks deadlines against the
     /// current time.
     /// </summary>
-    private async Task KeepReminder()
+    private async Task UpdateReminderAsync()
     {
         try
         {
-            var next = _items.Values.Select(BreakGlassMachine.NextDeadline).Where(d => d is not null).Min();
-            if (next is { } due)
+            var nextDeadline = _items.Values.Select(BreakGlassMachine.GetNextDeadline).Where(d => d is not null).Min();
+            if (nextDeadline is { } due)
             {
-                var wait = due - Now();
-                await this.RegisterOrUpdateReminder(ReminderName, wait > TimeSpan.FromSeconds(1) ? wait : TimeSpan.FromSeconds(1), ReminderPeriod);
+                var delay = due - GetTruncatedUtcNow();
+                await this.RegisterOrUpdateReminder(ReminderName, delay > TimeSpan.FromSeconds(1) ? delay : TimeSpan.FromSeconds(1), ReminderPeriod);
             }
             else if (await this.GetReminder(ReminderName) is { } reminder)
             {
@@ -165,14 +168,14 @@ internal sealed partial class BreakGlassGrain(IBreakGlassStore store, IAuditLog 
         }
     }
 
-    private DateTimeOffset Now()
+    private DateTimeOffset GetTruncatedUtcNow()
     {
         var now = time.GetUtcNow();
         return new DateTimeOffset(now.UtcTicks - (now.UtcTicks % TimeSpan.TicksPerMillisecond), TimeSpan.Zero);
     }
 
     [LoggerMessage(2241, LogLevel.Warning, "Break-glass request {Id}: save failed with outcome {Outcome}")]
-    private partial void LogNotSaved(string id, AppendOutcome outcome);
+    private partial void LogSaveFailed(string id, AppendOutcome outcome);
 
     [LoggerMessage(2242, LogLevel.Warning, "Tenant {TenantId}: could not update the break-glass reminder")]
     private partial void LogReminderFailed(Exception error, string tenantId);

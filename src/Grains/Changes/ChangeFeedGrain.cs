@@ -12,19 +12,21 @@ namespace Cavra.Actors.Grains.Changes;
 [GrainType("changefeed")]
 internal sealed class ChangeFeedGrain(TimeProvider time, ILogger<ChangeFeedGrain> log) : Grain, IChangeFeed
 {
-    private static readonly TimeSpan Forgotten = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan SubscriptionLifetime = TimeSpan.FromMinutes(1);
 
-    private readonly ObserverManager<IChangeFollower> _followers = new(Forgotten, log) { GetDateTime = () => time.GetUtcNow().UtcDateTime };
+    private readonly ObserverManager<IChangeFollower> _followers = new(
+        SubscriptionLifetime, log)
+    { GetDateTime = () => time.GetUtcNow().UtcDateTime };
 
-    public Task Follow(IChangeFollower follower)
+    public Task SubscribeAsync(IChangeFollower follower)
     {
         _followers.Subscribe(follower, follower);
         return Task.CompletedTask;
     }
 
-    public Task Tell(ImmutableArray<Change> changes)
+    public Task PublishChangesAsync(ImmutableArray<Change> changes)
     {
         var tenant = new TenantId(this.GetPrimaryKeyString());
-        return _followers.Notify(f => f.Changed(tenant, changes));
+        return _followers.Notify(f => f.OnChangesAsync(tenant, changes));
     }
 }

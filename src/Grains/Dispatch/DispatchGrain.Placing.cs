@@ -9,46 +9,46 @@ namespace Cavra.Actors.Grains.Dispatch;
 internal sealed partial class DispatchGrain
 {
     /// <summary>The maximum number of reservation attempts each time a session is placed.</summary>
-    private const int AskLimit = 1_000;
+    private const int MaxReserveAttempts = 1_000;
 
     /// <summary>After this many offers expire unfetched, the session is dropped from the queue and must request a worker again.</summary>
-    private const int UnfetchedLimit = 3;
+    private const int MaxUnfetchedOffers = 3;
 
-    private static readonly TimeSpan HousekeepingPeriod = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan KeepAlive = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan RefreshPeriod = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan HousekeepingInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan DeactivationDelay = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan RosterRefreshInterval = TimeSpan.FromSeconds(30);
 
-    private readonly HashSet<string> _blocked = new(StringComparer.Ordinal);
-    private DateTimeOffset _refreshAt;
-    private bool _pumping;
-    private bool _pumpAgain;
+    private readonly HashSet<string> _blockedKinds = new(StringComparer.Ordinal);
+    private DateTimeOffset _nextRefreshAt;
+    private bool _isProcessingQueue;
+    private bool _reprocessQueue;
 
     /// <summary>Tries matching workers until one reserves a slot. Returns null if none can right now.</summary>
-    private async ValueTask<Offer?> Place(SessionNeeds needs)
+    private async ValueTask<WorkerOffer?> PlaceSessionAsync(PendingDispatch needs)
     {
-        needs.Placing = true;
+        needs.IsReserving = true;
         _placing[needs.Session] = needs;
         try
         {
-            for (var asked = 0; asked < AskLimit && !needs.Withdrawn; asked++)
+            for (var attempt = 0; attempt < MaxReserveAttempts && !needs.IsWithdrawn; attempt++)
             {
-                var approved = asked == 0 ? _roster.Approved(needs, time.GetUtcNow()) : null;
-                if ((approved ?? _roster.Choose(needs, time.GetUtcNow())) is not { } slot) return null;
-                if (await Reserve(slot, needs) is not { Reserved: true } reply) continue;
-                if (!needs.Withdrawn) return _offers.Add(needs, slot.Id, reply, time.GetUtcNow());
-                GiveBack(slot.Id, needs, reply.Reservation);
+                var approved = attempt == 0 ? _roster.FindApprovedWorker(needs, time.GetUtcNow()) : null;
+                if ((approved ?? _roster.SelectWorker(needs, time.GetUtcNow())) is not { } slot) return null;
+                if (await ReserveSlotAsync(slot, needs) is not { Reserved: true } reply) continue;
+                if (!needs.IsWithdrawn) return _offers.Add(needs, slot.Id, reply, time.GetUtcNow());
+                ReleaseReservation(slot.Id, needs, reply.Reservation);
             }
 
             return null;
         }
         finally
         {
-            needs.Placing = false;
+            needs.IsReserving = false;
             if (_placing.TryGetValue(needs.Session, out var current) && ReferenceEquals(current, needs)) _placing.Remove(needs.Session);
         }
     }
 
-    private async ValueTask<ReserveReply?> Reserve(WorkerSlot slot, SessionNeeds needs)
+    private async ValueTask<ReserveReply?> ReserveSlotAsync(TrackedWorker slot, PendingDispatch needs)
     {
         var request = needs.Request;
         var epoch = slot.Epoch;
@@ -57,113 +57,115 @@ internal sealed partial class DispatchGrain
         {
             var reply = await GrainFactory
                 .GetGrain<IAgentWorker>(slot.Id.Value)
-                .Reserve(new Reservation(request.Session, request.Tenant, request.Assignment, _key, Returns: slot.Id == request.ApprovedFor));
+                .ReserveSlotAsync(
+                    new Reservation(request.Session, request.Tenant, request.Assignment, _key, Returns: slot.Id == request.ApprovedFor));
 
             // Ignore the load in this reply if a newer update from the worker arrived during the call.
             if (slot.Epoch == epoch)
             {
                 slot.Load = reply.CurrentLoad;
-                slot.Refusing = !reply.Reserved;
+                slot.IsRefusing = !reply.Reserved;
             }
 
             return reply;
         }
         catch (Exception e)
         {
-            LogWorkerNotAsked(e, slot.Id);
-            slot.Refusing = true;
+            LogReserveFailed(e, slot.Id);
+            slot.IsRefusing = true;
             return null;
         }
     }
 
-    private async Task Pump()
+    private async Task ProcessQueueAsync()
     {
-        if (_pumping)
+        if (_isProcessingQueue)
         {
-            _pumpAgain = true;
+            _reprocessQueue = true;
             return;
         }
 
-        _pumping = true;
+        _isProcessingQueue = true;
         try
         {
             do
             {
-                _pumpAgain = false;
-                _blocked.Clear();
-                while (_queue.Oldest(_blocked) is { } needs)
+                _reprocessQueue = false;
+                _blockedKinds.Clear();
+                while (_queue.FindOldest(_blockedKinds) is { } needs)
                 {
-                    if (await Place(needs) is not { } offer)
+                    if (await PlaceSessionAsync(needs) is not { } offer)
                     {
                         // No worker matches this kind of session, or all matching workers are full, so skip newer sessions of the same
                         // kind.
-                        if (!needs.Withdrawn) _blocked.Add(needs.Kind);
+                        if (!needs.IsWithdrawn) _blockedKinds.Add(needs.MatchKey);
                         continue;
                     }
 
                     _queue.Remove(needs.Session);
-                    Nudge(offer);
+                    NotifySessionOfOffer(offer);
                 }
             }
-            while (_pumpAgain);
+            while (_reprocessQueue);
         }
         finally
         {
-            _pumping = false;
+            _isProcessingQueue = false;
         }
     }
 
-    private async Task Sweep()
+    private async Task RunHousekeepingAsync()
     {
         var now = time.GetUtcNow();
-        foreach (var offer in _offers.Expire(now))
+        foreach (var offer in _offers.RemoveExpired(now))
         {
-            GiveBack(offer.Worker, offer.Needs, offer.Reservation);
-            if (++offer.Needs.Unfetched < UnfetchedLimit && !_queue.TryGet(offer.Needs.Session, out _)) _queue.Add(offer.Needs);
+            ReleaseReservation(offer.Worker, offer.Pending, offer.Reservation);
+            if (++offer.Pending.UnfetchedOffers < MaxUnfetchedOffers && !_queue.TryGet(offer.Pending.Session, out _)) _queue.Add(offer.Pending);
         }
 
-        if (now >= _refreshAt)
+        if (now >= _nextRefreshAt)
         {
-            _refreshAt = now + RefreshPeriod;
-            await Refresh();
-            _roster.ForgetRefusals();
+            _nextRefreshAt = now + RosterRefreshInterval;
+            await RefreshRosterAsync();
+            _roster.ClearRefusals();
         }
 
-        metrics?.Put(_key, QueueSnapshot.Of(_queue, _roster, now));
+        metrics?.SetSnapshot(_key, QueueSnapshot.Capture(_queue, _roster, now));
         if (_queue.Count == 0) return;
 
         // The queue exists only in memory, so an idle activation must stay alive while sessions are waiting.
-        DelayDeactivation(KeepAlive);
-        await Pump();
+        DelayDeactivation(DeactivationDelay);
+        await ProcessQueueAsync();
     }
 
     /// <summary>
     /// Reloads the worker list from the directory. This runs periodically because updates can be lost and the directory may have restarted.
     /// </summary>
-    private async Task Refresh()
+    private async Task RefreshRosterAsync()
     {
         try
         {
-            _roster.Replace(await Directory.Watch(_key));
+            _roster.ReplaceWorkers(await Directory.WatchWorkersAsync(_key));
         }
         catch (Exception e)
         {
-            LogListFailed(e, _key);
+            LogWorkerListFailed(e, _key);
         }
     }
 
-    private void Nudge(Offer offer) => _ = Quietly(GrainFactory.GetGrain<IExecutionSession>(offer.Needs.Session.Value).Nudge());
+    private void NotifySessionOfOffer(WorkerOffer offer) =>
+        _ = AwaitAndLogFailureAsync(GrainFactory.GetGrain<IExecutionSession>(offer.Pending.Session.Value).RequestReconcileAsync());
 
-    private void Withdrawn(Offer offer)
+    private void WithdrawOffer(WorkerOffer offer)
     {
-        _offers.Take(offer.Needs.Session);
-        GiveBack(offer.Worker, offer.Needs, offer.Reservation);
+        _offers.RemoveOffer(offer.Pending.Session);
+        ReleaseReservation(offer.Worker, offer.Pending, offer.Reservation);
     }
 
-    private void GiveBack(Cavra.Actors.Identity.WorkerId worker, SessionNeeds needs, long reservation) =>
-        _ = Quietly(GrainFactory.GetGrain<IAgentWorker>(worker.Value).GiveBack(needs.Request.Assignment, reservation));
+    private void ReleaseReservation(Cavra.Actors.Identity.WorkerId worker, PendingDispatch needs, long reservation) =>
+        _ = AwaitAndLogFailureAsync(GrainFactory.GetGrain<IAgentWorker>(worker.Value).CancelReservationAsync(needs.Request.Assignment, reservation));
 
-    private async Task Quietly(Task call)
+    private async Task AwaitAndLogFailureAsync(Task call)
     {
         try
         {
@@ -171,16 +173,16 @@ internal sealed partial class DispatchGrain
         }
         catch (Exception e)
         {
-            LogTellFailed(e, _key);
+            LogNotifyFailed(e, _key);
         }
     }
 
     [LoggerMessage(2121, LogLevel.Warning, "Could not reserve a slot on worker {WorkerId}")]
-    private partial void LogWorkerNotAsked(Exception error, Cavra.Actors.Identity.WorkerId workerId);
+    private partial void LogReserveFailed(Exception error, Cavra.Actors.Identity.WorkerId workerId);
 
     [LoggerMessage(2122, LogLevel.Warning, "Dispatcher {Key}: the worker directory did not respond; using the cached worker list")]
-    private partial void LogListFailed(Exception error, string key);
+    private partial void LogWorkerListFailed(Exception error, string key);
 
     [LoggerMessage(2123, LogLevel.Debug, "Dispatcher {Key}: could not notify another grain")]
-    private partial void LogTellFailed(Exception error, string key);
+    private partial void LogNotifyFailed(Exception error, string key);
 }

@@ -17,84 +17,89 @@ namespace Cavra.Actors.Grains.Hooks;
 /// </summary>
 [GrainType("hookreceiver")]
 internal sealed partial class HookReceiverGrain(
-    IHookStore store, SessionStarter starter, IIdempotencyStore marks, TimeProvider time, WaitMetrics? metrics = null) : Grain, IHookReceiver
+    IHookStore store, SessionStarter starter, IIdempotencyStore idempotency, TimeProvider time, AlertQueueMetrics? metrics = null)
+        : Grain, IHookReceiver
 {
     private const string Route = "hook";
-    private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
-    private readonly StartAttempts _attempts = new();
+    private static readonly TimeSpan RateLimitWindow = TimeSpan.FromMinutes(1);
+    private readonly StartAttemptLimiter _attempts = new();
 
     private string HookId => this.GetPrimaryKeyString();
 
-    public async Task<HookDelivery> Receive(ReceivedAlerts received)
+    public async Task<HookDelivery> ReceiveDeliveryAsync(ReceivedAlerts received)
     {
         var now = time.GetUtcNow();
-        var history = await History(received, received.Alerts, now);
-        if (history.Repeated is { } first) return first with { Repeated = true, Body = null };
-        var (runs, queue) = (new AlertRuns(history, received.StartsPerMinute, received.LiveRuns), new AlertQueue(history));
-        var record = new DeliveryRecord();
-        foreach (var alert in received.Alerts) record.Add(await Handle(received, alert, runs, queue, now));
-        var delivery = record.Make(now, received.Actor.Ip) with { Body = received.Body };
-        var kept = await store.Keep(HookId, delivery, received.DeliveryKey, Changes(runs, queue));
-        Count(received, queue.Ended);
-        return kept with { Body = null };
+        var history = await LoadHistoryAsync(received, received.Alerts, now);
+        if (history.OriginalDelivery is { } original) return original with { Repeated = true, Body = null };
+        var (sessions, queue) = (new AlertSessionTracker(history, received.StartsPerMinute, received.LiveRuns), new AlertQueue(history));
+        var record = new HookDeliveryBuilder();
+        foreach (var alert in received.Alerts) record.Add(await HandleAlertAsync(received, alert, sessions, queue, now));
+        var delivery = record.Build(now, received.Actor.Ip) with { Body = received.Body };
+        var stored = await store.SaveDeliveryAsync(HookId, delivery, received.DeliveryKey, CollectChanges(sessions, queue));
+        RecordWaitMetrics(received, queue.Ended);
+        return stored with { Body = null };
     }
 
-    private Task<HookHistory> History(ReceivedAlerts received, IEnumerable<RoutedAlert> alerts, DateTimeOffset now)
+    private Task<HookHistory> LoadHistoryAsync(ReceivedAlerts received, IEnumerable<RoutedAlert> alerts, DateTimeOffset now)
     {
         var fingerprints = alerts.Select(a => a.Fingerprint).Distinct(StringComparer.Ordinal).ToList();
-        return store.History(new(received.Actor.Tenant, HookId, received.HookName, received.DeliveryKey, fingerprints, now - Minute));
+        return store.GetHistoryAsync(
+            new(received.Actor.Tenant, HookId, received.HookName, received.DeliveryKey, fingerprints, now - RateLimitWindow));
     }
 
-    private async Task<DeliveredAlert> Handle(ReceivedAlerts received, RoutedAlert alert, AlertRuns runs, AlertQueue queue, DateTimeOffset now)
+    private async Task<DeliveredAlert> HandleAlertAsync(
+        ReceivedAlerts received, RoutedAlert alert, AlertSessionTracker sessions, AlertQueue queue, DateTimeOffset now)
     {
-        var known = runs.Of(alert);
-        var record = DeliveryRecord.Of(alert, known?.SessionId);
-        if (alert.Status == AlertStatus.Resolved) return await End(received, alert, record, runs, queue, now);
-        if (known is { IsLive: true })
+        var existing = sessions.FindSession(alert);
+        var record = HookDeliveryBuilder.CreateAlertEntry(alert, existing?.SessionId);
+        if (alert.Status == AlertStatus.Resolved) return await HandleResolvedAlertAsync(received, alert, record, sessions, queue, now);
+        if (existing is { IsActive: true })
         {
-            runs.Hear(known, now);
+            sessions.RecordAlertReceived(existing, now);
             record = record with { Outcome = AlertOutcome.Joined };
             queue.Remove(alert, record);
             return record;
         }
 
         if (alert.Status == AlertStatus.Updated) return record with { Outcome = AlertOutcome.Noted };
-        if (known is not null) return record with { Outcome = AlertOutcome.AlreadyRan };
-        if (queue.IsOver(alert)) return record with { Outcome = AlertOutcome.Resolved, Detail = "the alert was already reported as resolved" };
+        if (existing is not null) return record with { Outcome = AlertOutcome.AlreadyRan };
+        if (queue.IsAlreadyResolved(alert))
+            return record with { Outcome = AlertOutcome.Resolved, Detail = "the alert was already reported as resolved" };
         if (alert.Run is null) return record with { Outcome = alert.Problem ?? AlertOutcome.NoRule, Detail = alert.Detail };
-        if (queue.WaitsUntil(alert, now) is { } until) return record with { Outcome = AlertOutcome.HeldBack, WaitsUntil = until };
-        if ((queue.Limit ?? runs.Limit ?? _attempts.Limit(received.StartsPerMinute, now)) is { } limit)
-            return HoldBack(alert, record, limit, queue, now);
-        var started = await Start(received, alert, runs, record, now);
-        return MayPass(started) ? HoldBack(alert, record, started.Detail!, queue, now) : started;
+        if (queue.GetExpiryTime(alert, now) is { } until) return record with { Outcome = AlertOutcome.HeldBack, WaitsUntil = until };
+        if ((queue.BlockingReason ?? sessions.BlockingReason ?? _attempts.RecordAttemptAndCheckLimit(received.StartsPerMinute, now)) is { } limit)
+            return EnqueueAlert(alert, record, limit, queue, now);
+        var started = await StartSessionAsync(received, alert, sessions, record, now);
+        return IsTransientRefusal(started) ? EnqueueAlert(alert, record, started.Detail!, queue, now) : started;
     }
 
     /// <summary>
     /// Handles a resolved alert: removes it from the queue and records the resolution, so that a firing notification that arrives late
     /// starts no session.
     /// </summary>
-    private async Task<DeliveredAlert> End(
-        ReceivedAlerts received, RoutedAlert alert, DeliveredAlert record, AlertRuns runs, AlertQueue queue, DateTimeOffset now)
+    private async Task<DeliveredAlert> HandleResolvedAlertAsync(
+        ReceivedAlerts received, RoutedAlert alert, DeliveredAlert record, AlertSessionTracker sessions, AlertQueue queue, DateTimeOffset now)
     {
         var ended = record with { Outcome = AlertOutcome.Resolved, Detail = "the alert was resolved while queued, so no run was started" };
         if (queue.Remove(alert, ended)) record = ended;
-        if (runs.Of(alert) is not { } run)
+        if (sessions.FindSession(alert) is not { } session)
         {
-            queue.End(alert);
+            queue.RecordResolution(alert);
             return record with { Outcome = AlertOutcome.Resolved };
         }
 
-        runs.Resolve(run, now);
-        var isCancelled = run.IsLive && alert.OnResolved == OnResolved.Cancel && await Cancel(received, run.SessionId, "the alert was resolved");
+        sessions.MarkResolved(session, now);
+        var isCancelled = session.IsActive && alert.OnResolved == OnResolved.Cancel
+            && await TryCancelSessionAsync(received, session.SessionId, "the alert was resolved");
         return record with { Outcome = isCancelled ? AlertOutcome.Cancelled : AlertOutcome.Resolved };
     }
 
-    private static DeliveredAlert HoldBack(RoutedAlert alert, DeliveredAlert record, string reason, AlertQueue queue, DateTimeOffset now)
+    private static DeliveredAlert EnqueueAlert(RoutedAlert alert, DeliveredAlert record, string reason, AlertQueue queue, DateTimeOffset now)
     {
         if (queue.IsFull)
         {
-            var full = $"{reason}, and the queue is full ({WaitingAlert.MaxWaiting} alerts)";
-            return record with { Outcome = AlertOutcome.Refused, Code = WaitEnd.Full, Detail = full };
+            var detail = $"{reason}, and the queue is full ({WaitingAlert.MaxWaitingPerHook} alerts)";
+            return record with { Outcome = AlertOutcome.Refused, Code = AlertQueueErrorCodes.QueueFull, Detail = detail };
         }
 
         queue.Add(alert);
@@ -104,14 +109,14 @@ internal sealed partial class HookReceiverGrain(
     /// <summary>
     /// Returns whether the start was refused only because the cluster is unavailable or overloaded, so that a retry may succeed.
     /// </summary>
-    private static bool MayPass(DeliveredAlert alert) =>
+    private static bool IsTransientRefusal(DeliveredAlert alert) =>
         alert.Outcome == AlertOutcome.Refused && ApiError.IsAnyOf(alert.Code, ApiError.Unavailable, ApiError.Overloaded);
 
-    private async Task<DeliveredAlert> Start(
-        ReceivedAlerts received, RoutedAlert alert, AlertRuns runs, DeliveredAlert record, DateTimeOffset now)
+    private async Task<DeliveredAlert> StartSessionAsync(
+        ReceivedAlerts received, RoutedAlert alert, AlertSessionTracker sessions, DeliveredAlert record, DateTimeOffset now)
     {
-        var (run, mark) = (alert.Run!, MarkOf(alert));
-        var start = await starter.Start(new(new PlanRequest
+        var (run, mark) = (alert.Run!, CreateIdempotencyMark(alert));
+        var result = await starter.StartSessionAsync(new(new PlanRequest
         {
             Actor = received.Actor,
             TicketId = run.TicketId,
@@ -130,43 +135,46 @@ internal sealed partial class HookReceiverGrain(
             Traceparent = received.Traceparent,
         });
         // An earlier start for the same alert can itself cause a refusal. In that case, use the session from the earlier start.
-        var session = start.View?.SessionId ?? start.Earlier ?? (await marks.Find(received.Actor.Tenant, mark.Key, CancellationToken.None))?.Session;
-        if (session is not { } started) return Refused(record, start.Refusal!);
-        runs.Add(new(alert.Fingerprint, alert.StartsAt, started, now)
+        var session = result.View?.SessionId ?? result.ExistingSessionId
+            ?? (await idempotency.FindByKeyAsync(received.Actor.Tenant, mark.Key, CancellationToken.None))?.Session;
+        if (session is not { } started) return WithRefusal(record, result.Refusal!);
+        sessions.Add(new(alert.Fingerprint, alert.StartsAt, started, now)
         {
-            HeardAt = received.Repeats && alert.OnResolved == OnResolved.Cancel ? now : null,
+            LastReportedAt = received.Repeats && alert.OnResolved == OnResolved.Cancel ? now : null,
         });
         return record with { Outcome = AlertOutcome.Started, SessionId = started };
     }
 
-    private static DeliveredAlert Refused(DeliveredAlert record, Refusal refusal) => record with
+    private static DeliveredAlert WithRefusal(DeliveredAlert record, Refusal refusal) => record with
     {
         Outcome = AlertOutcome.Refused,
         Code = refusal.Code,
-        Detail = refusal.Explained(),
-        SessionId = refusal.Extra.TryGetValue("session_id", out var text) && long.TryParse(text, out var busy) ? new SessionId(busy) : null,
+        Detail = refusal.FormatWithFieldErrors(),
+        SessionId = refusal.Extra.TryGetValue("session_id", out var text) && long.TryParse(text, out var activeSessionId)
+            ? new SessionId(activeSessionId)
+            : null,
     };
 
-    private async Task<bool> Cancel(ReceivedAlerts received, SessionId session, string reason)
+    private async Task<bool> TryCancelSessionAsync(ReceivedAlerts received, SessionId session, string reason)
     {
-        var cancel = new CancelSession(reason) { Actor = received.Actor, TraceId = received.TraceId, OnlyWhileWaiting = true };
-        return (await GrainFactory.GetGrain<IExecutionSession>(session.Value).Execute(cancel)).Refusal is null;
+        var command = new CancelSession(reason) { Actor = received.Actor, TraceId = received.TraceId, OnlyWhileWaiting = true };
+        return (await GrainFactory.GetGrain<IExecutionSession>(session.Value).ExecuteCommandAsync(command)).Refusal is null;
     }
 
-    private static HookChanges Changes(AlertRuns runs, AlertQueue queue) => new()
+    private static HookChanges CollectChanges(AlertSessionTracker sessions, AlertQueue queue) => new()
     {
-        Runs = runs.Changed,
-        Waiting = queue.Added,
-        EndedWaits = queue.Ended,
-        Ends = queue.NewEnds,
+        Sessions = sessions.Changed,
+        Waiting = queue.NewlyQueued,
+        DequeuedAlerts = queue.Ended,
+        Resolutions = queue.NewEnds,
     };
 
-    private void Count(ReceivedAlerts received, IEnumerable<EndedWait> ended)
+    private void RecordWaitMetrics(ReceivedAlerts received, IEnumerable<DequeuedAlert> ended)
     {
-        foreach (var wait in ended) metrics?.Count(received.HookName, wait.Ended);
+        foreach (var wait in ended) metrics?.RecordOutcome(received.HookName, wait.FinalEntry);
     }
 
-    private IdempotencyMark MarkOf(RoutedAlert alert)
+    private IdempotencyMark CreateIdempotencyMark(RoutedAlert alert)
     {
         var text = $"{HookId}\n{alert.Fingerprint}\n{alert.StartsAt}";
         var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));

@@ -18,33 +18,33 @@ internal sealed class FeatureFlagsGrain(IFeatureFlagStore store, FeatureFlagDefa
     >.Empty;
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken) =>
-        _rows = (await store.All()).ToImmutableDictionary(r => (r.Name, r.Tenant));
+        _rows = (await store.ListFlagsAsync()).ToImmutableDictionary(r => (r.Name, r.Tenant));
 
-    public Task<bool> IsEnabled(string name, TenantId tenant) => Task.FromResult(View(name, tenant)?.Enabled ?? false);
+    public Task<bool> IsEnabledAsync(string name, TenantId tenant) => Task.FromResult(ResolveFlag(name, tenant)?.Enabled ?? false);
 
-    public Task<ImmutableArray<FeatureFlagView>> List(TenantId tenant) =>
-        Task.FromResult<ImmutableArray<FeatureFlagView>>([.. defaults.Values.Keys.Select(name => View(name, tenant)!)]);
+    public Task<ImmutableArray<FeatureFlagView>> ListFlagsAsync(TenantId tenant) =>
+        Task.FromResult<ImmutableArray<FeatureFlagView>>([.. defaults.Values.Keys.Select(name => ResolveFlag(name, tenant)!)]);
 
-    public async Task<FeatureFlagReply> Set(Actor actor, string name, bool enabled, bool global, string reason, string? traceId)
+    public async Task<FeatureFlagReply> SetFlagAsync(Actor actor, string name, bool enabled, bool global, string reason, string? traceId)
     {
         if (!defaults.Values.ContainsKey(name))
             return new FeatureFlagReply(
                 null,
-                Refusal.Of(ApiError.NotFound, $"Unknown feature flag {name}. Available flags: {string.Join(", ", defaults.Values.Keys)}.")
+                Refusal.Create(ApiError.NotFound, $"Unknown feature flag {name}. Available flags: {string.Join(", ", defaults.Values.Keys)}.")
             );
         var now = time.GetUtcNow();
         var row = new FeatureFlagRow(name, global ? null : actor.Tenant, enabled, actor.Subject, now);
         var scope = global ? "global" : "tenant";
-        var why = string.IsNullOrWhiteSpace(reason) ? "no reason given" : reason;
+        var auditReason = string.IsNullOrWhiteSpace(reason) ? "no reason given" : reason;
         var audit = new AuditEntry(
-            now, actor.Subject, actor.Tenant, "feature_flag.set", name, "ok", actor.Ip, traceId, $"{Word(enabled)} ({scope}): {why}");
-        if (await store.Save(row, audit) != AppendOutcome.Committed)
+            now, actor.Subject, actor.Tenant, "feature_flag.set", name, "ok", actor.Ip, traceId, $"{FormatOnOff(enabled)} ({scope}): {auditReason}");
+        if (await store.SaveFlagAsync(row, audit) != AppendOutcome.Committed)
         {
             // The write may have committed. Deactivate so that the next activation reloads the flags from the database.
             DeactivateOnIdle();
             return new FeatureFlagReply(
                 null,
-                Refusal.Of(ApiError.Unavailable, "The database did not confirm the change, so it may not have been saved. Try again.")
+                Refusal.Create(ApiError.Unavailable, "The database did not confirm the change, so it may not have been saved. Try again.")
             );
         }
 
@@ -53,19 +53,20 @@ internal sealed class FeatureFlagsGrain(IFeatureFlagStore store, FeatureFlagDefa
         // Return the value that was set, with a note if a tenant setting still overrides the new global value.
         return new FeatureFlagReply(new(name, enabled, scope, row.UpdatedBy, row.UpdatedAt)
         {
-            Note = View(name, actor.Tenant)!.Enabled == enabled ? null
-                : $"The flag is still {Word(!enabled)} in tenant {actor.Tenant}, because the tenant's setting overrides the global "
+            Note = ResolveFlag(name, actor.Tenant)!.Enabled == enabled ? null
+                : $"The flag is still {FormatOnOff(!enabled)} in tenant {actor.Tenant}, because the tenant's setting overrides the global "
                     + "one. To change it, use the scope 'tenant'.",
         });
     }
 
-    private static string Word(bool enabled) => enabled ? "on" : "off";
+    private static string FormatOnOff(bool enabled) => enabled ? "on" : "off";
 
-    private FeatureFlagView? View(string name, TenantId tenant)
+    private FeatureFlagView? ResolveFlag(string name, TenantId tenant)
     {
-        if (!defaults.Values.TryGetValue(name, out var first)) return null;
-        if (_rows.TryGetValue((name, tenant), out var own)) return new(name, own.Enabled, "tenant", own.UpdatedBy, own.UpdatedAt);
+        if (!defaults.Values.TryGetValue(name, out var defaultValue)) return null;
+        if (_rows.TryGetValue((name, tenant), out var tenantRow))
+            return new(name, tenantRow.Enabled, "tenant", tenantRow.UpdatedBy, tenantRow.UpdatedAt);
         if (_rows.TryGetValue((name, null), out var global)) return new(name, global.Enabled, "global", global.UpdatedBy, global.UpdatedAt);
-        return new(name, first, "global", null, null);
+        return new(name, defaultValue, "global", null, null);
     }
 }

@@ -13,14 +13,14 @@ namespace Cavra.Actors.Grains.Operations;
 public static class GrainTelemetry
 {
     public static IServiceCollection AddGrainTelemetry(this IServiceCollection services) =>
-        services.AddSingleton<SessionTelemetry>().AddSingleton<DispatchMetrics>().AddSingleton<ScheduleMetrics>().AddSingleton<WaitMetrics>();
+        services.AddSingleton<SessionTelemetry>().AddSingleton<DispatchMetrics>().AddSingleton<ScheduleMetrics>().AddSingleton<AlertQueueMetrics>();
 
     /// <summary>Creates the instruments eagerly, so that a newly started server exposes every metric before any activity occurs.</summary>
-    public static void Begin(IServiceProvider services)
+    public static void InitializeInstruments(IServiceProvider services)
     {
         _ = services.GetRequiredService<SessionTelemetry>();
         _ = services.GetRequiredService<DispatchMetrics>();
         _ = services.GetRequiredService<ScheduleMetrics>();
-        _ = services.GetRequiredService<WaitMetrics>();
+        _ = services.GetRequiredService<AlertQueueMetrics>();
     }
 }

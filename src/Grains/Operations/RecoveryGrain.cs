@@ -22,57 +22,57 @@ internal sealed partial class RecoveryGrain(IRecoveryReader reader, IWorkerStore
     private const int PageSize = 500;
 
     // An active session handles its own deadline with a timer. A session that is this late has no activation.
-    private static readonly TimeSpan Late = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan OverdueThreshold = TimeSpan.FromSeconds(30);
 
-    public async Task<int> Sweep()
+    public async Task<int> RunSweepAsync()
     {
         await this.RegisterOrUpdateReminder("overdue", TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(1));
-        foreach (var worker in await workers.All())
+        foreach (var worker in await workers.ListWorkersAsync())
         {
-            if (worker.Registered) await GrainFactory.GetGrain<IAgentWorker>(worker.WorkerId.Value).View();
+            if (worker.Registered) await GrainFactory.GetGrain<IAgentWorker>(worker.WorkerId.Value).GetWorkerViewAsync();
         }
 
-        var sessions = await NudgeSessions(dueBefore: null);
-        var approvals = await WakeApprovals();
-        LogSwept(sessions, approvals);
+        var sessions = await ActivateSessionsAsync(dueBefore: null);
+        var approvals = await ActivateApprovalsAsync();
+        LogSweepCompleted(sessions, approvals);
         return sessions;
     }
 
     public async Task ReceiveReminder(string reminderName, TickStatus status)
     {
-        var woken = await NudgeSessions(dueBefore: time.GetUtcNow() - Late);
-        if (woken > 0) LogOverdue(woken);
+        var activatedCount = await ActivateSessionsAsync(dueBefore: time.GetUtcNow() - OverdueThreshold);
+        if (activatedCount > 0) LogOverdueSessionsActivated(activatedCount);
     }
 
-    private async Task<int> NudgeSessions(DateTimeOffset? dueBefore)
+    private async Task<int> ActivateSessionsAsync(DateTimeOffset? dueBefore)
     {
         var (count, after) = (0, new SessionId(0));
-        while (await reader.LiveSessions(after, PageSize, dueBefore) is { Count: > 0 } page)
+        while (await reader.ListActiveSessionsAsync(after, PageSize, dueBefore) is { Count: > 0 } page)
         {
             foreach (var session in page)
             {
                 var grain = GrainFactory.GetGrain<IExecutionSession>(session.Value);
-                await (dueBefore is null ? grain.Nudge() : grain.Overdue());
+                await (dueBefore is null ? grain.RequestReconcileAsync() : grain.OnDeadlineMissedAsync());
             }
 
             // Each activation reads the store. Wait for the last session of the page to activate before continuing, to limit database load.
-            await GrainFactory.GetGrain<IExecutionSession>(page[^1].Value).View();
+            await GrainFactory.GetGrain<IExecutionSession>(page[^1].Value).GetViewAsync();
             (count, after) = (count + page.Count, page[^1]);
         }
 
         return count;
     }
 
-    private async Task<int> WakeApprovals()
+    private async Task<int> ActivateApprovalsAsync()
     {
         var (count, after) = (0, (ApprovalId?)null);
-        while (await reader.OpenApprovals(after, PageSize) is { Count: > 0 } page)
+        while (await reader.ListOpenApprovalsAsync(after, PageSize) is { Count: > 0 } page)
         {
             foreach (var approval in page)
             {
                 // Activate the approval's session too: a session that ended just before its server stopped has not voided the approval yet.
-                if (await GrainFactory.GetGrain<IApprovalTask>(approval.Value).View() is { } task)
-                    await GrainFactory.GetGrain<IExecutionSession>(task.Request.Session.Value).Nudge();
+                if (await GrainFactory.GetGrain<IApprovalTask>(approval.Value).GetApprovalAsync() is { } task)
+                    await GrainFactory.GetGrain<IExecutionSession>(task.Request.Session.Value).RequestReconcileAsync();
             }
 
             (count, after) = (count + page.Count, page[^1]);
@@ -82,8 +82,8 @@ internal sealed partial class RecoveryGrain(IRecoveryReader reader, IWorkerStore
     }
 
     [LoggerMessage(2101, LogLevel.Information, "Recovery: reactivated {Sessions} active runs and {Approvals} pending approvals")]
-    private partial void LogSwept(int sessions, int approvals);
+    private partial void LogSweepCompleted(int sessions, int approvals);
 
     [LoggerMessage(2102, LogLevel.Warning, "Recovery: reactivated {Sessions} runs with overdue deadlines")]
-    private partial void LogOverdue(int sessions);
+    private partial void LogOverdueSessionsActivated(int sessions);
 }

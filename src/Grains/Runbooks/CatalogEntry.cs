@@ -11,7 +11,7 @@ internal sealed record CatalogEntry(RunbookDocument Document, Runbook Runbook)
     /// Parses the stored canonical JSON, which was validated by the release that stored it. Returns null and sets
     /// <paramref name="problems"/> if the current release rejects it.
     /// </summary>
-    internal static CatalogEntry? Read(RunbookDocument document, out string problems)
+    internal static CatalogEntry? FromDocument(RunbookDocument document, out string problems)
     {
         var loaded = RunbookLoader.LoadStored(document.CanonicalJson);
         problems = string.Join("; ", loaded.Problems.Select(p => p.Message));
@@ -19,20 +19,21 @@ internal sealed record CatalogEntry(RunbookDocument Document, Runbook Runbook)
     }
 
     /// <summary>Creates an entry for a runbook that is not stored, such as a draft or an ad hoc command.</summary>
-    internal static CatalogEntry? Of(Runbook? runbook, string text, DateTimeOffset now) => runbook is null ? null : new(
-        new(runbook.RunbookId, 1, RunbookCanonical.Digest(runbook), text, "application/yaml", RunbookCanonical.ToJson(runbook), now, ""), runbook);
+    internal static CatalogEntry? FromUnsavedRunbook(Runbook? runbook, string text, DateTimeOffset now) => runbook is null ? null : new(
+        new(runbook.RunbookId, 1, CanonicalRunbookSerializer.ComputeDigest(runbook), text, "application/yaml",
+            CanonicalRunbookSerializer.ToJson(runbook), now, ""), runbook);
 
     internal RunbookSummary Summary => new(
         Document.RunbookId, Runbook.Title, Runbook.Owner, Document.Version, Document.Digest, Runbook.Environments,
-        Runbook.Numbered().Count(), Document.CreatedAt, Document.CreatedBy)
+        Runbook.EnumerateAllSteps().Count(), Document.CreatedAt, Document.CreatedBy)
     {
         Origin = Document.Origin,
     };
 
-    internal static Refusal TooNew(NewestField field, int level) => Refusal.Of(
+    internal static Refusal CreateFormatTooNewRefusal(FormatLevelRequirement field, int level) => Refusal.Create(
         ApiError.ClusterUpgrading,
         $"{field.Path} requires data format level {field.Level}, but the cluster is at level {level} because some servers or workers run an "
             + "earlier release. List them with `cavra cluster status`, upgrade them, and try again.");
 
-    internal static Refusal NotFound(string id) => Refusal.Of(ApiError.RunbookNotFound, $"Runbook {id} not found.");
+    internal static Refusal CreateNotFoundRefusal(string id) => Refusal.Create(ApiError.RunbookNotFound, $"Runbook {id} not found.");
 }

@@ -12,35 +12,37 @@ internal sealed partial class RunbookCatalogGrain
 {
     private ImmutableDictionary<string, RunbookRetirement> _retired = ImmutableDictionary.Create<string, RunbookRetirement>(StringComparer.Ordinal);
 
-    public Task<ImmutableArray<RunbookSummary>> Find(RunbookQuery query)
+    public Task<ImmutableArray<RunbookSummary>> SearchRunbooksAsync(RunbookQuery query)
     {
-        var search = new RunbookSearch(query.Text, hosts?.Of(Tenant) ?? ImmutableDictionary<string, InventoryHost>.Empty);
-        var fitting = _newest
+        var search = new RunbookSearchQuery(query.Text, hosts?.GetItems(Tenant) ?? ImmutableDictionary<string, InventoryHost>.Empty);
+        var matches = _latest
             .SkipWhile(e => query.After is { } after && string.CompareOrdinal(e.Key, after) <= 0)
             .Where(e => query.Ids.IsDefaultOrEmpty ? _retired.ContainsKey(e.Key) == query.Retired : query.Ids.Contains(e.Key))
-            .Select(e => (e.Key, e.Value.Summary, Distance: search.Distance(e.Value.Runbook)))
+            .Select(e => (e.Key, e.Value.Summary, Distance: search.GetMatchDistance(e.Value.Runbook)))
             .Where(e => e.Distance is not null);
-        if (query.BestFirst) fitting = fitting.OrderBy(e => e.Distance);
+        if (query.BestFirst) matches = matches.OrderBy(e => e.Distance);
         return Task.FromResult<ImmutableArray<RunbookSummary>>(
-            [.. fitting.Take(query.Limit).Select(e => e.Summary with { Retired = _retired.GetValueOrDefault(e.Key) })]);
+            [.. matches.Take(query.Limit).Select(e => e.Summary with { Retired = _retired.GetValueOrDefault(e.Key) })]);
     }
 
-    public Task<RunbookRetirement?> Retirement(string runbookId) => Task.FromResult(_retired.GetValueOrDefault(runbookId));
+    public Task<RunbookRetirement?> GetRetirementAsync(string runbookId) => Task.FromResult(_retired.GetValueOrDefault(runbookId));
 
-    public async Task<RunbookLifeReply> Change(ChangeRunbookLife command)
+    public async Task<RunbookLifeReply> ChangeLifecycleAsync(ChangeRunbookLife command)
     {
         var id = command.RunbookId;
-        if (Newest(id) is null) return new([], CatalogEntry.NotFound(id));
+        if (FindLatestDocument(id) is null) return new([], CatalogEntry.CreateNotFoundRefusal(id));
         var now = time.GetUtcNow();
         var verb = command.To switch { RunbookLife.Retired => "retire", RunbookLife.Restored => "restore", _ => "remove" };
         var audit = new AuditEntry(
             now, command.Actor.Subject, Tenant, "runbook." + verb, id, "ok", command.Actor.Ip, command.TraceId, command.Reason);
         var retirement = command.To == RunbookLife.Retired ? new RunbookRetirement(command.Actor.Subject, now, command.Reason) : null;
-        var outcome = command.To == RunbookLife.Removed ? await store.Remove(Tenant, id, audit) : await store.Retire(Tenant, id, retirement, audit);
+        var outcome = command.To == RunbookLife.Removed
+            ? await store.DeleteRunbookAsync(Tenant, id, audit)
+            : await store.SetRetirementAsync(Tenant, id, retirement, audit);
         if (outcome == AppendOutcome.Conflict && command.To == RunbookLife.Removed)
             return new(
                 [],
-                Refusal.Of(
+                Refusal.Create(
                     ApiError.RunbookUsed,
                     $"Runbook {id} cannot be deleted because runs refer to it. Archive it with `cavra runbook "
                         + "retire` to hide it and prevent new runs.")
@@ -50,18 +52,20 @@ internal sealed partial class RunbookCatalogGrain
             // The write may or may not have committed. Deactivate so that the next activation reloads the catalog.
             DeactivateOnIdle();
             return new(
-                [], Refusal.Of(ApiError.Unavailable,
+                [], Refusal.Create(ApiError.Unavailable,
                     "The database did not confirm the change. Check whether it was saved, and try again if it was not."));
         }
 
         _retired = retirement is null ? _retired.Remove(id) : _retired.SetItem(id, retirement);
-        if (command.To == RunbookLife.Removed) (_newest, _outdated) = (_newest.Remove(id), _outdated.Remove(id));
-        return new(command.To == RunbookLife.Restored ? [] : [.. await store.UsedBy(Tenant, id), .. UsersOf(id, null)], null);
+        if (command.To == RunbookLife.Removed) (_latest, _outdated) = (_latest.Remove(id), _outdated.Remove(id));
+        return new(command.To == RunbookLife.Restored
+            ? []
+            : [.. await store.ListDependentsAsync(Tenant, id), .. ListDependentRunbooks(id, null)], null);
     }
 
-    private static Refusal IsRetired(string id, RunbookRetirement retirement) =>
-        Refusal.Of(
+    private static Refusal CreateRetiredRefusal(string id, RunbookRetirement retirement) =>
+        Refusal.Create(
             ApiError.RunbookRetired,
-            $"{retirement.Tell(id)} Use a different runbook, or ask an admin to restore it."
+            $"{retirement.FormatArchivedMessage(id)} Use a different runbook, or ask an admin to restore it."
         );
 }

@@ -18,43 +18,50 @@ internal sealed partial class RunbookCatalogGrain
     private async ValueTask<(CatalogEntry? Entry, Refusal? Refusal)> FindEntryAsync(PlanRequest request)
     {
         if (request.Command is { } command)
-            return (CatalogEntry.Of(AdHocRunbook.Read(command, out var invalid), command.Text, time.GetUtcNow()), invalid);
+            return (CatalogEntry.FromUnsavedRunbook(
+                AdHocRunbookBuilder.BuildRunbook(command, out var invalid), command.Text, time.GetUtcNow()), invalid);
         if (request.Draft is not { } draft)
-            return (Find(request, out var missing), missing);
+            return (FindStoredEntry(request, out var missing), missing);
         var (usable, now) = (Usable, time.GetUtcNow());
-        return await threads.RunAsync(Tenant, () => (DraftRunbook.Read(draft, usable, now, out var refusal), refusal));
+        return await threads.RunAsync(Tenant, () => (DraftRunbookLoader.LoadDraft(draft, usable, now, out var refusal), refusal));
     }
 
     /// <summary>
     /// Compiles a plan, then applies the external evaluator's second opinions, the policy's requirements and any declared emergency.
     /// </summary>
     /// <param name="cache">The plan cache, or null if the plan must not be cached.</param>
-    private async Task<CompiledPlan> CompileAsync(CompileRequest wanted, PlanRequest request, PlanCache? cache)
+    private async Task<CompiledPlan> CompilePlanAsync(CompileRequest compileRequest, PlanRequest request, PlanCache? cache)
     {
-        var compiled = await (cache?.GetOrCompileAsync(wanted, RunCompilerAsync) ?? RunCompilerAsync(wanted));
+        var compiled = await (cache?.GetOrCompileAsync(compileRequest, RunCompilerAsync) ?? RunCompilerAsync(compileRequest));
         if (request.Shadow || compiled.Plan is null || compiled.Problems.Any(p => p.Code == ApiError.ConditionTooCostly)) return compiled;
-        if (judge is not null)
+        if (secondEvaluator is not null)
         {
-            wanted = wanted with { Opinions = await SecondOpinions.Ask(judge, compiled.Plan, CancellationToken.None) };
-            compiled = await RunCompilerAsync(wanted);
+            compileRequest = compileRequest with
+            {
+                ExternalDecisions = await ExternalPolicyDecisions.QueryEngineAsync(
+                secondEvaluator, compiled.Plan, CancellationToken.None)
+            };
+            compiled = await RunCompilerAsync(compileRequest);
         }
 
-        if (!wanted.Policy.HasRequirements && request.Emergency is null) return compiled;
-        var record = changes is not null && wanted.Policy.ReadsChangeRecords ? await changes.Find(request.TicketId) : null;
-        var glass = wanted.Policy.HasBreakGlassExceptions ? await GrainFactory.GetGrain<IBreakGlass>(Tenant.Value).ActiveFor(request.TicketId) : null;
-        var (now, schedules) = ((clock?.Time ?? time).GetUtcNow(), onCall?.Of(Tenant) ?? []);
+        if (!compileRequest.Policy.HasRequirements && request.Emergency is null) return compiled;
+        var record = changes is not null && compileRequest.Policy.ReadsChangeRecords ? await changes.FindByTicketAsync(request.TicketId) : null;
+        var breakGlassId = compileRequest.Policy.HasBreakGlassExceptions
+            ? await GrainFactory.GetGrain<IBreakGlass>(Tenant.Value).FindActiveGrantIdAsync(request.TicketId)
+            : null;
+        var (now, schedules) = ((clock?.Time ?? time).GetUtcNow(), onCall?.GetSchedules(Tenant) ?? []);
         return await threads.RunAsync(Tenant, () =>
         {
-            var change = ChangeRequest.Of(request.Actor, request.TicketId, now, wanted, compiled.Plan!) with
+            var change = ChangeRequest.ForNewSession(request.Actor, request.TicketId, now, compileRequest, compiled.Plan!) with
             {
                 OnCall = schedules,
                 Origin = request.Origin,
                 Record = record,
-                BreakGlass = glass,
+                BreakGlass = breakGlassId,
             };
-            return PlanRequirements.Apply(wanted, compiled, change, request.Emergency);
+            return PlanRequirementApplier.Apply(compileRequest, compiled, change, request.Emergency);
         });
     }
 
-    private Task<CompiledPlan> RunCompilerAsync(CompileRequest wanted) => threads.RunAsync(Tenant, () => PlanCompiler.Compile(wanted));
+    private Task<CompiledPlan> RunCompilerAsync(CompileRequest request) => threads.RunAsync(Tenant, () => PlanCompiler.Compile(request));
 }

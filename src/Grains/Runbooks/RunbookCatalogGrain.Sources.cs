@@ -11,54 +11,58 @@ namespace Cavra.Actors.Grains.Runbooks;
 /// <summary>Runbooks synced from a repository. Each commit is stored atomically.</summary>
 internal sealed partial class RunbookCatalogGrain
 {
-    public async Task<TakenRunbooks> Take(TakeRunbooks command)
+    public async Task<TakenRunbooks> ImportCommitAsync(TakeRunbooks command)
     {
-        var (now, subject) = (time.GetUtcNow(), SourceNews.Subject(command.Source));
+        var (now, subject) = (time.GetUtcNow(), SourceSyncUpdate.GetSourceSubject(command.Source));
         // A path can map to several runbooks, because the runbook ID in a file may have changed.
-        var stored = _newest.Values.Where(e => e.Document.Origin?.Source == command.Source)
+        var stored = _latest.Values.Where(e => e.Document.Origin?.Source == command.Source)
             .ToLookup(e => e.Document.Origin!.Path, StringComparer.Ordinal);
-        var given = command.Files.Select(f => CommitFile.Of(
-            f, stored[f.Path].FirstOrDefault(e => e.Document.Source == f.Text && IsAsSigned(e.Document, command)))).ToList();
-        var ids = given.Select(f => f.Id).ToHashSet(StringComparer.Ordinal);
-        var gone = _newest.Values.Select(e => e.Document).Concat(_outdated.Values.Select(o => o.Document))
+        var commitFiles = command.Files.Select(f => CommitFile.FromRepositoryFile(
+            f, stored[f.Path].FirstOrDefault(e => e.Document.Source == f.Text && IsSignatureCurrent(e.Document, command)))).ToList();
+        var ids = commitFiles.Select(f => f.Id).ToHashSet(StringComparer.Ordinal);
+        var removedIds = _latest.Values.Select(e => e.Document).Concat(_outdated.Values.Select(o => o.Document))
             .Where(d => d.Origin?.Source == command.Source && !ids.Contains(d.RunbookId) && !_retired.ContainsKey(d.RunbookId))
             .Select(d => d.RunbookId).Order(StringComparer.Ordinal).ToImmutableArray();
         // Restore only runbooks that this source retired. A commit must not override a retirement made by someone else.
-        var back = _retired.Where(r => r.Value.By == subject && ids.Contains(r.Key)).Select(r => r.Key).ToImmutableArray();
-        var retirement = new RunbookRetirement(subject, now, $"its file was removed in commit {command.Commit[..RunbookOrigin.ShortHash]}");
-        var after = new CatalogAfter(_newest, _retired.RemoveRange(back).AddRange(gone.Select(id => KeyValuePair.Create(id, retirement))), _outdated);
+        var restoredIds = _retired.Where(r => r.Value.By == subject && ids.Contains(r.Key)).Select(r => r.Key).ToImmutableArray();
+        var retirement = new RunbookRetirement(subject, now, $"its file was removed in commit {command.Commit[..RunbookOrigin.ShortHashLength]}");
+        var pending = new PendingCatalog(
+            _latest, _retired.RemoveRange(restoredIds).AddRange(removedIds.Select(id => KeyValuePair.Create(id, retirement))), _outdated);
         var problems = new List<FileProblem>();
-        foreach (var file in UseOrder.Of(given, f => f.Id, f => f.Uses))
+        foreach (var file in RunbookDependencySorter.SortByDependencies(commitFiles, f => f.Id, f => f.Uses))
         {
-            if (await Read(command, file, after, now) is { Length: > 0 } found) problems.AddRange(found);
+            if (await StageCommitFileAsync(command, file, pending, now) is { Length: > 0 } fileProblems) problems.AddRange(fileProblems);
         }
 
-        foreach (var twice in given.Where(f => f.Id is not null).GroupBy(f => f.Id, StringComparer.Ordinal).Where(g => g.Count() > 1))
-            problems.Add(new(twice.Last().File.Path, 1, 1, $"Duplicate runbook_id {twice.Key}: it is also used in {twice.First().File.Path}."));
-        if (problems.Count > 0) return new([.. problems.OrderBy(p => p.Path, StringComparer.Ordinal).Take(FileProblem.Most)], null);
+        foreach (var duplicates in commitFiles.Where(f => f.Id is not null).GroupBy(f => f.Id, StringComparer.Ordinal).Where(g => g.Count() > 1))
+            problems.Add(
+                new(duplicates.Last().File.Path, 1, 1, $"Duplicate runbook_id {duplicates.Key}: it is also used in {duplicates.First().File.Path}."));
+        if (problems.Count > 0) return new([.. problems.OrderBy(p => p.Path, StringComparer.Ordinal).Take(FileProblem.MaxPerCommit)], null);
 
-        AuditEntry Entry(string action, string thing, string? detail) => new(now, subject, Tenant, action, thing, "ok", null, null, detail);
-        var audit = after.Stored.Select(d => Entry("runbook.put", $"{d.RunbookId}@{d.Version}", $"{d.Digest} {d.Origin}"))
-            .Concat(gone.Select(id => Entry("runbook.retire", id, retirement.Reason)))
-            .Concat(back.Select(id => Entry("runbook.restore", id, $"its file was restored in commit {command.Commit[..RunbookOrigin.ShortHash]}")));
-        if (after.Stored.Count + gone.Length + back.Length == 0) return new([], null);
-        switch (await store.Take(Tenant, after.Stored, gone, retirement, back, [.. audit]))
+        AuditEntry CreateAuditEntry(string action, string target, string? detail) =>
+            new(now, subject, Tenant, action, target, "ok", null, null, detail);
+        var audit = pending.NewVersions.Select(d => CreateAuditEntry("runbook.put", $"{d.RunbookId}@{d.Version}", $"{d.Digest} {d.Origin}"))
+            .Concat(removedIds.Select(id => CreateAuditEntry("runbook.retire", id, retirement.Reason)))
+            .Concat(restoredIds.Select(
+                id => CreateAuditEntry("runbook.restore", id, $"its file was restored in commit {command.Commit[..RunbookOrigin.ShortHashLength]}")));
+        if (pending.NewVersions.Count + removedIds.Length + restoredIds.Length == 0) return new([], null);
+        switch (await store.ApplyChangesAsync(Tenant, pending.NewVersions, removedIds, retirement, restoredIds, [.. audit]))
         {
             case AppendOutcome.Committed:
-                (_newest, _retired, _outdated) = (after.Newest, after.Retired, after.Outdated);
-                return new([], null) { Stored = [.. after.Stored.Select(d => d.RunbookId)], Retired = gone };
+                (_latest, _retired, _outdated) = (pending.Newest, pending.Retired, pending.Outdated);
+                return new([], null) { Stored = [.. pending.NewVersions.Select(d => d.RunbookId)], Retired = removedIds };
             case AppendOutcome.Conflict:
                 DeactivateOnIdle();
-                return new([], Refusal.Of(ApiError.VersionConflict, "Someone else saved one of the runbooks at the same time."));
+                return new([], Refusal.Create(ApiError.VersionConflict, "Someone else saved one of the runbooks at the same time."));
             default:
-                return new([], Refusal.Of(ApiError.Unavailable, "Could not save the runbooks to the database. Nothing was changed."));
+                return new([], Refusal.Create(ApiError.Unavailable, "Could not save the runbooks to the database. Nothing was changed."));
         }
     }
 
     /// <summary>Returns a refusal if the runbook is synced from a repository and so cannot be edited directly; otherwise null.</summary>
-    private Refusal? Follows(RunbookDocument? current) =>
-        current?.Origin is { } origin && sources?.Of(Tenant).ContainsKey(origin.Source) == true
-            ? Refusal.Of(
+    private Refusal? RefuseIfSynced(RunbookDocument? current) =>
+        current?.Origin is { } origin && sources?.GetItems(Tenant).ContainsKey(origin.Source) == true
+            ? Refusal.Create(
                 ApiError.RunbookFollowsSource,
                 $"{current.RunbookId} is synced from {origin.Path} in repository {origin.Source}. Edit it there and commit the change.")
             : null;
@@ -67,26 +71,27 @@ internal sealed partial class RunbookCatalogGrain
     /// Loads a file against the pending catalog and adds it if it has changed. Returns the file's problems, or an empty array if it is
     /// valid.
     /// </summary>
-    private async Task<FileProblem[]> Read(TakeRunbooks command, CommitFile named, CatalogAfter after, DateTimeOffset now)
+    private async Task<FileProblem[]> StageCommitFileAsync(TakeRunbooks command, CommitFile commitFile, PendingCatalog pending, DateTimeOffset now)
     {
-        if (named.IsStored) return [];
-        var file = named.File;
-        FileProblem Whole(string message) => new(file.Path, 1, 1, message);
-        var loaded = RunbookLoader.Load(file.Text, RunbookLoader.FormatOf(file.ContentType), after.Usable);
-        if (loaded.Runbook is not { } runbook) return [.. loaded.Problems.Select(p => FileProblem.Of(file.Path, p))];
-        if (format is not null && loaded.Newest.Level > format.Level) return [Whole(CatalogEntry.TooNew(loaded.Newest, format.Level).Detail)];
-        (runbook, var lacking) = await WithFolders(runbook, file.Folders);
-        if (lacking is not null) return [Whole(lacking.Detail)];
-        var current = Newest(runbook.RunbookId);
-        if (current?.Origin is { } other && other.Source != command.Source && Follows(current) is not null)
-            return [Whole($"{runbook.RunbookId} is already synced from {other.Path} in repository {other.Source}.")];
-        var digest = RunbookCanonical.Digest(runbook);
-        var isSame = current?.Digest == digest && current.Origin is { } own && own.Source == command.Source && own.Path == file.Path;
-        if (isSame && IsAsSigned(current!, command)) return [];
-        after.Add(new(
+        if (commitFile.IsUnchanged) return [];
+        var file = commitFile.File;
+        FileProblem CreateFileProblem(string message) => new(file.Path, 1, 1, message);
+        var loaded = RunbookLoader.Load(file.Text, RunbookLoader.GetFormatForContentType(file.ContentType), pending.Usable);
+        if (loaded.Runbook is not { } runbook) return [.. loaded.Problems.Select(p => FileProblem.FromRunbookProblem(file.Path, p))];
+        if (format is not null && loaded.RequiredFormat.Level > format.Level)
+            return [CreateFileProblem(CatalogEntry.CreateFormatTooNewRefusal(loaded.RequiredFormat, format.Level).Detail)];
+        (runbook, var folderRefusal) = await ResolveFoldersAsync(runbook, file.Folders);
+        if (folderRefusal is not null) return [CreateFileProblem(folderRefusal.Detail)];
+        var current = FindLatestDocument(runbook.RunbookId);
+        if (current?.Origin is { } other && other.Source != command.Source && RefuseIfSynced(current) is not null)
+            return [CreateFileProblem($"{runbook.RunbookId} is already synced from {other.Path} in repository {other.Source}.")];
+        var digest = CanonicalRunbookSerializer.ComputeDigest(runbook);
+        var isUnchanged = current?.Digest == digest && current.Origin is { } own && own.Source == command.Source && own.Path == file.Path;
+        if (isUnchanged && IsSignatureCurrent(current!, command)) return [];
+        pending.AddVersion(new(
             new(
-                runbook.RunbookId, (current?.Version ?? 0) + 1, digest, file.Text, file.ContentType, RunbookCanonical.ToJson(runbook), now,
-                SourceNews.Subject(command.Source))
+                runbook.RunbookId, (current?.Version ?? 0) + 1, digest, file.Text, file.ContentType, CanonicalRunbookSerializer.ToJson(runbook), now,
+                SourceSyncUpdate.GetSourceSubject(command.Source))
             {
                 Origin = new(command.Source, command.Commit, file.Path) { Signed = command.Signed, SignersDigest = command.SignersDigest },
             },
@@ -98,29 +103,29 @@ internal sealed partial class RunbookCatalogGrain
     /// Returns whether the stored version already records the commit's signature status. When a source's signers change, an unchanged
     /// runbook is stored again to record that the new signers signed its commit.
     /// </summary>
-    private static bool IsAsSigned(RunbookDocument document, TakeRunbooks command) =>
+    private static bool IsSignatureCurrent(RunbookDocument document, TakeRunbooks command) =>
         !command.Signed || (document.Origin!.Signed && document.Origin.SignersDigest == command.SignersDigest);
 
     /// <summary>Returns the origin for a new plan. A signature counts only while the source has the signers that it was verified against.</summary>
     private RunbookOrigin? GetPlanOrigin(RunbookDocument document)
     {
         if (document.Origin is not { Signed: true } origin) return document.Origin;
-        var current = sources?.Of(Tenant).GetValueOrDefault(origin.Source)?.ComputeSignersDigest();
+        var current = sources?.GetItems(Tenant).GetValueOrDefault(origin.Source)?.ComputeSignersDigest();
         return origin with { Signed = current is not null && current == origin.SignersDigest, SignersDigest = null };
     }
 
     /// <summary>A runbook file in a commit, with its runbook ID and the IDs of the runbooks that it uses.</summary>
-    /// <param name="IsStored">Whether the file is unchanged and can be skipped, which avoids parsing every file of a large repository.</param>
-    private sealed record CommitFile(RepositoryRunbook File, string? Id, IReadOnlyList<string> Uses, bool IsStored)
+    /// <param name="IsUnchanged">Whether the file is unchanged and can be skipped, which avoids parsing every file of a large repository.</param>
+    private sealed record CommitFile(RepositoryRunbook File, string? Id, IReadOnlyList<string> Uses, bool IsUnchanged)
     {
-        public static CommitFile Of(RepositoryRunbook file, CatalogEntry? stored)
+        public static CommitFile FromRepositoryFile(RepositoryRunbook file, CatalogEntry? stored)
         {
             var isSame = stored is not null
                 && file.Folders.Values.All(digest => stored.Document.CanonicalJson.Contains(digest, StringComparison.Ordinal));
             // A runbook that uses other runbooks is always reloaded, because those may have changed.
-            if (isSame && stored!.Runbook.Uses.IsEmpty) return new(file, stored.Document.RunbookId, [], IsStored: true);
-            var format = RunbookLoader.FormatOf(file.ContentType);
-            return new(file, RunbookLoader.IdOf(file.Text, format), RunbookLoader.UsesOf(file.Text, format), IsStored: false);
+            if (isSame && stored!.Runbook.Uses.IsEmpty) return new(file, stored.Document.RunbookId, [], IsUnchanged: true);
+            var format = RunbookLoader.GetFormatForContentType(file.ContentType);
+            return new(file, RunbookLoader.ReadRunbookId(file.Text, format), RunbookLoader.ReadUsedRunbookIds(file.Text, format), IsUnchanged: false);
         }
     }
 }

@@ -3,12 +3,12 @@ namespace Cavra.Actors.Grains.Runbooks;
 /// <summary>Tracks which runbooks use other runbooks.</summary>
 internal sealed partial class RunbookCatalogGrain
 {
-    private UsableCatalog Usable => new(_newest, _retired, _outdated.Keys);
+    private UsableRunbookCatalog Usable => new(_latest, _retired, _outdated.Keys);
 
     /// <summary>Lists the active runbooks that directly use this runbook, excluding those that already embed the given version.</summary>
-    private ImmutableArray<string> UsersOf(string runbookId, int? version) =>
+    private ImmutableArray<string> ListDependentRunbooks(string runbookId, int? version) =>
     [
-        .. _newest.Values
+        .. _latest.Values
             .Where(e => !_retired.ContainsKey(e.Document.RunbookId))
             .Where(e => e.Runbook.Uses.Any(u => u.RunbookId == runbookId && u.Through.IsEmpty && u.Version != version))
             .Select(e => "runbook " + e.Document.RunbookId),

@@ -29,23 +29,24 @@ namespace Cavra.Actors.Grains.Runbooks;
 [GrainType("runbookcatalog")]
 internal sealed partial class RunbookCatalogGrain(
     IRunbookStore store,
-    PolicyDataSource policy,
+    PolicyDataProvider policy,
     ISubjectDirectory subjects,
     IRegistryDirectory<ImmutableArray<Credential>> credentials,
     IPlanThreads threads,
     TimeProvider time,
     ILogger<RunbookCatalogGrain> log,
-    IPolicyJudge? judge = null,
+    IExternalPolicyEngine? secondEvaluator = null,
     IRegistryDirectory<InventoryHost>? hosts = null,
     IInputFileStore? files = null,
     IClusterFormat? format = null,
     WallClock? clock = null,
-    IOnCallSchedules? onCall = null,
-    IChangeRecords? changes = null,
+    IOnCallDirectory? onCall = null,
+    IChangeRecordReader? changes = null,
     ISourceDirectory? sources = null
 ) : Grain, IRunbookCatalog
 {
-    private static readonly ImmutableArray<string> Named = [ApiError.UnknownCredential, ApiError.CredentialScope, ApiError.HostsInvalid];
+    private static readonly ImmutableArray<string> RegistryProblemCodes = [ApiError.UnknownCredential, ApiError.CredentialScope,
+        ApiError.HostsInvalid];
 
     // Replace this cache instead of clearing it, so that an in-flight request cannot add a plan built from outdated hosts or credentials.
     private PlanCache _plans = new();
@@ -53,7 +54,7 @@ internal sealed partial class RunbookCatalogGrain(
     private long _credentialsVersion = -1;
     private IReadOnlyDictionary<string, InventoryHost> _hosts = ImmutableDictionary<string, InventoryHost>.Empty;
     private long _hostsVersion = -1;
-    private ImmutableSortedDictionary<string, CatalogEntry> _newest = ImmutableSortedDictionary.Create<string, CatalogEntry>(StringComparer.Ordinal);
+    private ImmutableSortedDictionary<string, CatalogEntry> _latest = ImmutableSortedDictionary.Create<string, CatalogEntry>(StringComparer.Ordinal);
 
     // Runbooks stored by another release that fail this release's validation. They cannot start until they are saved again. Other runbooks
     // are unaffected.
@@ -66,62 +67,64 @@ internal sealed partial class RunbookCatalogGrain(
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        _retired = _retired.AddRange(await store.Retired(Tenant));
-        foreach (var document in await store.Newest(Tenant))
+        _retired = _retired.AddRange(await store.ListRetirementsAsync(Tenant));
+        foreach (var document in await store.ListLatestVersionsAsync(Tenant))
         {
-            if (CatalogEntry.Read(document, out var problems) is { } entry)
+            if (CatalogEntry.FromDocument(document, out var problems) is { } entry)
             {
-                _newest = _newest.SetItem(document.RunbookId, entry);
-                foreach (var (path, problem) in StepValueDomains.ListImpossibleConditions(entry.Runbook))
+                _latest = _latest.SetItem(document.RunbookId, entry);
+                foreach (var (path, problem) in StepConditionDomainResolver.ListImpossibleConditions(entry.Runbook))
                     LogImpossibleCondition(Tenant.Value, document.RunbookId, path, problem);
                 continue;
             }
 
             _outdated = _outdated.SetItem(document.RunbookId, (document, problems));
-            LogOutdated(Tenant.Value, document.RunbookId, document.Version, problems);
+            LogOutdatedRunbook(Tenant.Value, document.RunbookId, document.Version, problems);
         }
     }
 
-    public Task<ImmutableArray<RunbookSummary>> List() => Find(new RunbookQuery { Limit = int.MaxValue });
+    public Task<ImmutableArray<RunbookSummary>> ListRunbooksAsync() => SearchRunbooksAsync(new RunbookQuery { Limit = int.MaxValue });
 
-    public async Task<RunbookDocument?> Get(string runbookId, int? version)
+    public async Task<RunbookDocument?> GetRunbookAsync(string runbookId, int? version)
     {
-        if (Newest(runbookId) is not { } newest) return null;
-        return version is null || version == newest.Version ? newest : await store.Load(Tenant, runbookId, version);
+        if (FindLatestDocument(runbookId) is not { } newest) return null;
+        return version is null || version == newest.Version ? newest : await store.LoadVersionAsync(Tenant, runbookId, version);
     }
 
-    public Task<ImmutableArray<RunbookProblem>> Validate(string text, string contentType) =>
-        Task.FromResult<ImmutableArray<RunbookProblem>>([.. RunbookLoader.Load(text, RunbookLoader.FormatOf(contentType), Usable).Problems]);
+    public Task<ImmutableArray<RunbookProblem>> ValidateRunbookAsync(string text, string contentType) =>
+        Task.FromResult<ImmutableArray<RunbookProblem>>(
+            [.. RunbookLoader.Load(text, RunbookLoader.GetFormatForContentType(contentType), Usable).Problems]);
 
-    public Task<RunbookCheck> Check(string text, string contentType)
+    public Task<RunbookCheck> AnalyzeRunbookAsync(string text, string contentType)
     {
-        var loaded = RunbookLoader.Load(text, RunbookLoader.FormatOf(contentType), Usable);
-        ImmutableArray<string> needs = loaded.Runbook is { } runbook ? [.. WorkerNeeds.Of(runbook)] : [];
-        return Task.FromResult(new RunbookCheck([.. loaded.Problems], needs) { Lines = loaded.Lines });
+        var loaded = RunbookLoader.Load(text, RunbookLoader.GetFormatForContentType(contentType), Usable);
+        ImmutableArray<string> needs = loaded.Runbook is { } runbook ? [.. WorkerCapabilityResolver.GetRequiredCapabilities(runbook)] : [];
+        return Task.FromResult(new RunbookCheck([.. loaded.Problems], needs) { Lines = loaded.StepLines });
     }
 
-    public async Task<PutRunbookReply> Put(PutRunbook command)
+    public async Task<PutRunbookReply> SaveRunbookAsync(PutRunbook command)
     {
-        var loaded = RunbookLoader.Load(command.Text, RunbookLoader.FormatOf(command.ContentType), Usable);
-        if (loaded.Runbook is not { } runbook) return Refused([.. loaded.Problems], null);
+        var loaded = RunbookLoader.Load(command.Text, RunbookLoader.GetFormatForContentType(command.ContentType), Usable);
+        if (loaded.Runbook is not { } runbook) return CreateRefusedReply([.. loaded.Problems], null);
         if (runbook.RunbookId != command.RunbookId)
-            return Refused(
+            return CreateRefusedReply(
                 [new(1, 1, "runbook_id", $"The runbook_id in the document ({runbook.RunbookId}) does not match the ID in the "
                     + $"URL ({command.RunbookId}).")],
                 null
             );
 
-        var current = Newest(command.RunbookId);
-        (runbook, var lacking) = await WithFolders(runbook, command.Folders);
-        if (lacking is not null) return Refused([], lacking);
-        if (command.IfMatch is { } wanted && wanted != "*" && wanted.Trim('"') != current?.Digest)
-            return Refused([], Refusal.Of(ApiError.VersionConflict, current is null
+        var current = FindLatestDocument(command.RunbookId);
+        (runbook, var folderRefusal) = await ResolveFoldersAsync(runbook, command.Folders);
+        if (folderRefusal is not null) return CreateRefusedReply([], folderRefusal);
+        if (command.IfMatch is { } ifMatch && ifMatch != "*" && ifMatch.Trim('"') != current?.Digest)
+            return CreateRefusedReply([], Refusal.Create(ApiError.VersionConflict, current is null
                 ? "The runbook does not exist yet. Omit If-Match to create it."
                 : $"The runbook has changed: the latest version is {current.Version} (digest {current.Digest}). Reload it and try again."));
-        var digest = RunbookCanonical.Digest(runbook);
-        if (current?.Digest == digest) return Stored(current, isNew: false, isUnchanged: true);
-        if (Follows(current) is { } elsewhere) return Refused([], elsewhere);
-        if (format is not null && loaded.Newest.Level > format.Level) return Refused([], CatalogEntry.TooNew(loaded.Newest, format.Level));
+        var digest = CanonicalRunbookSerializer.ComputeDigest(runbook);
+        if (current?.Digest == digest) return CreateStoredReply(current, isNew: false, isUnchanged: true);
+        if (RefuseIfSynced(current) is { } syncRefusal) return CreateRefusedReply([], syncRefusal);
+        if (format is not null && loaded.RequiredFormat.Level > format.Level)
+            return CreateRefusedReply([], CatalogEntry.CreateFormatTooNewRefusal(loaded.RequiredFormat, format.Level));
 
         var now = time.GetUtcNow();
         var document = new RunbookDocument(
@@ -130,7 +133,7 @@ internal sealed partial class RunbookCatalogGrain(
             digest,
             command.Text,
             command.ContentType,
-            RunbookCanonical.ToJson(runbook),
+            CanonicalRunbookSerializer.ToJson(runbook),
             now,
             command.Actor.Subject
         );
@@ -145,26 +148,27 @@ internal sealed partial class RunbookCatalogGrain(
             command.TraceId,
             digest
         );
-        switch (await store.Add(Tenant, document, audit, command.Accepts))
+        switch (await store.AddVersionAsync(Tenant, document, audit, command.Accepts))
         {
             case AppendOutcome.Committed:
-                _newest = _newest.SetItem(document.RunbookId, new(document, runbook));
+                _latest = _latest.SetItem(document.RunbookId, new(document, runbook));
                 _outdated = _outdated.Remove(document.RunbookId);
-                return Stored(document, isNew: current is null, isUnchanged: false);
+                return CreateStoredReply(document, isNew: current is null, isUnchanged: false);
             case AppendOutcome.Conflict:
                 DeactivateOnIdle();
-                return Refused(
-                    [], Refusal.Of(ApiError.VersionConflict,
+                return CreateRefusedReply(
+                    [], Refusal.Create(ApiError.VersionConflict,
                         "Someone else saved a new version at the same time. Reload the runbook and try again."));
             default:
-                return Refused([], Refusal.Of(ApiError.Unavailable, "Could not save the runbook to the database. Nothing was changed. Try again."));
+                return CreateRefusedReply(
+                    [], Refusal.Create(ApiError.Unavailable, "Could not save the runbook to the database. Nothing was changed. Try again."));
         }
     }
 
-    public async Task<PlanReply> Plan(PlanRequest request)
+    public async Task<PlanReply> PlanSessionAsync(PlanRequest request)
     {
-        var reply = await Judge(request);
-        if (reply.Problems.Any(p => Named.Contains(p.Code)) && await HasNews()) reply = await Judge(request);
+        var reply = await BuildPlanAsync(request);
+        if (reply.Problems.Any(p => RegistryProblemCodes.Contains(p.Code)) && await RefreshRegistriesAsync()) reply = await BuildPlanAsync(request);
         // If the subject directory is incomplete, approvers who have not called the API yet are unknown, so the quorum is not checked here.
         // Eligibility is checked when an approver votes.
         return subjects.IsComplete
@@ -179,12 +183,12 @@ internal sealed partial class RunbookCatalogGrain(
     /// Refreshes the host and credential registries and returns whether either changed. A host or credential that the runbook needs may
     /// have just been added through another server.
     /// </summary>
-    private async Task<bool> HasNews()
+    private async Task<bool> RefreshRegistriesAsync()
     {
         var before = (credentials.Version, hosts?.Version);
         try
         {
-            await Task.WhenAll(credentials.Refresh(CancellationToken.None), hosts?.Refresh(CancellationToken.None) ?? Task.CompletedTask);
+            await Task.WhenAll(credentials.RefreshAsync(CancellationToken.None), hosts?.RefreshAsync(CancellationToken.None) ?? Task.CompletedTask);
         }
         catch (StoreUnavailableException)
         {
@@ -194,61 +198,62 @@ internal sealed partial class RunbookCatalogGrain(
         return before != (credentials.Version, hosts?.Version);
     }
 
-    private async Task<PlanReply> Judge(PlanRequest request)
+    private async Task<PlanReply> BuildPlanAsync(PlanRequest request)
     {
         var (found, refusal) = await FindEntryAsync(request);
         if (found is not { } entry) return new PlanReply { Problems = [refusal!] };
         if (request.Draft is not null)
         {
-            var (whole, lacking) = await WithFolders(entry.Runbook, null);
-            if (lacking is not null) return new PlanReply { Problems = [lacking] };
-            entry = entry with { Runbook = whole };
+            var (resolved, folderRefusal) = await ResolveFoldersAsync(entry.Runbook, null);
+            if (folderRefusal is not null) return new PlanReply { Problems = [folderRefusal] };
+            entry = entry with { Runbook = resolved };
         }
 
         if (request.DerivesProfile)
         {
-            if (ProfileOf(entry.Runbook) is not { } profile) return new PlanReply { Problems = [ProfileNotDerivable(entry.Runbook)] };
+            if (DeriveEnvironmentProfile(entry.Runbook) is not { } profile)
+                return new PlanReply { Problems = [CreateAmbiguousProfileRefusal(entry.Runbook)] };
             request = request with { EnvironmentProfile = profile };
         }
 
-        LookAtCredentials();
-        LookAtHosts();
-        var (data, plans) = (policy.Of(Tenant), _plans);
-        var key = new QuickKey(
+        ReloadCredentialsIfChanged();
+        ReloadHostsIfChanged();
+        var (policyData, plans) = (policy.GetForTenant(Tenant), _plans);
+        var key = new PlanReplyCacheKey(
             entry.Document.Digest,
             entry.Document.Version,
             request.EnvironmentProfile,
             request.ValidationMode,
             request.ApproveOnce,
-            data.Revision,
+            policyData.Revision,
             request.Actor.Person,
             subjects.Version,
             GetPlanOrigin(entry.Document) is { Signed: true }
         );
         // Drafts and ad hoc commands change with every keystroke, so their plans are not cached.
-        var isKept = judge is null && request is { Shadow: false, Draft: null, Command: null, Emergency: null, OnlyReads: false };
+        var canCachePlan = secondEvaluator is null && request is { Shadow: false, Draft: null, Command: null, Emergency: null, OnlyReads: false };
         // Policy requirements depend on the current time and the requester, so those replies are not cached.
-        var isReplyKept = isKept && request.InputsJson.IsEmpty && !data.HasRequirements;
-        if (isReplyKept && plans.Find(key) is { } known) return known;
-        var wanted = new CompileRequest
+        var canCacheReply = canCachePlan && request.InputsJson.IsEmpty && !policyData.HasRequirements;
+        if (canCacheReply && plans.FindReply(key) is { } cached) return cached;
+        var compileRequest = new CompileRequest
         {
-            Runbook = request.Shadow ? ShadowRunbook.Of(entry.Runbook) : entry.Runbook,
+            Runbook = request.Shadow ? ShadowRunbookBuilder.CreateNoOpCopy(entry.Runbook) : entry.Runbook,
             Version = entry.Document.Version,
             Origin = GetPlanOrigin(entry.Document),
             RunbookDigest = entry.Document.Digest,
             Profile = request.EnvironmentProfile,
             Mode = request.ValidationMode,
             ApproveOnce = request.ApproveOnce,
-            OnlyReads = request.OnlyReads,
+            IsReadOnly = request.OnlyReads,
             InputsJson = request.InputsJson,
-            Policy = data,
+            Policy = policyData,
             Credentials = _credentials,
             Hosts = _hosts,
-            Files = await StoredFiles(entry.Runbook, request),
+            FileSizes = await GetInputFileSizesAsync(entry.Runbook, request),
         };
-        var compiled = await CompileAsync(wanted, request, isKept ? plans : null);
-        var reply = PlanAudience.Judge(compiled, request.Actor.Person, subjects.Subjects(Tenant));
-        if (isReplyKept) plans.Add(key, reply);
+        var compiled = await CompilePlanAsync(compileRequest, request, canCachePlan ? plans : null);
+        var reply = PlanApproverResolver.BuildPlanReply(compiled, request.Actor.Person, subjects.GetSubjects(Tenant));
+        if (canCacheReply) plans.AddReply(key, reply);
         return reply;
     }
 
@@ -256,37 +261,41 @@ internal sealed partial class RunbookCatalogGrain(
     /// Resolves the folders that the runbook's steps reference. Uses the folders uploaded with the runbook, and falls back to those of the
     /// latest version, because a text editor does not upload them again.
     /// </summary>
-    private async Task<(Runbook Runbook, Refusal? Lacking)> WithFolders(Runbook runbook, ImmutableSortedDictionary<string, string>? given)
+    private async Task<(Runbook Runbook, Refusal? Lacking)> ResolveFoldersAsync(Runbook runbook, ImmutableSortedDictionary<string, string>? uploaded)
     {
-        given ??= ImmutableSortedDictionary<string, string>.Empty;
-        if (StepFolder.Open(runbook) is not { Count: > 0 } open) return (runbook, null);
-        var stored = _newest.GetValueOrDefault(runbook.RunbookId) is { } newest ? StepFolder.Of(newest.Runbook).ToDictionary() : [];
-        var sizes = files is null ? ImmutableDictionary<string, long>.Empty : await files.Sizes(Tenant, [.. given.Values], CancellationToken.None);
-        foreach (var (path, digest) in given)
+        uploaded ??= ImmutableSortedDictionary<string, string>.Empty;
+        if (StepFolder.GetUnstoredPaths(runbook) is not { Count: > 0 } unresolved) return (runbook, null);
+        var stored = _latest.GetValueOrDefault(runbook.RunbookId) is { } newest
+            ? StepFolder.GetStoredFoldersByPath(newest.Runbook).ToDictionary()
+            : [];
+        var sizes = files is null
+            ? ImmutableDictionary<string, long>.Empty
+            : await files.RetainAndGetSizesAsync(Tenant, [.. uploaded.Values], CancellationToken.None);
+        foreach (var (path, digest) in uploaded)
         {
             if (sizes.TryGetValue(digest, out var size)) stored[path] = new(path, size, digest);
         }
 
-        var missing = open.Where(path => !stored.ContainsKey(path)).ToList();
-        return (StepFolder.Settle(runbook, stored), missing.Count == 0 ? null : Refusal.Of(
+        var missing = unresolved.Where(path => !stored.ContainsKey(path)).ToList();
+        return (StepFolder.AttachStoredFolders(runbook, stored), missing.Count == 0 ? null : Refusal.Create(
             ApiError.FolderMissing,
             $"The folder {missing[0]} was not uploaded with the runbook. Put it next to the runbook file and run `cavra runbook apply FILE`."));
     }
 
-    private async Task<IReadOnlyDictionary<string, long>> StoredFiles(Runbook runbook, PlanRequest request)
+    private async Task<IReadOnlyDictionary<string, long>> GetInputFileSizesAsync(Runbook runbook, PlanRequest request)
     {
-        var digests = FileInputs.Digests(runbook.Inputs, request.InputsJson);
+        var digests = FileInputResolver.GetFileDigests(runbook.Inputs, request.InputsJson);
         return files is null || digests.IsEmpty
             ? ImmutableDictionary<string, long>.Empty
-            : await files.Sizes(Tenant, digests, CancellationToken.None);
+            : await files.RetainAndGetSizesAsync(Tenant, digests, CancellationToken.None);
     }
 
-    private void LookAtCredentials()
+    private void ReloadCredentialsIfChanged()
     {
         if (_credentialsVersion == credentials.Version) return;
         _credentialsVersion = credentials.Version;
         _credentials = credentials
-            .Of(Tenant)
+            .GetItems(Tenant)
             .ToImmutableDictionary(
                 c => c.Key,
                 c => new KnownCredential(c.Key, c.Value.ToImmutableDictionary(v => v.Scope, v => v.Capability)),
@@ -295,59 +304,59 @@ internal sealed partial class RunbookCatalogGrain(
         _plans = new();
     }
 
-    private void LookAtHosts()
+    private void ReloadHostsIfChanged()
     {
         if (hosts is null || _hostsVersion == hosts.Version) return;
         _hostsVersion = hosts.Version;
-        _hosts = hosts.Of(Tenant);
+        _hosts = hosts.GetItems(Tenant);
         _plans = new();
     }
 
     // Derive a profile only if the runbook has exactly one environment. A guess could run it in the wrong environment.
-    private static EnvironmentProfile? ProfileOf(Runbook runbook) => runbook.Environments is not [var only] ? null : only switch
+    private static EnvironmentProfile? DeriveEnvironmentProfile(Runbook runbook) => runbook.Environments is not [var only] ? null : only switch
     {
         TargetEnvironment.Prod => EnvironmentProfile.ProdCritical,
         TargetEnvironment.Staging => EnvironmentProfile.StagingStandard,
         _ => EnvironmentProfile.DevFlex,
     };
 
-    private static Refusal ProfileNotDerivable(Runbook runbook) => Refusal.Of(
+    private static Refusal CreateAmbiguousProfileRefusal(Runbook runbook) => Refusal.Create(
         ApiError.EnvironmentProfileNotDerivable,
         $"{runbook.RunbookId} supports several environments "
-            + $"({string.Join(", ", runbook.Environments.Select(e => e.WireName()))}). Select one with 'environment_profile'.");
+            + $"({string.Join(", ", runbook.Environments.Select(e => e.ToWireName()))}). Select one with 'environment_profile'.");
 
-    private RunbookDocument? Newest(string id) => _newest.GetValueOrDefault(id)?.Document ?? _outdated.GetValueOrDefault(id).Document;
+    private RunbookDocument? FindLatestDocument(string id) => _latest.GetValueOrDefault(id)?.Document ?? _outdated.GetValueOrDefault(id).Document;
 
-    private CatalogEntry? Find(PlanRequest request, out Refusal? refusal)
+    private CatalogEntry? FindStoredEntry(PlanRequest request, out Refusal? refusal)
     {
         refusal = null;
         if (request.RunbookId is { } id)
         {
             if (_retired.TryGetValue(id, out var retirement))
             {
-                refusal = IsRetired(id, retirement);
+                refusal = CreateRetiredRefusal(id, retirement);
                 return null;
             }
 
-            if (_newest.TryGetValue(id, out var named)) return named;
-            refusal = _outdated.TryGetValue(id, out var old)
-                ? Refusal.Of(
+            if (_latest.TryGetValue(id, out var entry)) return entry;
+            refusal = _outdated.TryGetValue(id, out var outdated)
+                ? Refusal.Create(
                     ApiError.RunbookNotFound,
-                    $"{id} was saved by an earlier release and is no longer valid: {old.Problems} Fix it and save it again.")
-                : CatalogEntry.NotFound(id);
+                    $"{id} was saved by an earlier release and is no longer valid: {outdated.Problems} Fix it and save it again.")
+                : CatalogEntry.CreateNotFoundRefusal(id);
             return null;
         }
 
-        var active = _newest.Where(e => !_retired.ContainsKey(e.Key)).Select(e => e.Value);
-        var fitting = RunbookMatching.Candidates(active, e => e.Runbook.Match, request.TicketId);
-        if (fitting.Count == 1)
-            return fitting[0];
-        refusal = Refusal.Of(
+        var active = _latest.Where(e => !_retired.ContainsKey(e.Key)).Select(e => e.Value);
+        var candidates = TicketRunbookMatcher.FindMatchingRunbooks(active, e => e.Runbook.Match, request.TicketId);
+        if (candidates.Count == 1)
+            return candidates[0];
+        refusal = Refusal.Create(
             ApiError.RunbookNotDerivable,
-            fitting.Count == 0
+            candidates.Count == 0
                 ? $"No runbook has a match rule for ticket {request.TicketId}. Specify a runbook with 'runbook_id'."
                 : $"Several runbooks match ticket {request.TicketId} "
-                    + $"({string.Join(", ", fitting.Select(e => e.Document.RunbookId).Take(10))}). Specify one with 'runbook_id'."
+                    + $"({string.Join(", ", candidates.Select(e => e.Document.RunbookId).Take(10))}). Specify one with 'runbook_id'."
         );
         return null;
     }
@@ -357,13 +366,14 @@ internal sealed partial class RunbookCatalogGrain(
         LogLevel.Warning,
         "Tenant {TenantId}: runbook {RunbookId} version {Version} was saved by an earlier release and is no longer valid: {Problems}"
     )]
-    private partial void LogOutdated(string tenantId, string runbookId, int version, string problems);
+    private partial void LogOutdatedRunbook(string tenantId, string runbookId, int version, string problems);
 
     [LoggerMessage(2152, LogLevel.Warning, "Tenant {TenantId}: runbook {RunbookId} can start but has an invalid condition ({Field}): {Problem}")]
     private partial void LogImpossibleCondition(string tenantId, string runbookId, string field, string problem);
 
-    private PutRunbookReply Stored(RunbookDocument document, bool isNew, bool isUnchanged) =>
-        new(document, isNew, isUnchanged, [], null) { UsedBy = UsersOf(document.RunbookId, document.Version) };
+    private PutRunbookReply CreateStoredReply(RunbookDocument document, bool isNew, bool isUnchanged) =>
+        new(document, isNew, isUnchanged, [], null) { UsedBy = ListDependentRunbooks(document.RunbookId, document.Version) };
 
-    private static PutRunbookReply Refused(ImmutableArray<RunbookProblem> problems, Refusal? refusal) => new(null, false, false, problems, refusal);
+    private static PutRunbookReply CreateRefusedReply(ImmutableArray<RunbookProblem> problems, Refusal? refusal) =>
+        new(null, false, false, problems, refusal);
 }

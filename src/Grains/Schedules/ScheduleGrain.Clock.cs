@@ -21,168 +21,178 @@ internal sealed partial class ScheduleGrain
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMinutes(1);
 
     // Caps the reminder delay so that a wall-clock change or a system suspend is detected within this time.
-    private static readonly TimeSpan LongestWait = TimeSpan.FromHours(1);
-    private static readonly TimeSpan ShortestWait = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxReminderDelay = TimeSpan.FromHours(1);
+    private static readonly TimeSpan MinReminderDelay = TimeSpan.FromSeconds(1);
 
     // Allows for drift between timers and the wall clock. A tick that fires just before the due time would need a second tick.
-    private static readonly TimeSpan Margin = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan ClockDriftMargin = TimeSpan.FromMilliseconds(20);
 
     public async Task ReceiveReminder(string reminderName, TickStatus status)
     {
-        if (_stored is null) await Disarm();
-        else await Look();
+        if (_stored is null) await CancelReminderAsync();
+        else await ProcessDueTimesAsync();
     }
 
     /// <summary>Processes the scheduled times that have passed, and starts the run that is due.</summary>
-    private async Task Look()
+    private async Task ProcessDueTimesAsync()
     {
-        if (!await EndStart() || !await PauseWithoutOwner()) return;
+        if (!await CompletePendingStartAsync() || !await PauseIfOwnerIneligibleAsync()) return;
         var stored = _stored!;
-        if (stored.Schedule.Paused is null && ScheduleTimes.Of(stored.Tenant, stored.Schedule) is { } times)
+        if (stored.Schedule.Paused is null && ScheduleCalculator.ForSchedule(stored.Tenant, stored.Schedule) is { } times)
         {
-            var now = Now();
-            var look = ScheduleLook.At(times, stored.Decided, now, ScheduleRules.LatenessOf(stored.Schedule));
-            var lines = ScheduleLines.Held(look.HeldBack, now).ToList();
-            var running = look.Due is null ? null : await store.LiveRun(stored.Tenant, stored.Schedule.Name);
-            if (look.Due is { } late && running is { } other) lines.Add(ScheduleLines.Overlap(late, other, now));
-            var next = stored with { Decided = look.Decided };
-            if (look.Due is { } due && running is null)
+            var now = GetTruncatedUtcNow();
+            var evaluation = ScheduleEvaluation.EvaluateAt(times, stored.ProcessedThrough, now, ScheduleRules.GetAllowedLateness(stored.Schedule));
+            var entries = ScheduleRecordFactory.CreateSkippedEntries(evaluation.Skipped, now).ToList();
+            var activeSession = evaluation.Due is null ? null : await store.FindActiveSessionAsync(stored.Tenant, stored.Schedule.Name);
+            if (evaluation.Due is { } overlappedTime && activeSession is { } other)
+                entries.Add(ScheduleRecordFactory.CreateOverlapEntry(overlappedTime, other, now));
+            var next = stored with { ProcessedThrough = evaluation.ProcessedThrough };
+            if (evaluation.Due is { } due && activeSession is null)
             {
-                var audit = lines.Select(Audited).Append(ScheduleLines.Due(stored.Tenant, stored.Schedule.Name, due, now));
-                if (!await Keep(next with { Starting = due }, lines, [.. audit]) || !await EndStart()) return;
+                var audit = entries.Select(CreateHistoryAuditEntry)
+                    .Append(ScheduleRecordFactory.CreateDueAuditEntry(stored.Tenant, stored.Schedule.Name, due, now));
+                if (!await TrySaveWithHistoryAsync(next with { StartingOccurrence = due }, entries, [.. audit]) || !await CompletePendingStartAsync())
+                    return;
             }
-            else if (lines.Count > 0 && !await Keep(next, lines, [.. lines.Select(Audited)]))
+            else if (entries.Count > 0 && !await TrySaveWithHistoryAsync(next, entries, [.. entries.Select(CreateHistoryAuditEntry)]))
             {
                 return;
             }
         }
 
-        await ArmForNext();
+        await UpdateReminderAsync();
     }
 
     /// <summary>
     /// Pauses an active schedule and sends a notification if its owner is no longer allowed to start runs. Returns false if the pause could
     /// not be stored.
     /// </summary>
-    private async Task<bool> PauseWithoutOwner()
+    private async Task<bool> PauseIfOwnerIneligibleAsync()
     {
         if (_stored is not { Schedule: { Paused: null } schedule } stored) return true;
-        if (await owners.Objection(stored.Tenant, schedule.Owner) is not { } objection) return true;
-        var (now, system) = (Now(), Actor.System(stored.Tenant));
-        var reason = ScheduleLines.PauseReason(objection);
-        var paused = Changed(schedule with { Paused = new(system.Subject, now, reason) }, system, now, stored.RowVersion + 1);
-        LogPaused(schedule.Name, objection);
-        var audit = Audit(system, "schedule.pause", reason, null, now);
-        return await Save(stored with { Schedule = paused }, [audit], ScheduleLines.PausedNotice(stored.Tenant, paused, objection));
+        if (await owners.GetDenialReasonAsync(stored.Tenant, schedule.Owner) is not { } objection) return true;
+        var (now, system) = (GetTruncatedUtcNow(), Actor.ForSystem(stored.Tenant));
+        var reason = ScheduleRecordFactory.FormatPauseReason(objection);
+        var paused = WithUpdateMetadata(schedule with { Paused = new(system.Subject, now, reason) }, system, now, stored.RowVersion + 1);
+        LogSchedulePaused(schedule.Name, objection);
+        var audit = CreateAuditEntry(system, "schedule.pause", reason, null, now);
+        return await TrySaveStateAsync(
+            stored with { Schedule = paused }, [audit], ScheduleRecordFactory.CreatePausedNotification(stored.Tenant, paused, objection));
     }
 
     /// <summary>
     /// Completes the pending start, which was stored either by this turn or by a server that has since died. Returns false if the outcome
     /// is unknown; the next reminder tick then retries.
     /// </summary>
-    private async Task<bool> EndStart()
+    private async Task<bool> CompletePendingStartAsync()
     {
-        if (_stored is not { Starting: { } due } stored) return true;
-        var (schedule, now) = (stored.Schedule, Now());
-        var line = new ScheduleRun { At = now, Outcome = ScheduleOutcome.Started, DueAt = due };
-        if (await store.RunOf(stored.Tenant, schedule.Name, KeyOf(due)) is { } begun) line = line with { SessionId = begun };
-        else if (schedule.Paused is not null) line = Held(due, ScheduleHold.Paused, now);
-        else if (now - StartOf(due) > ScheduleRules.LatenessOf(schedule)) line = Held(due, ScheduleHold.Late, now);
-        else if (await Start(schedule, due, line) is { } ended) line = ended;
+        if (_stored is not { StartingOccurrence: { } due } stored) return true;
+        var (schedule, now) = (stored.Schedule, GetTruncatedUtcNow());
+        var entry = new ScheduleRun { At = now, Outcome = ScheduleOutcome.Started, DueAt = due };
+        if (await store.FindSessionByIdempotencyKeyAsync(stored.Tenant, schedule.Name, FormatIdempotencyKey(due)) is { } existingSession)
+            entry = entry with { SessionId = existingSession };
+        else if (schedule.Paused is not null) entry = CreateHeldBackEntry(due, ScheduleSkipReasons.Paused, now);
+        else if (now - GetStartTime(due) > ScheduleRules.GetAllowedLateness(schedule))
+            entry = CreateHeldBackEntry(due, ScheduleSkipReasons.Late, now);
+        else if (await StartScheduledSessionAsync(schedule, due, entry) is { } result) entry = result;
         else return false;
 
-        var after = line.Outcome switch
+        var updated = entry.Outcome switch
         {
-            ScheduleOutcome.Started => schedule with { LastRun = line, RefusedInARow = 0 },
-            ScheduleOutcome.Refused => schedule with { LastRun = line, RefusedInARow = schedule.RefusedInARow + 1 },
+            ScheduleOutcome.Started => schedule with { LastRun = entry, RefusedInARow = 0 },
+            ScheduleOutcome.Refused => schedule with { LastRun = entry, RefusedInARow = schedule.RefusedInARow + 1 },
             _ => schedule,
         };
         // A read-only schedule exists to detect problems, so it notifies on the first refusal.
-        var isTold = line.Outcome == ScheduleOutcome.Refused && after.RefusedInARow == (schedule.OnlyReads ? 1 : ScheduleLines.NotifiedRefusals);
-        OutboxRow[] notices = isTold ? [ScheduleLines.Notice(stored.Tenant, after, line)] : [];
-        return await Keep(stored with { Starting = null, Schedule = after }, [line], [Audited(line)], notices);
+        var shouldNotify = entry.Outcome == ScheduleOutcome.Refused
+            && updated.RefusedInARow == (schedule.OnlyReads ? 1 : ScheduleRecordFactory.RefusalNotificationThreshold);
+        OutboxRow[] notices = shouldNotify ? [ScheduleRecordFactory.CreateRefusedNotification(stored.Tenant, updated, entry)] : [];
+        return await TrySaveWithHistoryAsync(
+            stored with { StartingOccurrence = null, Schedule = updated }, [entry], [CreateHistoryAuditEntry(entry)], notices);
     }
 
-    private async Task<ScheduleRun?> Start(Schedule schedule, DateTimeOffset due, ScheduleRun line)
+    private async Task<ScheduleRun?> StartScheduledSessionAsync(Schedule schedule, DateTimeOffset due, ScheduleRun entry)
     {
-        SessionStart result;
+        SessionStartResult result;
         try
         {
-            result = await starter.Start(new(ScheduleLines.Request(Key.Tenant, schedule))
+            result = await starter.StartSessionAsync(new(ScheduleRecordFactory.CreatePlanRequest(Key.Tenant, schedule))
             {
                 Origin = new(SessionSource.Schedule, schedule.Name, schedule.Reason),
-                Idempotency = new(KeyOf(due), Route, Route),
+                Idempotency = new(FormatIdempotencyKey(due), Route, Route),
             });
         }
         catch (Exception e)
         {
             // The run may have started even though the response was lost. The next tick looks for it before retrying.
-            LogNotStarted(e, schedule.Name, "could not determine whether the run was started");
+            LogStartFailed(e, schedule.Name, "could not determine whether the run was started");
             return null;
         }
 
-        if ((result.View?.SessionId ?? result.Earlier) is { } session) return line with { SessionId = session };
+        if ((result.View?.SessionId ?? result.ExistingSessionId) is { } session) return entry with { SessionId = session };
         if (!ApiError.IsAnyOf(result.Refusal!.Code, ApiError.Unavailable, ApiError.Overloaded))
-            return ScheduleLines.Refused(due, result.Refusal, line.At);
-        LogNotStarted(null, schedule.Name, result.Refusal.Detail);
+            return ScheduleRecordFactory.CreateRefusedEntry(due, result.Refusal, entry.At);
+        LogStartFailed(null, schedule.Name, result.Refusal.Detail);
         return null;
     }
 
-    private async Task<bool> Keep(
-        StoredSchedule next, List<ScheduleRun> lines, IReadOnlyList<AuditEntry> audit, params IReadOnlyList<OutboxRow> outbox)
+    private async Task<bool> TrySaveWithHistoryAsync(
+        StoredSchedule next, List<ScheduleRun> entries, IReadOnlyList<AuditEntry> audit, params IReadOnlyList<OutboxRow> outbox)
     {
-        if (!await Save(next.With(lines), audit, outbox)) return false;
-        lines.ForEach(line => metrics?.Count(line));
+        if (!await TrySaveStateAsync(next.WithHistoryEntries(entries), audit, outbox)) return false;
+        entries.ForEach(line => metrics?.RecordOutcome(line));
         return true;
     }
 
-    private AuditEntry Audited(ScheduleRun line) => ScheduleLines.Audit(Key.Tenant, Key.Name, line);
+    private AuditEntry CreateHistoryAuditEntry(ScheduleRun entry) => ScheduleRecordFactory.CreateOutcomeAuditEntry(Key.Tenant, Key.Name, entry);
 
     // User-supplied idempotency keys cannot contain spaces, so they never collide with this key.
-    private string KeyOf(DateTimeOffset due) => $"schedule {Key.Name} {due.UtcDateTime:O}";
+    private string FormatIdempotencyKey(DateTimeOffset due) => $"schedule {Key.Name} {due.UtcDateTime:O}";
 
-    private DateTimeOffset StartOf(DateTimeOffset due) => ScheduleTimes.Of(Key.Tenant, _stored!.Schedule)?.StartOf(due) ?? due;
+    private DateTimeOffset GetStartTime(DateTimeOffset due) =>
+        ScheduleCalculator.ForSchedule(Key.Tenant, _stored!.Schedule)?.GetStartTime(due) ?? due;
 
-    private static ScheduleRun Held(DateTimeOffset due, string reason, DateTimeOffset now) =>
-        ScheduleLines.Held([new(reason, due, due, 1)], now).Single();
+    private static ScheduleRun CreateHeldBackEntry(DateTimeOffset due, string reason, DateTimeOffset now) =>
+        ScheduleRecordFactory.CreateSkippedEntries([new(reason, due, due, 1)], now).Single();
 
     /// <summary>Sets the reminder for the next start. Removes it if the schedule is paused or has no more run times.</summary>
-    private async Task ArmForNext()
+    private async Task UpdateReminderAsync()
     {
-        if (_stored is { Starting: not null })
+        if (_stored is { StartingOccurrence: not null })
         {
-            await Arm(RetryInterval);
+            await TrySetReminderAsync(RetryInterval);
             return;
         }
 
-        if (_stored is not { Schedule.Paused: null } stored || ScheduleTimes.Of(stored.Tenant, stored.Schedule) is not { } times)
+        if (_stored is not { Schedule.Paused: null } stored || ScheduleCalculator.ForSchedule(stored.Tenant, stored.Schedule) is not { } times)
         {
-            if (_stored is { Schedule.Paused: null }) LogNoDates(Key.Name);
-            await Disarm();
+            if (_stored is { Schedule.Paused: null }) LogRunTimesUnavailable(Key.Name);
+            await CancelReminderAsync();
             return;
         }
 
-        if (times.Next(stored.Decided) is { } next) await Arm(times.LookFor(next, Now()) - Now() + Margin);
-        else await Disarm();
+        if (times.GetNextOccurrence(stored.ProcessedThrough) is { } next)
+            await TrySetReminderAsync(times.GetNextCheckTime(next, GetTruncatedUtcNow()) - GetTruncatedUtcNow() + ClockDriftMargin);
+        else await CancelReminderAsync();
     }
 
-    private async Task<bool> Arm(TimeSpan wait)
+    private async Task<bool> TrySetReminderAsync(TimeSpan delay)
     {
         try
         {
-            wait = wait < ShortestWait ? ShortestWait : wait > LongestWait ? LongestWait : wait;
-            await this.RegisterOrUpdateReminder(ReminderName, wait, RetryInterval);
+            delay = delay < MinReminderDelay ? MinReminderDelay : delay > MaxReminderDelay ? MaxReminderDelay : delay;
+            await this.RegisterOrUpdateReminder(ReminderName, delay, RetryInterval);
             return true;
         }
         catch (Exception e)
         {
-            LogNoReminder(e, Key.Name);
+            LogReminderFailed(e, Key.Name);
             return false;
         }
     }
 
     // Failing to remove the reminder is harmless: its next tick tries to remove it again.
-    private async Task Disarm()
+    private async Task CancelReminderAsync()
     {
         try
         {
@@ -190,23 +200,23 @@ internal sealed partial class ScheduleGrain
         }
         catch (Exception e)
         {
-            LogNoReminder(e, Key.Name);
+            LogReminderFailed(e, Key.Name);
         }
     }
 
     [LoggerMessage(2542, LogLevel.Warning, "Schedule {Name}: could not update its reminder")]
-    private partial void LogNoReminder(Exception error, string name);
+    private partial void LogReminderFailed(Exception error, string name);
 
     [LoggerMessage(2543, LogLevel.Warning, "Schedule {Name}: could not start a run and will retry: {Reason}")]
-    private partial void LogNotStarted(Exception? error, string name, string reason);
+    private partial void LogStartFailed(Exception? error, string name, string reason);
 
     [LoggerMessage(5573, LogLevel.Warning, "Schedule {Name} was paused: {Reason}")]
-    private partial void LogPaused(string name, string reason);
+    private partial void LogSchedulePaused(string name, string reason);
 
     [LoggerMessage(
         2544,
         LogLevel.Error,
         "Schedule {Name}: cannot calculate run times, so no runs will start. Check that its time zone is installed on this server"
     )]
-    private partial void LogNoDates(string name);
+    private partial void LogRunTimesUnavailable(string name);
 }

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Grains.Schedules;
 internal sealed class ScheduleMetrics
 {
     private static readonly string[] Outcomes =
-        ["started", "refused", ScheduleHold.Overlap, ScheduleHold.QuietHours, ScheduleHold.Paused, ScheduleHold.Late];
+        ["started", "refused", ScheduleSkipReasons.Overlap, ScheduleSkipReasons.QuietHours, ScheduleSkipReasons.Paused, ScheduleSkipReasons.Late];
 
     private readonly Counter<long> _starts;
 
@@ -18,10 +18,10 @@ internal sealed class ScheduleMetrics
     }
 
     /// <summary>Counts a schedule history entry. Call this after the entry has been stored.</summary>
-    public void Count(ScheduleRun line) => _starts.Add(line.Count, new KeyValuePair<string, object?>("outcome", line.Outcome switch
+    public void RecordOutcome(ScheduleRun entry) => _starts.Add(entry.Count, new KeyValuePair<string, object?>("outcome", entry.Outcome switch
     {
         ScheduleOutcome.Started => "started",
         ScheduleOutcome.Refused => "refused",
-        _ => line.Code,
+        _ => entry.Code,
     }));
 }

@@ -26,27 +26,27 @@ namespace Cavra.Actors.Grains.Sessions;
 
 /// <summary>
 /// The grain for one session. <see cref="SessionMachine"/> decides each turn, <see cref="StoredSession"/> commits it, and
-/// <see cref="SessionEffects"/> applies its side effects. Any state other than the stored session can be lost at any time.
+/// <see cref="SessionEffectRunner"/> applies its side effects. Any state other than the stored session can be lost at any time.
 /// </summary>
 [GrainType("executionsession")]
 [CollectionAgeLimit(Minutes = 2)]
-internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher, IRemindable, ISessionListener
+internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher, IRemindable, ISessionStoreListener
 {
     private readonly SessionContext _context;
     private readonly StoredSession _stored;
-    private readonly SessionDeadlines _deadlines;
+    private readonly SessionDeadlineScheduler _deadlines;
     private readonly SessionTargetLocks _targets;
-    private readonly SessionDispatch _dispatch;
+    private readonly SessionDispatchClient _dispatch;
     private readonly SessionWorkerLink _worker;
-    private readonly StepQueueCheck _queue;
-    private readonly SessionEffects _effects;
+    private readonly QueuedStepChecker _queue;
+    private readonly SessionEffectRunner _effects;
     private readonly SessionCommandHandler _commands;
-    private readonly SessionVoting _voting;
-    private readonly SessionFollowers _followers;
+    private readonly SessionVoteHandler _voting;
+    private readonly SessionEventBroadcaster _followers;
     private readonly IClusterFormat? _format;
     private readonly IEventPublisher? _publisher;
-    private InboxFollowers? _inboxes;
-    private TaskCompletionSource? _end;
+    private InboxFollowerRegistry? _inboxes;
+    private TaskCompletionSource? _endSignal;
 
     public ExecutionSession(
         ISessionJournal journal,
@@ -55,103 +55,105 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
         TimeProvider time,
         SessionOptions options,
         ILogger<ExecutionSession> log,
-        PolicyDataSource? policy = null,
+        PolicyDataProvider? policy = null,
         SessionTelemetry? telemetry = null,
-        IPolicyJudge? judge = null,
+        IExternalPolicyEngine? secondEvaluator = null,
         IClusterFormat? format = null,
-        WallClock? wall = null,
-        IChangeRecords? changeRecords = null,
+        WallClock? wallClock = null,
+        IChangeRecordReader? changeRecords = null,
         IRegistryDirectory<InventoryHost>? hosts = null,
         IEventPublisher? publisher = null
     )
     {
         (_format, _publisher) = (format, publisher);
-        _context = new(new(this.GetPrimaryKeyLong()), GrainFactory, time, options, log, wall);
-        _stored = new(_context, journal, this, policy, telemetry, hasSecondJudge: judge is not null, format);
-        _deadlines = new(_context, _stored, this, Tick, DelayDeactivation);
+        _context = new(new(this.GetPrimaryKeyLong()), GrainFactory, time, options, log, wallClock);
+        _stored = new(_context, journal, this, policy, telemetry, hasSecondEvaluator: secondEvaluator is not null, format);
+        _deadlines = new(_context, _stored, this, OnTimerTickAsync, DelayDeactivation);
         _targets = new(_context, _stored, targets);
         _dispatch = new(_context, _stored, _targets);
         _worker = new(_context, _stored, _targets);
         _queue = new(_context, _worker);
-        var approvals = new SessionApprovals(_context, _stored, _targets);
-        var changeCheck = new SessionChangeCheck(_context, _stored, _targets, changeRecords, hosts);
-        _effects = new(_stored, _context, _deadlines, _dispatch, _worker, _targets, approvals, new(_stored, judge), changeCheck);
+        var approvals = new SessionApprovalCoordinator(_context, _stored, _targets);
+        var changeCheck = new SessionChangeRecordChecker(_context, _stored, _targets, changeRecords, hosts);
+        _effects = new(_stored, _context, _deadlines, _dispatch, _worker, _targets, approvals, new(_stored, secondEvaluator), changeCheck);
         _commands = new(_context, _stored, _effects, _dispatch, _targets, auditLog);
         _voting = new(_context, _stored, _effects, _deadlines, _targets, approvals, _commands);
-        _followers = new(e => SessionLog.FollowerRemoved(log, e, _context.Id));
+        _followers = new(e => SessionLog.LogFollowerRemoved(log, e, _context.Id));
     }
 
-    public async Task<SessionReply> Execute(SessionCommand command)
+    public async Task<SessionReply> ExecuteCommandAsync(SessionCommand command)
     {
-        if (command is CreateSession) _stored.ExpectNone();
-        if (!await _stored.Refresh()) return _commands.Unavailable();
+        if (command is CreateSession) _stored.SkipInitialLoad();
+        if (!await _stored.TryEnsureLoadedAsync()) return _commands.CreateUnavailableReply();
         if (_stored.Current is { } session && session.Tenant != command.Actor.Tenant)
-            return new() { Refusal = Refusal.Of(ApiError.NotFound, "run not found") };
+            return new() { Refusal = Refusal.Create(ApiError.NotFound, "run not found") };
         if (command is CreateSession create)
         {
-            var reply = await _commands.Create(_format?.Level < FormatLevel.Third ? create with { Facts = null } : create);
-            if (_stored is { Current: null, IsStale: false }) Leave();
+            var reply = await _commands.CreateNewSessionAsync(_format?.Level < FormatLevel.Third ? create with { Facts = null } : create);
+            if (_stored is { Current: null, IsStale: false }) ReleaseWaitersAndDeactivate();
             return reply;
         }
 
         // Reload before refusing: another activation may have committed events that make the command valid.
-        var asked = new SessionInput.Asked(command);
-        if (SessionMachine.Decide(_stored.Current, asked, _stored.Now(command.Actor.Subject)) is Decision.Refused && !await _stored.CatchUp())
-            return _commands.Unavailable();
-        return command is DecideStep vote ? await _voting.Vote(vote) : await _commands.Execute(command);
+        var input = new SessionInput.CommandReceived(command);
+        if (SessionMachine.HandleInput(_stored.Current, input, _stored.CreateDecisionContext(command.Actor.Subject)) is SessionDecision.Refused
+            && !await _stored.TryReloadIfChangedAsync())
+            return _commands.CreateUnavailableReply();
+        return command is DecideStep vote ? await _voting.SubmitVoteAsync(vote) : await _commands.ExecuteCommandAsync(command);
     }
 
-    public async Task<ImmutableArray<FrameReceipt>> Report(WorkerId worker, ImmutableArray<SessionFrame> frames)
+    public async Task<ImmutableArray<FrameReceipt>> ReportFramesAsync(WorkerId worker, ImmutableArray<SessionFrame> frames)
     {
-        if (!await _stored.Refresh()) return Resend(frames);
+        if (!await _stored.TryEnsureLoadedAsync()) return CreateResendReceipts(frames);
 
         // A worker permanently drops refused frames, so refuse only on the basis of the latest stored state, never a stale activation.
-        if (frames.Any(f => _stored.Current?.IsCurrent(worker, f.AssignmentId) != true) && !await _stored.CatchUp()) return Resend(frames);
+        if (frames.Any(f => _stored.Current?.IsCurrentAssignment(worker, f.AssignmentId) != true) && !await _stored.TryReloadIfChangedAsync())
+            return CreateResendReceipts(frames);
         if (_stored.Current is not { } session) return [.. frames.Select(_ => new FrameReceipt(false, false, ApiError.NotFound))];
-        _targets.NoteResults(frames);
-        var decisionContext = _stored.Now("worker:" + worker.Value);
-        var batch = ReportedFrames.Of(session, worker, decisionContext, session.TraceId, frames);
-        if (SessionTargetLocks.AreNeeded(batch.Session) && await _targets.Ask(batch.Session) is { } reply)
-            batch = ReportedFrames.Of(_stored.Current, worker, decisionContext with { Targets = reply }, session.TraceId, frames);
-        var extras = new CommitExtras { By = decisionContext.By, Audit = batch.Audit };
-        var taken = batch.Events.Count > 0
-            ? await _stored.Commit(batch.Session, batch.Events, extras) == AppendOutcome.Committed
-            : await _commands.Audit(batch.Audit);
-        if (!taken) return Resend(frames);
-        if (batch.AckedFence is { } fence) _deadlines.NoteAck(fence);
-        await _effects.Apply();
+        _targets.RecordOrphanResults(frames);
+        var decisionContext = _stored.CreateDecisionContext("worker:" + worker.Value);
+        var batch = ReportedFrameBatch.FromFrames(session, worker, decisionContext, session.TraceId, frames);
+        if (SessionTargetLocks.NeedsLocks(batch.Session) && await _targets.RequestLocksAsync(batch.Session) is { } reply)
+            batch = ReportedFrameBatch.FromFrames(_stored.Current, worker, decisionContext with { Targets = reply }, session.TraceId, frames);
+        var extras = new SessionCommitContext { By = decisionContext.ActorSubject, Audit = batch.AuditEntries };
+        var isStored = batch.Events.Count > 0
+            ? await _stored.CommitEventsAsync(batch.Session, batch.Events, extras) == AppendOutcome.Committed
+            : await _commands.TryWriteAuditAsync(batch.AuditEntries);
+        if (!isStored) return CreateResendReceipts(frames);
+        if (batch.AckedFence is { } fence) _deadlines.RecordAck(fence);
+        await _effects.ApplyPendingEffectsAsync();
         return batch.Receipts;
     }
 
-    public async Task<CredentialPermit> Credentials(WorkerId worker, CredentialRun run)
+    public async Task<CredentialPermit> AuthorizeCredentialsAsync(WorkerId worker, CredentialRun run)
     {
-        if (!await _stored.Refresh()) return new() { Refusal = SessionCommandHandler.StoreRefusal };
-        if (_stored.Current is not { } session) return new() { Refusal = Refusal.Of(ApiError.NotFound, "run not found") };
+        if (!await _stored.TryEnsureLoadedAsync()) return new() { Refusal = SessionCommandHandler.StoreUnavailableRefusal };
+        if (_stored.Current is not { } session) return new() { Refusal = Refusal.Create(ApiError.NotFound, "run not found") };
         // A step is sent to a worker only after policy checks and approvals, so the current attempt has passed both.
         var key = new RunKey(run.AssignmentId, run.StepNumber, run.Attempt, run.IsRollback);
-        if (!session.IsCurrent(worker, run.AssignmentId) || session.Run is not { Started: false, Stop: null } now || now.Key != key)
-            return new() { Refusal = Refusal.Of(ApiError.StaleAssignment, "this step attempt is not waiting to start on this worker") };
+        if (!session.IsCurrentAssignment(worker, run.AssignmentId) || session.Run is not { Started: false, Stop: null } attempt || attempt.Key != key)
+            return new() { Refusal = Refusal.Create(ApiError.StaleAssignment, "this step attempt is not waiting to start on this worker") };
         return new() { Tenant = session.Tenant, Environment = session.Plan.Environment, Uses = session.Plan.Steps[run.StepNumber - 1].Credentials };
     }
 
-    public async Task<LoginPermit> Login(WorkerId worker, CredentialRun run, string host)
+    public async Task<LoginPermit> AuthorizeLoginAsync(WorkerId worker, CredentialRun run, string host)
     {
-        if (!await _stored.Refresh()) return new() { Refusal = SessionCommandHandler.StoreRefusal };
-        if (_stored.Current is not { } session) return new() { Refusal = Refusal.Of(ApiError.NotFound, "run not found") };
+        if (!await _stored.TryEnsureLoadedAsync()) return new() { Refusal = SessionCommandHandler.StoreUnavailableRefusal };
+        if (_stored.Current is not { } session) return new() { Refusal = Refusal.Create(ApiError.NotFound, "run not found") };
         var key = new RunKey(run.AssignmentId, run.StepNumber, run.Attempt, run.IsRollback);
         // This is the same check as for credentials, except that the attempt may have started: a step on many hosts logs in long after it
         // starts.
-        if (!session.IsCurrent(worker, run.AssignmentId) || session.Run is not { Stop: null } now || now.Key != key)
-            return new() { Refusal = Refusal.Of(ApiError.StaleAssignment, "this step attempt is not assigned to this worker") };
+        if (!session.IsCurrentAssignment(worker, run.AssignmentId) || session.Run is not { Stop: null } attempt || attempt.Key != key)
+            return new() { Refusal = Refusal.Create(ApiError.StaleAssignment, "this step attempt is not assigned to this worker") };
         var step = session.Plan.Steps[run.StepNumber - 1];
-        if (step.Hosts.IsDefault || step.Hosts.FirstOrDefault(h => h.Name == host) is not { } planned)
-            return new() { Refusal = Refusal.Of(ApiError.NoSuchHost, "the step does not run on this host") };
+        if (step.Hosts.IsDefault || step.Hosts.FirstOrDefault(h => h.Name == host) is not { } plannedHost)
+            return new() { Refusal = Refusal.Create(ApiError.NoSuchHost, "the step does not run on this host") };
         return new()
         {
             Tenant = session.Tenant,
             Step = step with
             {
-                Hosts = [planned],
+                Hosts = [plannedHost],
                 HostValues = step.HostValues.IsDefault ? default : [.. step.HostValues.Where(v => v.Host == host)],
             },
             Requester = session.RequestedBy,
@@ -159,18 +161,19 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
         };
     }
 
-    public async Task<SessionView?> View() => await Known() is { } session ? SessionViews.Of(session) : null;
+    public async Task<SessionView?> GetViewAsync() =>
+        await GetLastKnownSessionAsync() is { } session ? SessionViewBuilder.BuildSessionView(session) : null;
 
-    public async Task<SessionView?> AwaitEnd(TimeSpan wait)
+    public async Task<SessionView?> WaitForCompletionAsync(TimeSpan timeout)
     {
         // If the database is unavailable, keep waiting. The end is reported as soon as the session can be loaded again.
-        await _stored.Refresh();
-        if (_stored.Current is { Ended: false } && !_context.IsLeaving)
+        await _stored.TryEnsureLoadedAsync();
+        if (_stored.Current is { Ended: false } && !_context.IsDeactivating)
         {
-            _end ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+            _endSignal ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
             try
             {
-                await _end.Task.WaitAsync(wait, _context.Time);
+                await _endSignal.Task.WaitAsync(timeout, _context.Time);
             }
             catch (TimeoutException)
             {
@@ -178,38 +181,40 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
             }
         }
 
-        return await View();
+        return await GetViewAsync();
     }
 
-    public async Task<WhyView?> Why()
+    public async Task<WhyView?> ExplainWaitAsync()
     {
-        if (await Known() is not { } session) return null;
-        var explanation = session.Placement.Kind == PlacementKind.Seeking ? await _dispatch.Explain(session) : null;
-        var (locks, holders) = session.TargetsWaitSince is null ? ([], []) : await _targets.Explain(session);
-        var isQueued = await _queue.IsQueued(session) == true;
-        return Waiting.Why(session, _context.UtcNow, explanation, locks, holders, isQueued, await Silence(session));
+        if (await GetLastKnownSessionAsync() is not { } session) return null;
+        var explanation = session.Placement.Kind == PlacementKind.Seeking ? await _dispatch.ExplainRequestAsync(session) : null;
+        var (locks, holders) = session.TargetsWaitSince is null ? ([], []) : await _targets.DescribeBlockingLocksAsync(session);
+        var isQueued = await _queue.IsStepQueuedAsync(session) == true;
+        return SessionWaitExplainer.BuildWhyView(
+            session, _context.UtcNow, explanation, locks, holders, isQueued, await DescribeWorkerSilenceAsync(session));
     }
 
     /// <summary>Returns a message if the worker that is running a command has stopped responding; otherwise null.</summary>
-    private async Task<string?> Silence(Session session)
+    private async Task<string?> DescribeWorkerSilenceAsync(Session session)
     {
-        if (session is not { Run: not null, Placement.Worker: { } holder }) return null;
+        if (session is not { Run: not null, Placement.Worker: { } workerId }) return null;
         WorkerView? worker = null;
-        await _context.Attempt(async () => worker = await GrainFactory.GetGrain<IAgentWorker>(holder.Value).View());
-        return worker is null ? null : WorkerSilence.Of(session, worker, _stored.Now("system"));
+        await _context.TryApplyEffectAsync(async () => worker = await GrainFactory.GetGrain<IAgentWorker>(workerId.Value).GetWorkerViewAsync());
+        return worker is null ? null : WorkerSilenceFormatter.FormatSilenceWarning(session, worker, _stored.CreateDecisionContext("system"));
     }
 
-    public async Task<bool> HoldsTargets() => await _stored.Refresh() ? await _targets.AreHeld() : throw new StoreUnavailableException();
+    public async Task<bool> IsUsingTargetsAsync() =>
+        await _stored.TryEnsureLoadedAsync() ? await _targets.AreLocksHeldAsync() : throw new StoreUnavailableException();
 
-    public Task Follow(ISessionFollower follower)
+    public Task SubscribeAsync(ISessionFollower follower)
     {
-        _followers.Add(follower);
+        _followers.AddFollower(follower);
         return Task.CompletedTask;
     }
 
-    public Task Unfollow(ISessionFollower follower)
+    public Task UnsubscribeAsync(ISessionFollower follower)
     {
-        _followers.Remove(follower);
+        _followers.RemoveFollower(follower);
         return Task.CompletedTask;
     }
 
@@ -226,139 +231,144 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
         return Task.CompletedTask;
     }
 
-    public async Task Nudge()
+    public async Task RequestReconcileAsync()
     {
-        if (await _stored.Refresh()) await _effects.Apply();
-        else _deadlines.Arm();
+        if (await _stored.TryEnsureLoadedAsync()) await _effects.ApplyPendingEffectsAsync();
+        else _deadlines.ScheduleNextTick();
     }
 
-    public async Task Overdue()
+    public async Task OnDeadlineMissedAsync()
     {
         // Reload only if another activation has written. A reload restarts the worker's grace period, and this method is called every
         // minute.
-        if (await _stored.CatchUp()) await CheckDeadlines();
-        else _deadlines.Arm();
+        if (await _stored.TryReloadIfChangedAsync()) await CheckDeadlinesAsync();
+        else _deadlines.ScheduleNextTick();
     }
 
-    public async Task PlaceKept(WorkerId worker, AssignmentId assignment)
+    public async Task ReconcileWorkerSlotAsync(WorkerId worker, AssignmentId assignment)
     {
-        if (!await _stored.CatchUp()) return;
-        _worker.ForgetActivity();
-        if (_stored.Current?.IsCurrent(worker, assignment) == true)
-            await _context.Attempt(() => GrainFactory.GetGrain<IAgentWorker>(worker.Value).Keep(_context.Id, assignment));
+        if (!await _stored.TryReloadIfChangedAsync()) return;
+        _worker.ResetReportedStatus();
+        if (_stored.Current?.IsCurrentAssignment(worker, assignment) == true)
+            await _context.TryApplyEffectAsync(
+                () => GrainFactory.GetGrain<IAgentWorker>(worker.Value).ConfirmAssignmentAsync(_context.Id, assignment));
         else if (_stored.Current is not null)
-            _worker.Dismiss(worker, assignment);
+            _worker.ReleaseStaleAssignment(worker, assignment);
         else
-            await _context.Attempt(() => GrainFactory.GetGrain<IAgentWorker>(worker.Value).Release(assignment));
-        await _effects.Apply();
+            await _context.TryApplyEffectAsync(() => GrainFactory.GetGrain<IAgentWorker>(worker.Value).ReleaseSlotAsync(assignment));
+        await _effects.ApplyPendingEffectsAsync();
     }
 
-    public Task PlaceNeeded(WorkerId worker, AssignmentId assignment) => LetWorkerGo(new(worker, assignment, IsStopping: false));
+    public Task RequestSlotReleaseAsync(WorkerId worker, AssignmentId assignment) =>
+        HandleWorkerReclaimAsync(new(worker, assignment, IsStopping: false));
 
-    public async Task<bool> WorkerStops(WorkerId worker, AssignmentId assignment)
+    public async Task<bool> TryAllowWorkerShutdownAsync(WorkerId worker, AssignmentId assignment)
     {
-        await LetWorkerGo(new(worker, assignment, IsStopping: true));
-        return !_stored.IsStale && _stored.Current is { } session && (!session.IsCurrent(worker, assignment) || session.Placement.Lost);
+        await HandleWorkerReclaimAsync(new(worker, assignment, IsStopping: true));
+        return !_stored.IsStale && _stored.Current is { } session && (!session.IsCurrentAssignment(worker, assignment) || session.Placement.Lost);
     }
 
-    public Task WorkerChanged(WorkerId worker, AssignmentId assignment, bool lost) => _effects.TakeWorkerUpdate(
-        lost ? new SessionInput.WorkerGone(worker, assignment, SilentWorkerContext.IsSilent) : new SessionInput.WorkerBack(worker, assignment));
+    public Task OnWorkerConnectionChangedAsync(WorkerId worker, AssignmentId assignment, bool lost) => _effects.ApplyWorkerUpdateAsync(
+        lost ? new SessionInput.WorkerDisconnected(worker, assignment, SilentWorkerContext.IsSilent)
+            : new SessionInput.WorkerReconnected(worker, assignment));
 
     public async Task ReceiveReminder(string reminderName, TickStatus status)
     {
-        if (!await _stored.Refresh()) return;
-        await CheckDeadlines();
-        if (_stored.Current is not { Ended: false }) await _deadlines.DropReminder();
+        if (!await _stored.TryEnsureLoadedAsync()) return;
+        await CheckDeadlinesAsync();
+        if (_stored.Current is not { Ended: false }) await _deadlines.CancelReminderAsync();
     }
 
-    void ISessionListener.Loaded(bool first)
+    void ISessionStoreListener.OnLoaded(bool isFirstLoad)
     {
-        AnswerWaiters();
-        _effects.Restart();
-        if (first && _stored.Current is not null) _deadlines.ArmAtOnce();
+        ReleaseWaitersIfEnded();
+        _effects.ResetAfterLoad();
+        if (isFirstLoad && _stored.Current is not null) _deadlines.ScheduleImmediateTick();
     }
 
-    void ISessionListener.LoadFailed() => _deadlines.Arm();
+    void ISessionStoreListener.OnLoadFailed() => _deadlines.ScheduleNextTick();
 
-    void ISessionListener.Committed(Session? before, Session after, ImmutableArray<StoredEvent> events)
+    void ISessionStoreListener.OnCommitted(Session? before, Session after, ImmutableArray<StoredEvent> events)
     {
-        _effects.NoteCommit(before, after);
+        _effects.HandleCommit(before, after);
         _inboxes?.RemoveExpired();
-        _followers.Tell(events);
-        AnswerWaiters();
+        _followers.PublishEvents(events);
+        ReleaseWaitersIfEnded();
     }
 
-    void ISessionListener.CommitFailed()
+    void ISessionStoreListener.OnCommitFailed()
     {
-        _targets.StopTaking();
-        _deadlines.GiveGrace();
-        _deadlines.Arm();
+        _targets.EndAcquisition();
+        _deadlines.StartGracePeriod();
+        _deadlines.ScheduleNextTick();
     }
 
-    void ISessionListener.Superseded(bool isStored)
+    void ISessionStoreListener.OnSuperseded(bool isStored)
     {
-        _targets.StopTaking();
-        Leave();
+        _targets.EndAcquisition();
+        ReleaseWaitersAndDeactivate();
         // The other activation's server may already be gone, so trigger a new activation to take over the session.
-        if (isStored) _ = _context.Attempt(() => GrainFactory.GetGrain<IExecutionSession>(_context.Id.Value).Nudge()).AsTask();
+        if (isStored)
+            _ = _context.TryApplyEffectAsync(() => GrainFactory.GetGrain<IExecutionSession>(_context.Id.Value).RequestReconcileAsync()).AsTask();
     }
 
-    private async Task LetWorkerGo(SessionInput.WorkerWanted wanted)
+    private async Task HandleWorkerReclaimAsync(SessionInput.WorkerReleaseRequested input)
     {
-        if (!await _stored.CatchUp()) return;
-        await _stored.Commit(SessionMachine.Decide(_stored.Current, wanted, _stored.Now("system")));
-        await _effects.Apply();
+        if (!await _stored.TryReloadIfChangedAsync()) return;
+        await _stored.TryCommitDecisionAsync(SessionMachine.HandleInput(_stored.Current, input, _stored.CreateDecisionContext("system")));
+        await _effects.ApplyPendingEffectsAsync();
     }
 
     /// <summary>Handles the timer. A tick is only a hint to compare the current time with the session's deadlines.</summary>
-    private async Task Tick()
+    private async Task OnTimerTickAsync()
     {
-        _deadlines.Fired();
-        if (!await _stored.Refresh())
+        _deadlines.MarkTimerFired();
+        if (!await _stored.TryEnsureLoadedAsync())
         {
-            _deadlines.Arm();
+            _deadlines.ScheduleNextTick();
             return;
         }
 
-        if (_effects.HasWorkerUpdate) await _effects.TakeWorkerUpdate();
-        await CheckDeadlines();
+        if (_effects.HasWorkerUpdate) await _effects.ApplyPendingWorkerUpdateAsync();
+        await CheckDeadlinesAsync();
     }
 
-    private async Task CheckDeadlines()
+    private async Task CheckDeadlinesAsync()
     {
-        if (_stored.Current is { Ended: false } session && _deadlines.IsDue(session))
+        if (_stored.Current is { Ended: false } session && _deadlines.HasDeadlinePassed(session))
         {
-            if (await _queue.GivesTime(session)) _deadlines.GiveGrace();
-            else await _stored.Commit(await _targets.Decide(new SessionInput.TimePassed(_deadlines.AckedAt(session)), _stored.Now("system")));
+            if (await _queue.ShouldExtendDeadlineAsync(session)) _deadlines.StartGracePeriod();
+            else await _stored.TryCommitDecisionAsync(await _targets.DecideWithLocksAsync(
+                new SessionInput.TimePassed(_deadlines.GetAckTime(session)), _stored.CreateDecisionContext("system")));
         }
 
-        await _effects.Apply();
-        await _deadlines.KeepReminder();
+        await _effects.ApplyPendingEffectsAsync();
+        await _deadlines.EnsureReminderAsync();
     }
 
     /// <summary>Returns the session, or null if it does not exist. Falls back to the last known state while the store is unavailable.</summary>
-    private async ValueTask<Session?> Known() =>
-        await _stored.Refresh() || _stored.Current is not null ? _stored.Current : throw new StoreUnavailableException();
+    private async ValueTask<Session?> GetLastKnownSessionAsync() =>
+        await _stored.TryEnsureLoadedAsync() || _stored.Current is not null ? _stored.Current : throw new StoreUnavailableException();
 
     /// <summary>
     /// Releases callers that wait for the session to end. The end is seen either in a commit or in a reload after a commit with an unknown
     /// outcome.
     /// </summary>
-    private void AnswerWaiters()
+    private void ReleaseWaitersIfEnded()
     {
-        if (_stored.Current is { Ended: true }) _end?.TrySetResult();
+        if (_stored.Current is { Ended: true }) _endSignal?.TrySetResult();
     }
 
     /// <summary>
     /// Deactivates the grain and releases all waiters, because the next activation cannot start until every pending call has returned.
     /// </summary>
-    private void Leave()
+    private void ReleaseWaitersAndDeactivate()
     {
-        _context.IsLeaving = true;
-        _end?.TrySetResult();
+        _context.IsDeactivating = true;
+        _endSignal?.TrySetResult();
         DeactivateOnIdle();
     }
 
-    private static ImmutableArray<FrameReceipt> Resend(ImmutableArray<SessionFrame> frames) =>
+    private static ImmutableArray<FrameReceipt> CreateResendReceipts(ImmutableArray<SessionFrame> frames) =>
         [.. frames.Select(_ => new FrameReceipt(false, false, ApiError.Unavailable))];
 }

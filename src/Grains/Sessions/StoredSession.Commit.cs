@@ -11,27 +11,27 @@ namespace Cavra.Actors.Grains.Sessions;
 internal sealed partial class StoredSession
 {
     // Limits the links on one span. No quorum is expected to be larger.
-    private const int MostVotes = 32;
+    private const int MaxVoteLinks = 32;
 
     /// <summary>The traceparents of the requests that voted on the open gate. They are lost on restart.</summary>
-    private readonly HashSet<string> _votes = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _voteTraceparents = new(StringComparer.Ordinal);
 
     /// <summary>Records a vote's traceparent so that the approval's span can link to it.</summary>
-    public void NoteVote(string? traceparent)
+    public void RecordVoteTrace(string? traceparent)
     {
-        if (traceparent is not null && _votes.Count < MostVotes) _votes.Add(traceparent);
+        if (traceparent is not null && _voteTraceparents.Count < MaxVoteLinks) _voteTraceparents.Add(traceparent);
     }
 
     /// <summary>Commits a decision made by the system. Returns false if there is nothing to commit or the commit failed.</summary>
-    public async ValueTask<bool> Commit(Decision decision) =>
-        decision is Decision.Accepted { Events.Count: > 0 } accepted
-        && await Commit(accepted.Session, accepted.Events, new()) == AppendOutcome.Committed;
+    public async ValueTask<bool> TryCommitDecisionAsync(SessionDecision decision) =>
+        decision is SessionDecision.Accepted { Events.Count: > 0 } accepted
+        && await CommitEventsAsync(accepted.Session, accepted.Events, new()) == AppendOutcome.Committed;
 
     /// <summary>
     /// Writes a turn's events and rows in one append, then updates the in-memory state, then notifies listeners. This is the only way to
     /// change a session. If the outcome is unknown, the session is reloaded before its next use.
     /// </summary>
-    public async ValueTask<AppendOutcome> Commit(Session after, IReadOnlyList<SessionEvent> events, CommitExtras extras)
+    public async ValueTask<AppendOutcome> CommitEventsAsync(Session after, IReadOnlyList<SessionEvent> events, SessionCommitContext extras)
     {
         if (events.Count == 0)
         {
@@ -40,48 +40,48 @@ internal sealed partial class StoredSession
         }
 
         var before = Current;
-        var stored = SealedEvents.Of(before, after, events, _lastHash);
-        var assignments = SessionRows.Assignments(before, after, events[0].At);
-        var result = await journal.Append(Turn(before, after, events, stored, assignments, extras));
+        var stored = StoredEventBuilder.BuildStoredEvents(before, after, events, _lastHash);
+        var assignments = SessionRowBuilder.BuildChangedAssignmentRows(before, after, events[0].OccurredAt);
+        var result = await journal.AppendCommitAsync(BuildCommit(before, after, events, stored, assignments, extras));
         extras.Result = result;
         switch (result.Outcome)
         {
             case AppendOutcome.Committed:
                 Current = after;
                 _lastHash = stored[^1].Hash;
-                listener.Committed(before, after, stored);
-                telemetry?.Committed(new(before, after, events, assignments), _votes);
-                if (after.OpenApproval is null) _votes.Clear();
+                listener.OnCommitted(before, after, stored);
+                telemetry?.RecordCommit(new(before, after, events, assignments), _voteTraceparents);
+                if (after.OpenApproval is null) _voteTraceparents.Clear();
                 break;
             case AppendOutcome.Conflict:
-                SessionLog.Conflict(context.Log, context.Id, before?.LastSeq ?? 0);
+                SessionLog.LogWriteConflict(context.Log, context.Id, before?.LastSeq ?? 0);
                 IsStale = true;
-                listener.Superseded(isStored: before is not null);
+                listener.OnSuperseded(isStored: before is not null);
                 break;
             case AppendOutcome.Unavailable:
-                SessionLog.Unavailable(context.Log, context.Id, before?.LastSeq ?? 0);
+                SessionLog.LogWriteNotConfirmed(context.Log, context.Id, before?.LastSeq ?? 0);
                 IsStale = true;
-                listener.CommitFailed();
+                listener.OnCommitFailed();
                 break;
             case AppendOutcome.Overloaded:
-                context.RetryDue = true;
-                listener.CommitFailed();
+                context.IsRetryDue = true;
+                listener.OnCommitFailed();
                 break;
         }
 
         return result.Outcome;
     }
 
-    private SessionCommit Turn(
+    private SessionCommit BuildCommit(
         Session? before,
         Session after,
         IReadOnlyList<SessionEvent> events,
         ImmutableArray<StoredEvent> stored,
         ImmutableArray<AssignmentRow> assignments,
-        CommitExtras extras
+        SessionCommitContext extras
     )
     {
-        var now = events[0].At;
+        var now = events[0].OccurredAt;
         var traceId = extras.Command?.TraceId ?? after.TraceId;
         return new()
         {
@@ -89,25 +89,25 @@ internal sealed partial class StoredSession
             Tenant = after.Tenant,
             ExpectedSeq = before?.LastSeq ?? 0,
             Events = stored,
-            Row = SessionRows.Row(before, after, now),
-            Steps = SessionRows.Steps(before, after),
-            Hosts = SessionRows.Hosts(before, after, now),
+            Row = SessionRowBuilder.BuildSessionRow(before, after, now),
+            Steps = SessionRowBuilder.BuildChangedStepRows(before, after),
+            Hosts = SessionRowBuilder.BuildChangedHostRows(before, after, now),
             Assignments = assignments,
             Plan = before is null ? after.Plan : null,
             Idempotency = extras.Command?.Idempotency,
             IdempotentStatus = extras.Command switch { CreateSession => 201, RollBackSession => 202, _ => 200 },
             Audit =
             [
-                .. SessionNotices.Moves(after, extras.By, now, traceId, extras.Action, events, extras.Command?.Actor.Ip),
+                .. SessionAuditAndOutboxBuilder.BuildAuditEntries(after, extras.By, now, traceId, extras.Action, events, extras.Command?.Actor.Ip),
                 .. extras.Audit,
             ],
-            Outbox = SessionNotices.Outbox(after, stored[0].EventId, events, context.Options.QuestionReminders),
+            Outbox = SessionAuditAndOutboxBuilder.BuildOutboxRows(after, stored[0].EventId, events, context.Options.QuestionReminderDelays),
         };
     }
 }
 
 /// <summary>The audit and idempotency data that accompanies a session commit, and the result of the append.</summary>
-internal sealed class CommitExtras
+internal sealed class SessionCommitContext
 {
     public string By { get; init; } = "system";
     public string? Action { get; init; }
@@ -117,21 +117,21 @@ internal sealed class CommitExtras
 }
 
 /// <summary>Receives the outcomes of a session's loads and commits.</summary>
-internal interface ISessionListener
+internal interface ISessionStoreListener
 {
     /// <summary>Called after the session is loaded from the store. It is then unknown which effects were already applied.</summary>
-    /// <param name="first">Whether this is the activation's first access to the store.</param>
-    void Loaded(bool first);
+    /// <param name="isFirstLoad">Whether this is the activation's first access to the store.</param>
+    void OnLoaded(bool isFirstLoad);
 
     /// <summary>Called when the store cannot be read.</summary>
-    void LoadFailed();
+    void OnLoadFailed();
 
     /// <summary>Called after a turn's events are durably stored.</summary>
-    void Committed(Session? before, Session after, ImmutableArray<StoredEvent> events);
+    void OnCommitted(Session? before, Session after, ImmutableArray<StoredEvent> events);
 
     /// <summary>Called when the store rejected a commit as overloaded, or did not confirm it.</summary>
-    void CommitFailed();
+    void OnCommitFailed();
 
     /// <summary>Called when another activation wrote first and now owns the session.</summary>
-    void Superseded(bool isStored);
+    void OnSuperseded(bool isStored);
 }

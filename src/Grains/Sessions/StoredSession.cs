@@ -14,19 +14,19 @@ namespace Cavra.Actors.Grains.Sessions;
 internal sealed partial class StoredSession(
     SessionContext context,
     ISessionJournal journal,
-    ISessionListener listener,
-    PolicyDataSource? policy,
+    ISessionStoreListener listener,
+    PolicyDataProvider? policy,
     SessionTelemetry? telemetry,
-    bool hasSecondJudge,
+    bool hasSecondEvaluator,
     IClusterFormat? format
 )
 {
-    private static readonly TimeSpan MostAhead = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(1);
     private ImmutableArray<byte> _lastHash;
     private Task<bool>? _loading;
 
     /// <summary>True until this activation first accesses the store.</summary>
-    private bool _untouched = true;
+    private bool _isFirstAccess = true;
 
     /// <summary>The session, or null if it does not exist.</summary>
     public Session? Current { get; private set; }
@@ -39,17 +39,17 @@ internal sealed partial class StoredSession(
     /// <summary>
     /// Skips the initial load because the session is about to be created. If the session already exists, the append conflicts.
     /// </summary>
-    public void ExpectNone()
+    public void SkipInitialLoad()
     {
-        if (_untouched && _loading is null) IsStale = _untouched = false;
+        if (_isFirstAccess && _loading is null) IsStale = _isFirstAccess = false;
     }
 
     /// <summary>Loads the session if the in-memory state is stale. Returns false if the store cannot be read.</summary>
-    public ValueTask<bool> Refresh()
+    public ValueTask<bool> TryEnsureLoadedAsync()
     {
         if (!IsStale) return new(true);
-        if (_loading is { } under) return new(under);
-        var loading = Load();
+        if (_loading is { } pending) return new(pending);
+        var loading = LoadFromJournalAsync();
         if (!loading.IsCompleted) _loading = loading;
         return new(loading);
     }
@@ -58,64 +58,65 @@ internal sealed partial class StoredSession(
     /// Reads the last sequence number and reloads the session only if it is stale or another activation has written. Returns false if the
     /// store cannot be read.
     /// </summary>
-    public async ValueTask<bool> CatchUp()
+    public async ValueTask<bool> TryReloadIfChangedAsync()
     {
         if (!IsStale)
         {
             try
             {
-                if (await journal.LastSeq(context.Id) != (Current?.LastSeq ?? 0)) IsStale = true;
+                if (await journal.GetLastSequenceAsync(context.Id) != (Current?.LastSeq ?? 0)) IsStale = true;
             }
             catch (StoreUnavailableException e)
             {
-                SessionLog.LoadFailed(context.Log, e, context.Id);
+                SessionLog.LogLoadFailed(context.Log, e, context.Id);
                 return false;
             }
         }
 
-        return await Refresh();
+        return await TryEnsureLoadedAsync();
     }
 
     /// <summary>Creates the context for a decision at the current time.</summary>
     /// <param name="tenant">The tenant to use if the session does not exist yet.</param>
-    public DecisionContext Now(string by, TenantId? tenant = null)
+    public DecisionContext CreateDecisionContext(string subject, TenantId? tenant = null)
     {
-        var data = (Current?.Tenant ?? tenant) is { } whose ? policy?.Of(whose) : null;
-        return new(context.Id, Milliseconds(InOrder(context.UtcNow)), by, context.Options, data)
+        var policyData = (Current?.Tenant ?? tenant) is { } tenantId ? policy?.GetForTenant(tenantId) : null;
+        return new(context.Id, TruncateToMilliseconds(ClampToLastEventTime(context.UtcNow)), subject, context.Options, policyData)
         {
-            HasSecondJudge = hasSecondJudge,
-            MayGiveTargetsBack = format is null or { Level: >= FormatLevel.Fifth },
-            Wall = context.Wall,
+            HasExternalPolicy = hasSecondEvaluator,
+            CanReleaseTargetLocks = format is null or { Level: >= FormatLevel.Fifth },
+            WallClockTime = context.WallClockNow,
         };
     }
 
     /// <summary>
     /// Returns a time that is not earlier than the last event, which a server with a slightly fast clock may have stamped. A lead beyond
-    /// <see cref="MostAhead"/> is ignored, because deadlines based on a wrong clock would not be reached.
+    /// <see cref="MaxClockSkew"/> is ignored, because deadlines based on a wrong clock would not be reached.
     /// </summary>
-    private DateTimeOffset InOrder(DateTimeOffset now) =>
-        Current is { } session && session.LastAt > now && session.LastAt - now < MostAhead ? session.LastAt : now;
+    private DateTimeOffset ClampToLastEventTime(DateTimeOffset now) =>
+        Current is { } session && session.LastAt > now && session.LastAt - now < MaxClockSkew ? session.LastAt : now;
 
-    private static DateTimeOffset Milliseconds(DateTimeOffset at) => new(at.UtcTicks - (at.UtcTicks % TimeSpan.TicksPerMillisecond), TimeSpan.Zero);
+    private static DateTimeOffset TruncateToMilliseconds(DateTimeOffset timestamp) =>
+        new(timestamp.UtcTicks - (timestamp.UtcTicks % TimeSpan.TicksPerMillisecond), TimeSpan.Zero);
 
     // Reads can interleave with a turn, so all callers share a single load. Otherwise a slow load could overwrite newer state.
-    private async Task<bool> Load()
+    private async Task<bool> LoadFromJournalAsync()
     {
         try
         {
-            var history = await journal.Load(context.Id);
-            Current = history is null ? null : SessionHistoryFold.Fold(history);
+            var history = await journal.LoadHistoryAsync(context.Id);
+            Current = history is null ? null : SessionHistoryFold.ReplayEvents(history);
             _lastHash = history is null ? default : history.Events[^1].Hash;
             IsStale = false;
-            var first = _untouched;
-            _untouched = false;
-            listener.Loaded(first);
+            var isFirstLoad = _isFirstAccess;
+            _isFirstAccess = false;
+            listener.OnLoaded(isFirstLoad);
             return true;
         }
         catch (StoreUnavailableException e)
         {
-            SessionLog.LoadFailed(context.Log, e, context.Id);
-            listener.LoadFailed();
+            SessionLog.LogLoadFailed(context.Log, e, context.Id);
+            listener.OnLoadFailed();
             return false;
         }
         finally

@@ -11,30 +11,31 @@ namespace Cavra.Actors.Grains.Sources;
 /// </summary>
 [GrainType("source")]
 internal sealed partial class SourceFollowerGrain(
-    ISourceStore store, ISourceRepository repository, CommitTaker taker, IClusterFormat format, TimeProvider time, ILogger<SourceFollowerGrain> log)
+    ISourceStore store, ISourceRepositoryClient repository, CommitImporter importer, IClusterFormat format, TimeProvider time,
+    ILogger<SourceFollowerGrain> log)
     : Grain, ISourceFollower, IDisposable
 {
     /// <summary>How long a caller waits for a sync to finish.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan SyncWaitTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>A rejected commit is read again after this interval, because a missing dependency may have been added.</summary>
-    private static readonly TimeSpan Again = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan RejectedCommitRetryInterval = TimeSpan.FromMinutes(10);
 
-    private readonly CancellationTokenSource _end = new();
-    private Task? _look;
-    private bool _isAskedAgain;
-    private DateTimeOffset _lookedAt;
-    private DateTimeOffset _readAt;
+    private readonly CancellationTokenSource _shutdown = new();
+    private Task? _syncTask;
+    private bool _isResyncRequested;
+    private DateTimeOffset _lastSyncAt;
+    private DateTimeOffset _lastFetchAt;
 
-    public async Task<bool> Look(TimeSpan? rest)
+    public async Task<bool> SyncRepositoryAsync(TimeSpan? minInterval)
     {
-        var isAsked = rest is null;
+        var isForced = minInterval is null;
         // A sync that is in progress may miss this push, so request another sync.
-        if (_look is { IsCompleted: false }) _isAskedAgain |= isAsked;
-        else if (isAsked || time.GetUtcNow() - _lookedAt >= rest) _look = Follow(isAsked);
+        if (_syncTask is { IsCompleted: false }) _isResyncRequested |= isForced;
+        else if (isForced || time.GetUtcNow() - _lastSyncAt >= minInterval) _syncTask = RunSyncLoopAsync(isForced);
         try
         {
-            if (_look is not null) await _look.WaitAsync(Patience, time);
+            if (_syncTask is not null) await _syncTask.WaitAsync(SyncWaitTimeout, time);
             return true;
         }
         catch (TimeoutException)
@@ -43,90 +44,92 @@ internal sealed partial class SourceFollowerGrain(
         }
     }
 
-    public Task Pushed() => Look(rest: null);
+    public Task OnPushReceivedAsync() => SyncRepositoryAsync(minInterval: null);
 
     public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
-        await _end.CancelAsync();
-        if (_look is not null) await _look.WaitAsync(cancellationToken);
+        await _shutdown.CancelAsync();
+        if (_syncTask is not null) await _syncTask.WaitAsync(cancellationToken);
     }
 
-    public void Dispose() => _end.Dispose();
+    public void Dispose() => _shutdown.Dispose();
 
-    private async Task Follow(bool isAsked)
+    private async Task RunSyncLoopAsync(bool isForced)
     {
-        var (tenant, name) = SourceKey.Read(this.GetPrimaryKeyString());
+        var (tenant, name) = SourceGrainKey.Parse(this.GetPrimaryKeyString());
         do
         {
-            _isAskedAgain = false;
-            DelayDeactivation(Again);
+            _isResyncRequested = false;
+            DelayDeactivation(RejectedCommitRetryInterval);
             try
             {
-                if ((await store.Load(tenant, _end.Token)).Items.GetValueOrDefault(name) is { } source) await Follow(source, isAsked);
+                if ((await store.LoadRegistryAsync(tenant, _shutdown.Token)).Items.GetValueOrDefault(name) is { } source)
+                    await SyncRepositoryAsync(source, isForced);
             }
-            catch (OperationCanceledException) when (_end.IsCancellationRequested)
+            catch (OperationCanceledException) when (_shutdown.IsCancellationRequested)
             {
                 return;
             }
             catch (Exception e)
             {
                 // The database or another silo may be temporarily unavailable. The next sync retries.
-                LogFailed(e, name, tenant.Value);
+                LogSyncFailed(e, name, tenant.Value);
             }
 
-            _lookedAt = time.GetUtcNow();
-            isAsked = true;
+            _lastSyncAt = time.GetUtcNow();
+            isForced = true;
         }
-        while (_isAskedAgain);
+        while (_isResyncRequested);
     }
 
-    private async Task Follow(RunbookSource source, bool isAsked)
+    private async Task SyncRepositoryAsync(RunbookSource source, bool isForced)
     {
         try
         {
-            var newest = await repository.Newest(source, _end.Token);
-            if (!isAsked && IsKnown(source, newest)) return;
-            if (IsTaken(source, newest)) return;
-            _readAt = time.GetUtcNow();
-            var content = await repository.Read(source, _end.Token);
+            var latestCommit = await repository.GetLatestCommitIdAsync(source, _shutdown.Token);
+            if (!isForced && IsCommitProcessed(source, latestCommit)) return;
+            if (IsCommitImported(source, latestCommit)) return;
+            _lastFetchAt = time.GetUtcNow();
+            var content = await repository.ReadLatestCommitAsync(source, _shutdown.Token);
             // Fetching can take minutes. If an admin changed or removed the source in that time, discard the content: it was fetched with
             // the old URL and signers.
-            if ((await store.Load(source.Tenant, _end.Token)).Items.GetValueOrDefault(source.Name)?.Version == source.Version)
-                await Take(source, content);
-            else _isAskedAgain = true;
+            if ((await store.LoadRegistryAsync(source.Tenant, _shutdown.Token)).Items.GetValueOrDefault(source.Name)?.Version == source.Version)
+                await ImportAndRecordCommitAsync(source, content);
+            else _isResyncRequested = true;
         }
         catch (SourceException e)
         {
-            await Refuse(source, new(e.Code, e.Message, time.GetUtcNow()) { Commit = e.Commit });
+            await RecordSyncProblemAsync(source, new(e.Code, e.Message, time.GetUtcNow()) { Commit = e.Commit });
         }
     }
 
     /// <summary>Returns whether the commit was already imported, or was rejected recently with the same source settings.</summary>
-    private bool IsKnown(RunbookSource source, string newest) => IsTaken(source, newest)
+    private bool IsCommitProcessed(RunbookSource source, string commitId) => IsCommitImported(source, commitId)
         || (source.State is { Problem: { } problem } state && state.SourceVersion == source.Version
-            && problem.Commit?.Id == newest && time.GetUtcNow() - _readAt < Again);
+            && problem.Commit?.Id == commitId && time.GetUtcNow() - _lastFetchAt < RejectedCommitRetryInterval);
 
-    private bool IsTaken(RunbookSource source, string newest) =>
-        source.State is { Problem: null } state && state.SourceVersion == source.Version && state.Commit?.Id == newest
+    private bool IsCommitImported(RunbookSource source, string commitId) =>
+        source.State is { Problem: null } state && state.SourceVersion == source.Version && state.Commit?.Id == commitId
         && state.SignersDigest == GetRecordedSigners(source);
 
     // A catalog of an earlier release drops the digest, so signed commits are verified once more when the upgrade is complete.
     private string? GetRecordedSigners(RunbookSource source) => format.Level >= FormatLevel.Seventh ? source.ComputeSignersDigest() : null;
 
-    private async Task Take(RunbookSource source, CommitContent content)
+    private async Task ImportAndRecordCommitAsync(RunbookSource source, CommitContent content)
     {
-        var (taken, hosts, proposal) = await taker.Take(source, content, _end.Token);
-        if (taken.Problems is [var first, ..] problems)
+        var (result, hostCount, proposal) = await importer.ImportCommitAsync(source, content, _shutdown.Token);
+        if (result.Problems is [var first, ..] problems)
         {
             var more = problems.Length > 1 ? $" (and {problems.Length - 1} more)" : "";
-            var kept = problems.Take(FileProblem.Most).ToImmutableArray();
-            await Refuse(source, new("commit_invalid", first + more, time.GetUtcNow()) { Commit = content.Commit, Files = kept });
+            var fileProblems = problems.Take(FileProblem.MaxPerCommit).ToImmutableArray();
+            await RecordSyncProblemAsync(
+                source, new("commit_invalid", first + more, time.GetUtcNow()) { Commit = content.Commit, Files = fileProblems });
             return;
         }
 
-        if (taken.Refusal is { } refusal)
+        if (result.Refusal is { } refusal)
         {
-            await Refuse(source, new(refusal.Code, refusal.Detail, time.GetUtcNow()));
+            await RecordSyncProblemAsync(source, new(refusal.Code, refusal.Detail, time.GetUtcNow()));
             return;
         }
 
@@ -135,20 +138,20 @@ internal sealed partial class SourceFollowerGrain(
             Commit = content.Commit,
             SignersDigest = GetRecordedSigners(source),
             Runbooks = content.Files.Length,
-            LeftOut = content.LeftOut,
-            Hosts = hosts,
+            LeftOut = content.SkippedFiles,
+            Hosts = hostCount,
             PolicyProposal = proposal,
         };
-        var news = SourceNews.Taken(source, state, taken, content.IsRewritten, time.GetUtcNow());
-        await store.Note(source, news.State, news.Audit, news.Notices);
-        LogTaken(source.Name, source.Tenant.Value, content.Commit.Id, taken.Stored.Length, taken.Retired.Length);
+        var update = SourceSyncUpdate.ForAppliedCommit(source, state, result, content.IsHistoryRewritten, time.GetUtcNow());
+        await store.SaveSyncStateAsync(source, update.State, update.Audit, update.Notifications);
+        LogCommitImported(source.Name, source.Tenant.Value, content.Commit.Id, result.Stored.Length, result.Retired.Length);
     }
 
-    private async Task Refuse(RunbookSource source, SourceProblem problem)
+    private async Task RecordSyncProblemAsync(RunbookSource source, SourceProblem problem)
     {
-        if (SourceNews.Refused(source, problem) is not { } news) return;
-        LogRefused(source.Name, source.Tenant.Value, problem.Code, problem.Detail);
-        await store.Note(source, news.State, news.Audit, news.Notices);
+        if (SourceSyncUpdate.ForFailedSync(source, problem) is not { } update) return;
+        LogCommitRejected(source.Name, source.Tenant.Value, problem.Code, problem.Detail);
+        await store.SaveSyncStateAsync(source, update.State, update.Audit, update.Notifications);
     }
 
     [LoggerMessage(
@@ -156,15 +159,15 @@ internal sealed partial class SourceFollowerGrain(
         LogLevel.Information,
         "Repository {Source} (tenant {TenantId}): synced {Commit}: {Stored} runbook(s) saved, {Retired} archived"
     )]
-    private partial void LogTaken(string source, string tenantId, string commit, int stored, int retired);
+    private partial void LogCommitImported(string source, string tenantId, string commit, int stored, int retired);
 
     [LoggerMessage(
         2612,
         LogLevel.Warning,
         "Repository {Source} (tenant {TenantId}): sync failed; keeping the previously synced content: {Code}: {Problem}"
     )]
-    private partial void LogRefused(string source, string tenantId, string code, string problem);
+    private partial void LogCommitRejected(string source, string tenantId, string code, string problem);
 
     [LoggerMessage(2613, LogLevel.Warning, "Repository {Source} (tenant {TenantId}): sync failed and will be retried")]
-    private partial void LogFailed(Exception error, string source, string tenantId);
+    private partial void LogSyncFailed(Exception error, string source, string tenantId);
 }

@@ -17,87 +17,88 @@ namespace Cavra.Actors.Grains.Targets;
 internal sealed partial class TargetLocksGrain(ITargetStore store, TimeProvider time, ILogger<TargetLocksGrain> log) : Grain, ITargetLocks
 {
     /// <summary>The maximum budget window (<c>action_budget.per</c>). Older actions are not counted.</summary>
-    private static readonly TimeSpan LongestWindow = TimeSpan.FromDays(366);
+    private static readonly TimeSpan MaxBudgetWindow = TimeSpan.FromDays(366);
 
     /// <summary>How often waiting sessions are rechecked, in case a release message was lost or a time limit has passed.</summary>
-    private static readonly TimeSpan Housekeeping = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan HousekeepingInterval = TimeSpan.FromSeconds(5);
 
-    private readonly TargetQueue _queue = new();
+    private readonly TargetLockQueue _queue = new();
     private IGrainTimer? _timer;
 
     private TenantId Tenant => new(this.GetPrimaryKeyString());
 
-    public async Task<TargetReply> Take(TargetRequest request)
+    public async Task<TargetReply> AcquireLocksAsync(TargetRequest request)
     {
         // A session that already holds one of these targets moves to the front of the queue, because the sessions ahead of it cannot
         // continue until it finishes.
-        if (_queue.Before(request) is not null && (await store.Holders(Tenant, request.Targets)).Any(held => held.HeldBySession == request.Session))
+        if (_queue.FindEarlierConflict(request) is not null
+            && (await store.GetLockHoldersAsync(Tenant, request.Targets)).Any(held => held.HeldBySession == request.Session))
             request = request with { Since = DateTimeOffset.MinValue };
 
-        if (_queue.Before(request) is { } before)
+        if (_queue.FindEarlierConflict(request) is { } ahead)
         {
-            Wait(request);
-            var held = await Explain(request.Session, request.Targets);
-            return new() { Taken = false, Locks = held.IsEmpty ? [new(before.Target, before.Session)] : held };
+            EnqueueRequest(request);
+            var held = await GetBlockingLocksAsync(request.Session, request.Targets);
+            return new() { Taken = false, Locks = held.IsEmpty ? [new(ahead.Target, ahead.Session)] : held };
         }
 
-        var holders = await TryTake(request);
+        var holders = await AcquireOrGetConflictsAsync(request);
         if (holders.IsEmpty)
         {
             _queue.Remove(request.Session);
             return new()
             {
                 Taken = true,
-                Actions = await store.Since(Tenant, request.Targets, time.GetUtcNow() - LongestWindow, CancellationToken.None),
+                Actions = await store.GetActionsSinceAsync(Tenant, request.Targets, time.GetUtcNow() - MaxBudgetWindow, CancellationToken.None),
             };
         }
 
-        Wait(request);
+        EnqueueRequest(request);
         return new() { Taken = false, Locks = holders };
     }
 
-    public async Task Release(SessionId session)
+    public async Task ReleaseLocksAsync(SessionId session)
     {
         _queue.Remove(session);
-        await store.Free(Tenant, session);
-        await Serve();
+        await store.ReleaseLocksAsync(Tenant, session);
+        await GrantQueuedRequestsAsync();
     }
 
-    public async Task<ImmutableArray<TargetLockView>> Explain(SessionId session, ImmutableArray<string> targets)
+    public async Task<ImmutableArray<TargetLockView>> GetBlockingLocksAsync(SessionId session, ImmutableArray<string> targets)
     {
-        var held = await store.Holders(Tenant, targets);
+        var held = await store.GetLockHoldersAsync(Tenant, targets);
         return [.. held.Where(h => h.HeldBySession != session)];
     }
 
-    private void Wait(TargetRequest request)
+    private void EnqueueRequest(TargetRequest request)
     {
         _queue.Add(request);
         _timer ??= this.RegisterGrainTimer(
-            static (self, _) => self.Serve(),
+            static (self, _) => self.GrantQueuedRequestsAsync(),
             this,
-            new GrainTimerCreationOptions(Housekeeping, Housekeeping) { KeepAlive = true }
+            new GrainTimerCreationOptions(HousekeepingInterval, HousekeepingInterval) { KeepAlive = true }
         );
     }
 
     /// <summary>Acquires the locks for each queued session whose targets are all free, and notifies that session.</summary>
-    private async Task Serve()
+    private async Task GrantQueuedRequestsAsync()
     {
-        foreach (var request in _queue.All)
+        foreach (var request in _queue.Requests)
         {
-            if (_queue.Before(request) is not null) continue;
+            if (_queue.FindEarlierConflict(request) is not null) continue;
             try
             {
-                if (!(await TryTake(request)).IsEmpty) continue;
+                if (!(await AcquireOrGetConflictsAsync(request)).IsEmpty) continue;
             }
             catch (Exception e)
             {
                 // The store is unavailable. The timer retries.
-                LogNotServed(e, Tenant);
+                LogQueueCheckFailed(e, Tenant);
                 return;
             }
 
             _queue.Remove(request.Session);
-            _ = Nudge(request.Session);
+            _ = NotifySessionAsync(request.Session);
         }
 
         if (_queue.Count > 0) return;
@@ -109,34 +110,34 @@ internal sealed partial class TargetLocksGrain(ITargetStore store, TimeProvider 
     /// Tries to lock the targets, first releasing locks that their holders no longer need. Returns the conflicting locks, or an empty array
     /// on success.
     /// </summary>
-    private async Task<ImmutableArray<TargetLockView>> TryTake(TargetRequest request)
+    private async Task<ImmutableArray<TargetLockView>> AcquireOrGetConflictsAsync(TargetRequest request)
     {
-        var holders = await store.Take(Tenant, request.Session, request.Targets, time.GetUtcNow());
+        var holders = await store.AcquireLocksAsync(Tenant, request.Session, request.Targets, time.GetUtcNow());
         if (holders.IsEmpty) return holders;
         var freed = false;
         foreach (var session in holders.Select(h => h.HeldBySession).Distinct())
         {
-            if (await GrainFactory.GetGrain<IExecutionSession>(session.Value).HoldsTargets()) continue;
-            await store.Free(Tenant, session);
+            if (await GrainFactory.GetGrain<IExecutionSession>(session.Value).IsUsingTargetsAsync()) continue;
+            await store.ReleaseLocksAsync(Tenant, session);
             freed = true;
         }
 
-        return freed ? await store.Take(Tenant, request.Session, request.Targets, time.GetUtcNow()) : holders;
+        return freed ? await store.AcquireLocksAsync(Tenant, request.Session, request.Targets, time.GetUtcNow()) : holders;
     }
 
-    private async Task Nudge(SessionId session)
+    private async Task NotifySessionAsync(SessionId session)
     {
         try
         {
-            await GrainFactory.GetGrain<IExecutionSession>(session.Value).Nudge();
+            await GrainFactory.GetGrain<IExecutionSession>(session.Value).RequestReconcileAsync();
         }
         catch (Exception e)
         {
             // The session repeats its request on its own timer.
-            LogNotServed(e, Tenant);
+            LogQueueCheckFailed(e, Tenant);
         }
     }
 
     [LoggerMessage(2131, LogLevel.Warning, "Tenant {TenantId}: could not check the runs waiting for target locks; will retry")]
-    private partial void LogNotServed(Exception error, TenantId tenantId);
+    private partial void LogQueueCheckFailed(Exception error, TenantId tenantId);
 }

@@ -14,111 +14,114 @@ namespace Cavra.Actors.Grains.Workers;
 /// </summary>
 internal sealed partial class AgentWorkerGrain
 {
-    private readonly SemaphoreSlim _writing = new(1, 1);
+    private readonly SemaphoreSlim _writeLock = new(1, 1);
     private long _version;
-    private bool _leaving;
-    private bool _unsaved;
+    private bool _isUnregistering;
+    private bool _isSaveQueued;
     private bool _versionUnknown;
 
     /// <summary>Whether the in-memory status has observations that are not stored yet.</summary>
-    private bool _rowBehind;
+    private bool _hasUnsavedChanges;
 
     /// <summary>The last decision, retained while the outcome of its write is unknown.</summary>
-    private (ImmutableArray<WorkerEvent> Events, WorkerRecord Row)? _undecided;
+    private (ImmutableArray<WorkerEvent> Events, WorkerRecord Row)? _unconfirmed;
 
     /// <summary>Decides a command, stores the result and applies it. Returns the refusal, or null on success.</summary>
-    private async Task<Refusal?> Execute(Func<DateTimeOffset, WorkerCommand> command, Actor actor, string action, string? detail = null)
+    private async Task<Refusal?> ExecuteCommandAsync(
+        Func<DateTimeOffset, WorkerCommand> createCommand, Actor actor, string action, string? detail = null)
     {
-        await _writing.WaitAsync();
+        await _writeLock.WaitAsync();
         try
         {
-            await Settle();
-            var now = Now();
-            var decision = WorkerMachine.Decide(_status, command(now), timing);
-            if (!decision.Accepted || !decision.Events.Any(e => e.IsDecision))
+            await ResolveUnconfirmedWriteAsync();
+            var now = AdvanceToCurrentTime();
+            var decision = WorkerMachine.HandleCommand(_status, createCommand(now), timing);
+            if (!decision.IsAccepted || !decision.Events.Any(e => e.RequiresSaveBeforeApply))
             {
-                Take(decision.Events);
+                ApplyEvents(decision.Events);
                 return decision.Refusal;
             }
 
             // Refuse new reservations while the unregistration is being stored.
-            _leaving = decision.Events.Any(e => e is WorkerEvent.Unregistered);
-            var next = WorkerMachine.Apply(_status, decision.Events);
+            _isUnregistering = decision.Events.Any(e => e is WorkerEvent.Unregistered);
+            var next = WorkerMachine.ApplyEvents(_status, decision.Events);
             var audit = new AuditEntry(now, actor.Subject, actor.Tenant, action, _id.Value, "ok", actor.Ip, null, detail);
-            if (await Save(next, now, audit) is { } failed)
+            if (await SaveStatusAsync(next, now, audit) is { } refusal)
             {
-                if (_versionUnknown) _undecided = (decision.Events, WorkerProjection.Record(_id, next, _version + 1, now));
-                return failed;
+                if (_versionUnknown) _unconfirmed = (decision.Events, WorkerProjection.ToRecord(_id, next, _version + 1, now));
+                return refusal;
             }
 
-            Take(decision.Events);
+            ApplyEvents(decision.Events);
             return null;
         }
         finally
         {
-            _leaving = false;
-            _writing.Release();
+            _isUnregistering = false;
+            _writeLock.Release();
         }
     }
 
     /// <summary>
     /// Returns the reason to refuse reservations while an unregistration or drain is being stored or is unconfirmed; otherwise null.
     /// </summary>
-    private (string Rule, string Reason)? PendingLeave() => _leaving ? ("offline", "the worker is unregistering") : _undecided?.Row switch
-    {
-        { Registered: false } => ("offline", "the worker may have unregistered"),
-        { State: WorkerState.Draining } => ("draining", "the worker may be draining; waiting for the database to confirm"),
-        _ => null,
-    };
+    private (string Rule, string Reason)? GetPendingUnavailability() =>
+        _isUnregistering ? ("offline", "the worker is unregistering") : _unconfirmed?.Row switch
+        {
+            { Registered: false } => ("offline", "the worker may have unregistered"),
+            { State: WorkerState.Draining } => ("draining", "the worker may be draining; waiting for the database to confirm"),
+            _ => null,
+        };
 
     /// <summary>Unregisters a worker that asked to leave, once its last session has ended.</summary>
-    private async Task Leave()
+    private async Task CompleteUnregistrationAsync()
     {
         try
         {
-            await Execute(now => new WorkerCommand.Unregister(now), Actor.Worker(_id, AuditTenant(_status.Registration)), "worker.unregister");
+            await ExecuteCommandAsync(
+                now => new WorkerCommand.Unregister(now), Actor.ForWorker(_id, GetAuditTenant(_status.Registration)), "worker.unregister");
         }
         catch (Exception e)
         {
-            LogNotStored(e, _id);
+            LogStateNotSaved(e, _id);
         }
     }
 
-    private async Task SaveObserved()
+    private async Task SaveObservedStateAsync()
     {
-        if (_unsaved) return;
-        _unsaved = true;
-        await _writing.WaitAsync();
+        if (_isSaveQueued) return;
+        _isSaveQueued = true;
+        await _writeLock.WaitAsync();
         try
         {
-            (_unsaved, _rowBehind) = (false, true);
-            await Settle();
+            (_isSaveQueued, _hasUnsavedChanges) = (false, true);
+            await ResolveUnconfirmedWriteAsync();
             if (_status.Registration is null) return;
             var now = time.GetUtcNow();
-            var view = WorkerProjection.View(_id, _status, timing)!;
-            var state = view.State.WireName();
-            var tenant = AuditTenant(_status.Registration);
-            var audit = new AuditEntry(now, Actor.System(tenant).Subject, tenant, "worker.observe", _id.Value, "ok", null, null, state);
-            _rowBehind = await Save(_status, now, audit) is not null;
+            var view = WorkerProjection.ToView(_id, _status, timing)!;
+            var state = view.State.ToWireName();
+            var tenant = GetAuditTenant(_status.Registration);
+            var audit = new AuditEntry(now, Actor.ForSystem(tenant).Subject, tenant, "worker.observe", _id.Value, "ok", null, null, state);
+            _hasUnsavedChanges = await SaveStatusAsync(_status, now, audit) is not null;
         }
         catch (Exception e)
         {
             // The write is retried on the next heartbeat.
-            LogNotStored(e, _id);
+            LogStateNotSaved(e, _id);
         }
         finally
         {
-            _writing.Release();
+            _writeLock.Release();
         }
     }
 
     /// <summary>Resolves a write whose outcome is unknown: reads the row and applies the decision if it was stored.</summary>
-    private async ValueTask Settle()
+    private async ValueTask ResolveUnconfirmedWriteAsync()
     {
         if (!_versionUnknown) return;
-        var stored = await store.Load(_id);
+        var stored = await store.LoadWorkerAsync(_id);
         var written =
-            _undecided is { } u
+            _unconfirmed is { } u
             && stored is { } row
             && row.Version == u.Row.Version
             && row.State == u.Row.State
@@ -126,41 +129,41 @@ internal sealed partial class AgentWorkerGrain
             && row.Registered == u.Row.Registered
                 ? u.Events
                 : [];
-        (_version, _versionUnknown, _undecided) = (stored?.Version ?? 0, false, null);
-        Take(written);
+        (_version, _versionUnknown, _unconfirmed) = (stored?.Version ?? 0, false, null);
+        ApplyEvents(written);
     }
 
     /// <summary>Retries a failed write or resolves an unconfirmed one. Runs in the background.</summary>
-    private async Task SettleSoon()
+    private async Task ReconcileWithStoreAsync()
     {
-        if (_rowBehind)
+        if (_hasUnsavedChanges)
         {
-            await SaveObserved();
+            await SaveObservedStateAsync();
             return;
         }
 
-        await _writing.WaitAsync();
+        await _writeLock.WaitAsync();
         try
         {
-            await Settle();
+            await ResolveUnconfirmedWriteAsync();
         }
         catch (Exception e)
         {
-            LogNotStored(e, _id);
+            LogStateNotSaved(e, _id);
         }
         finally
         {
-            _writing.Release();
+            _writeLock.Release();
         }
     }
 
-    private async ValueTask<Refusal?> Save(WorkerStatus status, DateTimeOffset now, AuditEntry audit)
+    private async ValueTask<Refusal?> SaveStatusAsync(WorkerStatus status, DateTimeOffset now, AuditEntry audit)
     {
-        var outcome = await store.Save(WorkerProjection.Record(_id, status, _version + 1, now), [audit]);
+        var outcome = await store.SaveWorkerAsync(WorkerProjection.ToRecord(_id, status, _version + 1, now), [audit]);
         if (outcome == AppendOutcome.Committed)
         {
             _version++;
-            _rowBehind = false;
+            _hasUnsavedChanges = false;
             return null;
         }
 
@@ -169,22 +172,22 @@ internal sealed partial class AgentWorkerGrain
         // On a conflict another activation wrote first, so this one deactivates. Otherwise keep the channel and reservations; only the
         // outcome of the write is unknown.
         _versionUnknown = true;
-        if (outcome == AppendOutcome.Conflict) GiveWay();
-        return Refusal.Of(ApiError.Unavailable, "Could not save the worker's state. Try again.");
+        if (outcome == AppendOutcome.Conflict) YieldToNextActivation();
+        return Refusal.Create(ApiError.Unavailable, "Could not save the worker's state. Try again.");
     }
 
     /// <summary>
     /// Deactivates this activation. If the worker holds sessions, triggers the next activation immediately and sets a reminder as a
     /// fallback, so that missed heartbeats are still detected.
     /// </summary>
-    private void GiveWay()
+    private void YieldToNextActivation()
     {
         DeactivateOnIdle();
-        if (_status.Held.Count == 0) return;
-        KeepReminder();
-        _ = Quietly(GrainFactory.GetGrain<IAgentWorker>(_id.Value).Wake());
+        if (_status.Slots.Count == 0) return;
+        UpdateReminderInBackground();
+        _ = AwaitAndLogFailureAsync(GrainFactory.GetGrain<IAgentWorker>(_id.Value).EnsureActivatedAsync());
     }
 
-    private static TenantId AuditTenant(AgentRegistration? registration) =>
+    private static TenantId GetAuditTenant(AgentRegistration? registration) =>
         registration is { Tenants: [var only] } ? only : new TenantId("system");
 }

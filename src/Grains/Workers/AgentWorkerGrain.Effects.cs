@@ -11,98 +11,99 @@ namespace Cavra.Actors.Grains.Workers;
 internal sealed partial class AgentWorkerGrain
 {
     /// <summary>The maximum number of dispatchers to notify when a slot becomes free. Any others find out when they retry.</summary>
-    private const int WaitingLimit = 10_000;
+    private const int MaxWaitingDispatchers = 10_000;
 
     /// <summary>Every fourth heartbeat is reported to the directory, to compensate for lost one-way messages.</summary>
     private const int HeartbeatsPerReport = 4;
 
-    private readonly HashSet<string> _waiting = new(StringComparer.Ordinal);
-    private readonly Dictionary<AssignmentId, DateTimeOffset> _askedAfter = [];
+    private readonly HashSet<string> _waitingDispatchers = new(StringComparer.Ordinal);
+    private readonly Dictionary<AssignmentId, DateTimeOffset> _lastVerifiedAt = [];
     private int _heartbeats;
 
     /// <summary>Decides a command and applies its events immediately. Events that must be stored first are handled in the background.</summary>
-    private WorkerDecision Observe(WorkerCommand command)
+    private WorkerDecision ApplyObservation(WorkerCommand command)
     {
-        var decision = WorkerMachine.Decide(_status, command, timing);
-        if (decision.Events.Any(e => e.IsDecision))
+        var decision = WorkerMachine.HandleCommand(_status, command, timing);
+        if (decision.Events.Any(e => e.RequiresSaveBeforeApply))
         {
-            Take(decision.Events.RemoveAll(e => e.IsDecision));
-            _ = Leave();
+            ApplyEvents(decision.Events.RemoveAll(e => e.RequiresSaveBeforeApply));
+            _ = CompleteUnregistrationAsync();
         }
         else if (decision.Events.Length > 0)
         {
-            Take(decision.Events);
+            ApplyEvents(decision.Events);
         }
 
         return decision;
     }
 
-    private void Take(ImmutableArray<WorkerEvent> events)
+    private void ApplyEvents(ImmutableArray<WorkerEvent> events)
     {
         var before = _status;
-        var report = false;
+        var shouldReport = false;
         foreach (var e in events)
         {
-            var held = e is WorkerEvent.PlaceReleased released ? _status.Held.GetValueOrDefault(released.Assignment) : null;
-            _status = WorkerMachine.Apply(_status, e);
-            report |= React(e, held);
+            var held = e is WorkerEvent.SlotReleased released ? _status.Slots.GetValueOrDefault(released.Assignment) : null;
+            _status = WorkerMachine.ApplyEvent(_status, e);
+            shouldReport |= HandleEvent(e, held);
         }
 
-        if (report) Report();
-        if (events.Any(e => e.IsStored && !e.IsDecision)) _ = SaveObserved();
-        if (_waiting.Count > 0)
+        if (shouldReport) ReportToDirectory();
+        if (events.Any(e => e.IsPersisted && !e.RequiresSaveBeforeApply)) _ = SaveObservedStateAsync();
+        if (_waitingDispatchers.Count > 0)
         {
-            if (WorkerMachine.Unavailable(_status) is null) TellWaiting();
-            else AskForPlace();
+            if (WorkerMachine.GetUnavailableReason(_status) is null) NotifyWaitingDispatchers();
+            else ReclaimIdleSlot();
         }
 
-        if (!ReferenceEquals(before, _status)) ArmFor(events);
+        if (!ReferenceEquals(before, _status)) UpdateTimerAfterEvents(events);
     }
 
     /// <summary>Performs the side effects of one event. Returns true if the directory must be updated.</summary>
-    private bool React(WorkerEvent e, SlotReservation? released)
+    private bool HandleEvent(WorkerEvent e, SlotReservation? released)
     {
         switch (e)
         {
-            case WorkerEvent.PlaceReleased when released?.DispatchKey is { } key:
-                if (!_waiting.Contains(key)) _ = GrainFactory.GetGrain<IDispatch>(key).WorkerLoad(_id, _status.Load);
+            case WorkerEvent.SlotReleased when released?.DispatchKey is { } key:
+                if (!_waitingDispatchers.Contains(key)) _ = GrainFactory.GetGrain<IDispatch>(key).OnWorkerLoadChangedAsync(_id, _status.Load);
                 return false;
-            case WorkerEvent.SessionsLost:
-                LogSessionsLost(_id, _status.Held.Count);
-                TellAll(lost: true);
+            case WorkerEvent.LossAnnounced:
+                LogSessionsLost(_id, _status.Slots.Count);
+                NotifyAllSessions(lost: true);
                 return false;
-            case WorkerEvent.SessionsBack:
-                TellAll(lost: false);
-                AskAfterPlaces();
+            case WorkerEvent.ReconnectAnnounced:
+                NotifyAllSessions(lost: false);
+                VerifyReservations();
                 return false;
             case WorkerEvent.ChannelLost:
-                CloseChannelSoon(ChannelEnds.Lost);
+                CloseChannelInBackground(ChannelCloseReasons.Lost);
                 return true;
             case WorkerEvent.Unregistered:
-                CloseChannelSoon(ChannelEnds.Unregistered);
+                CloseChannelInBackground(ChannelCloseReasons.Unregistered);
                 // The sessions were normally notified already, unless the worker briefly reconnected while unregistering.
-                TellAll(lost: true);
+                NotifyAllSessions(lost: true);
                 return true;
             case WorkerEvent.WentOffline:
-                LogOffline(_id, _status.Held.Count);
+                LogWorkerOffline(_id, _status.Slots.Count);
                 return true;
-            case WorkerEvent.PlaceTaken
-            or WorkerEvent.PlaceUsed
-            or WorkerEvent.PlaceReleased
+            case WorkerEvent.SlotReserved
+            or WorkerEvent.SlotUsed
+            or WorkerEvent.SlotReleased
             or WorkerEvent.RunningChanged
             or WorkerEvent.WaitingChanged:
-            case WorkerEvent.HeartbeatTaken or WorkerEvent.SeenAgain or WorkerEvent.ChannelSeen or WorkerEvent.LeaveWasAsked:
+            case WorkerEvent.HeartbeatReceived or WorkerEvent.RegistrationRepeated or WorkerEvent.PongReceived or WorkerEvent.UnregisterRequested:
                 return false;
             default:
                 return true;
         }
     }
 
-    private void TellAll(bool lost)
+    private void NotifyAllSessions(bool lost)
     {
         // Skip reservations that have not received a frame: their sessions do not know about them yet and would release them. Order by
         // session ID so that replays are deterministic.
-        foreach (var place in _status.Held.Values.Where(p => p.Used).OrderBy(p => p.Session.Value)) Tell(place.Session, place.Assignment, lost);
+        foreach (var reservation in _status.Slots.Values.Where(p => p.IsUsed).OrderBy(p => p.Session.Value))
+            NotifySession(reservation.Session, reservation.Assignment, lost);
     }
 
     /// <summary>
@@ -110,58 +111,61 @@ internal sealed partial class AgentWorkerGrain
     /// which would leak the slot. Slots that the worker does not report are checked twice as often, and sessions that were told that the
     /// worker is lost are checked every time.
     /// </summary>
-    private void AskAfterPlaces()
+    private void VerifyReservations()
     {
         var now = time.GetUtcNow();
-        var named = now - _reported.At < timing.OfflineAfter ? _reported.Held : [];
-        foreach (var place in _status.Held.Values.Where(p => p.Used).OrderBy(p => p.Session.Value))
+        var reported = now - _lastHeartbeat.At < timing.OfflineTimeout ? _lastHeartbeat.Held : [];
+        foreach (var reservation in _status.Slots.Values.Where(p => p.IsUsed).OrderBy(p => p.Session.Value))
         {
-            var interval = named.Contains(place.Assignment) ? timing.PlaceCheck * 2 : timing.PlaceCheck;
-            if (!place.Doubtful && now - _askedAfter.GetValueOrDefault(place.Assignment, place.ReservedAt) < interval) continue;
-            _askedAfter[place.Assignment] = now;
-            _ = Quietly(GrainFactory.GetGrain<IExecutionSession>(place.Session.Value).PlaceKept(_id, place.Assignment));
+            var interval = reported.Contains(reservation.Assignment) ? timing.SlotCheckInterval * 2 : timing.SlotCheckInterval;
+            if (!reservation.IsUnconfirmed && now - _lastVerifiedAt.GetValueOrDefault(reservation.Assignment, reservation.ReservedAt) < interval)
+                continue;
+            _lastVerifiedAt[reservation.Assignment] = now;
+            _ = AwaitAndLogFailureAsync(
+                GrainFactory.GetGrain<IExecutionSession>(reservation.Session.Value).ReconcileWorkerSlotAsync(_id, reservation.Assignment));
         }
 
-        if (_askedAfter.Count > _status.Held.Count)
-            foreach (var gone in _askedAfter.Keys.Where(a => !_status.Held.ContainsKey(a)).ToArray()) _askedAfter.Remove(gone);
+        if (_lastVerifiedAt.Count > _status.Slots.Count)
+            foreach (var released in _lastVerifiedAt.Keys.Where(a => !_status.Slots.ContainsKey(a)).ToArray()) _lastVerifiedAt.Remove(released);
     }
 
-    private void Tell(SessionId session, AssignmentId assignment, bool lost) =>
-        _ = Quietly(SilentWorkerContext.CallAsync(
-            !_hasDisconnected, () => GrainFactory.GetGrain<IExecutionSession>(session.Value).WorkerChanged(_id, assignment, lost)));
+    private void NotifySession(SessionId session, AssignmentId assignment, bool lost) =>
+        _ = AwaitAndLogFailureAsync(SilentWorkerContext.CallWithSilentFlagAsync(
+            !_hasDisconnected, () => GrainFactory.GetGrain<IExecutionSession>(session.Value).OnWorkerConnectionChangedAsync(_id, assignment, lost)));
 
-    private void RememberWaiting(string dispatchKey)
+    private void AddWaitingDispatcher(string dispatchKey)
     {
-        if (_waiting.Count < WaitingLimit) _waiting.Add(dispatchKey);
+        if (_waitingDispatchers.Count < MaxWaitingDispatchers) _waitingDispatchers.Add(dispatchKey);
     }
 
-    private void TellWaiting()
+    private void NotifyWaitingDispatchers()
     {
-        foreach (var key in _waiting) _ = Quietly(GrainFactory.GetGrain<IDispatch>(key).WorkerLoad(_id, _status.Load));
-        _waiting.Clear();
+        foreach (var key in _waitingDispatchers)
+            _ = AwaitAndLogFailureAsync(GrainFactory.GetGrain<IDispatch>(key).OnWorkerLoadChangedAsync(_id, _status.Load));
+        _waitingDispatchers.Clear();
     }
 
-    private void Report()
+    private void ReportToDirectory()
     {
-        if (CurrentView() is { } view)
-            _ = Quietly(GrainFactory.GetGrain<IWorkerDirectory>(WorkerDirectoryGrain.Key).Changed(view));
+        if (CreateCurrentView() is { } view)
+            _ = AwaitAndLogFailureAsync(GrainFactory.GetGrain<IWorkerDirectory>(WorkerDirectoryGrain.Key).ReportWorkerChangeAsync(view));
     }
 
-    private void CloseChannelSoon(string reason)
+    private void CloseChannelInBackground(string reason)
     {
         if (_channel is not { } channel) return;
         _channel = null;
-        _ = Quietly(channel.Close(reason));
+        _ = AwaitAndLogFailureAsync(channel.Close(reason));
     }
 
-    private void Send(IAgentChannel channel, SessionFrame frame)
+    private void SendFrame(IAgentChannel channel, SessionFrame frame)
     {
         var sending = channel.Send(frame);
-        if (!sending.IsCompletedSuccessfully) _ = Watch(sending, _status.Channel?.ChannelId);
+        if (!sending.IsCompletedSuccessfully) _ = CloseChannelIfSendFailsAsync(sending, _status.Channel?.ChannelId);
     }
 
     /// <summary>Treats the channel as closed if the send fails. The session resends its frames when the worker reconnects.</summary>
-    private async Task Watch(Task sending, string? channelId)
+    private async Task CloseChannelIfSendFailsAsync(Task sending, string? channelId)
     {
         try
         {
@@ -170,12 +174,12 @@ internal sealed partial class AgentWorkerGrain
         catch (Exception e)
         {
             LogChannelFailed(e, _id);
-            if (channelId is not null) Observe(new WorkerCommand.CloseChannel(channelId, Now()));
+            if (channelId is not null) ApplyObservation(new WorkerCommand.CloseChannel(channelId, AdvanceToCurrentTime()));
         }
     }
 
     /// <summary>Awaits a best-effort call and logs any failure. The recipient is either gone or will be notified again later.</summary>
-    private async Task Quietly(Task call)
+    private async Task AwaitAndLogFailureAsync(Task call)
     {
         try
         {
@@ -183,7 +187,7 @@ internal sealed partial class AgentWorkerGrain
         }
         catch (Exception e)
         {
-            LogTellFailed(e, _id);
+            LogNotifyFailed(e, _id);
         }
     }
 }

@@ -8,13 +8,13 @@ namespace Cavra.Actors.Grains.Workers;
 internal sealed partial class AgentWorkerGrain
 {
     [LoggerMessage(2001, LogLevel.Warning, "Worker {WorkerId}: rejected a registration with a different certificate")]
-    private partial void LogOtherCertificate(WorkerId workerId);
+    private partial void LogCertificateMismatch(WorkerId workerId);
 
     [LoggerMessage(2002, LogLevel.Information, "Worker {WorkerId} disconnected ({Reason}) with {Sessions} active run(s)")]
     private partial void LogChannelClosed(WorkerId workerId, string reason, int sessions);
 
     [LoggerMessage(2003, LogLevel.Warning, "Worker {WorkerId} is offline with {Sessions} active run(s)")]
-    private partial void LogOffline(WorkerId workerId, int sessions);
+    private partial void LogWorkerOffline(WorkerId workerId, int sessions);
 
     [LoggerMessage(2004, LogLevel.Warning, "Worker {WorkerId} was declared lost, affecting {Sessions} run(s)")]
     private partial void LogSessionsLost(WorkerId workerId, int sessions);
@@ -23,10 +23,10 @@ internal sealed partial class AgentWorkerGrain
     private partial void LogChannelFailed(Exception error, WorkerId workerId);
 
     [LoggerMessage(2006, LogLevel.Debug, "Worker {WorkerId}: could not notify another grain")]
-    private partial void LogTellFailed(Exception error, WorkerId workerId);
+    private partial void LogNotifyFailed(Exception error, WorkerId workerId);
 
     [LoggerMessage(2007, LogLevel.Warning, "Worker {WorkerId}: could not save its state")]
-    private partial void LogNotStored(Exception error, WorkerId workerId);
+    private partial void LogStateNotSaved(Exception error, WorkerId workerId);
 
     [LoggerMessage(2008, LogLevel.Warning, "Worker {WorkerId}: saving its state failed with outcome {Outcome}")]
     private partial void LogSaveFailed(WorkerId workerId, AppendOutcome outcome);

@@ -10,55 +10,58 @@ namespace Cavra.Actors.Grains.Workers;
 internal sealed partial class AgentWorkerGrain
 {
     /// <summary>If a session has not released its slot within this time, the next session is asked.</summary>
-    private static readonly TimeSpan AnswerTime = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan SlotReclaimTimeout = TimeSpan.FromSeconds(5);
 
-    private (AssignmentId Assignment, DateTimeOffset At) _lastAsked;
+    private (AssignmentId Assignment, DateTimeOffset At) _lastReclaim;
 
     /// <summary>
     /// Asks one session that is waiting for a person to release its slot, after a request was refused because the worker is full. Only one
     /// is asked at a time, so that no session loses its files unnecessarily.
     /// </summary>
-    private void AskForPlace()
+    private void ReclaimIdleSlot()
     {
         var now = time.GetUtcNow();
-        if (_status.Held.GetValueOrDefault(_lastAsked.Assignment) is { Waiting: true } && now < _lastAsked.At + AnswerTime) return;
-        if (WorkerMachine.Unavailable(_status) is not { Rule: "full" }) return;
-        var spare = WorkerMachine.Spare(_status).ToArray();
+        if (_status.Slots.GetValueOrDefault(_lastReclaim.Assignment) is { IsWaiting: true } && now < _lastReclaim.At + SlotReclaimTimeout) return;
+        if (WorkerMachine.GetUnavailableReason(_status) is not { Rule: "full" }) return;
+        var spare = WorkerMachine.GetReclaimableSlots(_status).ToArray();
         if (spare.Length == 0) return;
-        var last = Array.FindIndex(spare, p => p.Assignment == _lastAsked.Assignment);
-        var next = spare[(last + 1) % spare.Length];
-        _lastAsked = (next.Assignment, now);
-        GiveUpPlaces([next]);
+        var lastIndex = Array.FindIndex(spare, p => p.Assignment == _lastReclaim.Assignment);
+        var next = spare[(lastIndex + 1) % spare.Length];
+        _lastReclaim = (next.Assignment, now);
+        RequestSlotRelease([next]);
     }
 
-    private void GiveUpPlaces(IEnumerable<SlotReservation> places)
+    private void RequestSlotRelease(IEnumerable<SlotReservation> reservations)
     {
-        foreach (var place in places)
-            _ = Quietly(GrainFactory.GetGrain<IExecutionSession>(place.Session.Value).PlaceNeeded(_id, place.Assignment));
+        foreach (var reservation in reservations)
+            _ = AwaitAndLogFailureAsync(
+                GrainFactory.GetGrain<IExecutionSession>(reservation.Session.Value).RequestSlotReleaseAsync(_id, reservation.Assignment));
     }
 
     /// <summary>
     /// Asks a stopping worker's sessions to release it, provided that all of them are waiting for a person. Returns the assignments that
     /// were released.
     /// </summary>
-    private async Task<ImmutableHashSet<AssignmentId>> AskToLetGo()
+    private async Task<ImmutableHashSet<AssignmentId>> ReleaseSessionsForShutdownAsync()
     {
-        if (_status.Registration is not { Resumes: true } || _status.Held.Values.Any(p => !p.Waiting)) return [];
-        var answers = await Task.WhenAll(_status.Held.Values.OrderBy(p => p.Session.Value).Select(LetsGo));
-        return [.. answers.OfType<AssignmentId>()];
+        if (_status.Registration is not { CanResumeSessions: true } || _status.Slots.Values.Any(p => !p.IsWaiting)) return [];
+        var released = await Task.WhenAll(_status.Slots.Values.OrderBy(p => p.Session.Value).Select(RequestShutdownReleaseAsync));
+        return [.. released.OfType<AssignmentId>()];
     }
 
-    private async Task<AssignmentId?> LetsGo(SlotReservation place)
+    private async Task<AssignmentId?> RequestShutdownReleaseAsync(SlotReservation reservation)
     {
         try
         {
-            return await GrainFactory.GetGrain<IExecutionSession>(place.Session.Value).WorkerStops(_id, place.Assignment) ? place.Assignment : null;
+            return await GrainFactory.GetGrain<IExecutionSession>(reservation.Session.Value).TryAllowWorkerShutdownAsync(_id, reservation.Assignment)
+                ? reservation.Assignment
+                : null;
         }
         catch (Exception e)
         {
             // This also happens when a silo of the previous release does not know the method. The worker then waits for the session, as it
             // did in that release.
-            LogTellFailed(e, _id);
+            LogNotifyFailed(e, _id);
             return null;
         }
     }

@@ -12,91 +12,91 @@ internal sealed partial class AgentWorkerGrain
     private static readonly TimeSpan ReminderPeriod = TimeSpan.FromMinutes(1);
 
     private IGrainTimer? _timer;
-    private DateTimeOffset? _armedFor;
+    private DateTimeOffset? _timerDueAt;
     private bool _reminderSet;
-    private bool _reminderBusy;
+    private bool _isUpdatingReminder;
 
     public Task ReceiveReminder(string reminderName, TickStatus status)
     {
         _reminderSet = true;
-        Now();
-        AskAfterPlaces();
-        KeepReminder();
+        AdvanceToCurrentTime();
+        VerifyReservations();
+        UpdateReminderInBackground();
         return Task.CompletedTask;
     }
 
     /// <summary>Processes any deadline that has passed and returns the current time.</summary>
-    private DateTimeOffset Now()
+    private DateTimeOffset AdvanceToCurrentTime()
     {
         var now = time.GetUtcNow();
-        if (_armedFor <= now) OnDue(now);
+        if (_timerDueAt <= now) ProcessDeadlines(now);
         return now;
     }
 
-    private Task OnTimer()
+    private Task OnTimerTickAsync()
     {
-        OnDue(time.GetUtcNow());
+        ProcessDeadlines(time.GetUtcNow());
         return Task.CompletedTask;
     }
 
-    private void OnDue(DateTimeOffset now)
+    private void ProcessDeadlines(DateTimeOffset now)
     {
-        _armedFor = null;
-        Observe(new WorkerCommand.Tick(now));
-        ArmNext();
+        _timerDueAt = null;
+        ApplyObservation(new WorkerCommand.Tick(now));
+        ScheduleNextDeadline();
     }
 
-    private void ArmNext()
+    private void ScheduleNextDeadline()
     {
-        _armedFor = null;
-        if (WorkerMachine.Due(_status, timing) is { } due) ArmBy(due);
+        _timerDueAt = null;
+        if (WorkerMachine.GetNextDeadline(_status, timing) is { } due) SetTimerIfEarlier(due);
     }
 
-    private void ArmFor(ImmutableArray<WorkerEvent> events)
+    private void UpdateTimerAfterEvents(ImmutableArray<WorkerEvent> events)
     {
         foreach (var e in events)
         {
             if (
                 e
                 is not (
-                    WorkerEvent.PlaceReleased
-                    or WorkerEvent.PlaceUsed
-                    or WorkerEvent.PlaceTaken
+                    WorkerEvent.SlotReleased
+                    or WorkerEvent.SlotUsed
+                    or WorkerEvent.SlotReserved
                     or WorkerEvent.RunningChanged
                     or WorkerEvent.WaitingChanged
-                    or WorkerEvent.HeartbeatTaken
+                    or WorkerEvent.HeartbeatReceived
                 )
             )
             {
-                if (WorkerMachine.Due(_status, timing) is { } due) ArmBy(due);
+                if (WorkerMachine.GetNextDeadline(_status, timing) is { } due) SetTimerIfEarlier(due);
                 return;
             }
         }
     }
 
-    private void ArmBy(DateTimeOffset due)
+    private void SetTimerIfEarlier(DateTimeOffset due)
     {
-        if (_armedFor <= due) return;
-        _armedFor = due;
-        var wait = due - time.GetUtcNow();
-        _timer!.Change(wait > TimeSpan.Zero ? wait : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
+        if (_timerDueAt <= due) return;
+        _timerDueAt = due;
+        var delay = due - time.GetUtcNow();
+        _timer!.Change(delay > TimeSpan.Zero ? delay : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
     }
 
     /// <summary>Registers or removes the reminder in the background. Called on heartbeats and reminder ticks, never once per session.</summary>
-    private void KeepReminder()
+    private void UpdateReminderInBackground()
     {
-        if (_reminderBusy || _reminderSet == (_status.Held.Count > 0)) return;
-        _reminderBusy = true;
-        _ = ChangeReminder(set: _status.Held.Count > 0);
+        if (_isUpdatingReminder || _reminderSet == (_status.Slots.Count > 0)) return;
+        _isUpdatingReminder = true;
+        _ = SetReminderEnabledAsync(enabled: _status.Slots.Count > 0);
     }
 
-    private async Task ChangeReminder(bool set)
+    private async Task SetReminderEnabledAsync(bool enabled)
     {
         try
         {
-            if (set) await this.RegisterOrUpdateReminder(ReminderName, ReminderPeriod, ReminderPeriod);
+            if (enabled) await this.RegisterOrUpdateReminder(ReminderName, ReminderPeriod, ReminderPeriod);
             else if (await this.GetReminder(ReminderName) is { } reminder) await this.UnregisterReminder(reminder);
-            _reminderSet = set;
+            _reminderSet = enabled;
         }
         catch (Exception e)
         {
@@ -104,7 +104,7 @@ internal sealed partial class AgentWorkerGrain
         }
         finally
         {
-            _reminderBusy = false;
+            _isUpdatingReminder = false;
         }
     }
 }

@@ -18,7 +18,8 @@ namespace Cavra.Actors.Grains.Workers;
 [GrainType("agentworker")]
 [Reentrant]
 internal sealed partial class AgentWorkerGrain(
-    IWorkerStore store, TimeProvider time, WorkerTiming timing, ILogger<AgentWorkerGrain> log, LocalChannels? local = null)
+    IWorkerStore store, TimeProvider time, WorkerTimingOptions timing, ILogger<AgentWorkerGrain> log,
+    LocalWorkerChannelRegistry? localChannels = null)
     : Grain, IAgentWorker, IAgentPort, IRemindable, IDisposable
 {
     private WorkerStatus _status = WorkerStatus.None;
@@ -26,15 +27,15 @@ internal sealed partial class AgentWorkerGrain(
     private IAgentChannel? _channel;
 
     /// <summary>The number of the last reservation. It increases monotonically, even across activations.</summary>
-    private long _reservations;
+    private long _lastReservationNumber;
 
-    private DateTimeOffset _seenAt;
+    private DateTimeOffset _lastViewAt;
 
     /// <summary>Whether the last channel closed while the worker still answered pings, as it does when the worker's process dies.</summary>
     private bool _hasDisconnected;
 
     /// <summary>The assignments that the worker reported in its last heartbeat, and which of them are queued.</summary>
-    private (DateTimeOffset At, ImmutableHashSet<AssignmentId> Held, ImmutableHashSet<AssignmentId> Waiting) _reported = (
+    private (DateTimeOffset At, ImmutableHashSet<AssignmentId> Held, ImmutableHashSet<AssignmentId> Waiting) _lastHeartbeat = (
         DateTimeOffset.MinValue,
         [],
         []
@@ -44,217 +45,222 @@ internal sealed partial class AgentWorkerGrain(
     {
         _id = new WorkerId(this.GetPrimaryKeyString());
         _timer = this.RegisterGrainTimer(
-            static (self, _) => self.OnTimer(),
+            static (self, _) => self.OnTimerTickAsync(),
             this,
             new GrainTimerCreationOptions(Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan) { Interleave = true }
         );
-        if (await store.Load(_id) is not { } record)
+        if (await store.LoadWorkerAsync(_id) is not { } record)
             return;
-        var open = await store.OpenAssignments(_id);
+        var openAssignments = await store.ListOpenAssignmentsAsync(_id);
         _version = record.Version;
-        _status = WorkerProjection.Restore(record, open, timing, time.GetUtcNow());
-        ArmNext();
-        Report();
+        _status = WorkerProjection.RestoreStatus(record, openAssignments, timing, time.GetUtcNow());
+        ScheduleNextDeadline();
+        ReportToDirectory();
     }
 
-    public async Task<WorkerReply> Register(AgentRegistration registration)
+    public async Task<WorkerReply> RegisterWorkerAsync(AgentRegistration registration)
     {
-        var former = _status;
-        var refusal = await Execute(
+        var previous = _status;
+        var refusal = await ExecuteCommandAsync(
             now => new WorkerCommand.Register(registration, now),
-            Actor.Worker(_id, AuditTenant(registration)),
+            Actor.ForWorker(_id, GetAuditTenant(registration)),
             "worker.register"
         );
         if (refusal is not null && refusal.Code == ApiError.WorkerMismatch)
-            LogOtherCertificate(_id);
-        if (refusal is null && former.Registration?.CertificateKey != registration.CertificateKey) GiveUpPlaces(former.Held.Values);
-        return Reply(refusal);
+            LogCertificateMismatch(_id);
+        if (refusal is null && previous.Registration?.CertificateKey != registration.CertificateKey) RequestSlotRelease(previous.Slots.Values);
+        return CreateReply(refusal);
     }
 
-    public Task<HeartbeatReply> Heartbeat(AgentHeartbeat heartbeat)
+    public Task<HeartbeatReply> RecordHeartbeatAsync(AgentHeartbeat heartbeat)
     {
-        var decision = Observe(new WorkerCommand.Heartbeat(heartbeat, Now()));
-        if (!decision.Accepted)
+        var decision = ApplyObservation(new WorkerCommand.Heartbeat(heartbeat, AdvanceToCurrentTime()));
+        if (!decision.IsAccepted)
             return Task.FromResult(new HeartbeatReply(null, []));
-        _reported = (
-            Now(),
+        _lastHeartbeat = (
+            AdvanceToCurrentTime(),
             [.. heartbeat.Sessions.Select(s => s.AssignmentId)],
             [.. heartbeat.Sessions.Where(s => s.Waits).Select(s => s.AssignmentId)]
         );
-        GiveUpPlaces(WorkerMachine.Forgotten(_status, heartbeat, Now() - timing.ReservationTimeout));
+        RequestSlotRelease(WorkerMachine.FindSlotsUnknownToWorker(_status, heartbeat, AdvanceToCurrentTime() - timing.ReservationTimeout));
         // The first heartbeat after a silence has already verified the reservations.
-        if (!decision.Events.Any(e => e is WorkerEvent.SessionsBack)) AskAfterPlaces();
-        if (++_heartbeats % HeartbeatsPerReport == 0) Report();
-        KeepReminder();
-        if (_versionUnknown || _rowBehind) _ = SettleSoon();
+        if (!decision.Events.Any(e => e is WorkerEvent.ReconnectAnnounced)) VerifyReservations();
+        if (++_heartbeats % HeartbeatsPerReport == 0) ReportToDirectory();
+        UpdateReminderInBackground();
+        if (_versionUnknown || _hasUnsavedChanges) _ = ReconcileWithStoreAsync();
         var revoked = ImmutableArray<AssignmentId>.Empty;
         foreach (var held in heartbeat.Sessions)
         {
-            if (!_status.Held.ContainsKey(held.AssignmentId)) revoked = revoked.Add(held.AssignmentId);
+            if (!_status.Slots.ContainsKey(held.AssignmentId)) revoked = revoked.Add(held.AssignmentId);
         }
 
-        return Task.FromResult(new HeartbeatReply(_status.State, revoked, WorkerMachine.MayStart(_status, heartbeat.Sessions)));
+        return Task.FromResult(new HeartbeatReply(_status.State, revoked, WorkerMachine.CanStartCommands(_status, heartbeat.Sessions)));
     }
 
-    public Task<WorkerReply> OpenChannel(string channelId, IAgentChannel channel, TransportChannel transport)
+    public Task<WorkerReply> OpenChannelAsync(string channelId, IAgentChannel channel, TransportChannel transport)
     {
-        var command = new WorkerCommand.OpenChannel(channelId, transport, Now());
-        var earlier = _channel;
+        var command = new WorkerCommand.OpenChannel(channelId, transport, AdvanceToCurrentTime());
+        var previousChannel = _channel;
         _channel = channel;
-        var decision = Observe(command);
-        if (!decision.Accepted) _channel = earlier;
+        var decision = ApplyObservation(command);
+        if (!decision.IsAccepted) _channel = previousChannel;
         else if (decision.Events.Length > 0)
         {
             _hasDisconnected = false;
-            LogChannelOpened(_id, transport, _status.Held.Count);
-            if (earlier is not null) _ = Quietly(earlier.Close(ChannelEnds.Replaced));
+            LogChannelOpened(_id, transport, _status.Slots.Count);
+            if (previousChannel is not null) _ = AwaitAndLogFailureAsync(previousChannel.Close(ChannelCloseReasons.Replaced));
         }
 
-        return Task.FromResult(Reply(decision.Refusal));
+        return Task.FromResult(CreateReply(decision.Refusal));
     }
 
-    public Task<bool> ChannelAlive(string channelId, int roundTripMs)
+    public Task<bool> RecordChannelPongAsync(string channelId, int roundTripMs)
     {
         var before = _status.Channel?.RoundTripMs;
-        Observe(new WorkerCommand.ChannelAlive(channelId, roundTripMs, Now()));
-        if (_status.Channel?.RoundTripMs is { } after && (before is not { } known || Math.Abs(after - known) >= Math.Max(50, known / 2))) Report();
+        ApplyObservation(new WorkerCommand.ChannelAlive(channelId, roundTripMs, AdvanceToCurrentTime()));
+        if (_status.Channel?.RoundTripMs is { } after && (before is not { } known || Math.Abs(after - known) >= Math.Max(50, known / 2)))
+            ReportToDirectory();
         return Task.FromResult(_status.Channel?.ChannelId == channelId);
     }
 
-    public Task CloseChannel(string channelId, string reason)
+    public Task CloseChannelAsync(string channelId, string reason)
     {
         if (_status.Channel?.ChannelId == channelId)
         {
-            _hasDisconnected = Now() - _status.Channel.AliveAt < timing.Ping * 2;
-            LogChannelClosed(_id, reason, _status.Held.Count);
+            _hasDisconnected = AdvanceToCurrentTime() - _status.Channel.LastPongAt < timing.PingInterval * 2;
+            LogChannelClosed(_id, reason, _status.Slots.Count);
             // The server that reports the close has already closed the connection.
             _channel = null;
         }
 
-        Observe(new WorkerCommand.CloseChannel(channelId, Now()));
+        ApplyObservation(new WorkerCommand.CloseChannel(channelId, AdvanceToCurrentTime()));
         return Task.CompletedTask;
     }
 
-    public Task<ReserveReply> Reserve(Reservation reservation)
+    public Task<ReserveReply> ReserveSlotAsync(Reservation reservation)
     {
-        var now = Now();
-        var decision = PendingLeave() is { } pending
+        var now = AdvanceToCurrentTime();
+        var decision = GetPendingUnavailability() is { } pending
             ? WorkerDecision.RefuseReservation(pending.Rule, pending.Reason)
-            : Observe(new WorkerCommand.Reserve(reservation, now, _reservations = Math.Max(_reservations + 1, now.UtcTicks)));
+            : ApplyObservation(
+                new WorkerCommand.ReserveSlot(reservation, now, _lastReservationNumber = Math.Max(_lastReservationNumber + 1, now.UtcTicks)));
         if (decision.Refusal is { } refusal)
         {
-            RememberWaiting(reservation.DispatchKey);
-            AskForPlace();
+            AddWaitingDispatcher(reservation.DispatchKey);
+            ReclaimIdleSlot();
             return Task.FromResult(new ReserveReply(false, default, _status.Load, refusal.Code));
         }
 
-        ArmBy(now + timing.ReservationTimeout);
+        SetTimerIfEarlier(now + timing.ReservationTimeout);
         return Task.FromResult(
-            new ReserveReply(true, _status.Channel?.Transport ?? default, _status.Load, null, _status.Held[reservation.Assignment].Number,
+            new ReserveReply(true, _status.Channel?.Transport ?? default, _status.Load, null, _status.Slots[reservation.Assignment].ReservationNumber,
                 _status.Registration?.Capabilities.Contains(Rollout.StopCapability) == true)
         );
     }
 
-    public Task Release(AssignmentId assignment)
+    public Task ReleaseSlotAsync(AssignmentId assignment)
     {
-        Observe(new WorkerCommand.Release(assignment, OnlyUnused: false, Now()));
+        ApplyObservation(new WorkerCommand.ReleaseSlot(assignment, OnlyUnused: false, AdvanceToCurrentTime()));
         return Task.CompletedTask;
     }
 
-    public Task GiveBack(AssignmentId assignment, long reservation)
+    public Task CancelReservationAsync(AssignmentId assignment, long reservation)
     {
-        Observe(new WorkerCommand.Release(assignment, OnlyUnused: true, Now(), reservation));
+        ApplyObservation(new WorkerCommand.ReleaseSlot(assignment, OnlyUnused: true, AdvanceToCurrentTime(), reservation));
         return Task.CompletedTask;
     }
 
-    public Task Keep(SessionId session, AssignmentId assignment)
+    public Task ConfirmAssignmentAsync(SessionId session, AssignmentId assignment)
     {
-        Observe(new WorkerCommand.Use(session, assignment, Ends: false, Now()));
+        ApplyObservation(new WorkerCommand.UseSlot(session, assignment, EndsAssignment: false, AdvanceToCurrentTime()));
         return Task.CompletedTask;
     }
 
-    public async Task<bool> Update(AssignmentUpdate update)
+    public async Task<bool> UpdateAssignmentAsync(AssignmentUpdate update)
     {
         var isSent = true;
-        foreach (var frame in update.Frames) isSent &= await Deliver(frame);
-        await MarkRunning(update.AssignmentId, update.IsRunning);
-        Observe(new WorkerCommand.MarkWaiting(update.AssignmentId, update.AwaitsPeople, Now(), update.HasFiles));
+        foreach (var frame in update.Frames) isSent &= await DeliverFrameAsync(frame);
+        await MarkRunningAsync(update.AssignmentId, update.IsRunning);
+        ApplyObservation(new WorkerCommand.MarkWaiting(update.AssignmentId, update.AwaitsPeople, AdvanceToCurrentTime(), update.HasFiles));
         return isSent;
     }
 
-    public async Task End(CancelFrame last)
+    public async Task EndAssignmentAsync(CancelFrame finalFrame)
     {
-        await Deliver(last);
-        await Release(last.AssignmentId);
+        await DeliverFrameAsync(finalFrame);
+        await ReleaseSlotAsync(finalFrame.AssignmentId);
     }
 
-    public Task MarkRunning(AssignmentId assignment, bool running)
+    public Task MarkRunningAsync(AssignmentId assignment, bool running)
     {
-        Observe(new WorkerCommand.MarkRunning(assignment, running, Now()));
+        ApplyObservation(new WorkerCommand.MarkRunning(assignment, running, AdvanceToCurrentTime()));
         return Task.CompletedTask;
     }
 
-    public Task MarkWaiting(AssignmentId assignment, bool waiting)
+    public Task MarkWaitingAsync(AssignmentId assignment, bool waiting)
     {
-        Observe(new WorkerCommand.MarkWaiting(assignment, waiting, Now(), HasFiles: true));
+        ApplyObservation(new WorkerCommand.MarkWaiting(assignment, waiting, AdvanceToCurrentTime(), HasFiles: true));
         return Task.CompletedTask;
     }
 
-    public Task<bool> Deliver(SessionFrame frame)
+    public Task<bool> DeliverFrameAsync(SessionFrame frame)
     {
-        var ends = frame is CancelFrame;
-        var decision = Observe(new WorkerCommand.Use(frame.SessionId, frame.AssignmentId, ends, Now()));
-        if (_channel is not null && decision.Accepted)
+        var isCancel = frame is CancelFrame;
+        var decision = ApplyObservation(new WorkerCommand.UseSlot(frame.SessionId, frame.AssignmentId, isCancel, AdvanceToCurrentTime()));
+        if (_channel is not null && decision.IsAccepted)
         {
-            Send(local?.Nearest(_channel) ?? _channel, frame);
+            SendFrame(localChannels?.ResolveChannel(_channel) ?? _channel, frame);
             return Task.FromResult(true);
         }
 
         // The other sessions already know that this worker is lost; tell this one now.
-        if (!ends && (!decision.Accepted || _status.Silent || _status.SessionsToldLost)) Tell(frame.SessionId, frame.AssignmentId, lost: true);
+        if (!isCancel && (!decision.IsAccepted || _status.IsSilent || _status.IsLossAnnounced))
+            NotifySession(frame.SessionId, frame.AssignmentId, lost: true);
         return Task.FromResult(false);
     }
 
-    public Task<bool> HasLetGo(AssignmentId assignment, DateTimeOffset since) =>
-        Task.FromResult(_reported.At > since && !_reported.Held.Contains(assignment));
+    public Task<bool> HasReleasedAssignmentAsync(AssignmentId assignment, DateTimeOffset since) =>
+        Task.FromResult(_lastHeartbeat.At > since && !_lastHeartbeat.Held.Contains(assignment));
 
-    public Task<bool?> LetsWait(AssignmentId assignment, DateTimeOffset since) =>
-        Task.FromResult<bool?>(_reported.Waiting.Contains(assignment) ? true : _reported.At > since ? false : null);
+    public Task<bool?> IsCommandQueuedAsync(AssignmentId assignment, DateTimeOffset since) =>
+        Task.FromResult<bool?>(_lastHeartbeat.Waiting.Contains(assignment) ? true : _lastHeartbeat.At > since ? false : null);
 
-    public Task Wake() => Task.CompletedTask;
+    public Task EnsureActivatedAsync() => Task.CompletedTask;
 
-    public Task<WorkerView?> View()
+    public Task<WorkerView?> GetWorkerViewAsync()
     {
-        Now();
-        return Task.FromResult(CurrentView());
+        AdvanceToCurrentTime();
+        return Task.FromResult(CreateCurrentView());
     }
 
-    public async Task<WorkerReply> Drain(Actor actor, string reason)
+    public async Task<WorkerReply> DrainAsync(Actor actor, string reason)
     {
-        var own = actor.Subject == Actor.Worker(_id, actor.Tenant).Subject;
-        return Reply(await Execute(now => new WorkerCommand.Drain(own ? WorkerMachine.OwnDrain : reason, now), actor, "worker.drain", reason));
+        var isSelfDrain = actor.Subject == Actor.ForWorker(_id, actor.Tenant).Subject;
+        return CreateReply(await ExecuteCommandAsync(
+            now => new WorkerCommand.Drain(isSelfDrain ? WorkerMachine.SelfDrainReason : reason, now), actor, "worker.drain", reason));
     }
 
-    public async Task<WorkerReply> Undrain(Actor actor, string reason) =>
-        Reply(await Execute(now => new WorkerCommand.Undrain(now), actor, "worker.undrain", reason));
+    public async Task<WorkerReply> StopDrainingAsync(Actor actor, string reason) =>
+        CreateReply(await ExecuteCommandAsync(now => new WorkerCommand.Undrain(now), actor, "worker.undrain", reason));
 
-    public async Task<WorkerReply> Unregister()
+    public async Task<WorkerReply> UnregisterAsync()
     {
-        if (WorkerRemoval.Asked is var (by, why))
-            return Reply(await Execute(now => new WorkerCommand.Unregister(now, IsRemoval: true), by, "worker.unregister", why));
-        var letGo = await AskToLetGo();
-        var actor = Actor.Worker(_id, AuditTenant(_status.Registration));
-        return Reply(await Execute(now => new WorkerCommand.Unregister(now, letGo), actor, "worker.unregister"));
+        if (WorkerRemovalExtensions.CurrentRequest is var (remover, reason))
+            return CreateReply(
+                await ExecuteCommandAsync(now => new WorkerCommand.Unregister(now, IsRemoval: true), remover, "worker.unregister", reason));
+        var released = await ReleaseSessionsForShutdownAsync();
+        var actor = Actor.ForWorker(_id, GetAuditTenant(_status.Registration));
+        return CreateReply(await ExecuteCommandAsync(now => new WorkerCommand.Unregister(now, released), actor, "worker.unregister"));
     }
 
-    public void Dispose() => _writing.Dispose();
+    public void Dispose() => _writeLock.Dispose();
 
-    private WorkerReply Reply(Refusal? refusal) => new(CurrentView(), refusal);
+    private WorkerReply CreateReply(Refusal? refusal) => new(CreateCurrentView(), refusal);
 
-    private WorkerView? CurrentView()
+    private WorkerView? CreateCurrentView()
     {
         var now = time.GetUtcNow();
-        _seenAt = now > _seenAt ? now : _seenAt.AddTicks(1);
-        return WorkerProjection.View(_id, _status, timing) is { } view ? view with { AsOf = _seenAt } : null;
+        _lastViewAt = now > _lastViewAt ? now : _lastViewAt.AddTicks(1);
+        return WorkerProjection.ToView(_id, _status, timing) is { } view ? view with { AsOf = _lastViewAt } : null;
     }
 }

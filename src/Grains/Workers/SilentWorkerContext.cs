@@ -12,7 +12,7 @@ internal static class SilentWorkerContext
     public static bool IsSilent => RequestContext.Get(Key) is true;
 
     /// <summary>Makes a grain call with the flag set in its request context.</summary>
-    public static Task CallAsync(bool isSilent, Func<Task> call)
+    public static Task CallWithSilentFlagAsync(bool isSilent, Func<Task> call)
     {
         RequestContext.Set(Key, isSilent);
         try

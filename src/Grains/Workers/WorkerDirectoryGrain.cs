@@ -13,7 +13,8 @@ namespace Cavra.Actors.Grains.Workers;
 /// </summary>
 [Reentrant]
 [GrainType("workerdirectory")]
-internal sealed partial class WorkerDirectoryGrain(IWorkerStore store, WorkerTiming timing, TimeProvider time, ILogger<WorkerDirectoryGrain> log)
+internal sealed partial class WorkerDirectoryGrain(
+    IWorkerStore store, WorkerTimingOptions timing, TimeProvider time, ILogger<WorkerDirectoryGrain> log)
     : Grain,
         IWorkerDirectory
 {
@@ -28,35 +29,35 @@ internal sealed partial class WorkerDirectoryGrain(IWorkerStore store, WorkerTim
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        foreach (var record in await store.All())
+        foreach (var record in await store.ListWorkersAsync())
         {
             if (!record.Registered) continue;
-            var status = WorkerProjection.Restore(record, [], timing, time.GetUtcNow());
-            _workers[record.WorkerId] = WorkerProjection.View(record.WorkerId, status, timing)!;
+            var status = WorkerProjection.RestoreStatus(record, [], timing, time.GetUtcNow());
+            _workers[record.WorkerId] = WorkerProjection.ToView(record.WorkerId, status, timing)!;
         }
     }
 
-    public Task Changed(WorkerView worker)
+    public Task ReportWorkerChangeAsync(WorkerView worker)
     {
-        if (WorkerProjection.IsOvertaken(worker, _workers.GetValueOrDefault(worker.WorkerId))) return Task.CompletedTask;
+        if (WorkerProjection.IsStaleView(worker, _workers.GetValueOrDefault(worker.WorkerId))) return Task.CompletedTask;
         if (worker.Registered) _workers[worker.WorkerId] = worker;
         else _workers.Remove(worker.WorkerId);
-        foreach (var key in _watchers) _ = Quietly(GrainFactory.GetGrain<IDispatch>(key).WorkerUpdated(worker));
+        foreach (var key in _watchers) _ = AwaitAndLogFailureAsync(GrainFactory.GetGrain<IDispatch>(key).OnWorkerUpdatedAsync(worker));
         return Task.CompletedTask;
     }
 
-    public Task<ImmutableArray<WorkerView>> Watch(string dispatchKey)
+    public Task<ImmutableArray<WorkerView>> WatchWorkersAsync(string dispatchKey)
     {
         _watchers.Add(dispatchKey);
         return Task.FromResult(_workers.Values.ToImmutableArray());
     }
 
-    public async Task<ImmutableArray<WorkerView>> List()
+    public async Task<ImmutableArray<WorkerView>> ListWorkersAsync()
     {
         var views = ImmutableArray.CreateBuilder<WorkerView>(_workers.Count);
         foreach (var chunk in _workers.Values.OrderBy(w => w.WorkerId.Value, StringComparer.Ordinal).Chunk(ListConcurrency))
         {
-            foreach (var view in await Task.WhenAll(chunk.Select(Fresh)))
+            foreach (var view in await Task.WhenAll(chunk.Select(GetLatestViewAsync)))
             {
                 if (view.Registered) views.Add(view);
             }
@@ -65,20 +66,20 @@ internal sealed partial class WorkerDirectoryGrain(IWorkerStore store, WorkerTim
         return views.DrainToImmutable();
     }
 
-    private async Task<WorkerView> Fresh(WorkerView known)
+    private async Task<WorkerView> GetLatestViewAsync(WorkerView cached)
     {
         try
         {
-            return await GrainFactory.GetGrain<IAgentWorker>(known.WorkerId.Value).View() ?? known;
+            return await GrainFactory.GetGrain<IAgentWorker>(cached.WorkerId.Value).GetWorkerViewAsync() ?? cached;
         }
         catch (Exception e)
         {
-            LogNotAsked(e, known.WorkerId);
-            return known;
+            LogWorkerQueryFailed(e, cached.WorkerId);
+            return cached;
         }
     }
 
-    private async Task Quietly(Task call)
+    private async Task AwaitAndLogFailureAsync(Task call)
     {
         try
         {
@@ -86,13 +87,13 @@ internal sealed partial class WorkerDirectoryGrain(IWorkerStore store, WorkerTim
         }
         catch (Exception e)
         {
-            LogNotTold(e);
+            LogDispatcherNotifyFailed(e);
         }
     }
 
     [LoggerMessage(2020, LogLevel.Debug, "Could not query worker {WorkerId}; listing its last known state")]
-    private partial void LogNotAsked(Exception error, WorkerId workerId);
+    private partial void LogWorkerQueryFailed(Exception error, WorkerId workerId);
 
     [LoggerMessage(2021, LogLevel.Debug, "Could not notify a dispatcher of a worker change")]
-    private partial void LogNotTold(Exception error);
+    private partial void LogDispatcherNotifyFailed(Exception error);
 }

@@ -57,71 +57,72 @@ namespace Cavra.Actors.Storage;
 public sealed class PostgresStorage : IAsyncDisposable
 {
     private readonly StorageConnections _connections;
-    private readonly GroupCommit _groupCommit;
-    private readonly SemaphoreSlim _sessionIdGate = new(1, 1);
-    private readonly SessionIds _sessionIds;
-    private readonly Housekeeping _housekeeping;
-    private HostLock? _hostLock;
-    private IndexMaker? _indexes;
-    private SharedRowSplitter? _splitter;
+    private readonly GroupCommitWriter _groupCommit;
+    private readonly SemaphoreSlim _sessionIdLock = new(1, 1);
+    private readonly SessionIdAllocator _sessionIds;
+    private readonly ExpiredDataCleaner _cleaner;
+    private DatabaseServerLock? _serverLock;
+    private BackgroundIndexBuilder? _indexBuilder;
+    private PackedEventRowSplitter? _splitter;
 
-    private PostgresStorage(StorageConnections connections, Func<SessionHistory, SessionView?> replay, TimeProvider time, ILoggerFactory loggers)
+    private PostgresStorage(
+        StorageConnections connections, Func<SessionHistory, SessionView?> replay, TimeProvider time, ILoggerFactory loggerFactory)
     {
         _connections = connections;
-        _groupCommit = new(connections, time, loggers.CreateLogger("Cavra.Actors.Storage.Journal"));
+        _groupCommit = new(connections, time, loggerFactory.CreateLogger("Cavra.Actors.Storage.Journal"));
         Database = new(connections);
-        var plans = new PlanCache(Database);
-        var histories = new SessionHistories(Database, plans);
-        _sessionIds = new SessionIds(Database, _sessionIdGate, time);
+        var plans = new StoredPlanCache(Database);
+        var histories = new SessionHistoryLoader(Database, plans);
+        _sessionIds = new SessionIdAllocator(Database, _sessionIdLock, time);
         Journal = new SessionJournal(_groupCommit, histories);
         Sessions = new SessionReader(Database, histories, plans, replay);
         Recovery = new RecoveryReader(Database);
-        Chains = new(Database);
+        ChainVerifier = new(Database);
         Evidence = new EvidenceReader(Database);
         Targets = new TargetStore(Database);
-        ChainHeads = new ChainHeads(Database);
+        ChainHeads = new ChainHeadReader(Database);
         Approvals = new ApprovalStore(Database);
         ApprovalReader = new ApprovalReader(Database);
         Workers = new WorkerStore(Database);
         Runbooks = new RunbookStore(Database);
-        RunbookProposals = new ProposalStore<RunbookProposal>(Database, "runbook_proposals", RunbookProposal.MaxOpen);
-        PolicyProposals = new PolicyProposalStore(Database);
-        Comments = new RunCommentStore(Database);
+        RunbookProposals = new ProposalStore<RunbookProposal>(Database, "runbook_proposals", RunbookProposal.MaxOpenPerTenant);
+        PolicyProposals = new PostgresPolicyProposalStore(Database);
+        Comments = new SessionCommentStore(Database);
         Investigations = new InvestigationStore(Database);
         FeatureFlags = new FeatureFlagStore(Database);
         Audit = new AuditLog(Database);
-        AuditSearch = new AuditSearch(Database);
-        Changes = new ChangeReader(Database);
+        AuditSearch = new AuditLogSearcher(Database);
+        Changes = new RecentChangeReader(Database);
         Idempotency = new IdempotencyStore(Database, connections.Options.IdempotencyLifetime, time);
         Subjects = new(Database);
         FormatLevels = new(Database);
         ConsoleKeys = new(connections);
         Credentials = new CredentialStore(Database);
-        SealedRows = new SealedRows(Database);
+        SealedRows = new SealedValueRowStore(Database);
         Hosts = new RegistryStore<InventoryHost>(Database, "host_inventories", "hosts", "host");
         Sources = new SourceStore(Database);
         Accounts = new AccountStore(Database);
         Schedules = new(Database);
         Hooks = new HookStore(Database);
         InputFiles = new InputFileStore(Database, time);
-        KeptFiles = new KeptFileStore(Database, time);
+        KeptFiles = new ArtifactStore(Database, time);
         Retention = new RetentionStore(Database);
         var breakGlass = new BreakGlassStore(Database);
         BreakGlass = breakGlass;
         BreakGlassReader = breakGlass;
-        Notifications = new NotificationStore(Database);
-        NotificationLog = new NotificationLog(Database, connections.Options.IdempotencyLifetime, time);
+        Notifications = new NotificationOutboxStore(Database);
+        NotificationLog = new NotificationHistoryStore(Database, connections.Options.IdempotencyLifetime, time);
         CredentialLeases = new CredentialLedger(Database);
-        Counts = new InstallationCounts(Database);
-        FormerReminders = new FormerReminders(Database);
-        PastRuns = new PastRuns(Database, plans);
+        Counts = new InstallationCountReader(Database);
+        LegacyReminders = new LegacyReminderStore(Database);
+        PastSessions = new PastSessionReader(Database, plans);
         RunbookStatistics = new RunbookStatisticsReader(Database);
         CapacityHistory = new CapacityHistoryStore(Database);
         HostHistory = new HostHistoryStore(Database);
-        AccountRequests = new AccountRequests(Database, AuditSearch);
+        AccountRequests = new AccountRequestReader(Database, AuditSearch);
         Assurance = new AssuranceStore(Database, time);
-        AssuranceReader = new AssuranceReader(Database);
-        _housekeeping = new(Database, connections.Options, time);
+        AssuranceReader = new PostgresAssuranceReader(Database);
+        _cleaner = new(Database, connections.Options, time);
     }
 
     /// <summary>The session event journal. A session change is committed once it is appended here.</summary>
@@ -131,13 +132,13 @@ public sealed class PostgresStorage : IAsyncDisposable
     public ISessionReader Sessions { get; }
 
     /// <summary>Allocates session IDs.</summary>
-    public ISessionIds SessionIds => _sessionIds;
+    public ISessionIdGenerator SessionIds => _sessionIds;
 
     /// <summary>Finds the sessions and approvals to reactivate after startup.</summary>
     public IRecoveryReader Recovery { get; }
 
     /// <summary>Verifies the hash chains of session events.</summary>
-    public ChainChecker Chains { get; }
+    public StoredEventChainVerifier ChainVerifier { get; }
 
     /// <summary>Stores target locks and the actions recorded against each target.</summary>
     public ITargetStore Targets { get; }
@@ -146,7 +147,7 @@ public sealed class PostgresStorage : IAsyncDisposable
     public IEvidenceReader Evidence { get; }
 
     /// <summary>Reads hash chain heads for checkpoints.</summary>
-    public IChainHeads ChainHeads { get; }
+    public IChainHeadReader ChainHeads { get; }
 
     /// <summary>Stores approval tasks for the approval grains.</summary>
     public IApprovalStore Approvals { get; }
@@ -162,13 +163,13 @@ public sealed class PostgresStorage : IAsyncDisposable
     public IProposalStore<PolicyProposal> PolicyProposals { get; }
 
     /// <summary>Reads each tenant's accepted policy.</summary>
-    public IRegistryReader<AcceptedPolicy> Policies => (PolicyProposalStore)PolicyProposals;
+    public IRegistryReader<AcceptedPolicy> Policies => (PostgresPolicyProposalStore)PolicyProposals;
 
     /// <summary>Stores users' comments on runs.</summary>
-    public IRunComments Comments { get; }
+    public ISessionCommentStore Comments { get; }
 
     /// <summary>Stores investigations, in which users run commands without a runbook.</summary>
-    public IInvestigations Investigations { get; }
+    public IInvestigationStore Investigations { get; }
 
     public IFeatureFlagStore FeatureFlags { get; }
 
@@ -193,7 +194,7 @@ public sealed class PostgresStorage : IAsyncDisposable
     public ICredentialStore Credentials { get; }
 
     /// <summary>Stores the encrypted secrets that all servers share.</summary>
-    public ISealedRows SealedRows { get; }
+    public ISealedRowStore SealedRows { get; }
 
     public IRegistryStore<InventoryHost> Hosts { get; }
 
@@ -212,7 +213,7 @@ public sealed class PostgresStorage : IAsyncDisposable
     public IInputFileStore InputFiles { get; }
 
     /// <summary>Stores the artifacts that steps produce.</summary>
-    public IKeptFileStore KeptFiles { get; }
+    public IArtifactStore KeptFiles { get; }
 
     /// <summary>Manages archives, retention holds and deletion of old sessions.</summary>
     public IRetentionStore Retention { get; }
@@ -232,25 +233,25 @@ public sealed class PostgresStorage : IAsyncDisposable
     public ICredentialLedger CredentialLeases { get; }
 
     /// <summary>Reads instance-wide counts for metrics.</summary>
-    public IInstallationCounts Counts { get; }
+    public IInstallationCountReader Counts { get; }
 
     /// <summary>Reads past runs for policy trials.</summary>
-    public IPastRuns PastRuns { get; }
+    public IPastSessionReader PastSessions { get; }
 
     /// <summary>Reads outcome and duration statistics per runbook.</summary>
-    public IRunbookStatistics RunbookStatistics { get; }
+    public IRunbookStatisticsReader RunbookStatistics { get; }
 
     /// <summary>Stores samples of worker utilization.</summary>
-    public ICapacityHistory CapacityHistory { get; }
+    public ICapacityHistoryStore CapacityHistory { get; }
 
     /// <summary>Reads the step results for each target host.</summary>
-    public IHostHistory HostHistory { get; }
+    public IHostHistoryReader HostHistory { get; }
 
     /// <summary>Reads the requests made by service accounts and AI agents.</summary>
-    public IAccountRequests AccountRequests { get; }
+    public IAccountRequestReader AccountRequests { get; }
 
     /// <summary>Reads reminders that have not yet been migrated to Orleans.</summary>
-    public FormerReminders FormerReminders { get; }
+    public LegacyReminderStore LegacyReminders { get; }
 
     /// <summary>Stores the state of the release assurance grains.</summary>
     public IAssuranceStore Assurance { get; }
@@ -260,7 +261,7 @@ public sealed class PostgresStorage : IAsyncDisposable
     /// <summary>The connection string for the writer role, which Orleans uses for its own tables.</summary>
     public string WriterConnectionString => _connections.WriterConnectionString;
 
-    internal DatabaseReads Database { get; }
+    internal DatabaseExecutor Database { get; }
 
     /// <summary>
     /// Returns a user-facing reason why the database is reachable but cannot write, or null if it can write. Used by <c>/readyz</c>.
@@ -274,23 +275,25 @@ public sealed class PostgresStorage : IAsyncDisposable
     /// <param name="replay">Rebuilds a session view from its history with the session state machine. Used for <c>at=</c> queries.</param>
     /// <exception cref="StorageStartException">The database is missing, unreachable, too old, or newer than this version of Cavra.</exception>
     public static async Task<PostgresStorage> OpenAsync(
-        string connectionString, StorageOptions options, Func<SessionHistory, SessionView?> replay, TimeProvider time, ILoggerFactory loggers,
+        string connectionString, StorageOptions options, Func<SessionHistory, SessionView?> replay, TimeProvider time, ILoggerFactory loggerFactory,
         CancellationToken cancellationToken = default)
     {
-        await PoolerCheck.RequireOwnConnectionAsync(connectionString, cancellationToken);
+        await ConnectionPoolerValidator.EnsureDedicatedConnectionAsync(connectionString, cancellationToken);
         // Take the lock before migrating, so that a newer server cannot change the schema while another server is running.
-        var hostLock = options.Cluster is { } cluster
-            ? await HostLock.TakeAsync(connectionString, cluster, loggers.CreateLogger("Cavra.Actors.Storage.Connections"), time, cancellationToken)
+        var serverLock = options.ClusterId is { } cluster
+            ? await DatabaseServerLock.AcquireAsync(
+                connectionString, cluster, loggerFactory.CreateLogger("Cavra.Actors.Storage.Connections"), time, cancellationToken)
             : null;
         try
         {
-            var storage = await OpenAsync(connectionString, _ => (connectionString, true), options, replay, time, loggers, cancellationToken);
-            storage._hostLock = hostLock;
+            var storage = await MigrateAndOpenAsync(
+                connectionString, _ => (connectionString, true), options, replay, time, loggerFactory, cancellationToken);
+            storage._serverLock = serverLock;
             return storage;
         }
         catch
         {
-            if (hostLock is not null) await hostLock.DisposeAsync();
+            if (serverLock is not null) await serverLock.DisposeAsync();
             throw;
         }
     }
@@ -299,39 +302,41 @@ public sealed class PostgresStorage : IAsyncDisposable
     /// <param name="replay">Rebuilds a session view from its history with the session state machine. Used for <c>at=</c> queries.</param>
     /// <exception cref="StorageStartException">The database is newer than this version of Cavra, or a migration failed.</exception>
     public static Task<PostgresStorage> OpenAsync(
-        PrivateCluster cluster,
+        PrivatePostgresCluster cluster,
         StorageOptions options,
         Func<SessionHistory, SessionView?> replay,
         TimeProvider time,
-        ILoggerFactory loggers,
+        ILoggerFactory loggerFactory,
         CancellationToken cancellationToken = default
-    ) => OpenAsync(cluster.OwnerConnectionString, role => (cluster.ConnectionString(role), false), options, replay, time, loggers, cancellationToken);
+    ) => MigrateAndOpenAsync(
+        cluster.OwnerConnectionString, role => (cluster.GetConnectionString(role), false), options, replay, time, loggerFactory, cancellationToken);
 
     /// <summary>Waits for queued appends to complete, then closes the connections.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (_indexes is not null) await _indexes.DisposeAsync();
+        if (_indexBuilder is not null) await _indexBuilder.DisposeAsync();
         if (_splitter is not null) await _splitter.DisposeAsync();
-        await _housekeeping.DisposeAsync();
+        await _cleaner.DisposeAsync();
         await _groupCommit.DisposeAsync();
-        await _sessionIds.Stop();
-        _sessionIdGate.Dispose();
+        await _sessionIds.ReleaseOnShutdownAsync();
+        _sessionIdLock.Dispose();
         await _connections.DisposeAsync();
         Database.Dispose();
-        if (_hostLock is not null) await _hostLock.DisposeAsync();
+        if (_serverLock is not null) await _serverLock.DisposeAsync();
     }
 
-    private static async Task<PostgresStorage> OpenAsync(
-        string owner, Func<string, (string, bool)> forRole, StorageOptions options, Func<SessionHistory, SessionView?> replay, TimeProvider time,
-        ILoggerFactory loggers, CancellationToken cancellationToken)
+    private static async Task<PostgresStorage> MigrateAndOpenAsync(
+        string ownerConnectionString, Func<string, (string, bool)> getConnectionString, StorageOptions options,
+        Func<SessionHistory, SessionView?> replay, TimeProvider time,
+        ILoggerFactory loggerFactory, CancellationToken cancellationToken)
     {
-        var log = loggers.CreateLogger("Cavra.Actors.Storage.Schema");
-        var layout = await Migrations.ApplyAsync(owner, Migrations.Embedded, log, cancellationToken);
-        var splitter = await SharedRowSplitter.StartAsync(owner, layout, log, time, cancellationToken);
-        return new(new StorageConnections(forRole, options, layout), replay, time, loggers)
+        var logger = loggerFactory.CreateLogger("Cavra.Actors.Storage.Schema");
+        var layout = await SchemaMigrator.ApplyMigrationsAsync(ownerConnectionString, SchemaMigrator.EmbeddedMigrations, logger, cancellationToken);
+        var splitter = await PackedEventRowSplitter.StartAsync(ownerConnectionString, layout, logger, time, cancellationToken);
+        return new(new StorageConnections(getConnectionString, options, layout), replay, time, loggerFactory)
         {
             _splitter = splitter,
-            _indexes = IndexMaker.Start(owner, layout, log, time),
+            _indexBuilder = BackgroundIndexBuilder.StartIfNeeded(ownerConnectionString, layout, logger, time),
         };
     }
 }

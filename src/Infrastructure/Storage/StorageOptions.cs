@@ -9,7 +9,7 @@ namespace Cavra.Actors.Storage;
 public sealed record StorageOptions
 {
     /// <summary>The name of this Cavra server, which appears in the application name of its connections.</summary>
-    public string Host { get; init; } = "host";
+    public string ServerName { get; init; } = "host";
 
     /// <summary>
     /// The number of connections that commit appends, from 1 to 4. One connection saturates two cores; more help if the disk syncs slowly.
@@ -17,16 +17,16 @@ public sealed record StorageOptions
     public int AppendConnections { get; init; } = 1;
 
     /// <summary>The maximum number of queued or in-flight appends, from 1 to 100,000. Further appends fail with <c>Overloaded</c>.</summary>
-    public int AppendQueueLimit { get; init; } = 16_384;
+    public int MaxQueuedAppends { get; init; } = 16_384;
 
     /// <summary>The maximum total payload size of queued or in-flight appends. Further appends fail with <c>Overloaded</c>.</summary>
-    public long AppendQueueLimitBytes { get; init; } = 128L << 20;
+    public long MaxQueuedAppendBytes { get; init; } = 128L << 20;
 
     /// <summary>The maximum number of appends per transaction, from 1 to 4,096.</summary>
-    public int AppendBatchLimit { get; init; } = 512;
+    public int MaxAppendsPerBatch { get; init; } = 512;
 
     /// <summary>The maximum payload size per transaction. An append that exceeds it is committed on its own.</summary>
-    public long AppendBatchLimitBytes { get; init; } = 8L << 20;
+    public long MaxAppendBatchBytes { get; init; } = 8L << 20;
 
     /// <summary>
     /// How long an append waits for an unresponsive database before it fails with <c>Unavailable</c>. The total wait can exceed this by up
@@ -47,22 +47,22 @@ public sealed record StorageOptions
     /// The ID of this server's cluster. Servers of other clusters are locked out of the database, because they could not see each other's
     /// workers and runs. Empty for a standalone server; null if no other server can reach the database.
     /// </summary>
-    public string? Cluster { get; init; }
+    public string? ClusterId { get; init; }
 
     /// <summary>Determines which providers receive notifications. Default: none.</summary>
-    public NoticeRouting Notices { get; init; } = NoticeRouting.None;
+    public NotificationRoutingTable NotificationRoutes { get; init; } = NotificationRoutingTable.None;
 
     /// <summary>An optional callback that is invoked after each change is committed. It must not block.</summary>
-    public Action<TenantId, Change>? Changed { get; init; }
+    public Action<TenantId, Change>? OnChanged { get; init; }
 
     /// <summary>How long delivered notifications are retained.</summary>
     public TimeSpan DeliveredLifetime { get; init; } = TimeSpan.FromDays(7);
 
     /// <summary>How long dead-lettered notifications are retained and can be resent.</summary>
-    public TimeSpan DeadLifetime { get; init; } = TimeSpan.FromDays(30);
+    public TimeSpan DeadLetterLifetime { get; init; } = TimeSpan.FromDays(30);
 
     /// <summary>How long artifacts are retained, or null to retain them as long as their run's output.</summary>
-    public TimeSpan? KeptFileLifetime { get; init; }
+    public TimeSpan? ArtifactLifetime { get; init; }
 
     /// <summary>How long idempotency keys are retained.</summary>
     public TimeSpan IdempotencyLifetime { get; init; } = TimeSpan.FromHours(24);

@@ -20,20 +20,21 @@ public sealed class VaultSession(VaultClient client, VaultToken token, TimeProvi
     /// <summary>Renews a lease.</summary>
     /// <returns>The seconds that Vault granted, counted from now.</returns>
     public Task<int> RenewLeaseAsync(string leaseId, int seconds, CancellationToken cancellationToken) =>
-        CallAsync("renewing a lease", async vault => (await vault.System.RenewLeaseAsync(leaseId, seconds)).LeaseDurationSeconds, cancellationToken);
+        CallWithRetryAsync(
+            "renewing a lease", async vault => (await vault.System.RenewLeaseAsync(leaseId, seconds)).LeaseDurationSeconds, cancellationToken);
 
     /// <summary>Renews the token.</summary>
     /// <param name="seconds">The requested lifetime, or null for the token's default.</param>
     /// <returns>The seconds that Vault granted, counted from now.</returns>
     public Task<int> RenewTokenAsync(int? seconds, CancellationToken cancellationToken) =>
-        CallAsync(
+        CallWithRetryAsync(
             "renewing the token",
             async vault => (await vault.Auth.Token.RenewSelfAsync(seconds?.ToString(CultureInfo.InvariantCulture))).LeaseDurationSeconds,
             cancellationToken);
 
     /// <summary>Revokes the token and every lease that was obtained with it.</summary>
     public Task RevokeTokenAsync(CancellationToken cancellationToken) =>
-        CallAsync(
+        CallWithRetryAsync(
             "revoking the token",
             async vault =>
             {
@@ -46,10 +47,10 @@ public sealed class VaultSession(VaultClient client, VaultToken token, TimeProvi
     public async Task<TransitKeyVersion> ReadTransitKeyAsync(string mount, string name, CancellationToken cancellationToken)
     {
         var operation = $"reading {mount}/keys/{name}";
-        return await CallAsync(operation, ReadAsync, cancellationToken) ?? throw new VaultException(
+        return await CallWithRetryAsync(operation, ReadLatestVersionAsync, cancellationToken) ?? throw new VaultException(
             $"{operation}: the key's type must be ecdsa-p256. Create one with: vault write {mount}/keys/NAME type=ecdsa-p256");
 
-        async Task<TransitKeyVersion?> ReadAsync(IVaultClientV1 vault)
+        async Task<TransitKeyVersion?> ReadLatestVersionAsync(IVaultClientV1 vault)
         {
             var key = (await vault.Secrets.Transit.ReadEncryptionKeyAsync(name, mount)).Data;
             if (key.Type != TransitKeyType.ecdsa_p256) return null;
@@ -59,7 +60,7 @@ public sealed class VaultSession(VaultClient client, VaultToken token, TimeProvi
     }
 
     /// <summary>Creates a DER-encoded ECDSA signature. Vault receives only the SHA-256 hash of the data.</summary>
-    public Task<byte[]> SignAsync(TransitKeyVersion key, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
+    public Task<byte[]> SignWithTransitKeyAsync(TransitKeyVersion key, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
     {
         var request = new SignRequestOptions
         {
@@ -69,7 +70,7 @@ public sealed class VaultSession(VaultClient client, VaultToken token, TimeProvi
             MarshalingAlgorithm = MarshalingAlgorithm.asn1,
             KeyVersion = key.Version,
         };
-        return CallAsync(
+        return CallWithRetryAsync(
             $"signing with {key.Mount}/sign/{key.Name}/sha2-256",
             async vault =>
             {
@@ -80,12 +81,12 @@ public sealed class VaultSession(VaultClient client, VaultToken token, TimeProvi
             cancellationToken);
     }
 
-    private Task<T> CallAsync<T>(string operation, Func<IVaultClientV1, Task<T>> call, CancellationToken cancellationToken) =>
+    private Task<T> CallWithRetryAsync<T>(string operation, Func<IVaultClientV1, Task<T>> call, CancellationToken cancellationToken) =>
         VaultRetry.RunAsync(
             async () =>
             {
-                using var attempt = new VaultSharpCall(client.Handler, operation, cancellationToken);
-                return await attempt.RunAsync(new TokenAuthMethodInfo(token.Value), call);
+                using var attempt = new VaultSharpCallHandler(client.Handler, operation, cancellationToken);
+                return await attempt.InvokeVaultAsync(new TokenAuthMethodInfo(token.Value), call);
             },
             time,
             cancellationToken);

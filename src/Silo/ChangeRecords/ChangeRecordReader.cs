@@ -13,31 +13,31 @@ namespace Cavra.Actors.Silo.ChangeRecords;
 /// starting a run looks the record up several times.
 /// </summary>
 internal sealed class ChangeRecordReader(
-    SiloSettings settings, [FromKeyedServices(nameof(ChangeRecordReader))] ConnectorClient client, WallClock clock) : IChangeRecords
+    SiloSettings settings, [FromKeyedServices(nameof(ChangeRecordReader))] NotificationClient client, WallClock clock) : IChangeRecordReader
 {
-    private const int MostKept = 1000;
-    private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(10);
-    private readonly ConcurrentDictionary<string, (DateTimeOffset At, ChangeAnswer Answer)> _known = new(StringComparer.Ordinal);
-    private readonly ImmutableArray<ConnectorSettings> _systems =
-        [.. settings.Notifications.Connectors.Where(c => c is { Enabled: true, Changes: true })];
+    private const int MaxCacheEntries = 1000;
+    private static readonly TimeSpan CacheLifetime = TimeSpan.FromSeconds(10);
+    private readonly ConcurrentDictionary<string, (DateTimeOffset At, ChangeRecordLookupResult Answer)> _cache = new(StringComparer.Ordinal);
+    private readonly ImmutableArray<NotificationProviderSettings> _systems =
+        [.. settings.Notifications.Providers.Where(c => c is { Enabled: true, ProvidesChangeRecords: true })];
 
     /// <inheritdoc/>
-    public Task<ChangeAnswer> Find(string ticket) =>
-        _known.TryGetValue(ticket, out var known) && clock.Time.GetUtcNow() - known.At < Fresh
-            ? Task.FromResult(known.Answer)
+    public Task<ChangeRecordLookupResult> FindByTicketAsync(string ticket) =>
+        _cache.TryGetValue(ticket, out var cached) && clock.Time.GetUtcNow() - cached.At < CacheLifetime
+            ? Task.FromResult(cached.Answer)
             : FindFreshAsync(ticket);
 
     /// <inheritdoc/>
-    public async Task<ChangeAnswer> FindFreshAsync(string ticket)
+    public async Task<ChangeRecordLookupResult> FindFreshAsync(string ticket)
     {
         if (_systems.IsEmpty) return new(null, "no connector has `changes` enabled");
         var now = clock.Time.GetUtcNow();
-        var answers = await Task.WhenAll(_systems.Select(s => client.Change(s, ticket, CancellationToken.None)));
+        var results = await Task.WhenAll(_systems.Select(s => client.GetChangeRecordAsync(s, ticket, CancellationToken.None)));
         // Prefer a record that was found, even if another system did not respond.
-        var answer = answers.FirstOrDefault(a => a.Record is { Found: true }) ?? answers.FirstOrDefault(a => a.Record is null)
-            ?? answers.FirstOrDefault(a => a.Record!.Obstacle is not null) ?? answers[0];
-        if (_known.Count >= MostKept) _known.Clear();
-        if (answer.Record is not null) _known[ticket] = (now, answer);
-        return answer;
+        var result = results.FirstOrDefault(a => a.Record is { Found: true }) ?? results.FirstOrDefault(a => a.Record is null)
+            ?? results.FirstOrDefault(a => a.Record!.BlockingReason is not null) ?? results[0];
+        if (_cache.Count >= MaxCacheEntries) _cache.Clear();
+        if (result.Record is not null) _cache[ticket] = (now, result);
+        return result;
     }
 }

@@ -10,24 +10,25 @@ namespace Cavra.Actors.Silo.Changes;
 /// </summary>
 public sealed class ChangeOutbox
 {
-    private readonly ConcurrentDictionary<TenantId, PendingChanges> _tenants = new();
-    private readonly Channel<bool> _some = Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly ConcurrentDictionary<TenantId, PendingChangeBuffer> _tenants = new();
+    private readonly Channel<bool> _signal = Channel.CreateBounded<bool>(
+        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
-    public void Add(TenantId tenant, Change change)
+    public void AddChange(TenantId tenant, Change change)
     {
         _tenants.GetOrAdd(tenant, static _ => new()).Add(change);
-        _some.Writer.TryWrite(true);
+        _signal.Writer.TryWrite(true);
     }
 
     /// <summary>Waits until there are changes to publish.</summary>
-    internal async Task Some(CancellationToken cancellationToken) => await _some.Reader.ReadAsync(cancellationToken);
+    internal async Task WaitForChangesAsync(CancellationToken cancellationToken) => await _signal.Reader.ReadAsync(cancellationToken);
 
     /// <summary>Removes and returns all pending changes, by tenant.</summary>
-    internal IEnumerable<(TenantId Tenant, ImmutableArray<Change> Changes)> Take()
+    internal IEnumerable<(TenantId Tenant, ImmutableArray<Change> Changes)> DequeueAll()
     {
         foreach (var (tenant, pending) in _tenants)
         {
-            if (pending.Take() is { IsEmpty: false } changes) yield return (tenant, changes);
+            if (pending.DequeueAll() is { IsEmpty: false } changes) yield return (tenant, changes);
         }
     }
 }

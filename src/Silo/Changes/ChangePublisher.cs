@@ -24,9 +24,9 @@ internal sealed partial class ChangePublisher(
     {
         while (!stoppingToken.IsCancellationRequested)
         {
-            await storage.Changes.Some(stoppingToken);
+            await storage.Changes.WaitForChangesAsync(stoppingToken);
             // Not awaited, so that one tenant's stream cannot delay the others.
-            foreach (var (tenant, changes) in storage.Changes.Take()) _ = PublishOrRequeueAsync(tenant, changes);
+            foreach (var (tenant, changes) in storage.Changes.DequeueAll()) _ = PublishOrRequeueAsync(tenant, changes);
             await Task.Delay(BatchInterval, time, stoppingToken);
         }
     }
@@ -35,7 +35,7 @@ internal sealed partial class ChangePublisher(
     {
         try
         {
-            var publishing = PublishAsync(tenant, changes);
+            var publishing = PublishTenantChangesAsync(tenant, changes);
             publishing.Ignore();
             await publishing.WaitAsync(PublishTimeout, time);
         }
@@ -43,13 +43,13 @@ internal sealed partial class ChangePublisher(
         {
             // Requeueing is safe: the outbox is bounded, and readers ignore duplicates.
             LogPublishFailed(tenant.Value, e.Message);
-            foreach (var change in changes) storage.Changes.Add(tenant, change);
+            foreach (var change in changes) storage.Changes.AddChange(tenant, change);
         }
     }
 
-    private Task PublishAsync(TenantId tenant, ImmutableArray<Change> changes)
+    private Task PublishTenantChangesAsync(TenantId tenant, ImmutableArray<Change> changes)
     {
-        if (!format.UsesStreams()) return grains.GetGrain<IChangeFeed>(tenant.Value).Tell(changes);
+        if (!format.UsesStreams()) return grains.GetGrain<IChangeFeed>(tenant.Value).PublishChangesAsync(changes);
         return publisher?.PublishChangesAsync(tenant, changes) ?? grains.GetGrain<IChangeRelay>(tenant.Value).PublishAsync(changes);
     }
 

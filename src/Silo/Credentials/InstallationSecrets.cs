@@ -14,37 +14,38 @@ namespace Cavra.Actors.Silo.Credentials;
 /// </summary>
 public sealed partial class InstallationSecrets : IDisposable
 {
-    private readonly InstallationKey _key;
+    private readonly InstallationKeyRing _key;
     private readonly DataDirectory _data;
-    private readonly EvidenceKeys? _evidence;
+    private readonly EvidenceKeyRing? _evidence;
 
-    private InstallationSecrets(SealedValues values, InstallationKey key, DataDirectory data, EvidenceKeys? evidence) =>
+    private InstallationSecrets(SealedValueService values, InstallationKeyRing key, DataDirectory data, EvidenceKeyRing? evidence) =>
         (Values, _key, _data, _evidence) = (values, key, data, evidence);
 
     /// <summary>The encrypted store of credential values and keys.</summary>
-    public SealedValues Values { get; }
+    public SealedValueService Values { get; }
 
     /// <summary>The evidence signing keys. A server with the <c>worker</c> role has none.</summary>
-    public EvidenceKeys Evidence => _evidence ?? throw new InvalidOperationException("A worker has no evidence signing key.");
+    public EvidenceKeyRing Evidence => _evidence ?? throw new InvalidOperationException("A worker has no evidence signing key.");
 
     /// <summary>Validates this server's key and migrates legacy secrets from its data directory.</summary>
     /// <exception cref="SealedValueException">The key is missing or belongs to another installation.</exception>
-    internal static async Task<InstallationSecrets> Open(
+    internal static async Task<InstallationSecrets> OpenAndMigrateAsync(
         PostgresStorage storage, SiloSettings settings, DataDirectory data, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
-        var key = new InstallationKey(settings.KeyFile ?? data.InstallationKey, isGiven: settings.KeyFile is not null);
+        var key = new InstallationKeyRing(settings.KeyFile ?? data.InstallationKeyPath, isConfigured: settings.KeyFile is not null);
         try
         {
-            var values = new SealedValues(storage.SealedRows, key, isAlone: !settings.Cluster.IsShared);
-            if (settings.LostKey is { } lost && await values.GiveUp(lost) is var count and > 0)
-                LogGivenUp(loggers.CreateLogger<InstallationSecrets>(), count, lost);
+            var values = new SealedValueService(storage.SealedRows, key, isSingleServer: !settings.Cluster.IsShared);
+            if (settings.LostKeyId is { } lostKeyId && await values.DiscardLostKeyAsync(lostKeyId) is var count and > 0)
+                LogValuesDiscarded(loggers.CreateLogger<InstallationSecrets>(), count, lostKeyId);
             // A server with only the silo role does not lease credentials.
-            var handsOut = settings.Cluster.Role != ClusterRole.Silo;
-            await values.Check(handsOut ? [SealedKind.Credential] : [], cancellationToken);
-            if (handsOut)
-                await new FormerCredentials(storage, values, data, loggers.CreateLogger<FormerCredentials>()).Take(cancellationToken);
-            var signs = settings.Cluster.Role != ClusterRole.Worker;
-            var evidence = signs ? await StoredEvidenceKeys.Open(values, settings, data, cancellationToken) : null;
+            var leasesCredentials = settings.Cluster.Role != ClusterRole.Silo;
+            await values.VerifyActiveKeyAsync(leasesCredentials ? [SealedValueKinds.Credential] : [], cancellationToken);
+            if (leasesCredentials)
+                await new LegacyCredentialMigrator(storage, values, data, loggers.CreateLogger<LegacyCredentialMigrator>())
+                    .MigrateToDatabaseAsync(cancellationToken);
+            var signsEvidence = settings.Cluster.Role != ClusterRole.Worker;
+            var evidence = signsEvidence ? await EvidenceKeyStore.LoadAndPublishKeysAsync(values, settings, data, cancellationToken) : null;
             return new InstallationSecrets(values, key, data, evidence);
         }
         catch
@@ -55,29 +56,29 @@ public sealed partial class InstallationSecrets : IDisposable
     }
 
     /// <summary>Loads the evidence keys that other servers have added since the last load.</summary>
-    public async Task Refresh(CancellationToken cancellationToken)
+    public async Task ReloadEvidenceKeysAsync(CancellationToken cancellationToken)
     {
-        var known = Evidence.All.Length;
-        foreach (var stored in await StoredEvidenceKeys.Read(Values, cancellationToken)) Evidence.Add(stored);
-        if (Evidence.All.Length > known) StoredEvidenceKeys.Publish(Evidence, _data);
+        var previousCount = Evidence.LocalKeys.Length;
+        foreach (var stored in await EvidenceKeyStore.ReadStoredKeysAsync(Values, cancellationToken)) Evidence.AddLocalKey(stored);
+        if (Evidence.LocalKeys.Length > previousCount) EvidenceKeyStore.PublishPublicKeys(Evidence, _data);
         await ReloadTransitKeysAsync(cancellationToken);
     }
 
     /// <summary>Loads the public keys of the transit key versions that other servers have started to sign with.</summary>
     internal async Task ReloadTransitKeysAsync(CancellationToken cancellationToken)
     {
-        if (await StoredTransitKeys.LoadAsync(Values, Evidence, cancellationToken)) StoredEvidenceKeys.Publish(Evidence, _data);
+        if (await TransitPublicKeyStore.LoadNewKeysAsync(Values, Evidence, cancellationToken)) EvidenceKeyStore.PublishPublicKeys(Evidence, _data);
     }
 
     /// <summary>Stores and publishes the public key of a transit key version. Call this before the version signs anything.</summary>
     /// <returns>The key, which <see cref="Evidence"/> owns.</returns>
     /// <exception cref="SealedValueException">This server lacks the installation key.</exception>
-    internal async Task<EvidencePublicKey> UseTransitKeyAsync(string pem, int version)
+    internal async Task<EvidencePublicKey> RegisterTransitKeyAsync(string pem, int version)
     {
         using var offered = EvidencePublicKey.FromPem(pem);
-        if (Evidence.FindTransitKey(offered.KeyId) is null) await StoredTransitKeys.SaveAsync(Values, offered, version);
+        if (Evidence.FindTransitKey(offered.KeyId) is null) await TransitPublicKeyStore.SaveKeyAsync(Values, offered, version);
         var key = Evidence.AddTransitKey(pem);
-        if (Evidence.MarkAsSigning(key)) StoredEvidenceKeys.Publish(Evidence, _data);
+        if (Evidence.MarkAsSigning(key)) EvidenceKeyStore.PublishPublicKeys(Evidence, _data);
         return key;
     }
 
@@ -89,5 +90,5 @@ public sealed partial class InstallationSecrets : IDisposable
     }
 
     [LoggerMessage(2236, LogLevel.Warning, "Discarded {Count} encrypted values because their key {KeyId} is lost")]
-    private static partial void LogGivenUp(ILogger log, int count, string keyId);
+    private static partial void LogValuesDiscarded(ILogger log, int count, string keyId);
 }

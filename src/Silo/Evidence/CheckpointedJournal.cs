@@ -5,17 +5,17 @@ using Cavra.Actors.Journal;
 namespace Cavra.Actors.Silo.Evidence;
 
 /// <summary>Wraps the session journal and records each session's new chain head, so that the next checkpoint anchors it.</summary>
-internal sealed class CheckpointedJournal(ISessionJournal journal, Checkpoints checkpoints) : ISessionJournal
+internal sealed class CheckpointedJournal(ISessionJournal journal, EvidenceCheckpointService checkpoints) : ISessionJournal
 {
-    public async ValueTask<AppendResult> Append(SessionCommit commit)
+    public async ValueTask<AppendResult> AppendCommitAsync(SessionCommit commit)
     {
-        var result = await journal.Append(commit);
+        var result = await journal.AppendCommitAsync(commit);
         if (result.Outcome == AppendOutcome.Committed && !commit.Events.IsEmpty)
-            checkpoints.Note(new(commit.Session, commit.Events[^1].EventId, commit.Events[^1].Hash));
+            checkpoints.RecordHead(new(commit.Session, commit.Events[^1].EventId, commit.Events[^1].Hash));
         return result;
     }
 
-    public Task<SessionHistory?> Load(SessionId session) => journal.Load(session);
+    public Task<SessionHistory?> LoadHistoryAsync(SessionId session) => journal.LoadHistoryAsync(session);
 
-    public Task<long> LastSeq(SessionId session) => journal.LastSeq(session);
+    public Task<long> GetLastSequenceAsync(SessionId session) => journal.GetLastSequenceAsync(session);
 }

@@ -7,7 +7,7 @@ namespace Cavra.Actors.Silo.Evidence;
 internal sealed class LocalEvidenceSigner(SiloStorage storage) : IEvidenceSigner
 {
     /// <inheritdoc/>
-    public ValueTask<ISigningKey> GetCurrentKeyAsync(CancellationToken cancellationToken) => new(storage.Secrets.Evidence.Signing);
+    public ValueTask<ISigningKey> GetCurrentKeyAsync(CancellationToken cancellationToken) => new(storage.Secrets.Evidence.PrimaryKey);
 
     /// <inheritdoc/>
     public Task ReloadPublicKeysAsync(CancellationToken cancellationToken) => storage.Secrets.ReloadTransitKeysAsync(cancellationToken);

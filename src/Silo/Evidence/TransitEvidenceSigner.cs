@@ -20,7 +20,7 @@ internal sealed class TransitEvidenceSigner(IVaultIdentity identity, string moun
 
     /// <summary>Creates the signer for a key given as <c>MOUNT/KEY</c>.</summary>
     /// <exception cref="VaultSettingException">The key's name is invalid, or the server has no Vault login.</exception>
-    public static TransitEvidenceSigner Create(string key, ServerVault vault, SiloStorage storage)
+    public static TransitEvidenceSigner Create(string key, ServerVaultIdentities vault, SiloStorage storage)
     {
         var parts = key.Trim('/').Split('/');
         if (parts.Length < 2 || !parts.All(IsPathSegment))
@@ -33,10 +33,10 @@ internal sealed class TransitEvidenceSigner(IVaultIdentity identity, string moun
     /// <inheritdoc/>
     public async ValueTask<ISigningKey> GetCurrentKeyAsync(CancellationToken cancellationToken)
     {
-        var version = await CallAsync(identity, vault => vault.ReadTransitKeyAsync(mount, name, cancellationToken), cancellationToken);
+        var version = await CallVaultAsync(identity, vault => vault.ReadTransitKeyAsync(mount, name, cancellationToken), cancellationToken);
         try
         {
-            return new TransitKey(identity, version, await storage.Secrets.UseTransitKeyAsync(version.PublicKeyPem, version.Version));
+            return new TransitSigningKey(identity, version, await storage.Secrets.RegisterTransitKeyAsync(version.PublicKeyPem, version.Version));
         }
         catch (Exception error) when (error is StoreUnavailableException or SealedValueException or SecretMemoryException or CryptographicException
             or IOException or UnauthorizedAccessException)
@@ -52,12 +52,12 @@ internal sealed class TransitEvidenceSigner(IVaultIdentity identity, string moun
     private static bool IsPathSegment(string text) =>
         text is not ("" or "." or "..") && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.');
 
-    private static async Task<T> CallAsync<T>(IVaultIdentity identity, Func<VaultSession, Task<T>> call, CancellationToken cancellationToken)
+    private static async Task<T> CallVaultAsync<T>(IVaultIdentity identity, Func<VaultSession, Task<T>> call, CancellationToken cancellationToken)
     {
-        using var correlation = VaultCorrelation.BeginPurpose(Purpose);
+        using var correlation = VaultCorrelation.BeginPurposeScope(Purpose);
         try
         {
-            return await identity.RunAsync(call, cancellationToken);
+            return await identity.CallWithTokenAsync(call, cancellationToken);
         }
         catch (VaultException error)
         {
@@ -65,15 +65,16 @@ internal sealed class TransitEvidenceSigner(IVaultIdentity identity, string moun
         }
     }
 
-    private sealed class TransitKey(IVaultIdentity identity, TransitKeyVersion version, EvidencePublicKey publicKey) : ISigningKey
+    private sealed class TransitSigningKey(IVaultIdentity identity, TransitKeyVersion version, EvidencePublicKey publicKey) : ISigningKey
     {
         public EvidencePublicKey PublicKey => publicKey;
 
         public async ValueTask<byte[]> SignAsync(ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
         {
-            var signature = await CallAsync(identity, vault => vault.SignAsync(version, data, cancellationToken), cancellationToken);
+            var signature = await CallVaultAsync(
+                identity, vault => vault.SignWithTransitKeyAsync(version, data, cancellationToken), cancellationToken);
             // One invalid signature would make the append-only anchor file fail verification permanently.
-            return publicKey.Verify(data.Span, signature) ? signature : throw new EvidenceSigningException(
+            return publicKey.VerifySignature(data.Span, signature) ? signature : throw new EvidenceSigningException(
                 $"Evidence cannot be signed: the signature does not match version {version.Version} of {version.Mount}/{version.Name}. Try again.");
         }
     }

@@ -13,9 +13,9 @@ internal sealed class HookDirectory(SiloStorage storage, TimeProvider time, ILog
 {
     private FrozenDictionary<string, StoredHook> _byId = FrozenDictionary<string, StoredHook>.Empty;
 
-    public StoredHook? Find(string hookId) => Volatile.Read(ref _byId).GetValueOrDefault(hookId);
+    public StoredHook? FindByHookId(string hookId) => Volatile.Read(ref _byId).GetValueOrDefault(hookId);
 
-    protected override Task Take(IReadOnlyCollection<Registry<StoredHook>> registries, CancellationToken cancellationToken)
+    protected override Task OnRegistriesLoadedAsync(IReadOnlyCollection<Registry<StoredHook>> registries, CancellationToken cancellationToken)
     {
         Volatile.Write(ref _byId, registries.SelectMany(r => r.Items.Values).ToFrozenDictionary(h => h.Hook.HookId, StringComparer.Ordinal));
         return Task.CompletedTask;

@@ -6,10 +6,10 @@ namespace Cavra.Actors.Silo.Hosting;
 public sealed partial class ServerHost
 {
     [LoggerMessage(5007, LogLevel.Information, "The {Role} is running; serving health checks and metrics on {Address}")]
-    private static partial void StartedWithoutApi(ILogger logger, ClusterRole role, string address);
+    private static partial void LogStartedWithoutApi(ILogger logger, ClusterRole role, string address);
 
     [LoggerMessage(5305, LogLevel.Warning, "The server did not shut down cleanly after it failed to start")]
-    private static partial void StopFailed(ILogger logger, Exception e);
+    private static partial void LogStopFailed(ILogger logger, Exception e);
 
     [LoggerMessage(
         5006,
@@ -17,5 +17,5 @@ public sealed partial class ServerHost
         "The wall clock jumped by {Difference}. Deadlines adjust gradually, by 1% of elapsed time, or immediately after a "
             + "restart. Check NTP on this machine (docs/adr/0010)"
     )]
-    private static partial void ClockStepped(ILogger logger, TimeSpan difference);
+    private static partial void LogClockJumped(ILogger logger, TimeSpan difference);
 }

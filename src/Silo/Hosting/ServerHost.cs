@@ -42,12 +42,12 @@ public sealed partial class ServerHost : IAsyncDisposable
     public ServerHost(ServerSettings settings, IConfiguration configuration, TimeProvider? clock = null)
     {
         (_settings, _configuration) = (settings, configuration);
-        settings.Data.Create();
-        PrivateFile.CreateFolder(settings.Data.Logs);
-        Loggers = LogFiles.Open(settings, configuration);
+        settings.Data.EnsureCreated();
+        PrivateFile.CreateFolder(settings.Data.LogsDirectory);
+        Loggers = ServerLoggerFactory.Create(settings, configuration);
         _log = Loggers.CreateLogger<ServerHost>();
-        var wall = clock ?? (settings.ClockOffset == TimeSpan.Zero ? TimeProvider.System : new OffsetTimeProvider(settings.ClockOffset));
-        Time = new SteadyTimeProvider(wall, step => ClockStepped(_log, step));
+        var wallClock = clock ?? (settings.ClockOffset == TimeSpan.Zero ? TimeProvider.System : new OffsetTimeProvider(settings.ClockOffset));
+        Time = new SteadyTimeProvider(wallClock, step => LogClockJumped(_log, step));
     }
 
     /// <summary>The logger factory of the process.</summary>
@@ -69,19 +69,20 @@ public sealed partial class ServerHost : IAsyncDisposable
     public WebApplicationBuilder CreateBuilder(string serviceName)
     {
         var metrics = _metrics = new MetricRegistry();
-        var storage = _storage = CavraSilo.OpenStorage(_configuration, _settings.Data.Root, _settings.Host, Time, Loggers, metrics.Meter);
+        var storage = _storage = CavraSiloExtensions.OpenStorage(
+            _configuration, _settings.Data.Root, _settings.ServerName, Time, Loggers, metrics.Meter);
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         builder.Configuration.Sources.Clear();
         builder.Configuration.AddConfiguration(_configuration);
-        builder.Configuration.AddInMemoryCollection(TraceExport.Variables());
-        builder.WebHost.ConfigureKestrel(Listen);
+        builder.Configuration.AddInMemoryCollection(OtlpTracing.GetOtelVariables());
+        builder.WebHost.ConfigureKestrel(ConfigureKestrel);
         var services = builder.Services;
         services.Configure<HostOptions>(options => options.ShutdownTimeout = ShutdownTimeout);
         services.AddSingleton(Loggers).AddSingleton(_settings).AddSingleton(_settings.Redaction);
         services.AddSingleton(Time).AddSingleton<TimeProvider>(Time).AddSingleton(new WallClock(Time.Wall));
         services.AddSingleton(metrics).AddSingleton(metrics.Meter).AddSingleton<ServerMetrics>();
         if (_settings.IsDevelopment) services.AddSingleton(DevelopmentUsers.Subjects);
-        services.AddTraceExport(serviceName, Environment.MachineName, SettingTable.GrainTraces.Value(_configuration) ? GrainCallSources : []);
+        services.AddTraceExport(serviceName, Environment.MachineName, SiloSettingTable.GrainTraces.GetValue(_configuration) ? GrainCallSources : []);
         // Register before the caller's services: hosted services stop in reverse order, and the API writes to the database until it has stopped.
         services.AddCavraSilo(_configuration, _settings.Data.Root, storage);
         services.AddServerHealthChecks();
@@ -107,21 +108,21 @@ public sealed partial class ServerHost : IAsyncDisposable
         _needsStop = true;
         // Delete the address file on shutdown so that clients do not find a stopping server. Register the callback only after a successful
         // start, so that a failed start does not delete another process's file.
-        App.Lifetime.ApplicationStopping.Register(() => File.Delete(_settings.DevFile));
+        App.Lifetime.ApplicationStopping.Register(() => File.Delete(_settings.DevFilePath));
     }
 
     /// <summary>Builds and starts an application that serves only health checks and metrics, and publishes its address.</summary>
     public async Task<DevFile> StartWithoutApiAsync(WebApplicationBuilder builder)
     {
-        builder.Services.AddSingleton<HealthEndpoint>();
+        builder.Services.AddSingleton<HealthOnlyEndpoints>();
         var app = Build(builder);
-        app.Run(Services.GetRequiredService<HealthEndpoint>().HandleAsync);
+        app.Run(Services.GetRequiredService<HealthOnlyEndpoints>().HandleRequestAsync);
         await StartAsync();
         var file = _settings.CreateDevFile(GetLocalUrl(Uri.UriSchemeHttp), Storage.ConnectionString);
-        file.Write(_settings.DevFile);
-        Services.GetRequiredService<HostListening>().Begin();
+        file.Write(_settings.DevFilePath);
+        Services.GetRequiredService<ServerListeningSignal>().MarkListening();
         var address = GetListenUrl(Uri.UriSchemeHttp);
-        StartedWithoutApi(_log, _settings.Role, address);
+        LogStartedWithoutApi(_log, _settings.Role, address);
         return file;
     }
 
@@ -173,7 +174,7 @@ public sealed partial class ServerHost : IAsyncDisposable
         }
     }
 
-    private void Listen(KestrelServerOptions kestrel)
+    private void ConfigureKestrel(KestrelServerOptions kestrel)
     {
         kestrel.AddServerHeader = false;
         kestrel.Listen(_settings.ApiAddress, _settings.ApiPort, listen => listen.Protocols = HttpProtocols.Http1);
@@ -189,7 +190,7 @@ public sealed partial class ServerHost : IAsyncDisposable
         catch (Exception error)
         {
             // Only log this error, so that the caller reports the original one.
-            StopFailed(_log, error);
+            LogStopFailed(_log, error);
         }
     }
 }

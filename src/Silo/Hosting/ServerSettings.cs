@@ -16,13 +16,13 @@ public record ServerSettings
     public required DataDirectory Data { get; init; }
 
     /// <summary>The name that distinguishes this process from others that share the data directory.</summary>
-    public string Host { get; init; } = DataDirectory.DefaultHost;
+    public string ServerName { get; init; } = DataDirectory.DefaultServerName;
 
     /// <summary>The role of this process in the cluster.</summary>
     public ClusterRole Role { get; init; }
 
     /// <summary>The file in which this process publishes its addresses.</summary>
-    public string DevFile => Data.DevFileOf(Host);
+    public string DevFilePath => Data.GetDevFilePath(ServerName);
 
     /// <summary>The HTTP address. A process without an API serves only health checks and metrics on it.</summary>
     public IPAddress ApiAddress { get; init; } = IPAddress.Loopback;
@@ -46,26 +46,26 @@ public record ServerSettings
     public RedactionRules Redaction { get; init; } = RedactionRules.BuiltIn;
 
     /// <summary>The addresses that this process listens on.</summary>
-    public virtual ImmutableArray<Listener> Listeners =>
+    public virtual ImmutableArray<ListenerAddress> Listeners =>
         [new(new IPEndPoint(ApiAddress, ApiPort), ServerSettingTable.ApiAddress, ServerSettingTable.ApiPort), .. OptionalListeners];
 
-    private ImmutableArray<Listener> OptionalListeners { get; init; } = [];
+    private ImmutableArray<ListenerAddress> OptionalListeners { get; init; } = [];
 
     /// <summary>Reads and validates the settings.</summary>
     /// <exception cref="SettingException">A setting is invalid.</exception>
     public static ServerSettings Read(IConfiguration configuration, string currentDirectory)
     {
-        var cluster = ClusterSettings.Read(configuration);
+        var cluster = ClusterSettings.FromConfiguration(configuration);
         var metrics = ReadMetricsAddress(configuration);
         var settings = new ServerSettings
         {
-            Data = DataDirectory.From(ServerSettingTable.Data.Text(configuration), currentDirectory),
-            Host = ReadName(configuration, cluster),
+            Data = DataDirectory.FromConfiguredPath(ServerSettingTable.Data.GetText(configuration), currentDirectory),
+            ServerName = ReadServerName(configuration, cluster),
             Role = cluster.Role,
-            ApiAddress = ServerSettingTable.ApiAddress.Value(configuration),
-            ApiPort = ServerSettingTable.ApiPort.Value(configuration),
+            ApiAddress = ServerSettingTable.ApiAddress.GetValue(configuration),
+            ApiPort = ServerSettingTable.ApiPort.GetValue(configuration),
             MetricsAddress = metrics,
-            Jwks = ServerSettingTable.Jwks.Text(configuration),
+            Jwks = ServerSettingTable.Jwks.GetText(configuration),
             ClockOffset = ReadClockOffset(configuration),
             Redaction = ReadRedactionRules(configuration, currentDirectory),
             OptionalListeners = [.. ListOptionalListeners(cluster, metrics)],
@@ -76,7 +76,7 @@ public record ServerSettings
                 "CAVRA_CLOCK_OFFSET", "is only allowed with the development identity provider, but CAVRA_JWKS is set");
     }
 
-    /// <summary>Creates the contents of <see cref="DevFile"/>, without a worker port or tokens.</summary>
+    /// <summary>Creates the contents of <see cref="DevFilePath"/>, without a worker port or tokens.</summary>
     /// <param name="address">The base URL of this process, or an empty string if it does not listen.</param>
     /// <param name="database">The database connection string.</param>
     public DevFile CreateDevFile(string address, string database) => new()
@@ -84,59 +84,61 @@ public record ServerSettings
         Api = address,
         Agent = "",
         Console = address + "/",
-        AgentCa = Data.WorkerAuthorityCertificate,
-        Jwks = Jwks ?? Data.Jwks,
+        AgentCa = Data.WorkerCaCertificateFile,
+        Jwks = Jwks ?? Data.JwksFile,
         DataDir = Data.Root,
         Database = database,
-        Logs = Data.Logs,
-        Pids = Data.PidsFile,
+        Logs = Data.LogsDirectory,
+        Pids = Data.PidsFilePath,
         Tokens = ImmutableSortedDictionary<string, string>.Empty,
     };
 
     /// <summary>Creates a valid process name from a prefix and the name of this machine.</summary>
-    internal static string CreateName(string prefix) =>
+    internal static string CreateServerName(string prefix) =>
         string.Concat((prefix + Environment.MachineName).ToLowerInvariant().Select(c => char.IsAsciiLetterOrDigit(c) ? c : '-').Take(MaxNameLength));
 
-    private static IEnumerable<Listener> ListOptionalListeners(ClusterSettings cluster, IPEndPoint? metrics)
+    private static IEnumerable<ListenerAddress> ListOptionalListeners(ClusterSettings cluster, IPEndPoint? metrics)
     {
         if (metrics is not null) yield return new(metrics, ServerSettingTable.MetricsAddress, ServerSettingTable.MetricsAddress);
         if (!cluster.IsShared || cluster.IsClient) yield break;
-        yield return new(new IPEndPoint(cluster.Address, cluster.SiloPort), SettingTable.ClusterAddress, SettingTable.SiloPort);
-        yield return new(new IPEndPoint(cluster.Address, cluster.GatewayPort), SettingTable.ClusterAddress, SettingTable.GatewayPort);
+        yield return new(new IPEndPoint(cluster.Address, cluster.SiloPort), SiloSettingTable.ClusterAddress, SiloSettingTable.SiloPort);
+        yield return new(new IPEndPoint(cluster.Address, cluster.GatewayPort), SiloSettingTable.ClusterAddress, SiloSettingTable.GatewayPort);
     }
 
-    private static string ReadName(IConfiguration configuration, ClusterSettings cluster)
+    private static string ReadServerName(IConfiguration configuration, ClusterSettings cluster)
     {
-        if (ServerSettingTable.Host.Text(configuration) is not { } name)
-            return cluster.IsShared ? CreateName(prefix: "") : DataDirectory.DefaultHost;
+        if (ServerSettingTable.ServerName.GetText(configuration) is not { } name)
+            return cluster.IsShared ? CreateServerName(prefix: "") : DataDirectory.DefaultServerName;
         return name.Length <= MaxNameLength && name.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-')
             ? name
-            : throw ServerSettingTable.Host.Wrong(name);
+            : throw ServerSettingTable.ServerName.CreateInvalidValueException(name);
     }
 
     private static IPEndPoint? ReadMetricsAddress(IConfiguration configuration)
     {
-        if (ServerSettingTable.MetricsAddress.Text(configuration) is not { } text) return null;
-        return IPEndPoint.TryParse(text, out var address) ? address : throw ServerSettingTable.MetricsAddress.Wrong(text);
+        if (ServerSettingTable.MetricsAddress.GetText(configuration) is not { } text) return null;
+        return IPEndPoint.TryParse(text, out var address) ? address : throw ServerSettingTable.MetricsAddress.CreateInvalidValueException(text);
     }
 
     private static TimeSpan ReadClockOffset(IConfiguration configuration)
     {
-        var text = ServerSettingTable.ClockOffset.Text(configuration)!;
-        if (!DurationText.TryParse(text.TrimStart('+', '-'), out var duration)) throw ServerSettingTable.ClockOffset.Wrong(text);
+        var text = ServerSettingTable.ClockOffset.GetText(configuration)!;
+        if (!DurationFormat.TryParse(text.TrimStart('+', '-'), out var duration))
+            throw ServerSettingTable.ClockOffset.CreateInvalidValueException(text);
         return text.StartsWith('-') ? -duration : duration;
     }
 
     private static RedactionRules ReadRedactionRules(IConfiguration configuration, string currentDirectory)
     {
-        if (ServerSettingTable.RedactionPatterns.Text(configuration) is not { } path) return RedactionRules.BuiltIn;
+        if (ServerSettingTable.RedactionPatterns.GetText(configuration) is not { } path) return RedactionRules.BuiltIn;
         try
         {
             return RedactionRules.Load(Path.GetFullPath(path, currentDirectory));
         }
         catch (RedactionRulesException error)
         {
-            throw new SettingException(ServerSettingTable.RedactionPatterns.Variable, $"refers to {path}, which cannot be loaded: {error.Message}");
+            throw new SettingException(
+                ServerSettingTable.RedactionPatterns.VariableName, $"refers to {path}, which cannot be loaded: {error.Message}");
         }
     }
 }

@@ -8,7 +8,7 @@ namespace Cavra.Actors.Silo.Hosting;
 /// <summary>The <c>cavra-silo</c> program: runs the <c>silo</c> role, or the <c>database</c> role of a local cluster.</summary>
 public static class SiloProgram
 {
-    private const string Name = "cavra-silo";
+    private const string ProgramName = "cavra-silo";
 
     private const string Usage = """
         Usage: cavra-silo [--config FILE]
@@ -37,11 +37,11 @@ public static class SiloProgram
     {
         if (arguments.Contains("--help") || arguments.Contains("-h") || arguments is ["--version"])
         {
-            await Console.Out.WriteLineAsync(arguments is ["--version"] ? ProductVersion.Text : Usage);
+            await Console.Out.WriteLineAsync(arguments is ["--version"] ? ProductVersion.FullVersion : Usage);
             return 0;
         }
 
-        LoopbackBypass.Use();
+        LoopbackBypassProxy.InstallAsDefaultProxy();
         ServerSettings? settings = null;
         try
         {
@@ -49,12 +49,12 @@ public static class SiloProgram
             ApplyDefaults(configuration);
             ValidateRole(configuration);
             settings = ServerSettings.Read(configuration, Environment.CurrentDirectory);
-            await RunRoleAsync(settings, configuration, Name);
+            await RunRoleAsync(settings, configuration, ProgramName);
             return 0;
         }
-        catch (Exception error) when (StartupErrors.Explain(error, settings) is { } explanation)
+        catch (Exception error) when (StartupErrorFormatter.FormatError(error, settings) is { } explanation)
         {
-            await Console.Error.WriteLineAsync($"{Name}: error: {explanation}");
+            await Console.Error.WriteLineAsync($"{ProgramName}: error: {explanation}");
             return 1;
         }
     }
@@ -70,22 +70,22 @@ public static class SiloProgram
     {
         if (settings.Role == ClusterRole.Database)
         {
-            await DatabaseHost.RunAsync(settings, configuration);
+            await LocalDatabaseServer.RunAsync(settings, configuration);
             return;
         }
 
-        using var memory = IdleMemory.Start();
-        await using var host = new ServerHost(settings, configuration);
-        await host.StartWithoutApiAsync(host.CreateBuilder(serviceName));
-        await host.WaitForShutdownAsync();
+        using var idleMemory = IdleMemoryTrimmer.Start();
+        await using var server = new ServerHost(settings, configuration);
+        await server.StartWithoutApiAsync(server.CreateBuilder(serviceName));
+        await server.WaitForShutdownAsync();
     }
 
     private static void ApplyDefaults(IConfiguration configuration)
     {
-        SetDefault(SettingTable.ClusterRole, "silo");
+        SetDefault(SiloSettingTable.ClusterRole, "silo");
         // An API host on the same machine may share the data directory. Its default name is the machine's name.
-        if (SettingTable.ClusterRole.Value(configuration) == ClusterRole.Silo)
-            SetDefault(ServerSettingTable.Host, ServerSettings.CreateName("silo-"));
+        if (SiloSettingTable.ClusterRole.GetValue(configuration) == ClusterRole.Silo)
+            SetDefault(ServerSettingTable.ServerName, ServerSettings.CreateServerName("silo-"));
 
         void SetDefault(Setting setting, string value)
         {
@@ -95,12 +95,13 @@ public static class SiloProgram
 
     private static void ValidateRole(IConfiguration configuration)
     {
-        var setting = SettingTable.ClusterRole;
-        var role = setting.Value(configuration);
+        var setting = SiloSettingTable.ClusterRole;
+        var role = setting.GetValue(configuration);
         if (SupportsRole(role)) return;
         var remedy = role == ClusterRole.Worker
             ? "To run steps, start a worker (cavra-worker), or start the API host program (Cavra.Actors.ApiHost) with this role."
             : "For this role, start the API host (the cavra-host service or image, or Cavra.Actors.ApiHost).";
-        throw new SettingException(setting.Variable, $"is '{setting.Text(configuration)}', but {Name} supports only 'silo' and 'database'. {remedy}");
+        throw new SettingException(
+            setting.VariableName, $"is '{setting.GetText(configuration)}', but {ProgramName} supports only 'silo' and 'database'. {remedy}");
     }
 }

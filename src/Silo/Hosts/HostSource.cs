@@ -11,7 +11,7 @@ namespace Cavra.Actors.Silo.Hosts;
 public sealed record HostSource
 {
     private const int MaxSources = 100;
-    private static readonly JsonSerializerOptions Json = new()
+    private static readonly JsonSerializerOptions JsonOptions = new()
     {
         PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
         UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
@@ -34,48 +34,50 @@ public sealed record HostSource
     public bool AllowMissing { get; init; }
 
     /// <summary>The interval between imports, or zero if <see cref="Every"/> is invalid.</summary>
-    internal TimeSpan Interval => DurationText.TryParse(Every, out var interval) ? interval : TimeSpan.Zero;
+    internal TimeSpan Interval => DurationFormat.TryParse(Every, out var interval) ? interval : TimeSpan.Zero;
 
     /// <summary>Reads and validates the sources in a JSON file. Returns an empty array if <paramref name="path"/> is null.</summary>
     /// <exception cref="SettingException">The file cannot be read or is invalid.</exception>
-    internal static ImmutableArray<HostSource> Read(Setting setting, string? path)
+    internal static ImmutableArray<HostSource> LoadFromFile(Setting setting, string? path)
     {
         if (path is null) return [];
         try
         {
-            var sources = JsonSerializer.Deserialize<ImmutableArray<HostSource>>(File.ReadAllBytes(path), Json);
+            var sources = JsonSerializer.Deserialize<ImmutableArray<HostSource>>(File.ReadAllBytes(path), JsonOptions);
             if (sources.IsDefault || sources.Length > MaxSources)
-                throw new SettingException(setting.Variable, $"must refer to a file that lists at most {MaxSources} host sources");
+                throw new SettingException(setting.VariableName, $"must refer to a file that lists at most {MaxSources} host sources");
             foreach (var source in sources)
             {
-                if (source.Problem() is { } problem) throw new SettingException(setting.Variable, $"{path}: the source '{source.Name}' {problem}");
+                if (source.GetValidationError() is { } problem)
+                    throw new SettingException(setting.VariableName, $"{path}: the source '{source.Name}' {problem}");
             }
 
             return sources;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException)
         {
-            throw new SettingException(setting.Variable, $"cannot be read: {e.Message}");
+            throw new SettingException(setting.VariableName, $"cannot be read: {e.Message}");
         }
     }
 
-    private string? Problem()
+    private string? GetValidationError()
     {
-        if (Name.Length is 0 or > HostImportOptions.MaxSource) return $"must have a name of 1 to {HostImportOptions.MaxSource} characters";
+        if (Name.Length is 0 or > HostImportOptions.MaxSourceLength)
+            return $"must have a name of 1 to {HostImportOptions.MaxSourceLength} characters";
         if (Tenant.Length == 0) return "must specify the tenant in the 'tenant' field";
-        if (EnvironmentWords.Parse(EnvironmentMap) is null) return "must have a valid 'environment_map' field, such as test=staging, qa=staging";
+        if (EnvironmentAliasMap.Parse(EnvironmentMap) is null) return "must have a valid 'environment_map' field, such as test=staging, qa=staging";
         if (Url is null == Program is null) return "must set either the 'url' field or the 'program' field, but not both";
         if (Program is { } program && (program.IsDefaultOrEmpty || !Path.IsPathRooted(program[0])))
             return "must set 'program' to an absolute path followed by its arguments";
-        if (Url is { } url && !IsPrivate(url)) return "must use an https URL; http is only allowed for localhost";
+        if (Url is { } url && !IsHttpsOrLoopback(url)) return "must use an https URL; http is only allowed for localhost";
         return Interval >= TimeSpan.FromSeconds(10) && Interval <= TimeSpan.FromDays(7) ? null : "must set 'every' to an interval from 10s to 7d";
     }
 
     // The inventory determines which hosts steps log in to, so it must be protected from tampering in transit.
-    private static bool IsPrivate(Uri url)
+    private static bool IsHttpsOrLoopback(Uri url)
     {
         if (!url.IsAbsoluteUri) return false;
-        var isHere = IPAddress.TryParse(url.Host.Trim('[', ']'), out var address) && IPAddress.IsLoopback(address);
-        return url.Scheme == "https" || (url.Scheme == "http" && isHere);
+        var isLoopback = IPAddress.TryParse(url.Host.Trim('[', ']'), out var address) && IPAddress.IsLoopback(address);
+        return url.Scheme == "https" || (url.Scheme == "http" && isLoopback);
     }
 }

@@ -11,23 +11,23 @@ namespace Cavra.Actors.Silo.Hosts;
 /// </summary>
 internal sealed class HostSourceReader(HttpClient http)
 {
-    private const int MaxError = 300;
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(60);
+    private const int MaxStderrBytes = 300;
+    private static readonly TimeSpan FetchTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>Registers the reader as a typed HTTP client.</summary>
     public static void AddHttpClient(IServiceCollection services) => services
-        .AddHttpClient<HostSourceReader>(client => (client.Timeout, client.MaxResponseContentBufferSize) = (Longest, HostFile.MaxBytes))
+        .AddHttpClient<HostSourceReader>(client => (client.Timeout, client.MaxResponseContentBufferSize) = (FetchTimeout, HostFile.MaxBytes))
         .ConfigurePrimaryHttpMessageHandler(() => new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false });
 
     /// <summary>Returns the contents of the source's inventory file.</summary>
     /// <exception cref="HostSourceException">The download or the program failed.</exception>
-    public async Task<byte[]> Read(HostSource source, CancellationToken cancellationToken)
+    public async Task<byte[]> ReadInventoryAsync(HostSource source, CancellationToken cancellationToken)
     {
         try
         {
             return source.Url is { } url
-                ? await Fetch(url, source.TokenFile, cancellationToken)
-                : await Run([.. source.Program!.Value], cancellationToken);
+                ? await DownloadInventoryAsync(url, source.TokenFile, cancellationToken)
+                : await RunInventoryProgramAsync([.. source.Program!.Value], cancellationToken);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or UnauthorizedAccessException or System.ComponentModel.Win32Exception)
         {
@@ -35,11 +35,11 @@ internal sealed class HostSourceReader(HttpClient http)
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new HostSourceException($"timed out after {Longest.TotalSeconds:0} s");
+            throw new HostSourceException($"timed out after {FetchTimeout.TotalSeconds:0} s");
         }
     }
 
-    private async Task<byte[]> Fetch(Uri url, string? tokenFile, CancellationToken cancellationToken)
+    private async Task<byte[]> DownloadInventoryAsync(Uri url, string? tokenFile, CancellationToken cancellationToken)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, url);
         // Read the token file for every request, because tokens are rotated in place.
@@ -51,29 +51,29 @@ internal sealed class HostSourceReader(HttpClient http)
             : throw new HostSourceException($"the server returned HTTP {(int)response.StatusCode}");
     }
 
-    private static async Task<byte[]> Run(string[] program, CancellationToken cancellationToken)
+    private static async Task<byte[]> RunInventoryProgramAsync(string[] program, CancellationToken cancellationToken)
     {
-        var start = new ProcessStartInfo(program[0], program[1..])
+        var startInfo = new ProcessStartInfo(program[0], program[1..])
         {
             UseShellExecute = false,
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        var path = start.Environment.TryGetValue("PATH", out var own) ? own : null;
-        start.Environment.Clear();
-        start.Environment["PATH"] = path ?? "/usr/bin:/bin";
-        using var process = Process.Start(start)!;
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(Longest);
+        var path = startInfo.Environment.TryGetValue("PATH", out var inheritedPath) ? inheritedPath : null;
+        startInfo.Environment.Clear();
+        startInfo.Environment["PATH"] = path ?? "/usr/bin:/bin";
+        using var process = Process.Start(startInfo)!;
+        using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        timeoutSource.CancelAfter(FetchTimeout);
         try
         {
             process.StandardInput.Close();
-            var errors = ReadUpTo(process.StandardError.BaseStream, MaxError, keepReading: true, limit.Token);
-            var output = await ReadUpTo(process.StandardOutput.BaseStream, HostFile.MaxBytes, keepReading: false, limit.Token);
-            await process.WaitForExitAsync(limit.Token);
+            var stderrTask = ReadWithLimitAsync(process.StandardError.BaseStream, MaxStderrBytes, discardExcess: true, timeoutSource.Token);
+            var output = await ReadWithLimitAsync(process.StandardOutput.BaseStream, HostFile.MaxBytes, discardExcess: false, timeoutSource.Token);
+            await process.WaitForExitAsync(timeoutSource.Token);
             if (process.ExitCode == 0) return output;
-            throw new HostSourceException($"the program exited with code {process.ExitCode}: {Encoding.UTF8.GetString(await errors).Trim()}");
+            throw new HostSourceException($"the program exited with code {process.ExitCode}: {Encoding.UTF8.GetString(await stderrTask).Trim()}");
         }
         finally
         {
@@ -81,14 +81,14 @@ internal sealed class HostSourceReader(HttpClient http)
         }
     }
 
-    private static async Task<byte[]> ReadUpTo(Stream stream, int most, bool keepReading, CancellationToken cancellationToken)
+    private static async Task<byte[]> ReadWithLimitAsync(Stream stream, int maxBytes, bool discardExcess, CancellationToken cancellationToken)
     {
         using var bytes = new MemoryStream();
         var buffer = new byte[16 * 1024];
         while (await stream.ReadAsync(buffer, cancellationToken) is > 0 and var count)
         {
-            if (!keepReading && bytes.Length + count > most) throw new HostSourceException($"the inventory is larger than {most} bytes");
-            await bytes.WriteAsync(buffer.AsMemory(0, (int)Math.Min(count, most - bytes.Length)), cancellationToken);
+            if (!discardExcess && bytes.Length + count > maxBytes) throw new HostSourceException($"the inventory is larger than {maxBytes} bytes");
+            await bytes.WriteAsync(buffer.AsMemory(0, (int)Math.Min(count, maxBytes - bytes.Length)), cancellationToken);
         }
 
         return bytes.ToArray();

@@ -16,19 +16,19 @@ namespace Cavra.Actors.Silo.Lifetime;
 /// Opens the database before the grains start and closes it after they stop. Uses the configured database, or else a private PostgreSQL
 /// server in the data directory.
 /// </summary>
-public sealed class SiloStorage(SiloSettings settings, SiloPlace place, TimeProvider time, ILoggerFactory loggers, Meter? meter = null)
+public sealed class SiloStorage(SiloSettings settings, SiloIdentity identity, TimeProvider time, ILoggerFactory loggers, Meter? meter = null)
     : IHostedService,
         IAsyncDisposable
 {
     private PostgresStorage? _storage;
-    private PrivateCluster? _cluster;
+    private PrivatePostgresCluster? _cluster;
     private InstallationSecrets? _secrets;
-    private Task? _opening;
+    private Task? _openTask;
 
     /// <summary>The open database. Blocks while the database is still opening.</summary>
     /// <exception cref="InvalidOperationException">The server has not started.</exception>
     public PostgresStorage Storage =>
-        _storage ?? Opened() ?? throw new InvalidOperationException("The database is not open yet because the server has not started.");
+        _storage ?? WaitForStorage() ?? throw new InvalidOperationException("The database is not open yet because the server has not started.");
 
     /// <summary>The queue of committed changes that have not been published to readers yet.</summary>
     public ChangeOutbox Changes { get; } = new();
@@ -44,16 +44,16 @@ public sealed class SiloStorage(SiloSettings settings, SiloPlace place, TimeProv
     /// Starts opening the database in the background while the server is being built. The first service that needs the database waits for
     /// it.
     /// </summary>
-    public void Begin() => _opening = Task.Run(() => Open(CancellationToken.None));
+    public void StartOpening() => _openTask = Task.Run(() => OpenStorageAndSecretsAsync(CancellationToken.None));
 
     /// <inheritdoc/>
-    public Task StartAsync(CancellationToken cancellationToken) => _opening ??= Open(cancellationToken);
+    public Task StartAsync(CancellationToken cancellationToken) => _openTask ??= OpenStorageAndSecretsAsync(cancellationToken);
 
     /// <summary>
     /// Clears the Orleans membership table of a private database. Call this only when no listed silo can be running. Otherwise, a joining
     /// silo would wait for each stale entry.
     /// </summary>
-    public async Task ForgetSilos(CancellationToken cancellationToken)
+    public async Task ClearMembershipTableAsync(CancellationToken cancellationToken)
     {
         // An external database may list silos of clusters that this machine does not know about.
         if (_cluster is null) return;
@@ -63,21 +63,22 @@ public sealed class SiloStorage(SiloSettings settings, SiloPlace place, TimeProv
         await command.ExecuteNonQueryAsync(cancellationToken);
     }
 
-    private PostgresStorage? Opened()
+    private PostgresStorage? WaitForStorage()
     {
 #pragma warning disable VSTHRD002 // Services are made synchronously; the task runs on the pool and needs nothing of this thread.
-        _opening?.GetAwaiter().GetResult();
+        _openTask?.GetAwaiter().GetResult();
 #pragma warning restore VSTHRD002
         return _storage;
     }
 
-    private async Task Open(CancellationToken cancellationToken)
+    private async Task OpenStorageAndSecretsAsync(CancellationToken cancellationToken)
     {
-        var storage = await OpenDatabase(cancellationToken);
+        var storage = await OpenDatabaseAsync(cancellationToken);
         try
         {
             if (settings.Cluster.Role != ClusterRole.Database)
-                _secrets = await InstallationSecrets.Open(storage, settings, new DataDirectory(place.DataDirectory), loggers, cancellationToken);
+                _secrets = await InstallationSecrets.OpenAndMigrateAsync(
+                    storage, settings, new DataDirectory(identity.DataDirectory), loggers, cancellationToken);
 
             _storage = storage;
         }
@@ -88,31 +89,31 @@ public sealed class SiloStorage(SiloSettings settings, SiloPlace place, TimeProv
         }
     }
 
-    private async Task<PostgresStorage> OpenDatabase(CancellationToken cancellationToken)
+    private async Task<PostgresStorage> OpenDatabaseAsync(CancellationToken cancellationToken)
     {
         var options = new StorageOptions
         {
-            Host = place.Host,
-            Notices = settings.Notifications.Routing(),
-            Changed = Changes.Add,
+            ServerName = identity.ServerName,
+            NotificationRoutes = settings.Notifications.BuildRouting(),
+            OnChanged = Changes.AddChange,
             Meter = meter,
-            KeptFileLifetime = settings.KeptFileLifetime,
+            ArtifactLifetime = settings.ArtifactLifetime,
         };
         if (settings.Database is { } configured)
         {
-            options = options with { Cluster = settings.Cluster.IsShared ? $"{settings.Cluster.Membership} {settings.Cluster.Id}" : "" };
+            options = options with { ClusterId = settings.Cluster.IsShared ? $"{settings.Cluster.Membership} {settings.Cluster.Id}" : "" };
             return await PostgresStorage.OpenAsync(
                 configured,
                 options,
-                static history => SessionHistoryFold.View(history),
+                static history => SessionHistoryFold.BuildView(history),
                 time,
                 loggers,
                 cancellationToken
             );
         }
 
-        _cluster = await PrivateCluster.StartAsync(
-            new PrivateClusterOptions { DataDirectory = place.DataDirectory },
+        _cluster = await PrivatePostgresCluster.StartAsync(
+            new PrivatePostgresOptions { DataDirectory = identity.DataDirectory },
             loggers.CreateLogger("Cavra.Actors.Storage.LocalServer"),
             time,
             cancellationToken
@@ -120,7 +121,7 @@ public sealed class SiloStorage(SiloSettings settings, SiloPlace place, TimeProv
         return await PostgresStorage.OpenAsync(
             _cluster,
             options,
-            static history => SessionHistoryFold.View(history),
+            static history => SessionHistoryFold.BuildView(history),
             time,
             loggers,
             cancellationToken
@@ -134,7 +135,7 @@ public sealed class SiloStorage(SiloSettings settings, SiloPlace place, TimeProv
     public async ValueTask DisposeAsync()
     {
         // Suppress a failure to open: the caller that awaited the task has already received it.
-        if (_opening is { } opening) await opening.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_openTask is { } openTask) await openTask.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (Interlocked.Exchange(ref _storage, null) is { } storage) await storage.DisposeAsync();
         if (Interlocked.Exchange(ref _cluster, null) is { } cluster) await cluster.DisposeAsync();
         _secrets?.Dispose();
@@ -142,4 +143,4 @@ public sealed class SiloStorage(SiloSettings settings, SiloPlace place, TimeProv
 }
 
 /// <summary>The data directory and name of a silo process.</summary>
-public sealed record SiloPlace(string DataDirectory, string Host = "host");
+public sealed record SiloIdentity(string DataDirectory, string ServerName = "host");

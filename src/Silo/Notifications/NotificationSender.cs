@@ -16,41 +16,41 @@ namespace Cavra.Actors.Silo.Notifications;
 /// </summary>
 internal sealed partial class NotificationSender(
     NotificationSettings settings,
-    Func<INotificationStore> store,
-    Func<IApprovalStore> approvals,
-    Func<IApprovalReader> inbox,
-    Func<ISessionReader> sessions,
-    PublicAddress address,
-    NoticeRedaction redaction,
+    Func<INotificationStore> getStore,
+    Func<IApprovalStore> getApprovals,
+    Func<IApprovalReader> getApprovalReader,
+    Func<ISessionReader> getSessions,
+    PublicUrlProvider address,
+    NoticeRedactor redactor,
     TimeProvider time,
-    ConnectorClient client,
+    NotificationClient client,
     ILogger<NotificationSender> log
 ) : BackgroundService
 {
-    private static readonly TimeSpan Idle = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan Outage = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan StoreRetryDelay = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(10);
 
     // Rate-limited and deferred notifications are retried regardless of the attempt limit, but only until they are this old.
-    private static readonly TimeSpan Stale = TimeSpan.FromDays(1);
+    private static readonly TimeSpan MaxNotificationAge = TimeSpan.FromDays(1);
 
     /// <summary>
     /// Returns the delay after a failed attempt: exponential backoff with jitter (50% to 100%), but at least the delay that the endpoint
-    /// requested. The result never exceeds <see cref="LongestWait"/>.
+    /// requested. The result never exceeds <see cref="MaxRetryDelay"/>.
     /// </summary>
     /// <param name="attempt">The number of the failed attempt, starting at 1.</param>
-    /// <param name="chance">A random number from 0 to 1.</param>
-    internal static TimeSpan WaitAfter(int attempt, TimeSpan first, TimeSpan? asked, double chance)
+    /// <param name="jitterSample">A random number from 0 to 1.</param>
+    internal static TimeSpan CalculateRetryDelay(int attempt, TimeSpan initialDelay, TimeSpan? retryAfter, double jitterSample)
     {
-        var wait = RetryDelay.ApplyJitter(RetryDelay.Calculate(attempt, first, LongestWait), chance);
-        return asked is { } least && least > wait ? (least < LongestWait ? least : LongestWait) : wait;
+        var backoff = RetryDelay.ApplyJitter(RetryDelay.CalculateBackoff(attempt, initialDelay, MaxRetryDelay), jitterSample);
+        return retryAfter is { } requested && requested > backoff ? (requested < MaxRetryDelay ? requested : MaxRetryDelay) : backoff;
     }
 
     /// <summary>
     /// Returns the delay before retrying an email that the mail server deferred. Greylisting accepts a retry after a few minutes, and an
     /// alert is useless after hours.
     /// </summary>
-    internal static TimeSpan Deferral(int attempt) => TimeSpan.FromMinutes(attempt switch
+    internal static TimeSpan GetDeferralDelay(int attempt) => TimeSpan.FromMinutes(attempt switch
     {
         1 => 1,
         2 => 5,
@@ -62,15 +62,16 @@ internal sealed partial class NotificationSender(
     {
         try
         {
-            var link = await address.Known.WaitAsync(stoppingToken);
-            var installation = await Installation(stoppingToken);
-            await DeadLetterOrphans();
+            var baseUrl = await address.UrlTask.WaitAsync(stoppingToken);
+            var installation = await WaitForInstallationIdAsync(stoppingToken);
+            await DeadLetterOrphansAsync();
             // If a provider kind is rate-limited, providers with the same URL post to the same channel and share one limit.
-            var paces = settings.Told.ToLookup(c => Interval(c) > TimeSpan.Zero ? c.Url.AbsoluteUri : c.Name, StringComparer.Ordinal);
-            await Task.WhenAll(paces.SelectMany(channel =>
+            var channels = settings.SubscribedProviders.ToLookup(
+                c => GetMinSendInterval(c) > TimeSpan.Zero ? c.Url.AbsoluteUri : c.Name, StringComparer.Ordinal);
+            await Task.WhenAll(channels.SelectMany(channel =>
             {
-                var pace = new DeliveryPace(Interval(channel.First()), time);
-                return channel.Select(c => Loop(c, pace, new(link, installation), stoppingToken));
+                var pace = new DeliveryRateLimiter(GetMinSendInterval(channel.First()), time);
+                return channel.Select(c => RunDeliveryLoopAsync(c, pace, new(baseUrl, installation), stoppingToken));
             }));
         }
         catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
@@ -79,29 +80,29 @@ internal sealed partial class NotificationSender(
         }
     }
 
-    private static TimeSpan Interval(ConnectorSettings connector) => connector.Kind.Interval;
+    private static TimeSpan GetMinSendInterval(NotificationProviderSettings provider) => provider.Provider.MinSendInterval;
 
-    private async Task<string> Installation(CancellationToken cancellationToken)
+    private async Task<string> WaitForInstallationIdAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
             try
             {
-                return await settings.Installation(store());
+                return await settings.GetInstallationIdAsync(getStore());
             }
             catch (StoreUnavailableException)
             {
-                await Task.Delay(Outage, time, cancellationToken);
+                await Task.Delay(StoreRetryDelay, time, cancellationToken);
             }
         }
     }
 
-    private async Task DeadLetterOrphans()
+    private async Task DeadLetterOrphansAsync()
     {
         try
         {
-            var buried = await store().DeadLetterOrphans([.. settings.Told.Select(c => c.Name)], time.GetUtcNow());
-            if (buried > 0) LogBuried(buried);
+            var orphanCount = await getStore().DeadLetterOrphansAsync([.. settings.SubscribedProviders.Select(c => c.Name)], time.GetUtcNow());
+            if (orphanCount > 0) LogOrphansDeadLettered(orphanCount);
         }
         catch (StoreUnavailableException)
         {
@@ -109,48 +110,50 @@ internal sealed partial class NotificationSender(
         }
     }
 
-    private async Task Loop(
-        ConnectorSettings connector,
-        DeliveryPace pace,
-        Teller teller,
+    private async Task RunDeliveryLoopAsync(
+        NotificationProviderSettings provider,
+        DeliveryRateLimiter pace,
+        SenderIdentity sender,
         CancellationToken cancellationToken
     )
     {
-        var kind = connector.Kind;
+        var kind = provider.Provider;
         // The claim must outlast the attempt and the recording of its result. If this server dies, its notifications become due again when
         // the claim expires.
-        var claimFor = ConnectorClient.BoundOf(connector, settings.Timeout) + TimeSpan.FromSeconds(5);
-        var under = new HashSet<Task>();
+        var claimDuration = NotificationClient.GetAttemptTimeout(provider, settings.Timeout) + TimeSpan.FromSeconds(5);
+        var inFlight = new HashSet<Task>();
         while (true)
         {
             try
             {
-                var free = pace.Allowed(settings.Concurrency - under.Count);
+                var freeSlots = pace.AcquirePermits(settings.MaxConcurrency - inFlight.Count);
                 var now = time.GetUtcNow();
-                var due = free > 0 ? await store().Claim(connector.Name, free, now, now + claimFor) : [];
-                if (free > 0) pace.Sent(due.Count);
-                foreach (var notification in due) under.Add(Deliver(connector, kind, pace, teller, notification, cancellationToken));
-                if (due.Count == 0 && under.Count == 0) await Task.Delay(Idle, time, cancellationToken);
-                else if (under.Count >= settings.Concurrency) await Task.WhenAny(under);
-                else await Task.WhenAny([.. under, Task.Delay(Idle, time, cancellationToken)]);
-                under.RemoveWhere(t => t.IsCompleted);
+                var due = freeSlots > 0 ? await getStore().ClaimDueNotificationsAsync(provider.Name, freeSlots, now, now + claimDuration) : [];
+                if (freeSlots > 0) pace.RecordSent(due.Count);
+                foreach (var notification in due)
+                    inFlight.Add(DeliverNotificationAsync(provider, kind, pace, sender, notification, cancellationToken));
+                if (due.Count == 0 && inFlight.Count == 0) await Task.Delay(PollInterval, time, cancellationToken);
+                else if (inFlight.Count >= settings.MaxConcurrency) await Task.WhenAny(inFlight);
+                else await Task.WhenAny([.. inFlight, Task.Delay(PollInterval, time, cancellationToken)]);
+                inFlight.RemoveWhere(t => t.IsCompleted);
                 cancellationToken.ThrowIfCancellationRequested();
             }
             catch (StoreUnavailableException)
             {
-                await Task.Delay(Outage, time, cancellationToken);
+                await Task.Delay(StoreRetryDelay, time, cancellationToken);
             }
         }
     }
 
-    private async Task Deliver(
-        ConnectorSettings connector, IConnectorKind kind, DeliveryPace pace, Teller teller, DueNotification due,
+    private async Task DeliverNotificationAsync(
+        NotificationProviderSettings provider, INotificationProvider kind, DeliveryRateLimiter pace, SenderIdentity sender,
+        DueNotification notification,
             CancellationToken cancellationToken)
     {
         try
         {
-            var outcome = await Attempt(connector, kind, teller, due, cancellationToken);
-            await Note(connector, pace, due, outcome);
+            var outcome = await AttemptDeliveryAsync(provider, kind, sender, notification, cancellationToken);
+            await RecordOutcomeAsync(provider, pace, notification, outcome);
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
@@ -159,68 +162,76 @@ internal sealed partial class NotificationSender(
         catch (Exception e)
         {
             // The result was not recorded, so the notification becomes due again when its claim expires.
-            LogNotNoted(e, due.Id, connector.Name);
+            LogResultNotRecorded(e, notification.Id, provider.Name);
         }
     }
 
-    private async Task<DeliveryOutcome> Attempt(
-        ConnectorSettings connector,
-        IConnectorKind kind,
-        Teller teller,
-        DueNotification due,
+    private async Task<DeliveryOutcome> AttemptDeliveryAsync(
+        NotificationProviderSettings provider,
+        INotificationProvider kind,
+        SenderIdentity sender,
+        DueNotification notification,
         CancellationToken cancellationToken
     )
     {
-        using var payload = JsonDocument.Parse(due.PayloadJson);
-        var isReminder = due.EventType == NoticeTypes.QuestionReminder;
-        if (isReminder && !await OpenQuestions.IsOpen(sessions(), due.Tenant, payload.RootElement, cancellationToken))
+        using var payload = JsonDocument.Parse(notification.PayloadJson);
+        var isReminder = notification.EventType == NotificationEventTypes.QuestionReminder;
+        if (isReminder && !await OpenQuestionChecker.IsQuestionOpenAsync(getSessions(), notification.Tenant, payload.RootElement, cancellationToken))
             return new DeliveryOutcome(true, null, null, MayRetry: false);
-        var path = payload.RootElement.TryGetProperty("link", out var own) ? own.GetString() : "/";
-        var notice = new Notice(string.Create(CultureInfo.InvariantCulture, $"ntf-{due.Id}"), due.EventType, payload.RootElement, teller.Link + path)
+        var path = payload.RootElement.TryGetProperty("link", out var linkElement) ? linkElement.GetString() : "/";
+        var notice = new NotificationContent(
+            string.Create(CultureInfo.InvariantCulture, $"ntf-{notification.Id}"), notification.EventType, payload.RootElement, sender.BaseUrl + path)
         {
-            Installation = teller.Installation,
-            Details = connector.Details ? await ApprovalDetails.Of(approvals(), inbox(), payload.RootElement, time.GetUtcNow()) : null,
+            Installation = sender.InstallationId,
+            Details = provider.IncludesDetails
+                ? await ApprovalDetailsLoader.LoadDetailsAsync(getApprovals(), getApprovalReader(), payload.RootElement, time.GetUtcNow())
+                : null,
         };
-        return kind.Render(connector, redaction.Of(notice)) is { } request
-            ? await client.Send(connector, request, cancellationToken, isRepeat: due.Attempt > 1, progress: due.Progress)
+        return kind.BuildRequest(provider, redactor.RedactNotice(notice)) is { } request
+            ? await client.DeliverAsync(provider, request, cancellationToken, isRetry: notification.Attempt > 1, progress: notification.Progress)
             : new DeliveryOutcome(true, null, null, MayRetry: false);
     }
 
-    private async Task Note(ConnectorSettings connector, DeliveryPace pace, DueNotification due, DeliveryOutcome outcome)
+    private async Task RecordOutcomeAsync(
+        NotificationProviderSettings provider, DeliveryRateLimiter pace, DueNotification notification, DeliveryOutcome outcome)
     {
         var now = time.GetUtcNow();
         if (outcome.Success)
         {
-            if (outcome.Error is { } remark) LogInPart(due.Id, connector.Name, remark);
-            pace.Tries(due.Id, due.Attempt, ended: true);
-            await store().Delivered(due, outcome.Status, now, outcome.Error);
+            if (outcome.Error is { } remark) LogPartiallyDelivered(notification.Id, provider.Name, remark);
+            pace.CountUnthrottledAttempts(notification.Id, notification.Attempt, isFinished: true);
+            await getStore().MarkDeliveredAsync(notification, outcome.Status, now, outcome.Error);
             return;
         }
 
-        if (outcome.Status == 429 && now - due.CreatedAt < Stale)
+        if (outcome.Status == 429 && now - notification.CreatedAt < MaxNotificationAge)
         {
-            await store().Failed(due, outcome.Status, outcome.Error ?? "failed", pace.Waits(due.Id, outcome.RetryAfter), now);
+            await getStore().MarkFailedAsync(
+                notification, outcome.Status, outcome.Error ?? "failed", pace.RecordThrottled(notification.Id, outcome.RetryAfter), now);
             return;
         }
 
-        if (outcome.IsDeferred && now - due.CreatedAt < Stale)
+        if (outcome.IsDeferred && now - notification.CreatedAt < MaxNotificationAge)
         {
-            LogAgain(due.Id, connector.Name, due.Attempt, outcome.Error);
-            await store().Failed(due, outcome.Status, outcome.Error ?? "failed", now + Deferral(due.Attempt), now, outcome.Progress);
+            LogAttemptFailed(notification.Id, provider.Name, notification.Attempt, outcome.Error);
+            await getStore().MarkFailedAsync(
+                notification, outcome.Status, outcome.Error ?? "failed", now + GetDeferralDelay(notification.Attempt), now, outcome.Progress);
             return;
         }
 
-        var tries = pace.Tries(due.Id, due.Attempt, ended: false);
-        var last = !outcome.MayRetry || tries >= settings.Attempts;
-        var next = last ? (DateTimeOffset?)null : now + WaitAfter(tries, settings.Backoff, outcome.RetryAfter, Random.Shared.NextDouble());
-        await store().Failed(due, outcome.Status, outcome.Error ?? "failed", next, now, outcome.Progress);
-        if (last) pace.Tries(due.Id, due.Attempt, ended: true);
-        if (last) LogDead(due.Id, due.EventType, connector.Name, tries, outcome.Error);
-        else LogAgain(due.Id, connector.Name, tries, outcome.Error);
+        var attempts = pace.CountUnthrottledAttempts(notification.Id, notification.Attempt, isFinished: false);
+        var isLastAttempt = !outcome.MayRetry || attempts >= settings.MaxAttempts;
+        var nextAttemptAt = isLastAttempt
+            ? (DateTimeOffset?)null
+            : now + CalculateRetryDelay(attempts, settings.InitialRetryDelay, outcome.RetryAfter, Random.Shared.NextDouble());
+        await getStore().MarkFailedAsync(notification, outcome.Status, outcome.Error ?? "failed", nextAttemptAt, now, outcome.Progress);
+        if (isLastAttempt) pace.CountUnthrottledAttempts(notification.Id, notification.Attempt, isFinished: true);
+        if (isLastAttempt) LogDeadLettered(notification.Id, notification.EventType, provider.Name, attempts, outcome.Error);
+        else LogAttemptFailed(notification.Id, provider.Name, attempts, outcome.Error);
     }
 
     /// <summary>Identifies the sending installation in a notification: the console's base URL and the installation ID.</summary>
-    private sealed record Teller(string Link, string Installation);
+    private sealed record SenderIdentity(string BaseUrl, string InstallationId);
 
     [LoggerMessage(
         2301,
@@ -228,21 +239,21 @@ internal sealed partial class NotificationSender(
         "Notification {Id} ({EventType}) to {Connector} failed permanently after {Attempts} attempt(s): {Error}. To "
             + "retry, run: cavra notification resend {Id}"
     )]
-    private partial void LogDead(long id, string eventType, string connector, int attempts, string? error);
+    private partial void LogDeadLettered(long id, string eventType, string connector, int attempts, string? error);
 
     [LoggerMessage(2302, LogLevel.Warning, "Notification {Id} to {Connector}: attempt {Attempt} failed: {Error}")]
-    private partial void LogAgain(long id, string connector, int attempt, string? error);
+    private partial void LogAttemptFailed(long id, string connector, int attempt, string? error);
 
     [LoggerMessage(2303, LogLevel.Warning, "Notification {Id} to {Connector}: could not record the result, so it will be sent again")]
-    private partial void LogNotNoted(Exception error, long id, string connector);
+    private partial void LogResultNotRecorded(Exception error, long id, string connector);
 
     [LoggerMessage(
         2304,
         LogLevel.Warning,
         "Marked {Count} notification(s) as dead letters because their connectors are no longer configured"
     )]
-    private partial void LogBuried(int count);
+    private partial void LogOrphansDeadLettered(int count);
 
     [LoggerMessage(2305, LogLevel.Warning, "Notification {Id} to {Connector} was delivered, but {Remark}")]
-    private partial void LogInPart(long id, string connector, string remark);
+    private partial void LogPartiallyDelivered(long id, string connector, string remark);
 }

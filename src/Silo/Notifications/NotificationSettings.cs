@@ -10,22 +10,22 @@ namespace Cavra.Actors.Silo.Notifications;
 public sealed record NotificationSettings
 {
     /// <summary>All configured notification providers, including disabled ones.</summary>
-    public ImmutableArray<ConnectorSettings> Connectors { get; init; } = [];
+    public ImmutableArray<NotificationProviderSettings> Providers { get; init; } = [];
 
     /// <summary>The <c>host:port</c> targets on private networks that providers may connect to.</summary>
-    public ImmutableArray<string> AllowPrivate { get; init; } = [];
+    public ImmutableArray<string> AllowedPrivateTargets { get; init; } = [];
 
     /// <summary>The timeout of one delivery attempt.</summary>
     public TimeSpan Timeout { get; init; }
 
     /// <summary>The number of delivery attempts before a notification becomes a dead letter.</summary>
-    public int Attempts { get; init; }
+    public int MaxAttempts { get; init; }
 
     /// <summary>The delay after the first failed attempt.</summary>
-    public TimeSpan Backoff { get; init; }
+    public TimeSpan InitialRetryDelay { get; init; }
 
     /// <summary>The maximum number of concurrent deliveries per provider.</summary>
-    public int Concurrency { get; init; }
+    public int MaxConcurrency { get; init; }
 
     /// <summary>The base URL for links in notifications, or null if it is not configured.</summary>
     public Uri? PublicUrl { get; init; }
@@ -34,56 +34,59 @@ public sealed record NotificationSettings
     /// Returns the value that identifies this installation to receivers: the host and port of the public URL, or else an ID that all its
     /// servers share. A copy of the database has the same ID, so configure a different public URL for the copy.
     /// </summary>
-    public async Task<string> Installation(INotificationStore store) => PublicUrl?.Authority ?? await store.InstallationId();
+    public async Task<string> GetInstallationIdAsync(INotificationStore store) => PublicUrl?.Authority ?? await store.GetInstallationIdAsync();
 
     /// <summary>The enabled providers that subscribe to at least one event type.</summary>
-    public IEnumerable<ConnectorSettings> Told => Connectors.Where(c => c.Enabled && !c.Events.IsEmpty);
+    public IEnumerable<NotificationProviderSettings> SubscribedProviders => Providers.Where(c => c.Enabled && !c.Events.IsEmpty);
 
     /// <summary>Builds the map from each event type to the providers that subscribe to it.</summary>
-    public NoticeRouting Routing() =>
-        new(NoticeTypes.All.ToImmutableDictionary(e => e, e => Told.Where(c => c.Events.Contains(e)).Select(c => c.Name).ToImmutableArray()));
+    public NotificationRoutingTable BuildRouting() =>
+        new(NotificationEventTypes.All.ToImmutableDictionary(
+            e => e, e => SubscribedProviders.Where(c => c.Events.Contains(e)).Select(c => c.Name).ToImmutableArray()));
 
     /// <summary>Reads and validates the notification settings.</summary>
     /// <exception cref="SettingException">A setting is invalid.</exception>
-    public static NotificationSettings Read(IConfiguration configuration, Func<string, string?> variable)
+    public static NotificationSettings FromConfiguration(IConfiguration configuration, Func<string, string?> getVariable)
     {
         try
         {
             return new NotificationSettings
             {
-                Connectors = ConnectorSection.Read(configuration, NoticeTypes.All, variable),
-                AllowPrivate = Targets(configuration),
-                Timeout = SettingTable.ConnectorTimeout.Value(configuration),
-                Attempts = SettingTable.ConnectorAttempts.Value(configuration),
-                Backoff = SettingTable.ConnectorBackoff.Value(configuration),
-                Concurrency = SettingTable.ConnectorConcurrency.Value(configuration),
-                PublicUrl = Address(configuration),
+                Providers = NotificationConfigReader.ReadProviders(configuration, NotificationEventTypes.All, getVariable),
+                AllowedPrivateTargets = ReadAllowedPrivateTargets(configuration),
+                Timeout = SiloSettingTable.NotificationTimeout.GetValue(configuration),
+                MaxAttempts = SiloSettingTable.NotificationAttempts.GetValue(configuration),
+                InitialRetryDelay = SiloSettingTable.NotificationBackoff.GetValue(configuration),
+                MaxConcurrency = SiloSettingTable.NotificationConcurrency.GetValue(configuration),
+                PublicUrl = ReadPublicUrl(configuration),
             };
         }
-        catch (ConnectorSettingException e)
+        catch (NotificationSettingException e)
         {
             throw new SettingException(e.Setting, e.Message[(e.Setting.Length + 1)..]);
         }
     }
 
-    private static ImmutableArray<string> Targets(IConfiguration configuration)
+    private static ImmutableArray<string> ReadAllowedPrivateTargets(IConfiguration configuration)
     {
-        var setting = SettingTable.AllowPrivate;
-        var text = string.Join(',', configuration.GetSection(setting.Key).GetChildren().Select(c => c.Value).Append(setting.Text(configuration)));
+        var setting = SiloSettingTable.AllowedPrivateTargets;
+        var text = string.Join(',', configuration.GetSection(setting.Key).GetChildren().Select(c => c.Value).Append(setting.GetText(configuration)));
         ImmutableArray<string> targets = [.. text.Split([',', ' '], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)];
         foreach (var target in targets)
         {
             var colon = target.LastIndexOf(':');
             if (colon < 1 || !ushort.TryParse(target.AsSpan(colon + 1), System.Globalization.NumberStyles.None, null, out var port) || port == 0)
-                throw setting.Wrong(target);
+                throw setting.CreateInvalidValueException(target);
         }
 
         return targets;
     }
 
-    private static Uri? Address(IConfiguration configuration)
+    private static Uri? ReadPublicUrl(IConfiguration configuration)
     {
-        if (SettingTable.PublicUrl.Text(configuration) is not { } text) return null;
-        return Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https" ? uri : throw SettingTable.PublicUrl.Wrong(text);
+        if (SiloSettingTable.PublicUrl.GetText(configuration) is not { } text) return null;
+        return Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https"
+            ? uri
+            : throw SiloSettingTable.PublicUrl.CreateInvalidValueException(text);
     }
 }

@@ -9,34 +9,35 @@ namespace Cavra.Actors.Silo.Registries;
 
 /// <summary>Caches every tenant's registry items of one type. A refresh loads only the tenants whose revision has changed.</summary>
 internal class RegistryDirectory<T>(
-    SiloStorage storage, Func<PostgresStorage, IRegistryReader<T>> store, TimeProvider time, ILogger<RegistryDirectory<T>> log)
-    : StoredDirectory(time, log), IRegistryDirectory<T>
+    SiloStorage storage, Func<PostgresStorage, IRegistryReader<T>> getReader, TimeProvider time, ILogger<RegistryDirectory<T>> log)
+    : DatabaseCacheService(time, log), IRegistryDirectory<T>
 {
-    private State _state = new(0, FrozenDictionary<TenantId, Registry<T>>.Empty);
+    private DirectorySnapshot _state = new(0, FrozenDictionary<TenantId, Registry<T>>.Empty);
 
     public long Version => Volatile.Read(ref _state).Version;
 
-    public IReadOnlyDictionary<string, T> Of(TenantId tenant) =>
+    public IReadOnlyDictionary<string, T> GetItems(TenantId tenant) =>
         Volatile.Read(ref _state).Tenants.GetValueOrDefault(tenant)?.Items ?? FrozenDictionary<string, T>.Empty;
 
-    protected override async Task<bool> Read(CancellationToken cancellationToken)
+    protected override async Task<bool> ReloadCacheAsync(CancellationToken cancellationToken)
     {
-        var (reader, before) = (store(storage.Storage), _state);
+        var (reader, previous) = (getReader(storage.Storage), _state);
         var tenants = new Dictionary<TenantId, Registry<T>>();
-        foreach (var (tenant, revision) in await reader.Revisions(cancellationToken))
+        foreach (var (tenant, revision) in await reader.GetRevisionsAsync(cancellationToken))
         {
-            var known = before.Tenants.GetValueOrDefault(tenant);
-            tenants[tenant] = known?.Revision == revision ? known : await reader.Load(tenant, cancellationToken);
+            var cached = previous.Tenants.GetValueOrDefault(tenant);
+            tenants[tenant] = cached?.Revision == revision ? cached : await reader.LoadRegistryAsync(tenant, cancellationToken);
         }
 
-        if (tenants.Count == before.Tenants.Count && tenants.All(t => before.Tenants.GetValueOrDefault(t.Key) == t.Value)) return false;
-        await Take(tenants.Values, cancellationToken);
-        Volatile.Write(ref _state, new(before.Version + 1, tenants.ToFrozenDictionary()));
+        if (tenants.Count == previous.Tenants.Count && tenants.All(t => previous.Tenants.GetValueOrDefault(t.Key) == t.Value)) return false;
+        await OnRegistriesLoadedAsync(tenants.Values, cancellationToken);
+        Volatile.Write(ref _state, new(previous.Version + 1, tenants.ToFrozenDictionary()));
         return true;
     }
 
     /// <summary>Called with all tenants' registries after a change, so that a derived class can rebuild its own lookups.</summary>
-    protected virtual Task Take(IReadOnlyCollection<Registry<T>> registries, CancellationToken cancellationToken) => Task.CompletedTask;
+    protected virtual Task OnRegistriesLoadedAsync(IReadOnlyCollection<Registry<T>> registries, CancellationToken cancellationToken) =>
+        Task.CompletedTask;
 
-    private sealed record State(long Version, FrozenDictionary<TenantId, Registry<T>> Tenants);
+    private sealed record DirectorySnapshot(long Version, FrozenDictionary<TenantId, Registry<T>> Tenants);
 }

@@ -8,7 +8,7 @@ namespace Cavra.Actors.Silo.Retention;
 /// <summary>Specifies when old sessions are deleted and where their evidence is archived first (docs/guides/retention.md).</summary>
 public sealed record RetentionSettings
 {
-    private const int LongestDays = 36_500;
+    private const int MaxRetentionDays = 36_500;
 
     /// <summary>The retention periods for step output and events.</summary>
     public RetentionRules Rules { get; init; } = new();
@@ -17,50 +17,53 @@ public sealed record RetentionSettings
     public string? Folder { get; init; }
 
     /// <summary>The S3-compatible store that evidence is archived in, or null if no store is used.</summary>
-    public ObjectStore? Store { get; init; }
+    public S3StoreSettings? Store { get; init; }
 
     /// <summary>Reads and validates the retention settings.</summary>
     /// <exception cref="SettingException">A setting is invalid, or retention is enabled without an archive.</exception>
-    public static RetentionSettings Read(IConfiguration configuration)
+    public static RetentionSettings FromConfiguration(IConfiguration configuration)
     {
         var settings = new RetentionSettings
         {
             Rules = new()
             {
-                Output = Ages(configuration, SettingTable.RetentionOutput),
-                Events = Ages(configuration, SettingTable.RetentionEvents),
-                Interval = SettingTable.RetentionInterval.Value(configuration),
+                Output = ReadRetentionPeriods(configuration, SiloSettingTable.RetentionOutput),
+                Events = ReadRetentionPeriods(configuration, SiloSettingTable.RetentionEvents),
+                Interval = SiloSettingTable.RetentionInterval.GetValue(configuration),
             },
         };
-        var place = SettingTable.RetentionArchive.Text(configuration);
-        if (place is null)
-            return !settings.Rules.IsOn
+        var archiveLocation = SiloSettingTable.RetentionArchive.GetText(configuration);
+        if (archiveLocation is null)
+            return !settings.Rules.IsEnabled
                 ? settings
                 : throw new SettingException(
-                    SettingTable.RetentionArchive.Variable,
+                    SiloSettingTable.RetentionArchive.VariableName,
                     "is required: evidence must be archived before data is deleted"
                 );
-        if (place.StartsWith("s3://", StringComparison.Ordinal))
-            return settings with { Store = ObjectStore.Read(configuration, place) };
-        return Path.IsPathFullyQualified(place) ? settings with { Folder = place } : throw SettingTable.RetentionArchive.Wrong(place);
+        if (archiveLocation.StartsWith("s3://", StringComparison.Ordinal))
+            return settings with { Store = S3StoreSettings.FromConfiguration(configuration, archiveLocation) };
+        return Path.IsPathFullyQualified(archiveLocation)
+            ? settings with { Folder = archiveLocation }
+            : throw SiloSettingTable.RetentionArchive.CreateInvalidValueException(archiveLocation);
     }
 
-    private static ImmutableSortedDictionary<TargetEnvironment, TimeSpan> Ages(IConfiguration configuration, Setting setting)
+    private static ImmutableSortedDictionary<TargetEnvironment, TimeSpan> ReadRetentionPeriods(IConfiguration configuration, Setting setting)
     {
-        var ages = ImmutableSortedDictionary.CreateBuilder<TargetEnvironment, TimeSpan>();
-        if (setting.Text(configuration) is not { } text) return ages.ToImmutable();
-        if (Age(text) is { } ofAll) return Enum.GetValues<TargetEnvironment>().ToImmutableSortedDictionary(e => e, _ => ofAll);
+        var periods = ImmutableSortedDictionary.CreateBuilder<TargetEnvironment, TimeSpan>();
+        if (setting.GetText(configuration) is not { } text) return periods.ToImmutable();
+        if (ParseRetentionPeriod(text) is { } commonPeriod)
+            return Enum.GetValues<TargetEnvironment>().ToImmutableSortedDictionary(e => e, _ => commonPeriod);
         foreach (var part in text.Split(',', StringSplitOptions.TrimEntries))
         {
-            var isGood = part.Split('=', StringSplitOptions.TrimEntries) is [var name, var given]
-                && Age(given) is { } age && Named(name) is { } environment && ages.TryAdd(environment, age);
-            if (!isGood) throw setting.Wrong(text);
+            var isValid = part.Split('=', StringSplitOptions.TrimEntries) is [var name, var periodText]
+                && ParseRetentionPeriod(periodText) is { } period && ParseEnvironment(name) is { } environment && periods.TryAdd(environment, period);
+            if (!isValid) throw setting.CreateInvalidValueException(text);
         }
 
-        return ages.ToImmutable();
+        return periods.ToImmutable();
     }
 
-    private static TargetEnvironment? Named(string name) => name switch
+    private static TargetEnvironment? ParseEnvironment(string name) => name switch
     {
         "dev" => TargetEnvironment.Dev,
         "staging" => TargetEnvironment.Staging,
@@ -69,12 +72,12 @@ public sealed record RetentionSettings
     };
 
     // Unlike other durations, a retention period can be given in years, because evidence is often retained for ten years.
-    private static TimeSpan? Age(string text)
+    private static TimeSpan? ParseRetentionPeriod(string text)
     {
-        var days = text.Length > 0 ? text[^1] switch { 'd' => 1, 'y' => 365, _ => 0 } : 0;
-        return days > 0 && int.TryParse(text.AsSpan(0, text.Length - 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            && number > 0 && number <= LongestDays / days
-            ? TimeSpan.FromDays(number * days)
+        var daysPerUnit = text.Length > 0 ? text[^1] switch { 'd' => 1, 'y' => 365, _ => 0 } : 0;
+        return daysPerUnit > 0 && int.TryParse(text.AsSpan(0, text.Length - 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            && number > 0 && number <= MaxRetentionDays / daysPerUnit
+            ? TimeSpan.FromDays(number * daysPerUnit)
             : null;
     }
 }
@@ -84,30 +87,30 @@ public sealed record RetentionSettings
 /// <param name="Prefix">The prefix of object keys. It is empty or ends with a slash.</param>
 /// <param name="KeyId">The access key ID.</param>
 /// <param name="SecretFile">The file that contains the secret key. It is read for each request so that the key can be rotated.</param>
-public sealed record ObjectStore(Uri Endpoint, string Region, string Bucket, string Prefix, string KeyId, string SecretFile)
+public sealed record S3StoreSettings(Uri Endpoint, string Region, string Bucket, string Prefix, string KeyId, string SecretFile)
 {
-    internal static ObjectStore Read(IConfiguration configuration, string place)
+    internal static S3StoreSettings FromConfiguration(IConfiguration configuration, string archiveUrl)
     {
-        var path = place["s3://".Length..].Split('/', 2);
+        var path = archiveUrl["s3://".Length..].Split('/', 2);
         var (bucket, prefix) = (path[0], path.Length > 1 ? path[1].Trim('/') : "");
         if (bucket.Length == 0 || !bucket.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c is '-' or '.'))
-            throw SettingTable.RetentionArchive.Wrong(place);
+            throw SiloSettingTable.RetentionArchive.CreateInvalidValueException(archiveUrl);
         if (
-            !Uri.TryCreate(Needed(configuration, SettingTable.RetentionS3Url), UriKind.Absolute, out var url)
+            !Uri.TryCreate(ReadRequiredSetting(configuration, SiloSettingTable.RetentionS3Url), UriKind.Absolute, out var url)
             || url.Scheme is not ("https" or "http")
             || url.PathAndQuery != "/"
             || url.UserInfo.Length > 0
         )
-            throw SettingTable.RetentionS3Url.Wrong(SettingTable.RetentionS3Url.Text(configuration));
-        var secret = Needed(configuration, SettingTable.RetentionS3SecretFile);
-        if (!File.Exists(secret))
-            throw new SettingException(SettingTable.RetentionS3SecretFile.Variable, $"refers to {secret}, which does not exist");
+            throw SiloSettingTable.RetentionS3Url.CreateInvalidValueException(SiloSettingTable.RetentionS3Url.GetText(configuration));
+        var secretFile = ReadRequiredSetting(configuration, SiloSettingTable.RetentionS3SecretFile);
+        if (!File.Exists(secretFile))
+            throw new SettingException(SiloSettingTable.RetentionS3SecretFile.VariableName, $"refers to {secretFile}, which does not exist");
         return new(
-            url, SettingTable.RetentionS3Region.Text(configuration)!, bucket, prefix.Length > 0 ? prefix + "/" : "",
-            Needed(configuration, SettingTable.RetentionS3KeyId), secret);
+            url, SiloSettingTable.RetentionS3Region.GetText(configuration)!, bucket, prefix.Length > 0 ? prefix + "/" : "",
+            ReadRequiredSetting(configuration, SiloSettingTable.RetentionS3KeyId), secretFile);
     }
 
-    private static string Needed(IConfiguration configuration, Setting setting) =>
-        setting.Text(configuration)
-        ?? throw new SettingException(setting.Variable, $"is required when {SettingTable.RetentionArchive.Variable} is an S3 URL");
+    private static string ReadRequiredSetting(IConfiguration configuration, Setting setting) =>
+        setting.GetText(configuration)
+        ?? throw new SettingException(setting.VariableName, $"is required when {SiloSettingTable.RetentionArchive.VariableName} is an S3 URL");
 }

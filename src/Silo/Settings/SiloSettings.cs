@@ -19,28 +19,28 @@ public sealed record SiloSettings
     public required SessionOptions Sessions { get; init; }
 
     /// <summary>The heartbeat intervals and timeouts that determine whether a worker is online.</summary>
-    public required WorkerTiming Workers { get; init; }
+    public required WorkerTimingOptions Workers { get; init; }
 
     /// <summary>The initial values of the feature flags.</summary>
     public required FeatureFlagDefaults FeatureFlags { get; init; }
 
     /// <summary>The path of the policy file, or null to use the built-in policy.</summary>
-    public string? PolicyData { get; init; }
+    public string? PolicyFilePath { get; init; }
 
     /// <summary>The Open Policy Agent server that evaluates steps in addition to the built-in rules, or null if none is configured.</summary>
     public Policies.OpaSettings? Opa { get; init; }
 
     /// <summary>How often the heads of the evidence hash chains are anchored.</summary>
-    public TimeSpan Checkpoint { get; init; }
+    public TimeSpan CheckpointInterval { get; init; }
 
     /// <summary>The path of the evidence signing key, or null to use the key in the database.</summary>
-    public string? EvidenceKey { get; init; }
+    public string? EvidenceKeyPath { get; init; }
 
     /// <summary>The path of the installation key, or null to use the key in the data directory.</summary>
     public string? KeyFile { get; init; }
 
     /// <summary>The ID of a permanently lost encryption key, or null if no key is lost.</summary>
-    public string? LostKey { get; init; }
+    public string? LostKeyId { get; init; }
 
     public NotificationSettings Notifications { get; init; } = new();
 
@@ -48,14 +48,14 @@ public sealed record SiloSettings
     public ImmutableArray<Hosts.HostSource> HostSources { get; init; } = [];
 
     /// <summary>The path of the on-call schedule file, or null if there is none.</summary>
-    public string? OnCall { get; init; }
+    public string? OnCallFilePath { get; init; }
 
     public AssuranceOptions Assurance { get; init; } = new();
 
     public Retention.RetentionSettings Retention { get; init; } = new();
 
     /// <summary>How long artifacts are retained, or null to retain them as long as their session's output.</summary>
-    public TimeSpan? KeptFileLifetime { get; init; }
+    public TimeSpan? ArtifactLifetime { get; init; }
 
     /// <summary>Whether traces include a span for each call between grains.</summary>
     public bool TracesGrainCalls { get; init; }
@@ -72,48 +72,50 @@ public sealed record SiloSettings
 
     /// <summary>Reads and validates the silo's settings.</summary>
     /// <exception cref="SettingException">A setting is invalid.</exception>
-    public static SiloSettings Read(IConfiguration configuration)
+    public static SiloSettings FromConfiguration(IConfiguration configuration)
     {
         var settings = new SiloSettings
         {
-            Database = SettingTable.Database.Text(configuration),
-            Sessions = ReadSessions(configuration),
-            Workers = ReadWorkers(configuration),
-            FeatureFlags = ReadFlags(configuration),
-            Checkpoint = SettingTable.Checkpoint.Value(configuration),
-            EvidenceKey = ReadEvidenceKey(configuration),
-            LostKey = SettingTable.LostKey.Text(configuration),
-            KeyFile = SettingTable.KeyFile.Text(configuration) is { } file ? Path.GetFullPath(file) : null,
-            PolicyData = SettingTable.PolicyData.Text(configuration),
+            Database = SiloSettingTable.Database.GetText(configuration),
+            Sessions = ReadSessionOptions(configuration),
+            Workers = ReadWorkerTiming(configuration),
+            FeatureFlags = ReadFeatureFlags(configuration),
+            CheckpointInterval = SiloSettingTable.CheckpointInterval.GetValue(configuration),
+            EvidenceKeyPath = ReadEvidenceKey(configuration),
+            LostKeyId = SiloSettingTable.LostKeyId.GetText(configuration),
+            KeyFile = SiloSettingTable.KeyFile.GetText(configuration) is { } file ? Path.GetFullPath(file) : null,
+            PolicyFilePath = SiloSettingTable.PolicyData.GetText(configuration),
             Opa = ReadOpa(configuration),
-            Notifications = NotificationSettings.Read(configuration, Environment.GetEnvironmentVariable),
-            HostSources = Hosts.HostSource.Read(SettingTable.HostSources, SettingTable.HostSources.Text(configuration)),
-            OnCall = SettingTable.OnCall.Text(configuration),
-            Assurance = new(SettingTable.LiveRetries.Value(configuration)),
-            Retention = Silo.Retention.RetentionSettings.Read(configuration),
-            KeptFileLifetime = SettingTable.KeptFileLifetime.Text(configuration) is null ? null : SettingTable.KeptFileLifetime.Value(configuration),
-            TracesGrainCalls = SettingTable.GrainTraces.Value(configuration),
-            Cluster = ClusterSettings.Read(configuration),
+            Notifications = NotificationSettings.FromConfiguration(configuration, Environment.GetEnvironmentVariable),
+            HostSources = Hosts.HostSource.LoadFromFile(SiloSettingTable.HostSources, SiloSettingTable.HostSources.GetText(configuration)),
+            OnCallFilePath = SiloSettingTable.OnCallSchedulesFile.GetText(configuration),
+            Assurance = new(SiloSettingTable.LiveRetries.GetValue(configuration)),
+            Retention = Silo.Retention.RetentionSettings.FromConfiguration(configuration),
+            ArtifactLifetime = SiloSettingTable.ArtifactLifetime.GetText(configuration) is null
+                ? null
+                : SiloSettingTable.ArtifactLifetime.GetValue(configuration),
+            TracesGrainCalls = SiloSettingTable.GrainTraces.GetValue(configuration),
+            Cluster = ClusterSettings.FromConfiguration(configuration),
             Subjects = ReadSubjects(configuration, isActive: true),
             DisabledSubjects = [.. ReadSubjects(configuration, isActive: false).Select(s => (s.Tenant, s.Subject.Name))],
         };
         // A standalone silo has no API address that notification links could default to.
-        return settings is { Cluster.Role: ClusterRole.Silo, Notifications.PublicUrl: null } && settings.Notifications.Told.Any()
+        return settings is { Cluster.Role: ClusterRole.Silo, Notifications.PublicUrl: null } && settings.Notifications.SubscribedProviders.Any()
             ? throw new SettingException(
-                SettingTable.PublicUrl.Variable,
+                SiloSettingTable.PublicUrl.VariableName,
                 "is required: this silo sends notifications, and their links must point to an API host"
             )
             : settings;
     }
 
     private static string? ReadEvidenceKey(IConfiguration configuration) =>
-        SettingTable.EvidenceKey.Text(configuration) is not { } file || File.Exists(file)
-            ? SettingTable.EvidenceKey.Text(configuration)
-            : throw new SettingException(SettingTable.EvidenceKey.Variable, $"refers to {file}, which does not exist");
+        SiloSettingTable.EvidenceKey.GetText(configuration) is not { } file || File.Exists(file)
+            ? SiloSettingTable.EvidenceKey.GetText(configuration)
+            : throw new SettingException(SiloSettingTable.EvidenceKey.VariableName, $"refers to {file}, which does not exist");
 
     private static Policies.OpaSettings? ReadOpa(IConfiguration configuration)
     {
-        if (SettingTable.OpaUrl.Text(configuration) is not { } text) return null;
+        if (SiloSettingTable.OpaUrl.GetText(configuration) is not { } text) return null;
         // Reject a URL with a path. The decision path is fixed, so that configuration cannot query another OPA endpoint.
         if (
             !Uri.TryCreate(text, UriKind.Absolute, out var url)
@@ -122,48 +124,48 @@ public sealed record SiloSettings
             || url.UserInfo.Length > 0
             || url.Fragment.Length > 0
         )
-            throw SettingTable.OpaUrl.Wrong(text);
+            throw SiloSettingTable.OpaUrl.CreateInvalidValueException(text);
         return new(
             url,
-            SettingTable.OpaTimeout.Value(configuration),
-            SettingTable.OpaToken.Text(configuration)
+            SiloSettingTable.OpaTimeout.GetValue(configuration),
+            SiloSettingTable.OpaToken.GetText(configuration)
         );
     }
 
-    private static SessionOptions ReadSessions(IConfiguration configuration) => new()
+    private static SessionOptions ReadSessionOptions(IConfiguration configuration) => new()
     {
-        AckTimeout = SettingTable.AckTimeout.Value(configuration),
-        AssignmentBackoff = [.. SettingTable.Backoff.Value(configuration)],
-        AssignmentAttempts = SettingTable.Attempts.Value(configuration),
-        QueueTimeout = SettingTable.QueueTimeout.Value(configuration),
-        ApprovalSlaProd = SettingTable.SlaProd.Value(configuration),
-        ApprovalSlaStaging = SettingTable.SlaStaging.Value(configuration),
-        ApprovalReminder = SettingTable.RemindBefore.Value(configuration),
-        ApprovalSlaDev = SettingTable.SlaDev.Value(configuration),
-        QuestionReminders = [.. SettingTable.RemindAfter.Value(configuration).Where(wait => wait > TimeSpan.Zero)],
+        AckTimeout = SiloSettingTable.AckTimeout.GetValue(configuration),
+        AssignmentBackoff = [.. SiloSettingTable.AssignmentBackoff.GetValue(configuration)],
+        AssignmentAttempts = SiloSettingTable.AssignmentAttempts.GetValue(configuration),
+        QueueTimeout = SiloSettingTable.QueueTimeout.GetValue(configuration),
+        ApprovalSlaProd = SiloSettingTable.ApprovalSlaProd.GetValue(configuration),
+        ApprovalSlaStaging = SiloSettingTable.ApprovalSlaStaging.GetValue(configuration),
+        ApprovalReminderLeadTime = SiloSettingTable.ApprovalRemindBefore.GetValue(configuration),
+        ApprovalSlaDev = SiloSettingTable.ApprovalSlaDev.GetValue(configuration),
+        QuestionReminderDelays = [.. SiloSettingTable.QuestionRemindAfter.GetValue(configuration).Where(wait => wait > TimeSpan.Zero)],
     };
 
     /// <summary>Reads the heartbeat intervals and timeouts for workers. The API host also uses them for worker sockets.</summary>
     /// <exception cref="SettingException">A setting is invalid.</exception>
-    public static WorkerTiming ReadWorkers(IConfiguration configuration)
+    public static WorkerTimingOptions ReadWorkerTiming(IConfiguration configuration)
     {
-        var timing = new WorkerTiming
+        var timing = new WorkerTimingOptions
         {
-            Heartbeat = SettingTable.Heartbeat.Value(configuration),
-            OfflineAfter = SettingTable.OfflineAfter.Value(configuration),
-            Ping = SettingTable.Ping.Value(configuration),
-            FailoverGrace = SettingTable.FailoverGrace.Value(configuration),
+            HeartbeatInterval = SiloSettingTable.HeartbeatInterval.GetValue(configuration),
+            OfflineTimeout = SiloSettingTable.OfflineAfter.GetValue(configuration),
+            PingInterval = SiloSettingTable.PingInterval.GetValue(configuration),
+            FailoverGrace = SiloSettingTable.FailoverGrace.GetValue(configuration),
         };
-        return timing.OfflineAfter > timing.Heartbeat
+        return timing.OfflineTimeout > timing.HeartbeatInterval
             ? timing
             : throw new SettingException(
-                SettingTable.OfflineAfter.Variable,
-                $"must be longer than {SettingTable.Heartbeat.Variable} ({timing.Heartbeat}); otherwise workers would "
+                SiloSettingTable.OfflineAfter.VariableName,
+                $"must be longer than {SiloSettingTable.HeartbeatInterval.VariableName} ({timing.HeartbeatInterval}); otherwise workers would "
                     + "be marked offline between heartbeats"
             );
     }
 
-    private static FeatureFlagDefaults ReadFlags(IConfiguration configuration)
+    private static FeatureFlagDefaults ReadFeatureFlags(IConfiguration configuration)
     {
         var values = new FeatureFlagDefaults().Values;
         foreach (var child in configuration.GetSection("FeatureFlags").GetChildren())
@@ -173,7 +175,9 @@ public sealed record SiloSettings
                     $"FeatureFlags:{child.Key}", $"is not a known feature flag. Available flags: {string.Join(", ", values.Keys)}");
             values = values.SetItem(
                 child.Key,
-                bool.TryParse(child.Value, out var on) ? on : throw new SettingException($"FeatureFlags:{child.Key}", "must be true or false")
+                bool.TryParse(child.Value, out var isEnabled)
+                    ? isEnabled
+                    : throw new SettingException($"FeatureFlags:{child.Key}", "must be true or false")
             );
         }
 

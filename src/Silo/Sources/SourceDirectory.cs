@@ -15,9 +15,9 @@ internal sealed class SourceDirectory(SiloStorage storage, TimeProvider time, IL
 
     public IReadOnlyCollection<RunbookSource> All => Volatile.Read(ref _byPushId).Values;
 
-    public RunbookSource? Pushed(string pushId) => Volatile.Read(ref _byPushId).GetValueOrDefault(pushId);
+    public RunbookSource? FindByPushId(string pushId) => Volatile.Read(ref _byPushId).GetValueOrDefault(pushId);
 
-    protected override Task Take(IReadOnlyCollection<Registry<RunbookSource>> registries, CancellationToken cancellationToken)
+    protected override Task OnRegistriesLoadedAsync(IReadOnlyCollection<Registry<RunbookSource>> registries, CancellationToken cancellationToken)
     {
         Volatile.Write(ref _byPushId, registries.SelectMany(r => r.Items.Values).ToFrozenDictionary(s => s.PushId, StringComparer.Ordinal));
         return Task.CompletedTask;

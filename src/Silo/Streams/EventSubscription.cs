@@ -16,39 +16,39 @@ internal sealed partial class EventSubscription<T> : IEventSubscription
     private readonly Action<T> _handler;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
-    private readonly Lock _gate = new();
-    private readonly CancellationTokenSource _disposed = new();
+    private readonly Lock _lock = new();
+    private readonly CancellationTokenSource _disposeSource = new();
     private StreamSubscriptionHandle<T>? _handle;
-    private Task _subscribing;
+    private Task _subscribeTask;
     private bool _isDisposed;
 
     public EventSubscription(IAsyncStream<T> stream, Action<T> handler, TimeProvider time, ILogger log)
     {
         (_stream, _handler, _time, _log) = (stream, handler, time, log);
-        Established = _subscribing = SubscribeWithRetriesAsync(_disposed.Token);
+        Established = _subscribeTask = SubscribeWithRetriesAsync(_disposeSource.Token);
     }
 
     public Task Established { get; }
 
     public void Resubscribe()
     {
-        lock (_gate)
+        lock (_lock)
         {
-            if (!_isDisposed && _subscribing.IsCompleted) _subscribing = SubscribeWithRetriesAsync(_disposed.Token);
+            if (!_isDisposed && _subscribeTask.IsCompleted) _subscribeTask = SubscribeWithRetriesAsync(_disposeSource.Token);
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        lock (_gate)
+        lock (_lock)
         {
             if (_isDisposed) return;
             _isDisposed = true;
         }
 
-        await _disposed.CancelAsync();
-        await _subscribing;
-        _disposed.Dispose();
+        await _disposeSource.CancelAsync();
+        await _subscribeTask;
+        _disposeSource.Dispose();
         try
         {
             if (_handle is { } handle) await handle.UnsubscribeAsync().WaitAsync(UnsubscribeTimeout);
@@ -66,7 +66,7 @@ internal sealed partial class EventSubscription<T> : IEventSubscription
         {
             try
             {
-                await ReplaceSubscriptionAsync(mayHaveOthers: attempt > 1 || _handle is not null).WaitAsync(cancellationToken);
+                await ReplaceSubscriptionAsync(mayHaveOrphans: attempt > 1 || _handle is not null).WaitAsync(cancellationToken);
                 return;
             }
             catch (Exception e)
@@ -75,16 +75,16 @@ internal sealed partial class EventSubscription<T> : IEventSubscription
                 LogSubscribeFailed(_log, attempt == 1 ? LogLevel.Warning : LogLevel.Debug, _stream.StreamId, e.Message);
             }
 
-            var interval = RetryDelay.Calculate(attempt, MinRetryInterval, MaxRetryInterval);
+            var interval = RetryDelay.CalculateBackoff(attempt, MinRetryInterval, MaxRetryInterval);
             await Task.Delay(interval, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private async Task ReplaceSubscriptionAsync(bool mayHaveOthers)
+    private async Task ReplaceSubscriptionAsync(bool mayHaveOrphans)
     {
         // A failed attempt may still have stored a subscription. Remove such orphans first, so that they do not accumulate.
-        List<StreamSubscriptionHandle<T>> others = mayHaveOthers ? [.. await _stream.GetAllSubscriptionHandles()] : [];
-        foreach (var orphan in others.Where(other => other.HandleId != _handle?.HandleId)) await orphan.UnsubscribeAsync();
+        List<StreamSubscriptionHandle<T>> existing = mayHaveOrphans ? [.. await _stream.GetAllSubscriptionHandles()] : [];
+        foreach (var orphan in existing.Where(other => other.HandleId != _handle?.HandleId)) await orphan.UnsubscribeAsync();
         var previous = _handle;
         _handle = await _stream.SubscribeAsync((message, _) =>
         {

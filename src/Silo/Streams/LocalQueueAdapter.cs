@@ -3,14 +3,15 @@ using Orleans.Streams;
 namespace Cavra.Actors.Silo.Streams;
 
 /// <summary>
-/// A persistent stream provider with one <see cref="LocalQueue"/> per silo. Each silo publishes to its own queue and delivers from it, so no queue
+/// A persistent stream provider with one <see cref="LocalStreamQueue"/> per silo. Each silo publishes to its own queue and delivers from
+/// it, so no queue
 /// moves when a silo dies (docs/adr/0021).
 /// </summary>
 internal sealed class LocalQueueAdapter(string name, bool isSilo)
     : IQueueAdapterFactory, IQueueAdapter, IQueueAdapterCache, IStreamQueueMapper, IStreamQueueBalancer
 {
     private readonly QueueId _id = QueueId.GetQueueId(name, 0, 0);
-    private readonly LocalQueue _queue = new();
+    private readonly LocalStreamQueue _queue = new();
 
     public string Name => name;
 
@@ -29,7 +30,7 @@ internal sealed class LocalQueueAdapter(string name, bool isSilo)
 
     public IQueueAdapterReceiver CreateReceiver(QueueId queueId) => _queue;
 
-    public IQueueCache CreateQueueCache(QueueId queueId) => new DeliveryCache();
+    public IQueueCache CreateQueueCache(QueueId queueId) => new StreamDeliveryCache();
 
     public Task<IQueueAdapter> CreateAdapter() => Task.FromResult<IQueueAdapter>(this);
 

@@ -13,14 +13,14 @@ namespace Cavra.Actors.Silo.Streams;
 internal sealed class StreamPublisher(IClusterClient cluster, TimeProvider time) : IEventPublisher
 {
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ReopenInterval = StreamServices.InactivityTimeout / 2;
+    private static readonly TimeSpan ReopenInterval = EventStreamExtensions.InactivityTimeout / 2;
 
-    private readonly ConcurrentDictionary<StreamId, OpenStream> _streams = new();
+    private readonly ConcurrentDictionary<StreamId, CachedStream> _streams = new();
 
     public Task PublishChangesAsync(TenantId tenant, ImmutableArray<Change> changes) =>
         PublishAsync(StreamNames.GetChangesId(tenant), new ChangeBatch(changes));
 
-    public Task PublishRunUpdateAsync(string inbox, RunUpdate update) => PublishAsync(StreamNames.GetInboxId(inbox), update);
+    public Task PublishSessionUpdateAsync(string inbox, RunUpdate update) => PublishAsync(StreamNames.GetInboxId(inbox), update);
 
     private async Task PublishAsync<T>(StreamId id, T message)
     {
@@ -43,7 +43,7 @@ internal sealed class StreamPublisher(IClusterClient cluster, TimeProvider time)
         return stream;
     }
 
-    private sealed record OpenStream(Task<IAsyncStream> Stream, DateTimeOffset OpenedAt)
+    private sealed record CachedStream(Task<IAsyncStream> Stream, DateTimeOffset OpenedAt)
     {
         public bool IsExpired(DateTimeOffset now) => now - OpenedAt >= (Stream.IsFaulted || Stream.IsCanceled ? RetryInterval : ReopenInterval);
     }

@@ -18,18 +18,18 @@ internal sealed partial class SubjectDirectory(
     SiloSettings settings,
     IEnumerable<DevelopmentSubjects> development,
     SiloStorage storage,
-    IOnCallSchedules onCall,
+    IOnCallDirectory onCall,
     TimeProvider time,
     ILogger<SubjectDirectory> log
 ) : BackgroundService, ISubjectDirectory
 {
-    private static readonly TimeSpan Remembered = TimeSpan.FromDays(30);
+    private static readonly TimeSpan SubjectLifetime = TimeSpan.FromDays(30);
     private static readonly TimeSpan WriteInterval = TimeSpan.FromMinutes(1);
     private readonly ConcurrentDictionary<TenantId, ImmutableDictionary<string, Subject>> _tenants = new();
-    private readonly ConcurrentDictionary<(TenantId, string), (ImmutableArray<string> Roles, string? Owner, DateTimeOffset At)> _seen = new();
+    private readonly ConcurrentDictionary<(TenantId, string), (ImmutableArray<string> Roles, string? Owner, DateTimeOffset At)> _lastSeen = new();
 
     // If the queue is full, the oldest write is dropped. A later request from that subject queues the write again.
-    private readonly Channel<(TenantId Tenant, Subject Subject)> _toWrite = Channel.CreateBounded<(TenantId, Subject)>(
+    private readonly Channel<(TenantId Tenant, Subject Subject)> _pendingWrites = Channel.CreateBounded<(TenantId, Subject)>(
         new BoundedChannelOptions(1024) { FullMode = BoundedChannelFullMode.DropOldest, SingleReader = true }
     );
 
@@ -39,49 +39,49 @@ internal sealed partial class SubjectDirectory(
 
     public long Version => Volatile.Read(ref _version) + onCall.Version;
 
-    public ImmutableArray<Subject> Subjects(TenantId tenant) =>
-        _tenants.TryGetValue(tenant, out var subjects) ? [.. subjects.Values.Select(s => WithDuty(tenant, s))] : [];
+    public ImmutableArray<Subject> GetSubjects(TenantId tenant) =>
+        _tenants.TryGetValue(tenant, out var subjects) ? [.. subjects.Values.Select(s => WithOnCallRoles(tenant, s))] : [];
 
-    public void Seen(Actor actor)
+    public void RecordSeen(Actor actor)
     {
         var (key, now) = ((actor.Tenant, actor.Subject), time.GetUtcNow());
-        if (_seen.TryGetValue(key, out var last) && now - last.At < WriteInterval && last.Owner == actor.Owner
+        if (_lastSeen.TryGetValue(key, out var last) && now - last.At < WriteInterval && last.Owner == actor.Owner
             && (last.Roles == actor.Roles || last.Roles.SequenceEqual(actor.Roles))) return;
-        _seen[key] = (actor.Roles, actor.Owner, now);
+        _lastSeen[key] = (actor.Roles, actor.Owner, now);
         var subject = new Subject(actor.Subject, actor.Roles) { Owner = actor.Owner };
-        Add(actor.Tenant, subject);
-        _toWrite.Writer.TryWrite((actor.Tenant, subject));
+        AddOrUpdateSubject(actor.Tenant, subject);
+        _pendingWrites.Writer.TryWrite((actor.Tenant, subject));
     }
 
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
-        foreach (var tenant in await storage.Storage.Subjects.SeenSince(time.GetUtcNow() - Remembered))
-            foreach (var subject in tenant) Add(tenant.Key, subject);
-        foreach (var (tenant, subject) in settings.Subjects.Concat(development.SelectMany(d => d.Subjects))) Add(tenant, subject);
+        foreach (var tenant in await storage.Storage.Subjects.ListSeenSinceAsync(time.GetUtcNow() - SubjectLifetime))
+            foreach (var subject in tenant) AddOrUpdateSubject(tenant.Key, subject);
+        foreach (var (tenant, subject) in settings.Subjects.Concat(development.SelectMany(d => d.Subjects))) AddOrUpdateSubject(tenant, subject);
         await base.StartAsync(cancellationToken);
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        await foreach (var (tenant, subject) in _toWrite.Reader.ReadAllAsync(stoppingToken))
+        await foreach (var (tenant, subject) in _pendingWrites.Reader.ReadAllAsync(stoppingToken))
         {
             try
             {
-                await storage.Storage.Subjects.Save(tenant, subject, time.GetUtcNow());
+                await storage.Storage.Subjects.RecordSeenAsync(tenant, subject, time.GetUtcNow());
             }
             catch (Exception e) when (e is not OperationCanceledException)
             {
-                LogNotKept(e);
+                LogSaveFailed(e);
             }
         }
     }
 
-    private Subject WithDuty(TenantId tenant, Subject subject) =>
-        subject.Owner is null && onCall.RolesOf(tenant, subject.Name) is { IsEmpty: false } roles
+    private Subject WithOnCallRoles(TenantId tenant, Subject subject) =>
+        subject.Owner is null && onCall.GetOnCallRoles(tenant, subject.Name) is { IsEmpty: false } roles
             ? subject with { Roles = subject.Roles.AddRange(roles) }
             : subject;
 
-    private void Add(TenantId tenant, Subject subject)
+    private void AddOrUpdateSubject(TenantId tenant, Subject subject)
     {
         if (settings.DisabledSubjects.Contains((tenant, subject.Name))) return;
         var changed = false;
@@ -92,18 +92,19 @@ internal sealed partial class SubjectDirectory(
                 changed = true;
                 return ImmutableDictionary<string, Subject>.Empty.WithComparers(StringComparer.Ordinal).Add(subject.Name, subject);
             },
-            (_, known) =>
+            (_, subjects) =>
             {
-                if (known.TryGetValue(subject.Name, out var same) && same.Owner == subject.Owner && same.Roles.SequenceEqual(subject.Roles))
-                    return known;
+                if (subjects.TryGetValue(subject.Name, out var existing) && existing.Owner == subject.Owner
+                    && existing.Roles.SequenceEqual(subject.Roles))
+                    return subjects;
                 changed = true;
-                return known.SetItem(subject.Name, subject);
+                return subjects.SetItem(subject.Name, subject);
             });
         if (changed) Interlocked.Increment(ref _version);
     }
 
     [LoggerMessage(2231, LogLevel.Warning, "Could not save a user to the directory; will retry on the user's next request")]
-    private partial void LogNotKept(Exception error);
+    private partial void LogSaveFailed(Exception error);
 }
 
 /// <summary>The subjects for which a development installation issues tokens (<c>dev.json</c>).</summary>

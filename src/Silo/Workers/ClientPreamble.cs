@@ -19,15 +19,15 @@ internal sealed class ClientPreamble
     /// <summary>Reads the client id and leaves the preamble in the pipe for Orleans. Returns null if the id is missing or not allowed.</summary>
     public static async Task<GrainId?> PeekClientIdAsync(PipeReader input, Serializer<ClientPreamble> serializer, CancellationToken cancellationToken)
     {
-        if (await PeekAsync(input, sizeof(int), cancellationToken) is not { } prefix) return null;
+        if (await PeekBytesAsync(input, sizeof(int), cancellationToken) is not { } prefix) return null;
         var length = BinaryPrimitives.ReadInt32LittleEndian(prefix);
-        if (length is < 1 or > MaxBytes || await PeekAsync(input, sizeof(int) + length, cancellationToken) is not { } bytes) return null;
+        if (length is < 1 or > MaxBytes || await PeekBytesAsync(input, sizeof(int) + length, cancellationToken) is not { } bytes) return null;
         var client = serializer.Deserialize(bytes[sizeof(int)..])?.Client;
         // Each silo has a built-in client with a predictable id. External clients have random GUIDs.
         return client is { } id && id.IsClient() && Guid.TryParseExact(id.Key.ToString(), "N", out _) ? id : null;
     }
 
-    private static async Task<byte[]?> PeekAsync(PipeReader input, int count, CancellationToken cancellationToken)
+    private static async Task<byte[]?> PeekBytesAsync(PipeReader input, int count, CancellationToken cancellationToken)
     {
         var buffer = (await input.ReadAtLeastAsync(count, cancellationToken)).Buffer;
         var bytes = buffer.Length >= count ? buffer.Slice(0, count).ToArray() : null;

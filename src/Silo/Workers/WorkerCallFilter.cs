@@ -7,7 +7,7 @@ namespace Cavra.Actors.Silo.Workers;
 /// Rejects every call from a worker except those to <see cref="IWorkerEndpoint"/>. This is defense in depth, not a security boundary: Orleans
 /// trusts the sender id in each message, so a modified client can bypass the filter (ADR 13).
 /// </summary>
-internal sealed partial class WorkerCallFilter(WorkerConnections connections, ILogger<WorkerCallFilter> log) : IIncomingGrainCallFilter
+internal sealed partial class WorkerCallFilter(WorkerConnectionRegistry connections, ILogger<WorkerCallFilter> log) : IIncomingGrainCallFilter
 {
     // Every Orleans client reads the list of grain types through this internal interface.
     private const string ManifestInterface = "Orleans.Runtime.IClusterManifestSystemTarget";
@@ -15,9 +15,9 @@ internal sealed partial class WorkerCallFilter(WorkerConnections connections, IL
     public Task Invoke(IIncomingGrainCallContext context)
     {
         if (context.SourceId is not { } source || !source.IsClient() || !connections.IsWorker(source)) return context.Invoke();
-        var called = context.InterfaceMethod.DeclaringType;
-        if (called == typeof(IWorkerEndpoint) || called?.FullName == ManifestInterface) return context.Invoke();
-        LogRejected(connections.Find(source)?.Identity.Worker.Value ?? source.ToString(), context.InterfaceName, context.MethodName);
+        var calledInterface = context.InterfaceMethod.DeclaringType;
+        if (calledInterface == typeof(IWorkerEndpoint) || calledInterface?.FullName == ManifestInterface) return context.Invoke();
+        LogRejected(connections.FindConnection(source)?.Identity.Worker.Value ?? source.ToString(), context.InterfaceName, context.MethodName);
         throw new UnauthorizedAccessException($"Workers are not allowed to call {context.InterfaceName}.");
     }
 

@@ -5,14 +5,15 @@ using Cavra.Actors.Workers.Channel;
 namespace Cavra.Actors.Silo.Workers;
 
 /// <summary>A worker's TLS connection to this silo's gateway, with the identity from its certificate and at most one channel.</summary>
-internal sealed class WorkerConnection(WorkerIdentity identity, AgentClient client, Func<GatewayChannel> createChannel, CancellationToken closed)
+internal sealed class WorkerConnection(
+    WorkerIdentity identity, WorkerGrainClient client, Func<GatewayChannel> createChannel, CancellationToken closed)
 {
     private GatewayChannel? _channel;
 
     public WorkerIdentity Identity => identity;
 
     /// <summary>The client for the only grains that this worker's calls may reach.</summary>
-    public AgentClient Client => client;
+    public WorkerGrainClient Client => client;
 
     /// <summary>Canceled when the connection has closed.</summary>
     public CancellationToken Closed => closed;
@@ -26,7 +27,7 @@ internal sealed class WorkerConnection(WorkerIdentity identity, AgentClient clie
     {
         var channel = createChannel();
         if (await channel.OpenAsync(closed) is { } refusal) return new(null, refusal);
-        if (Interlocked.Exchange(ref _channel, channel) is { } previous) await previous.CloseAsync(ChannelEnds.Replaced);
+        if (Interlocked.Exchange(ref _channel, channel) is { } previous) await previous.CloseAsync(ChannelCloseReasons.Replaced);
         return new(channel.Id);
     }
 }

@@ -14,29 +14,30 @@ namespace Cavra.Actors.Silo.Workers;
 internal static class WorkerGatewayHosting
 {
     /// <summary>Requires mutual TLS on both ports. With <paramref name="workers"/>, the gateway also accepts worker certificates.</summary>
-    public static void UseClusterTls(this ISiloBuilder silo, ClusterCertificates cluster, WorkerGatewaySettings? workers)
+    public static void UseClusterTls(this ISiloBuilder silo, ClusterTlsConfigurator cluster, WorkerGatewaySettings? workers)
     {
-        if (workers is null) silo.UseTls(cluster.Configure);
-        else AcceptWorkers(silo, cluster, workers);
+        if (workers is null) silo.UseTls(cluster.ConfigureMutualTls);
+        else ConfigureWorkerGateway(silo, cluster, workers);
     }
 
     // Configure each port separately, because `UseTls` would make the silo port trust the same certificates as the gateway port.
-    private static void AcceptWorkers(ISiloBuilder silo, ClusterCertificates cluster, WorkerGatewaySettings settings)
+    private static void ConfigureWorkerGateway(ISiloBuilder silo, ClusterTlsConfigurator cluster, WorkerGatewaySettings settings)
     {
-        var members = new TlsOptions();
-        cluster.Configure(members);
+        var memberTlsOptions = new TlsOptions();
+        cluster.ConfigureMutualTls(memberTlsOptions);
         var certificates = new GatewayCertificates(cluster, settings);
         silo.Services.AddSingleton(_ => certificates);
         silo.Configure<SiloConnectionOptions>(options =>
         {
-            options.ConfigureSiloInboundConnection(connection => connection.UseServerTls(members));
-            options.ConfigureSiloOutboundConnection(connection => connection.UseClientTls(members));
+            options.ConfigureSiloInboundConnection(connection => connection.UseServerTls(memberTlsOptions));
+            options.ConfigureSiloOutboundConnection(connection => connection.UseClientTls(memberTlsOptions));
             options.ConfigureGatewayInboundConnection(ConfigureGateway);
         });
         silo.AddIncomingGrainCallFilter<WorkerCallFilter>().AddGrainService<WorkerIdService>();
         silo.Services.AddCredentialLeases().AddLoginCertificates()
-            .AddSingleton<AgentClients>().AddSingleton<SessionFiles>().AddSingleton<IWorkerCertificateWatch, CertificateWatch>()
-            .AddSingleton<WorkerConnections>().AddSingleton<WorkerAdmission>().AddSingleton<WorkerIdClient>()
+            .AddSingleton<WorkerGrainClientFactory>().AddSingleton<SessionFileTransferService>()
+            .AddSingleton<IWorkerCertificateMonitor, CertificateExpiryMonitor>()
+            .AddSingleton<WorkerConnectionRegistry>().AddSingleton<WorkerAdmissionMiddleware>().AddSingleton<WorkerIdClient>()
             .AddSingleton<WorkerIdAnnouncer>().AddHostedService(s => s.GetRequiredService<WorkerIdAnnouncer>());
     }
 
@@ -47,10 +48,10 @@ internal static class WorkerGatewayHosting
         var log = services.GetRequiredService<ILogger<GatewayCertificates>>();
         connection.Use(next => async context =>
         {
-            await certificates.RefreshAsync(services.GetRequiredService<SealedValues>(), log);
+            await certificates.RefreshWorkerAuthoritiesAsync(services.GetRequiredService<SealedValueService>(), log);
             await next(context);
         });
         connection.UseServerTls(certificates.CreateTlsOptions());
-        connection.Use(next => context => services.GetRequiredService<WorkerAdmission>().HandleConnectionAsync(context, next));
+        connection.Use(next => context => services.GetRequiredService<WorkerAdmissionMiddleware>().HandleConnectionAsync(context, next));
     }
 }

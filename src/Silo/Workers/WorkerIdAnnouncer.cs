@@ -14,12 +14,12 @@ internal interface IWorkerIdService : IGrainService
 }
 
 /// <inheritdoc cref="IWorkerIdService"/>
-internal sealed class WorkerIdService(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, WorkerConnections connections)
+internal sealed class WorkerIdService(GrainId id, Orleans.Runtime.Silo silo, ILoggerFactory loggers, WorkerConnectionRegistry connections)
     : GrainService(id, silo, loggers), IWorkerIdService
 {
     public Task AddIdsAsync(ImmutableArray<GrainId> clients)
     {
-        connections.RememberIds(clients);
+        connections.RecordWorkerIds(clients);
         return Task.CompletedTask;
     }
 }
@@ -36,25 +36,25 @@ internal sealed class WorkerIdClient(IServiceProvider services) : GrainServiceCl
 /// to reach silos that join later.
 /// </summary>
 internal sealed partial class WorkerIdAnnouncer(
-    WorkerConnections connections, WorkerIdClient client, IClusterMembershipService membership, ILocalSiloDetails self, TimeProvider time,
-    ILogger<WorkerIdAnnouncer> log) : RepeatedWork(TimeSpan.FromSeconds(10), time)
+    WorkerConnectionRegistry connections, WorkerIdClient client, IClusterMembershipService membership, ILocalSiloDetails localSilo, TimeProvider time,
+    ILogger<WorkerIdAnnouncer> log) : PeriodicService(TimeSpan.FromSeconds(10), time)
 {
     // Keep the timeout short: workers often reconnect right after a silo has died, while it is still listed as active.
     private static readonly TimeSpan AnnouncementTimeout = TimeSpan.FromSeconds(1);
 
-    public Task AnnounceAsync(ImmutableArray<GrainId> clients) => Task.WhenAll(membership.CurrentSnapshot.Members.Values
-        .Where(member => member.Status == SiloStatus.Active && !member.SiloAddress.Equals(self.SiloAddress))
-        .Select(member => AnnounceAsync(member.SiloAddress, clients)));
+    public Task AnnounceToAllSilosAsync(ImmutableArray<GrainId> clients) => Task.WhenAll(membership.CurrentSnapshot.Members.Values
+        .Where(member => member.Status == SiloStatus.Active && !member.SiloAddress.Equals(localSilo.SiloAddress))
+        .Select(member => AnnounceToSiloAsync(member.SiloAddress, clients)));
 
-    public override Task Look(CancellationToken cancellationToken)
+    public override Task RunOnceAsync(CancellationToken cancellationToken)
     {
         connections.RemoveExpiredIds();
-        return connections.LocalIds is { IsEmpty: false } clients ? AnnounceAsync(clients) : Task.CompletedTask;
+        return connections.LocalIds is { IsEmpty: false } clients ? AnnounceToAllSilosAsync(clients) : Task.CompletedTask;
     }
 
-    protected override void Failed(Exception error, bool isFirst) => LogNotAnnounced("the other silos", error.Message);
+    protected override void OnIterationFailed(Exception error, bool isFirstFailure) => LogAnnouncementFailed("the other silos", error.Message);
 
-    private async Task AnnounceAsync(SiloAddress silo, ImmutableArray<GrainId> clients)
+    private async Task AnnounceToSiloAsync(SiloAddress silo, ImmutableArray<GrainId> clients)
     {
         try
         {
@@ -64,10 +64,10 @@ internal sealed partial class WorkerIdAnnouncer(
         {
             // The silo may be down, run an earlier release, or not accept workers. None of these cases may prevent a worker from
             // connecting.
-            LogNotAnnounced(silo.ToString(), e.Message);
+            LogAnnouncementFailed(silo.ToString(), e.Message);
         }
     }
 
     [LoggerMessage(9302, LogLevel.Debug, "Could not announce the connected workers to {Silo}: {Problem}")]
-    private partial void LogNotAnnounced(string silo, string problem);
+    private partial void LogAnnouncementFailed(string silo, string problem);
 }

@@ -11,42 +11,43 @@ internal sealed partial class AssignmentManager
         var key = new StepKey(command.AssignmentId, command.StepNumber, command.Attempt, command.IsRollback);
         lock (_lock)
         {
-            if (!_held.TryGetValue(command.AssignmentId, out var held) || held.Frame.SessionId != command.SessionId || held.IsClosing)
+            if (!_assignments.TryGetValue(command.AssignmentId, out var assignment) || assignment.Frame.SessionId != command.SessionId
+                || assignment.IsClosing)
             {
-                Refuse(command, ApiError.StaleAssignment);
+                RejectFrame(command, ApiError.StaleAssignment);
                 // Send a result even if this worker held the assignment earlier, so that the session does not wait for one forever.
-                outbox.Add(StepReports.NotHeld(command));
+                outbox.Enqueue(StepFrameFactory.CreateNotAssignedResult(command));
                 return;
             }
 
-            if (held.Current is { IsReported: false } current && current.Key == key)
+            if (assignment.Current is { IsReported: false } current && current.Key == key)
             {
                 if (command.Hold)
-                    current.Hold();
+                    current.RequestPause();
                 return;
             }
 
-            if (Repeats(key))
+            if (TryHandleDuplicateCommand(key))
                 return;
-            if (!held.Admit(key))
+            if (!assignment.TryAdmitAttempt(key))
             {
-                Refuse(command, "stale_attempt");
+                RejectFrame(command, "stale_attempt");
                 return;
             }
 
             // A session runs one command at a time. A new command is valid only if the previous one was cancelled or reported and is
             // finishing.
-            if (held.Current is { IsReported: false } && !held.Current.Stop.IsCancellationRequested)
+            if (assignment.Current is { IsReported: false } && !assignment.Current.StopSource.IsCancellationRequested)
             {
-                Refuse(command, "step_running");
+                RejectFrame(command, "step_running");
                 return;
             }
 
-            var run = new ActiveRun(key) { Later = held.After(command.StepNumber) };
+            var execution = new ActiveStepExecution(key) { LaterSteps = assignment.GetStepsAfter(command.StepNumber) };
             if (command.Hold)
-                run.Stop.Cancel();
-            held.Current = run;
-            held.Tail = Run(held, run, command, held.Tail);
+                execution.StopSource.Cancel();
+            assignment.Current = execution;
+            assignment.PendingWork = ExecuteCommandAsync(assignment, execution, command, assignment.PendingWork);
         }
     }
 
@@ -54,147 +55,148 @@ internal sealed partial class AssignmentManager
     /// Returns true if this or the previous worker process already executed the command. The known result is resent, and the command is
     /// never run again.
     /// </summary>
-    private bool Repeats(StepKey key)
+    private bool TryHandleDuplicateCommand(StepKey key)
     {
-        if (journal.Find(key) is not { Progress: not StepProgress.Intended } known)
+        if (journal.FindStep(key) is not { Progress: not StepProgress.Intended } journalStep)
             return false;
-        LogRepeated(log, known.Session.Value, key.Step, key.Attempt);
-        if (known.Result is { } result)
-            outbox.Add(StepReports.AfterRestart(known, result));
-        else if (known.Progress == StepProgress.Started)
-            outbox.Add(StepReports.Unknown(known));
+        LogDuplicateCommand(logger, journalStep.Session.Value, key.Step, key.Attempt);
+        if (journalStep.Result is { } result)
+            outbox.Enqueue(StepFrameFactory.CreateRecoveredResult(journalStep, result));
+        else if (journalStep.Progress == StepProgress.Started)
+            outbox.Enqueue(StepFrameFactory.CreateUnknownResult(journalStep));
         return true;
     }
 
-    private async Task Run(Assignment held, ActiveRun run, CommandFrame command, Task before)
+    private async Task ExecuteCommandAsync(HeldAssignment assignment, ActiveStepExecution execution, CommandFrame command, Task previousWork)
     {
         // Yield to free the receive loop, which must keep running to receive a cancellation.
         await Task.Yield();
-        await before;
+        await previousWork;
         try
         {
-            await runner.Run(held.Frame, held.Step(command.StepNumber), command, run);
+            await runner.RunAndReportAsync(assignment.Frame, assignment.FindStep(command.StepNumber), command, execution);
         }
         catch (Exception error)
         {
             // The runner handles all step and machine failures, so this is a bug in the runner. The session still needs a result.
-            LogFault(log, command.SessionId.Value, command.StepNumber, error);
-            Tell(StepReports.Faulted(command, mayHaveRun: journal.Find(run.Key) is { Progress: not StepProgress.Intended }), run);
+            LogStepRunnerFailed(logger, command.SessionId.Value, command.StepNumber, error);
+            ReportResult(StepFrameFactory.CreateWorkerFaultResult(
+                command, mayHaveRun: journal.FindStep(execution.Key) is { Progress: not StepProgress.Intended }), execution);
         }
         finally
         {
             lock (_lock)
             {
-                if (ReferenceEquals(held.Current, run))
-                    held.Current = null;
+                if (ReferenceEquals(assignment.Current, execution))
+                    assignment.Current = null;
             }
 
-            run.Dispose();
+            execution.Dispose();
         }
     }
 
-    private void Tell(StepResultFrame result, ActiveRun run)
+    private void ReportResult(StepResultFrame result, ActiveStepExecution execution)
     {
-        if (run.IsReported)
+        if (execution.IsReported)
             return;
-        Note(new EndedRecord(run.Key, result));
-        run.IsReported = true;
-        outbox.Add(result);
+        AppendInBackground(new EndedRecord(execution.Key, result));
+        execution.IsReported = true;
+        outbox.Enqueue(result);
     }
 
     private void OnCancel(CancelFrame cancel)
     {
         lock (_lock)
         {
-            if (!_held.TryGetValue(cancel.AssignmentId, out var held))
+            if (!_assignments.TryGetValue(cancel.AssignmentId, out var assignment))
             {
-                Refuse(cancel, ApiError.StaleAssignment);
+                RejectFrame(cancel, ApiError.StaleAssignment);
                 return;
             }
 
-            LogCancelled(log, cancel.SessionId.Value, cancel.AssignmentId.Value, cancel.Reason);
-            outbox.Add(new AckFrame { MessageId = cancel.MessageId, IdempotencyKey = cancel.IdempotencyKey });
+            LogSessionCancelled(logger, cancel.SessionId.Value, cancel.AssignmentId.Value, cancel.Reason);
+            outbox.Enqueue(new AckFrame { MessageId = cancel.MessageId, IdempotencyKey = cancel.IdempotencyKey });
             // With a step number, only that step is stopped and the session may continue here with a rollback. Without one, the assignment
             // ends.
-            if (cancel.StepNumber is not { } step || held.Current?.Key.Step == step)
-                Stop(held);
+            if (cancel.StepNumber is not { } step || assignment.Current?.Key.Step == step)
+                CancelCurrentCommand(assignment);
             if (cancel.StepNumber is null)
             {
-                held.KeepsFiles = cancel.KeepFiles;
-                Close(held);
+                assignment.ShouldRetainFiles = cancel.KeepFiles;
+                CloseAssignment(assignment);
             }
         }
     }
 
     private void OnAck(AckFrame ack)
     {
-        if (ack.MessageId is null || outbox.Find(ack.MessageId) is not { } sent)
+        if (ack.MessageId is null || outbox.FindByMessageId(ack.MessageId) is not { } sent)
             return;
-        if (ack.Code is not null && AckCodes.AsksAgain(ack.Code))
+        if (ack.Code is not null && AckCodes.IsRetryable(ack.Code))
         {
             // The server could not accept a valid frame yet. Resend all unacknowledged frames in order.
-            _ = RewindSoon();
+            _ = ResendAfterDelayAsync();
             return;
         }
 
         if (ack.Code == ApiError.MalformedFrame)
-            LogMalformed(log, sent.GetType().Name, ack.Path ?? "?", ack.Expected ?? "?");
-        _rewindPause.Reset();
-        outbox.Acknowledge(ack.MessageId);
+            LogMalformedFrame(logger, sent.GetType().Name, ack.Path ?? "?", ack.Expected ?? "?");
+        _resendBackoff.Reset();
+        outbox.AcknowledgeControlFrame(ack.MessageId);
         if (sent is StepResultFrame result)
         {
             var key = new StepKey(result.AssignmentId, result.StepNumber, result.Attempt, result.IsRollback);
-            outbox.Forget(key);
-            Note(new ReportedRecord(key));
+            outbox.DiscardStepOutput(key);
+            AppendInBackground(new ReportedRecord(key));
         }
 
         if (ack.Code == ApiError.StaleAssignment && sent is SessionFrame frame)
-            Revoke([frame.AssignmentId]);
+            RevokeAssignments([frame.AssignmentId]);
     }
 
-    private async Task RewindSoon()
+    private async Task ResendAfterDelayAsync()
     {
-        if (Interlocked.Exchange(ref _rewinding, 1) != 0)
+        if (Interlocked.Exchange(ref _isResendScheduled, 1) != 0)
             return;
-        await Task.Delay(RewindPause + _rewindPause.Next(), time);
-        Volatile.Write(ref _rewinding, 0);
-        outbox.Rewind();
+        await Task.Delay(MinResendDelay + _resendBackoff.GetNextDelay(), time);
+        Volatile.Write(ref _isResendScheduled, 0);
+        outbox.RequeueUnacknowledged();
     }
 
-    private void Refuse(SessionFrame frame, string code)
+    private void RejectFrame(SessionFrame frame, string code)
     {
-        LogRefused(log, frame.SessionId.Value, frame.AssignmentId.Value, code);
-        outbox.Add(new AckFrame { MessageId = frame.MessageId, IdempotencyKey = frame.IdempotencyKey, Code = code });
+        LogFrameRejected(logger, frame.SessionId.Value, frame.AssignmentId.Value, code);
+        outbox.Enqueue(new AckFrame { MessageId = frame.MessageId, IdempotencyKey = frame.IdempotencyKey, Code = code });
     }
 
-    private static void Stop(Assignment held)
+    private static void CancelCurrentCommand(HeldAssignment assignment)
     {
-        if (held.Current is { } run)
-            run.Stop.Cancel();
+        if (assignment.Current is { } execution)
+            execution.StopSource.Cancel();
     }
 
     /// <summary>Marks the assignment as closing, and releases it after its last process exits.</summary>
-    private void Close(Assignment held)
+    private void CloseAssignment(HeldAssignment assignment)
     {
-        if (held.IsClosing)
+        if (assignment.IsClosing)
             return;
-        held.IsClosing = true;
-        held.Tail = Release(held, held.Tail);
+        assignment.IsClosing = true;
+        assignment.PendingWork = ReleaseAssignmentAsync(assignment, assignment.PendingWork);
     }
 
-    private async Task Release(Assignment held, Task before)
+    private async Task ReleaseAssignmentAsync(HeldAssignment assignment, Task previousWork)
     {
         await Task.Yield();
-        await before;
-        var id = held.Frame.AssignmentId;
-        await runner.End(id);
-        LeaveFolder(held);
-        outbox.Forget(id);
-        Note(new ReleasedRecord(id));
+        await previousWork;
+        var id = assignment.Frame.AssignmentId;
+        await runner.ReleaseSessionResourcesAsync(id);
+        RetainOrDeleteFolder(assignment);
+        outbox.DiscardAssignmentFrames(id);
+        AppendInBackground(new ReleasedRecord(id));
         lock (_lock)
         {
-            _held.Remove(id);
-            if (_held.Count == 0)
+            _assignments.Remove(id);
+            if (_assignments.Count == 0)
                 _empty.TrySetResult();
         }
     }

@@ -11,35 +11,35 @@ internal sealed partial class AssignmentManager
     /// How long to retain a recovered session's folder. A session that continued while this worker was down is reassigned within seconds,
     /// or else has moved or finished.
     /// </summary>
-    private static readonly TimeSpan ReturnTime = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan RecoveredFolderLifetime = TimeSpan.FromMinutes(2);
 
-    private void LeaveFolder(Assignment held)
+    private void RetainOrDeleteFolder(HeldAssignment assignment)
     {
-        if (held.KeepsFiles || held.IsRecovered)
-            folders.Keep(held.Frame);
+        if (assignment.ShouldRetainFiles || assignment.IsRecovered)
+            folders.RetainFolder(assignment.Frame);
         else
-            folders.Remove(held.Frame.AssignmentId);
-        if (!held.KeepsFiles && held.IsRecovered)
-            _ = ForgetLater(held.Frame);
+            folders.DeleteAssignmentFolders(assignment.Frame.AssignmentId);
+        if (!assignment.ShouldRetainFiles && assignment.IsRecovered)
+            _ = DeleteFolderAfterDelayAsync(assignment.Frame);
     }
 
-    private async Task ForgetLater(AssignFrame former)
+    private async Task DeleteFolderAfterDelayAsync(AssignFrame previousFrame)
     {
-        await Task.Delay(ReturnTime, time);
-        folders.Forget(former);
+        await Task.Delay(RecoveredFolderLifetime, time);
+        folders.DeleteRetainedFolder(previousFrame);
     }
 
-    private void TakeUpFolder(AssignFrame frame)
+    private void AdoptRetainedFolder(AssignFrame frame)
     {
         // The session's previous assignment may still be held, if its cancellation has not arrived yet or is in progress.
-        var earlier = _held.Values.FirstOrDefault(h =>
+        var earlier = _assignments.Values.FirstOrDefault(h =>
             h.Frame.SessionId == frame.SessionId
             && h.Frame.AssignmentId != frame.AssignmentId
             && h.Current is null
-            && (h.KeepsFiles || h.IsRecovered)
+            && (h.ShouldRetainFiles || h.IsRecovered)
         );
         if (earlier is not null)
-            folders.Keep(earlier.Frame);
-        folders.TakeUp(frame);
+            folders.RetainFolder(earlier.Frame);
+        folders.RestoreRetainedFolder(frame);
     }
 }

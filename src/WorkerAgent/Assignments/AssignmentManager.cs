@@ -18,39 +18,39 @@ namespace Cavra.Actors.WorkerAgent.Assignments;
 /// </summary>
 internal sealed partial class AssignmentManager(
     StepJournal journal,
-    Outbox outbox,
+    FrameOutbox outbox,
     StepRunner runner,
-    Preflight preflight,
-    WorkFolders folders,
-    int mostHeld,
+    PreflightChecker preflight,
+    WorkFolderManager folders,
+    int maxAssignments,
     TimeProvider time,
-    ILogger<AssignmentManager> log
+    ILogger<AssignmentManager> logger
 )
 {
-    private static readonly TimeSpan RewindPause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan MinResendDelay = TimeSpan.FromMilliseconds(250);
     private readonly Lock _lock = new();
-    private readonly Dictionary<AssignmentId, Assignment> _held = [];
-    private readonly Backoff _rewindPause = new(Random.Shared);
+    private readonly Dictionary<AssignmentId, HeldAssignment> _assignments = [];
+    private readonly JitteredBackoff _resendBackoff = new(Random.Shared);
     private TaskCompletionSource _empty = new();
-    private int _rewinding;
+    private int _isResendScheduled;
 
     /// <summary>Whether new assignments are rejected. Existing assignments run to completion.</summary>
     internal bool IsDraining { get; set; }
 
     /// <summary>Returns the worker state and held sessions for a heartbeat, and marks waiting commands as reported.</summary>
-    internal (WorkerState State, ImmutableArray<HeldSession> Sessions) Load()
+    internal (WorkerState State, ImmutableArray<HeldSession> Sessions) CaptureHeartbeatStatus()
     {
         lock (_lock)
         {
-            var sessions = _held
+            var sessions = _assignments
                 .Values.Select(held => new HeldSession(held.Frame.SessionId, held.Frame.AssignmentId, held.Current is { IsWaiting: true }))
                 .ToImmutableArray();
-            foreach (var held in _held.Values)
-                if (held.Current is { IsWaiting: true } run)
-                    run.IsWaitReported = true;
+            foreach (var assignment in _assignments.Values)
+                if (assignment.Current is { IsWaiting: true } execution)
+                    execution.IsWaitReported = true;
             var state = IsDraining ? WorkerState.Draining
                 : sessions.IsEmpty ? WorkerState.Idle
-                : _held.Values.Any(held => held.Current is not null) ? WorkerState.Executing
+                : _assignments.Values.Any(held => held.Current is not null) ? WorkerState.Executing
                 : WorkerState.Assigned;
             return (state, sessions);
         }
@@ -60,22 +60,22 @@ internal sealed partial class AssignmentManager(
     internal bool HasUnreportedWait()
     {
         lock (_lock)
-            return _held.Values.Any(held => held.Current is { IsWaiting: true, IsWaitReported: false });
+            return _assignments.Values.Any(held => held.Current is { IsWaiting: true, IsWaitReported: false });
     }
 
     /// <summary>Returns whether any command, preflight or release is in progress.</summary>
     internal bool IsBusy()
     {
         lock (_lock)
-            return _held.Values.Any(held => held.Current is not null || held.IsClosing || (held.IsChecking && held.Preflight is null));
+            return _assignments.Values.Any(held => held.Current is not null || held.IsClosing || (held.IsPreflightStarted && held.Preflight is null));
     }
 
     /// <summary>Returns a task that completes when the worker holds no assignments.</summary>
-    internal Task WhenEmpty()
+    internal Task WaitUntilEmptyAsync()
     {
         lock (_lock)
         {
-            if (_held.Count == 0)
+            if (_assignments.Count == 0)
                 return Task.CompletedTask;
             if (_empty.Task.IsCompleted)
                 _empty = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -87,30 +87,30 @@ internal sealed partial class AssignmentManager(
     /// Restores the assignments and unreported results of the previous worker process from the journal. Call before opening a channel.
     /// </summary>
     /// <param name="processesStopped">Whether all processes started by the previous worker are known to have exited.</param>
-    internal void Recover(bool processesStopped)
+    internal void RecoverFromJournal(bool processesStopped)
     {
-        foreach (var frame in journal.Assignments())
-            if (Steps(frame) is { } steps)
-                _held[frame.AssignmentId] = new Assignment(frame, steps) { IsRecovered = true };
-        folders.Sweep(_held.Keys.ToHashSet());
-        foreach (var step in journal.Steps())
+        foreach (var frame in journal.GetActiveAssignments())
+            if (ResolveSteps(frame) is { } steps)
+                _assignments[frame.AssignmentId] = new HeldAssignment(frame, steps) { IsRecovered = true };
+        folders.DeleteStaleFolders(_assignments.Keys.ToHashSet());
+        foreach (var step in journal.GetStepExecutions())
         {
-            _held.GetValueOrDefault(step.Key.Assignment)?.Admit(step.Key);
+            _assignments.GetValueOrDefault(step.Key.Assignment)?.TryAdmitAttempt(step.Key);
             if (step.Progress is not (StepProgress.Started or StepProgress.Ended))
                 continue;
-            var result = step.Result is { } known
-                ? StepReports.AfterRestart(step, known)
-                : StepReports.Unknown(step) with { ProcessesStopped = processesStopped };
-            LogRecovered(log, step.Session.Value, step.Key.Step, step.Key.Attempt, result.Status);
+            var result = step.Result is { } storedResult
+                ? StepFrameFactory.CreateRecoveredResult(step, storedResult)
+                : StepFrameFactory.CreateUnknownResult(step) with { ProcessesStopped = processesStopped };
+            LogStepRecovered(logger, step.Session.Value, step.Key.Step, step.Key.Attempt, result.Status);
             if (step.Result is null)
-                Note(new EndedRecord(step.Key, result));
-            outbox.Add(result);
+                AppendInBackground(new EndedRecord(step.Key, result));
+            outbox.Enqueue(result);
         }
     }
 
-    internal void Handle(AgentFrame frame)
+    internal void HandleFrame(AgentFrame frame)
     {
-        using var fields = frame is SessionFrame about ? Fields(about) : null;
+        using var logScope = frame is SessionFrame sessionFrame ? BeginSessionLogScope(sessionFrame) : null;
         switch (frame)
         {
             case AssignFrame assign:
@@ -129,88 +129,89 @@ internal sealed partial class AssignmentManager(
                 outbox.AcknowledgeOutput(ack);
                 break;
             default:
-                LogUnexpected(log, frame.GetType().Name);
+                LogUnexpectedFrame(logger, frame.GetType().Name);
                 break;
         }
     }
 
     /// <summary>Stops and releases assignments that the server has reassigned or ended.</summary>
-    internal void Revoke(IEnumerable<AssignmentId> assignments)
+    internal void RevokeAssignments(IEnumerable<AssignmentId> assignments)
     {
         foreach (var id in assignments)
         {
             lock (_lock)
             {
-                if (!_held.TryGetValue(id, out var held) || held.IsClosing)
+                if (!_assignments.TryGetValue(id, out var assignment) || assignment.IsClosing)
                     continue;
-                using var fields = log.BeginScope(new SessionFields(held.Frame, held.Frame.TenantId));
-                LogRevoked(log, held.Frame.SessionId.Value, id.Value);
-                if (held.Current is { } run)
-                    run.IsRevoked = true;
-                Stop(held);
-                Close(held);
+                using var logScope = logger.BeginScope(new WorkerSessionLogScope(assignment.Frame, assignment.Frame.TenantId));
+                LogAssignmentRevoked(logger, assignment.Frame.SessionId.Value, id.Value);
+                if (assignment.Current is { } execution)
+                    execution.IsRevoked = true;
+                CancelCurrentCommand(assignment);
+                CloseAssignment(assignment);
             }
         }
     }
 
     /// <summary>Kills all running commands. The next worker process recovers unreported results from the journal.</summary>
-    internal Task StopAll()
+    internal Task StopAllCommandsAsync()
     {
         lock (_lock)
         {
-            foreach (var held in _held.Values)
+            foreach (var assignment in _assignments.Values)
             {
-                if (held.Current is { } run)
-                    run.IsAbandoned = true;
-                Stop(held);
+                if (assignment.Current is { } execution)
+                    execution.IsAbandoned = true;
+                CancelCurrentCommand(assignment);
             }
 
-            return Task.WhenAll(_held.Values.Select(EndWithItsRuns));
+            return Task.WhenAll(_assignments.Values.Select(WaitAndCleanUpAssignmentAsync));
         }
     }
 
-    private async Task EndWithItsRuns(Assignment held)
+    private async Task WaitAndCleanUpAssignmentAsync(HeldAssignment assignment)
     {
-        await held.Tail;
-        await runner.End(held.Frame.AssignmentId);
+        await assignment.PendingWork;
+        await runner.ReleaseSessionResourcesAsync(assignment.Frame.AssignmentId);
     }
 
-    private IDisposable? Fields(SessionFrame frame)
+    private IDisposable? BeginSessionLogScope(SessionFrame frame)
     {
         lock (_lock)
-            return log.BeginScope(new SessionFields(frame, (frame as AssignFrame ?? _held.GetValueOrDefault(frame.AssignmentId)?.Frame)?.TenantId));
+            return logger.BeginScope(
+                new WorkerSessionLogScope(frame, (frame as AssignFrame ?? _assignments.GetValueOrDefault(frame.AssignmentId)?.Frame)?.TenantId));
     }
 
     private void OnAssign(AssignFrame frame)
     {
         lock (_lock)
         {
-            if (_held.TryGetValue(frame.AssignmentId, out var held))
+            if (_assignments.TryGetValue(frame.AssignmentId, out var assignment))
             {
-                Answer(frame, null);
-                if (held.Preflight is { } known)
-                    outbox.Add(known);
-                else if (!held.IsChecking && !held.IsClosing && Steps(frame) is { } steps)
-                    Check(held, frame, steps);
+                SendAssignmentAck(frame, null);
+                if (assignment.Preflight is { } preflightResult)
+                    outbox.Enqueue(preflightResult);
+                else if (!assignment.IsPreflightStarted && !assignment.IsClosing && ResolveSteps(frame) is { } steps)
+                    StartPreflight(assignment, frame, steps);
                 return;
             }
 
-            if (Refusal(frame) is { } refusal)
+            if (GetRejectionReason(frame) is { } refusal)
             {
-                LogRefused(log, frame.SessionId.Value, frame.AssignmentId.Value, refusal);
-                Answer(frame, refusal);
+                LogFrameRejected(logger, frame.SessionId.Value, frame.AssignmentId.Value, refusal);
+                SendAssignmentAck(frame, refusal);
                 return;
             }
 
-            Take(frame);
+            AcceptAssignment(frame);
         }
     }
 
-    private string? Refusal(AssignFrame frame)
+    private string? GetRejectionReason(AssignFrame frame)
     {
         if (
             frame.AssignmentId.Value.Length is 0 or > 128
-            || frame.AssignmentId.Value.AsSpan().ContainsAnyExcept(WorkFolders.Safe)
+            || frame.AssignmentId.Value.AsSpan().ContainsAnyExcept(WorkFolderManager.SafeFileNameChars)
             || frame.AssignmentId.Value[0] == '.'
         )
             return "bad_assignment_id";
@@ -220,76 +221,77 @@ internal sealed partial class AssignmentManager(
             return "draining";
         // The server enforces the limit. Allow twice as many here, because the server may have freed a slot before this worker learns of
         // it.
-        if (_held.Count >= 2 * mostHeld)
+        if (_assignments.Count >= 2 * maxAssignments)
             return "full";
-        return Steps(frame) is null ? "unknown_plan" : null;
+        return ResolveSteps(frame) is null ? "unknown_plan" : null;
     }
 
-    private void Take(AssignFrame frame)
+    private void AcceptAssignment(AssignFrame frame)
     {
-        var steps = Steps(frame)!.Value;
-        var kept = frame;
+        var steps = ResolveSteps(frame)!.Value;
+        var storedFrame = frame;
         if (frame.PlanDigest is { } digest && !frame.RunbookSteps.IsDefaultOrEmpty)
         {
-            if (journal.Plan(digest) is null)
-                Note(new PlanRecord(digest, steps));
-            kept = frame with { RunbookSteps = [] };
+            if (journal.FindPlanSteps(digest) is null)
+                AppendInBackground(new PlanRecord(digest, steps));
+            storedFrame = frame with { RunbookSteps = [] };
         }
 
         // Journal writes are ordered and a step's start is awaited, which normally makes the assignment durable too. A first step that
         // requires approval may start hours later, so await the assignment write itself: the assignment must survive a worker crash in the
         // meantime.
-        var isAsked = steps is [{ Decision.Verdict: Verdict.RequireApproval }, ..];
-        var noted = Write(new AssignedRecord(kept), isAsked);
-        var held = new Assignment(kept, steps) { Noted = isAsked ? noted : Task.CompletedTask };
-        _held[frame.AssignmentId] = held;
-        TakeUpFolder(frame);
+        var needsApproval = steps is [{ Decision.Verdict: Verdict.RequireApproval }, ..];
+        var journalWrite = AppendToJournalAsync(new AssignedRecord(storedFrame), needsApproval);
+        var assignment = new HeldAssignment(storedFrame, steps) { JournalWrite = needsApproval ? journalWrite : Task.CompletedTask };
+        _assignments[frame.AssignmentId] = assignment;
+        AdoptRetainedFolder(frame);
         // The acknowledgement is sent together with the preflight result below.
-        outbox.AddSoon(AckOf(frame, null));
-        Check(held, frame, steps);
+        outbox.EnqueueDeferred(CreateAssignmentAck(frame, null));
+        StartPreflight(assignment, frame, steps);
     }
 
-    private void Check(Assignment held, AssignFrame frame, ImmutableArray<PlannedStep> steps)
+    private void StartPreflight(HeldAssignment assignment, AssignFrame frame, ImmutableArray<PlannedStep> steps)
     {
-        held.IsChecking = true;
-        var unproven = preflight.Unproven(frame, steps);
-        if (unproven.IsEmpty && held.Noted.IsCompleted)
-            Report(held, frame, preflight.Run(frame, steps));
+        assignment.IsPreflightStarted = true;
+        var unproven = preflight.GetUnverifiedProfiles(frame, steps);
+        if (unproven.IsEmpty && assignment.JournalWrite.IsCompleted)
+            ReportPreflight(assignment, frame, preflight.RunChecks(frame, steps));
         else
-            _ = ProveFirst(held, frame, steps, unproven);
+            _ = VerifyControlsAndReportAsync(assignment, frame, steps, unproven);
     }
 
     /// <summary>
     /// Reports the preflight result after the assignment is durable and the sandbox controls are verified. This takes under a second and
     /// does not block other assignments.
     /// </summary>
-    private async Task ProveFirst(Assignment held, AssignFrame frame, ImmutableArray<PlannedStep> steps, ImmutableArray<SandboxProfile> unproven)
+    private async Task VerifyControlsAndReportAsync(
+        HeldAssignment assignment, AssignFrame frame, ImmutableArray<PlannedStep> steps, ImmutableArray<SandboxProfile> unproven)
     {
-        ImmutableArray<ControlProof> taken;
+        ImmutableArray<SandboxVerificationResult> proofs;
         try
         {
-            await held.Noted;
+            await assignment.JournalWrite;
             await Task.Yield();
-            taken = await preflight.Prove(unproven);
+            proofs = await preflight.VerifyProfilesAsync(unproven);
         }
         catch (Exception error)
         {
-            LogFault(log, frame.SessionId.Value, 0, error);
-            taken = [new ControlProof([new ProbeResult("start", SandboxControls.Namespaces, error.Message)], 0, "")];
+            LogStepRunnerFailed(logger, frame.SessionId.Value, 0, error);
+            proofs = [new SandboxVerificationResult([new SandboxProbeResult("start", SandboxControlNames.Namespaces, error.Message)], 0, "")];
         }
 
         lock (_lock)
         {
-            if (!held.IsClosing)
-                Report(held, frame, preflight.Run(frame, steps, taken));
+            if (!assignment.IsClosing)
+                ReportPreflight(assignment, frame, preflight.RunChecks(frame, steps, proofs));
         }
     }
 
-    private void Report(Assignment held, AssignFrame frame, ImmutableArray<PreflightCheck> checks)
+    private void ReportPreflight(HeldAssignment assignment, AssignFrame frame, ImmutableArray<PreflightCheck> checks)
     {
         var ok = checks.All(check => check.Ok);
-        LogAssigned(log, frame.SessionId.Value, frame.AssignmentId.Value, frame.SandboxProfile, ok);
-        held.Preflight = new PreflightFrame
+        LogSessionAssigned(logger, frame.SessionId.Value, frame.AssignmentId.Value, frame.SandboxProfile, ok);
+        assignment.Preflight = new PreflightFrame
         {
             SessionId = frame.SessionId,
             AssignmentId = frame.AssignmentId,
@@ -298,14 +300,14 @@ internal sealed partial class AssignmentManager(
             Ok = ok,
             Checks = checks,
         };
-        outbox.Add(held.Preflight);
+        outbox.Enqueue(assignment.Preflight);
         if (!ok)
-            Close(held);
+            CloseAssignment(assignment);
     }
 
-    private void Answer(AssignFrame frame, string? refusal) => outbox.Add(AckOf(frame, refusal));
+    private void SendAssignmentAck(AssignFrame frame, string? refusal) => outbox.Enqueue(CreateAssignmentAck(frame, refusal));
 
-    private static AssignmentAckFrame AckOf(AssignFrame frame, string? refusal) => new()
+    private static AssignmentAckFrame CreateAssignmentAck(AssignFrame frame, string? refusal) => new()
     {
         SessionId = frame.SessionId,
         AssignmentId = frame.AssignmentId,
@@ -315,23 +317,23 @@ internal sealed partial class AssignmentManager(
         Reason = refusal,
     };
 
-    private ImmutableArray<PlannedStep>? Steps(AssignFrame frame)
+    private ImmutableArray<PlannedStep>? ResolveSteps(AssignFrame frame)
     {
         if (!frame.RunbookSteps.IsDefaultOrEmpty)
             return frame.RunbookSteps;
-        return frame.PlanDigest is { } digest ? journal.Plan(digest) : null;
+        return frame.PlanDigest is { } digest ? journal.FindPlanSteps(digest) : null;
     }
 
     /// <summary>Appends a journal record without waiting for it to become durable.</summary>
-    private void Note(JournalRecord record) => _ = Write(record, isAwaited: false);
+    private void AppendInBackground(JournalRecord record) => _ = AppendToJournalAsync(record, isAwaited: false);
 
     /// <summary>Appends a journal record. A failure is only logged here; it surfaces at the next write that a step start awaits.</summary>
-    private Task Write(JournalRecord record, bool isAwaited) =>
-        journal.Append(record, isAwaited).ContinueWith(
+    private Task AppendToJournalAsync(JournalRecord record, bool isAwaited) =>
+        journal.AppendRecordAsync(record, isAwaited).ContinueWith(
             written =>
             {
-                if (written.Exception is { } failed)
-                    LogJournal(log, failed.GetBaseException().Message);
+                if (written.Exception is { } error)
+                    LogJournalError(logger, error.GetBaseException().Message);
             },
             CancellationToken.None,
             TaskContinuationOptions.ExecuteSynchronously,

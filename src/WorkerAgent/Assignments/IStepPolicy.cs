@@ -7,14 +7,14 @@ namespace Cavra.Actors.WorkerAgent.Assignments;
 public interface IStepPolicy
 {
     /// <summary>Returns the reason that the step or its rollback must not run on this worker, or null if it may run.</summary>
-    string? Refusal(AssignFrame assignment, PlannedStep step, bool isRollback);
+    string? GetDenialReason(AssignFrame assignment, PlannedStep step, bool isRollback);
 }
 
 /// <summary>Recomputes the digest of the exact command that will run.</summary>
-public interface IStepDigest
+public interface IStepDigestCalculator
 {
     /// <summary>
     /// Returns the SHA-256 digest in hex. Returns null if the assignment lacks the required data, in which case the step does not run.
     /// </summary>
-    string? Compute(AssignFrame assignment, PlannedStep step, bool isRollback);
+    string? ComputeDigest(AssignFrame assignment, PlannedStep step, bool isRollback);
 }

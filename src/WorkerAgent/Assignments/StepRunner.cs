@@ -12,39 +12,40 @@ using Microsoft.Extensions.Logging;
 namespace Cavra.Actors.WorkerAgent.Assignments;
 
 /// <summary>Validates and executes one step command, then reports its result.</summary>
-/// <param name="heartbeat">
+/// <param name="sendHeartbeat">
 /// Sends a heartbeat if one is due, to renew the worker's lease or report waiting steps. Completes when the server responds or is
 /// unreachable.
 /// </param>
 internal sealed partial class StepRunner(
     StepJournal journal,
-    Outbox outbox,
+    FrameOutbox outbox,
     IStepExecutor executor,
-    CommandCheck check,
+    StepCommandValidator validator,
     ICredentialSource credentials,
-    GivenFiles files,
+    StepFileTransferService files,
     RedactionRules rules,
-    WorkFolders folders,
-    StepTurns turns,
-    Lease lease,
-    Func<CancellationToken, Task> heartbeat,
+    WorkFolderManager folders,
+    StepConcurrencyLimiter limiter,
+    WorkerStartLease lease,
+    Func<CancellationToken, Task> sendHeartbeat,
     TimeProvider time,
-    ILogger<StepRunner> log)
+    ILogger<StepRunner> logger)
 {
-    private static readonly TimeSpan LeasePause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan LeaseRetryDelay = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
     /// Runs the command when a concurrency slot is free, and reports the result. If the worker's lease has expired, waits for the server to
     /// renew it, and drops the command if the session was reassigned.
     /// </summary>
-    internal async Task Run(AssignFrame assignment, PlannedStep? step, CommandFrame command, ActiveRun run)
+    internal async Task RunAndReportAsync(AssignFrame assignment, PlannedStep? step, CommandFrame command, ActiveStepExecution execution)
     {
-        using var fields = log.BeginScope(new StepFields(assignment, step, command));
-        if (await InTurn(assignment, step, command, run) is not { } end || (run.IsAbandoned && end.Reason == StepReason.Cancelled))
+        using var logScope = logger.BeginScope(new StepLogScope(assignment, step, command));
+        if (await RunWhenSlotIsFreeAsync(assignment, step, command, execution) is not { } end
+            || (execution.IsAbandoned && end.Reason == StepReason.Cancelled))
             return;
-        var result = StepReports.Result(command, run.Key, step, end);
-        LogEnded(
-            log,
+        var result = StepFrameFactory.CreateResultFrame(command, execution.Key, step, end);
+        LogStepFinished(
+            logger,
             end.Outcome == StepOutcome.Succeeded ? LogLevel.Information : LogLevel.Error,
             command.SessionId.Value,
             command.StepNumber,
@@ -57,109 +58,125 @@ internal sealed partial class StepRunner(
         );
         // Do not wait for the journal write. The result is durable once the server has it, and a worker that dies before either happens
         // reports the step as unknown. The record matters only while the channel is down, and reporting must still work on a full disk.
-        _ = Note(new EndedRecord(run.Key, result));
-        run.IsReported = true;
-        outbox.Add(result);
+        _ = AppendToJournalAsync(new EndedRecord(execution.Key, result));
+        execution.IsReported = true;
+        outbox.Enqueue(result);
     }
 
     /// <summary>Releases the resources that the executor retained for a session's later steps.</summary>
-    internal Task End(AssignmentId assignment) => executor.End(folders.At(assignment));
+    internal Task ReleaseSessionResourcesAsync(AssignmentId assignment) =>
+        executor.ReleaseSessionResourcesAsync(folders.GetWorkFolderPath(assignment));
 
     /// <summary>
     /// Runs the command in a concurrency slot. The slot is released before the result is reported, so that it is free for the session's
     /// next command.
     /// </summary>
-    private async Task<StepEnd?> InTurn(AssignFrame assignment, PlannedStep? step, CommandFrame command, ActiveRun run)
+    private async Task<StepExecutionResult?> RunWhenSlotIsFreeAsync(
+        AssignFrame assignment, PlannedStep? step, CommandFrame command, ActiveStepExecution execution)
     {
         var hosts = command.Hosts.IsDefaultOrEmpty ? default(ImmutableArray<string>?) : command.Hosts;
-        var intended = Note(new IntentRecord(run.Key, command.SessionId, command.Digest) { Hosts = hosts });
-        var end = await HasTurn(command, run)
-            ? await Begun(assignment, step, command, run)
-            : StepEnd.NotRun(StepReason.Cancelled, "the step was stopped while waiting in the queue");
+        var intentWrite = AppendToJournalAsync(new IntentRecord(execution.Key, command.SessionId, command.Digest) { Hosts = hosts });
+        var end = await TryAcquireSlotAsync(command, execution)
+            ? await RunInAcquiredSlotAsync(assignment, step, command, execution)
+            : StepExecutionResult.CreateNotRun(StepReason.Cancelled, "the step was stopped while waiting in the queue");
         // Finish only after the intent is journaled. A duplicate of the command must find it there, or it would run again.
-        await intended;
+        await intentWrite;
         return end;
     }
 
-    private async Task<StepEnd?> Begun(AssignFrame assignment, PlannedStep? step, CommandFrame command, ActiveRun run)
+    private async Task<StepExecutionResult?> RunInAcquiredSlotAsync(
+        AssignFrame assignment, PlannedStep? step, CommandFrame command, ActiveStepExecution execution)
     {
         try
         {
             // The session expects a result for a step that it stopped, but not for an assignment that it revoked.
-            if (!await HoldsLease(command, run.Stop.Token))
-                return run.IsRevoked ? null : StepEnd.NotRun(StepReason.Cancelled,
+            if (!await WaitForWorkerLeaseAsync(command, execution.StopSource.Token))
+                return execution.IsRevoked ? null : StepExecutionResult.CreateNotRun(StepReason.Cancelled,
                     "the step was stopped while waiting for confirmation from the server");
-            using var span = StepSpans.Begin(command, step?.SandboxProfile);
-            var end = await Execute(assignment, step, command, run);
-            StepSpans.End(span, end);
+            using var span = StepTracing.StartStepSpan(command, step?.SandboxProfile);
+            var end = await PrepareAndExecuteAsync(assignment, step, command, execution);
+            StepTracing.RecordStepOutcome(span, end);
             return end;
         }
         finally
         {
-            turns.End();
+            limiter.ReleaseSlot();
         }
     }
 
-    private async ValueTask<bool> HasTurn(CommandFrame command, ActiveRun run)
+    private async ValueTask<bool> TryAcquireSlotAsync(CommandFrame command, ActiveStepExecution execution)
     {
-        var turn = turns.Begin(run);
-        if (turn.IsCompletedSuccessfully)
-            return await turn;
-        LogWaits(log, command.SessionId.Value, command.StepNumber, command.Attempt);
-        run.IsWaiting = true;
+        var slotTask = limiter.AcquireSlotAsync(execution);
+        if (slotTask.IsCompletedSuccessfully)
+            return await slotTask;
+        LogWaitingForSlot(logger, command.SessionId.Value, command.StepNumber, command.Attempt);
+        execution.IsWaiting = true;
         // Fire and forget: the heartbeat lets users see immediately why the session is waiting.
-        _ = heartbeat(run.Stop.Token);
-        var has = await turn;
-        run.IsWaiting = false;
-        return has;
+        _ = sendHeartbeat(execution.StopSource.Token);
+        var acquired = await slotTask;
+        execution.IsWaiting = false;
+        return acquired;
     }
 
-    private async Task<StepEnd> Execute(AssignFrame assignment, PlannedStep? step, CommandFrame command, ActiveRun run)
+    private async Task<StepExecutionResult> PrepareAndExecuteAsync(
+        AssignFrame assignment, PlannedStep? step, CommandFrame command, ActiveStepExecution execution)
     {
-        var (ready, refused) = check.Judge(assignment, step, command, folders.At(assignment.AssignmentId));
-        if (ready is null)
-            return refused!;
-        var (given, lack) = await files.Fetch(command, step!, run.Stop.Token);
-        if (lack is not null)
-            return StepEnd.NotRun(run.Stop.IsCancellationRequested ? StepReason.Cancelled : StepReason.SandboxError, lack);
+        var (prepared, refusal) = validator.ValidateAndPrepare(assignment, step, command, folders.GetWorkFolderPath(assignment.AssignmentId));
+        if (prepared is null)
+            return refusal!;
+        var (inputFiles, downloadError) = await files.DownloadInputFilesAsync(command, step!, execution.StopSource.Token);
+        if (downloadError is not null)
+            return StepExecutionResult.CreateNotRun(execution.StopSource.IsCancellationRequested
+                ? StepReason.Cancelled
+                : StepReason.SandboxError, downloadError);
         try
         {
-            using var logins = credentials.Logins(command, ready.Hosts);
+            using var logins = credentials.CreateCertificateProvider(command, prepared.Hosts);
             if (logins is not null)
-                ready = ready with { Certificates = logins, Credentials = [logins.Key] };
-            ready = ready with { Files = given, Keeper = files.KeeperOf(command, step!, time), Later = run.Later, IsHeld = () => run.IsHeld };
-            return await Execute(ready, assignment, command, run);
+                prepared = prepared with { Certificates = logins, Credentials = [logins.PrivateKeyFile] };
+            prepared = prepared with
+            {
+                Files = inputFiles,
+                Uploader = files.CreateArtifactUploader(
+                command, step!, time),
+                LaterSteps = execution.LaterSteps,
+                IsPauseRequested = () => execution.IsPauseRequested
+            };
+            return await ExecuteWithCredentialsAsync(prepared, assignment, command, execution);
         }
         catch (SecretMemoryException error)
         {
-            return StepEnd.NotRun(StepReason.CredentialError, error.Message);
+            return StepExecutionResult.CreateNotRun(StepReason.CredentialError, error.Message);
         }
     }
 
     /// <summary>Leases the step's credentials and executes the step. The leases are always released.</summary>
-    private async Task<StepEnd> Execute(StepRun ready, AssignFrame assignment, CommandFrame command, ActiveRun run)
+    private async Task<StepExecutionResult> ExecuteWithCredentialsAsync(
+        StepExecution prepared, AssignFrame assignment, CommandFrame command, ActiveStepExecution execution)
     {
         using var redactor = new Redactor(rules);
-        var leased = await credentials.Lease(command, ready.Planned!.Credentials, redactor, run.Stop.Token);
-        if (leased.Refusal is { } none)
+        var leased = await credentials.LeaseCredentialsAsync(command, prepared.Planned!.Credentials, redactor, execution.StopSource.Token);
+        if (leased.Refusal is { } refusal)
         {
             // The credential may have been revoked, so also close anything that an earlier step opened with it.
-            await End(assignment.AssignmentId);
-            return StepEnd.NotRun(run.Stop.IsCancellationRequested ? StepReason.Cancelled : StepReason.CredentialError, none);
+            await ReleaseSessionResourcesAsync(assignment.AssignmentId);
+            return StepExecutionResult.CreateNotRun(execution.StopSource.IsCancellationRequested
+                ? StepReason.Cancelled
+                : StepReason.CredentialError, refusal);
         }
 
-        var treeGone = false;
+        var processesExited = false;
         try
         {
-            ready = ready with
+            prepared = prepared with
             {
-                Credentials = [.. ready.Credentials, .. leased.Files],
+                Credentials = [.. prepared.Credentials, .. leased.Files],
                 SecretEnvironment = leased.Variables,
                 Redactor = redactor,
             };
-            var end = await executor.Run(ready, new Observer(this, command, run), run.Stop.Token);
-            treeGone = end.TreeGone;
-            await leased.End(treeGone);
+            var end = await executor.RunStepAsync(prepared, new ReportingStepObserver(this, command, execution), execution.StopSource.Token);
+            processesExited = end.AllProcessesExited;
+            await leased.ReleaseAsync(processesExited);
             // Explain the credential's expiry, because the step's own output shows only a failed login.
             if (end.Outcome != StepOutcome.Succeeded && leased.DescribeExpiry() is { } expiry)
                 end = end with { Detail = end.Detail is null ? expiry : $"{end.Detail}: {expiry}" };
@@ -168,25 +185,25 @@ internal sealed partial class StepRunner(
         finally
         {
             // Release the leases before the result is reported, so that a reported result implies that they have ended.
-            await leased.End(treeGone);
+            await leased.ReleaseAsync(processesExited);
         }
     }
 
     /// <summary>
     /// Waits until the server confirms this worker's lease. Returns false if the step was stopped or revoked in the meantime.
     /// </summary>
-    private async Task<bool> HoldsLease(CommandFrame command, CancellationToken cancellationToken)
+    private async Task<bool> WaitForWorkerLeaseAsync(CommandFrame command, CancellationToken cancellationToken)
     {
-        for (var said = false; !lease.IsHeld; said = true)
+        for (var hasLogged = false; !lease.IsHeld; hasLogged = true)
         {
-            await heartbeat(cancellationToken);
+            await sendHeartbeat(cancellationToken);
             if (cancellationToken.IsCancellationRequested)
                 return false;
             if (lease.IsHeld)
                 break;
-            if (!said)
-                LogNoLease(log, command.SessionId.Value, command.StepNumber, command.Attempt);
-            await Task.Delay(LeasePause, time, cancellationToken)
+            if (!hasLogged)
+                LogWaitingForLease(logger, command.SessionId.Value, command.StepNumber, command.Attempt);
+            await Task.Delay(LeaseRetryDelay, time, cancellationToken)
                 .ContinueWith(static _ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         }
 
@@ -194,76 +211,76 @@ internal sealed partial class StepRunner(
     }
 
     /// <summary>Appends a journal record without forcing an immediate flush. Failures are logged, not thrown.</summary>
-    private async Task Note(JournalRecord record)
+    private async Task AppendToJournalAsync(JournalRecord record)
     {
         try
         {
-            await journal.Append(record, isAwaited: false);
+            await journal.AppendRecordAsync(record, isAwaited: false);
         }
-        catch (JournalException error)
+        catch (StepJournalException error)
         {
-            LogJournal(log, error.Message);
+            LogJournalError(logger, error.Message);
         }
     }
 
     /// <summary>
     /// Records per-host progress. A host's start must be durable before the command runs there; its result is written in the background.
     /// </summary>
-    private Task Note(StepKey key, ImmutableArray<HostProgress> hosts)
+    private Task RecordHostProgressAsync(StepKey key, ImmutableArray<HostProgress> hosts)
     {
         var record = new HostsRecord(key, hosts);
         if (hosts.Any(host => host.State == StepState.Running))
-            return journal.Append(record);
-        _ = Note(record);
+            return journal.AppendRecordAsync(record);
+        _ = AppendToJournalAsync(record);
         return Task.CompletedTask;
     }
 
-    private Task Started(StepKey key) => journal.Append(new StartedRecord(key));
+    private Task RecordStepStartedAsync(StepKey key) => journal.AppendRecordAsync(new StartedRecord(key));
 
-    private void TellStarted(CommandFrame command, StepKey key)
+    private void ReportStepStarted(CommandFrame command, StepKey key)
     {
-        LogStarted(log, command.SessionId.Value, command.StepNumber, command.Attempt, command.Digest);
-        outbox.AddSoon(StepReports.Started(command, key));
+        LogStepStarted(logger, command.SessionId.Value, command.StepNumber, command.Attempt, command.Digest);
+        outbox.EnqueueDeferred(StepFrameFactory.CreateStartedFrame(command, key));
     }
 
-    private ValueTask Tell(CommandFrame command, StepKey key, OutputChunk chunk, CancellationToken cancellationToken) =>
-        outbox.AddOutput(key, StepReports.Output(command, key, chunk), cancellationToken);
+    private ValueTask ReportOutputAsync(CommandFrame command, StepKey key, OutputChunk chunk, CancellationToken cancellationToken) =>
+        outbox.EnqueueOutputAsync(key, StepFrameFactory.CreateOutputFrame(command, key, chunk), cancellationToken);
 
     /// <summary>Forwards a step's start and output to the journal and the server.</summary>
-    private sealed class Observer(StepRunner runner, CommandFrame command, ActiveRun run) : IStepObserver
+    private sealed class ReportingStepObserver(StepRunner runner, CommandFrame command, ActiveStepExecution execution) : IStepObserver
     {
         /// <inheritdoc/>
-        public async Task Starting()
+        public async Task OnStartingAsync()
         {
-            await runner.Started(run.Key);
+            await runner.RecordStepStartedAsync(execution.Key);
             // The worker may have been frozen since the command was validated. If the assignment was revoked meanwhile, the step is stopped
             // and the sandbox's start barrier stays closed.
-            if (!await runner.HoldsLease(command, run.Stop.Token))
+            if (!await runner.WaitForWorkerLeaseAsync(command, execution.StopSource.Token))
                 return;
-            runner.TellStarted(command, run.Key);
+            runner.ReportStepStarted(command, execution.Key);
         }
 
         /// <inheritdoc/>
-        public Task AwaitLease() => runner.HoldsLease(command, run.Stop.Token);
+        public Task WaitForLeaseAsync() => runner.WaitForWorkerLeaseAsync(command, execution.StopSource.Token);
 
         /// <inheritdoc/>
-        public async ValueTask Output(OutputChunk chunk, CancellationToken cancellationToken)
+        public async ValueTask OnOutputAsync(OutputChunk chunk, CancellationToken cancellationToken)
         {
             if (!chunk.Hosts.IsDefaultOrEmpty)
-                await runner.Note(run.Key, chunk.Hosts);
-            await runner.Tell(command, run.Key, chunk, cancellationToken);
+                await runner.RecordHostProgressAsync(execution.Key, chunk.Hosts);
+            await runner.ReportOutputAsync(command, execution.Key, chunk, cancellationToken);
         }
     }
 
     [LoggerMessage(3211, LogLevel.Information, "run {SessionId} step {StepNumber} attempt {Attempt} started, command_hash {CommandHash}")]
-    private static partial void LogStarted(ILogger logger, long sessionId, int stepNumber, int attempt, string commandHash);
+    private static partial void LogStepStarted(ILogger logger, long sessionId, int stepNumber, int attempt, string commandHash);
 
     [LoggerMessage(
         EventId = 3212,
         Message = "run {SessionId} step {StepNumber} attempt {Attempt} ended: {Outcome}, reason {Reason}, exit code {ExitCode}, after {ExecutionMs} "
             + "ms in sandbox profile {SandboxProfile}"
     )]
-    private static partial void LogEnded(
+    private static partial void LogStepFinished(
         ILogger logger,
         LogLevel level,
         long sessionId,
@@ -281,12 +298,12 @@ internal sealed partial class StepRunner(
         LogLevel.Warning,
         "run {SessionId} step {StepNumber} attempt {Attempt} is waiting: the server is not responding and must confirm the step before it starts"
     )]
-    private static partial void LogNoLease(ILogger logger, long sessionId, int stepNumber, int attempt);
+    private static partial void LogWaitingForLease(ILogger logger, long sessionId, int stepNumber, int attempt);
 
     [LoggerMessage(3205, LogLevel.Information,
         "run {SessionId} step {StepNumber} attempt {Attempt} is waiting: the worker is at its concurrency limit")]
-    private static partial void LogWaits(ILogger logger, long sessionId, int stepNumber, int attempt);
+    private static partial void LogWaitingForSlot(ILogger logger, long sessionId, int stepNumber, int attempt);
 
     [LoggerMessage(3204, LogLevel.Error, "journal: {Problem}")]
-    private static partial void LogJournal(ILogger logger, string problem);
+    private static partial void LogJournalError(ILogger logger, string problem);
 }

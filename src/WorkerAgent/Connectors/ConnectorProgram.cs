@@ -10,38 +10,40 @@ namespace Cavra.Actors.WorkerAgent.Connectors;
 
 /// <summary>
 /// The entry point used when the worker executable itself runs as a step's sandboxed process, for connectors that need no external program.
-/// Exit codes are defined in <see cref="ClientConnector"/>.
+/// Exit codes are defined in <see cref="RemoteClientConnector"/>.
 /// </summary>
 internal static class ConnectorProgram
 {
     /// <summary>The first command-line argument that selects this mode. The connector name and the step's command follow it.</summary>
-    internal const string Verb = "--connector";
+    internal const string ModeArgument = "--connector";
 
     /// <summary>The built-in client of each connector that needs one, keyed by connector name.</summary>
-    internal static readonly Dictionary<string, Func<string[], StepEnding, Task<int>>> Clients = new(StringComparer.Ordinal)
+    internal static readonly Dictionary<string, Func<string[], StepCancellationMonitor, Task<int>>> Clients = new(StringComparer.Ordinal)
     {
-        ["sql"] = Client<SqlCall>(SqlCall.ReadClientArguments, SqlProgram.Run),
-        ["http"] = Client<HttpCall>(HttpCall.Read, HttpProgram.Run),
-        ["mcp"] = Client<McpCall>(McpCall.Read, McpProgram.Run),
+        ["sql"] = CreateClient<SqlStepRequest>(SqlStepRequest.ParseClientArguments, SqlConnectorProgram.RunAsync),
+        ["http"] = CreateClient<HttpStepRequest>(HttpStepRequest.Parse, HttpConnectorProgram.RunAsync),
+        ["mcp"] = CreateClient<McpStepRequest>(McpStepRequest.Parse, McpConnectorProgram.RunAsync),
     };
 
-    private delegate TCall? Reader<TCall>(IReadOnlyList<string> words, out string? problem);
+    private delegate TCall? ConnectorCallParser<TCall>(IReadOnlyList<string> arguments, out string? problem);
 
-    internal static async Task<int> Run(string[] arguments)
+    internal static async Task<int> RunAsync(string[] arguments)
     {
-        using var ending = new StepEnding(Console.OpenStandardInput(), Environment.GetEnvironmentVariable(ClientConnector.TimeVariable));
+        using var cancellation = new StepCancellationMonitor(
+            Console.OpenStandardInput(), Environment.GetEnvironmentVariable(RemoteClientConnector.TimeoutVariable));
         return arguments is [var name, .. var command] && Clients.TryGetValue(name, out var client)
-            ? await client(command, ending)
-            : await Refuse("unknown connector");
+            ? await client(command, cancellation)
+            : await PrintUsageErrorAsync("unknown connector");
     }
 
-    private static Func<string[], StepEnding, Task<int>> Client<TCall>(Reader<TCall> read, Func<TCall, StepEnding, Task<int>> run)
+    private static Func<string[], StepCancellationMonitor, Task<int>> CreateClient<TCall>(
+        ConnectorCallParser<TCall> parse, Func<TCall, StepCancellationMonitor, Task<int>> run)
         where TCall : class =>
-        (words, ending) => read(words, out var problem) is { } call ? run(call, ending) : Refuse(problem!);
+        (arguments, cancellation) => parse(arguments, out var problem) is { } call ? run(call, cancellation) : PrintUsageErrorAsync(problem!);
 
-    private static async Task<int> Refuse(string problem)
+    private static async Task<int> PrintUsageErrorAsync(string problem)
     {
         await Console.Error.WriteLineAsync(problem);
-        return ClientConnector.Misused;
+        return RemoteClientConnector.ExitUsageError;
     }
 }

@@ -13,9 +13,10 @@ internal interface ICredentialSource
     /// not throw; the result then contains the reason why the step must not start.
     /// </summary>
     /// <param name="redactor">The step's redactor. It is disposed, along with the registered values, when the step finishes.</param>
-    Task<StepCredentials> Lease(CommandFrame command, ImmutableArray<CredentialUse> uses, Redactor redactor, CancellationToken cancellationToken);
+    Task<StepCredentials> LeaseCredentialsAsync(
+        CommandFrame command, ImmutableArray<CredentialUse> uses, Redactor redactor, CancellationToken cancellationToken);
 
     /// <summary>Creates the provider of SSH login certificates, or returns null if none of the hosts uses certificates.</summary>
     /// <exception cref="SecretMemoryException">Memory cannot be locked.</exception>
-    LoginCertificates? Logins(CommandFrame command, ImmutableArray<PlannedHost> hosts);
+    LoginCertificateProvider? CreateCertificateProvider(CommandFrame command, ImmutableArray<PlannedHost> hosts);
 }

@@ -2,15 +2,15 @@ using Cavra.Actors.WorkerAgent.Sandbox;
 
 namespace Cavra.Actors.WorkerAgent.Credentials;
 
-/// <summary>The credentials that a step execution holds until <see cref="End"/> is called.</summary>
+/// <summary>The credentials that a step execution holds until <see cref="ReleaseAsync"/> is called.</summary>
 internal sealed class StepCredentials
 {
-    private readonly Func<bool, Task> _end;
-    private Task? _ended;
+    private readonly Func<bool, Task> _release;
+    private Task? _releaseTask;
 
     /// <summary>Creates the credential set.</summary>
-    /// <param name="end">Releases all credentials. Its argument is true if all of the step's processes are confirmed to have exited.</param>
-    internal StepCredentials(Func<bool, Task> end) => _end = end;
+    /// <param name="release">Releases all credentials. Its argument is true if all of the step's processes are confirmed to have exited.</param>
+    internal StepCredentials(Func<bool, Task> release) => _release = release;
 
     internal static StepCredentials None { get; } = new(_ => Task.CompletedTask);
 
@@ -26,13 +26,13 @@ internal sealed class StepCredentials
     /// <summary>The reason why the step must not start, or null if it may.</summary>
     internal string? Refusal { get; init; }
 
-    /// <summary>Describes which credential expired during the step and why, or returns null. Call it after <see cref="End"/>.</summary>
+    /// <summary>Describes which credential expired during the step and why, or returns null. Call it after <see cref="ReleaseAsync"/>.</summary>
     internal Func<string?> DescribeExpiry { get; init; } = static () => null;
 
-    internal static StepCredentials Refused(string why) => new(_ => Task.CompletedTask) { Refusal = why };
+    internal static StepCredentials CreateRefused(string reason) => new(_ => Task.CompletedTask) { Refusal = reason };
 
     /// <summary>Wipes the values, revokes the leases and notifies the orchestrator when the step execution has finished. Idempotent.</summary>
-    internal Task End(bool treeGone) => _ended ??= _end(treeGone);
+    internal Task ReleaseAsync(bool processesExited) => _releaseTask ??= _release(processesExited);
 
     /// <summary>Returns the credential IDs only, never the secret values.</summary>
     public override string ToString() => $"{nameof(StepCredentials)} {{ {string.Join(", ", Ids)} }}";

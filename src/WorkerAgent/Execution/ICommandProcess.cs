@@ -15,16 +15,16 @@ internal interface ICommandProcess
     Stream Error { get; }
 
     /// <summary>Whether the process started and is waiting for <see cref="Release"/>.</summary>
-    bool IsHeld { get; }
+    bool IsWaitingForRelease { get; }
 
     /// <summary>The reason why the connection to the command failed, or null if it did not.</summary>
-    string? Problem { get; }
+    string? FailureReason { get; }
 
-    /// <summary>The host on the route that <see cref="Problem"/> refers to, if known.</summary>
-    string? FailedAt => null;
+    /// <summary>The host on the route that <see cref="FailureReason"/> refers to, if known.</summary>
+    string? FailedHost => null;
 
     /// <summary>Completes when the command exits. The pipes may still hold unread output.</summary>
-    Task<SandboxExit> Completion { get; }
+    Task<SandboxExitStatus> Completion { get; }
 
     /// <summary>Allows the command to start running.</summary>
     void Release();

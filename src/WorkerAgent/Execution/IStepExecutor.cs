@@ -7,40 +7,40 @@ internal interface IStepExecutor
 {
     /// <summary>Runs one step to completion. Failures of the step or the machine are returned in the result, not thrown.</summary>
     /// <param name="cancellationToken">Kills the process tree. The result's reason is then <c>cancelled</c>.</param>
-    Task<StepEnd> Run(StepRun step, IStepObserver observer, CancellationToken cancellationToken);
+    Task<StepExecutionResult> RunStepAsync(StepExecution step, IStepObserver observer, CancellationToken cancellationToken);
 
     /// <summary>
     /// Releases the resources retained for a session's later steps. Called when the session ends or may not continue with its previous
     /// state.
     /// </summary>
     /// <param name="workFolder">The session's work folder.</param>
-    Task End(string workFolder);
+    Task ReleaseSessionResourcesAsync(string workFolder);
 }
 
 /// <summary>Receives the events of a running step, in order.</summary>
 internal interface IStepObserver
 {
     /// <summary>Called when the sandbox is ready. The command runs only after this call succeeds.</summary>
-    /// <exception cref="Journal.JournalException">The start could not be persisted.</exception>
-    Task Starting();
+    /// <exception cref="Journal.StepJournalException">The start could not be persisted.</exception>
+    Task OnStartingAsync();
 
     /// <summary>
     /// Called immediately before each of the step's local or remote commands. Completes when the worker holds a valid lease or the step is
     /// stopped.
     /// </summary>
-    Task AwaitLease();
+    Task WaitForLeaseAsync();
 
     /// <summary>
     /// Receives a chunk of output. No more output is read until the call completes, so the step blocks once its pipes are full.
     /// </summary>
-    ValueTask Output(OutputChunk chunk, CancellationToken cancellationToken);
+    ValueTask OnOutputAsync(OutputChunk chunk, CancellationToken cancellationToken);
 }
 
 /// <summary>A chunk of a step's output.</summary>
-/// <param name="Seq">The 1-based sequence number, shared by both streams of one attempt.</param>
+/// <param name="SequenceNumber">The 1-based sequence number, shared by both streams of one attempt.</param>
 /// <param name="Type"><c>stdout</c>, <c>stderr</c>, <c>status</c> or <c>hosts</c>.</param>
 /// <param name="Data">At most 32 KiB as UTF-8, with no split characters and no NUL.</param>
-internal sealed record OutputChunk(long Seq, string Type, string Data)
+internal sealed record OutputChunk(long SequenceNumber, string Type, string Data)
 {
     /// <summary>The host that printed the output, if the step runs on hosts.</summary>
     internal string? Host { get; init; }

@@ -9,20 +9,20 @@ namespace Cavra.Actors.WorkerAgent.Execution;
 internal sealed class NoopStepExecutor : IStepExecutor
 {
     /// <inheritdoc/>
-    public async Task<StepEnd> Run(StepRun step, IStepObserver observer, CancellationToken cancellationToken)
+    public async Task<StepExecutionResult> RunStepAsync(StepExecution step, IStepObserver observer, CancellationToken cancellationToken)
     {
         try
         {
-            await observer.Starting();
+            await observer.OnStartingAsync();
         }
-        catch (Journal.JournalException error)
+        catch (Journal.StepJournalException error)
         {
-            return StepEnd.NotRun(StepReason.SandboxError, $"journal: {error.Message}");
+            return StepExecutionResult.CreateNotRun(StepReason.SandboxError, $"journal: {error.Message}");
         }
 
         return new() { Outcome = StepOutcome.Succeeded, ExitCode = step.Expect.ExitCode };
     }
 
     /// <inheritdoc/>
-    public Task End(string workFolder) => Task.CompletedTask;
+    public Task ReleaseSessionResourcesAsync(string workFolder) => Task.CompletedTask;
 }

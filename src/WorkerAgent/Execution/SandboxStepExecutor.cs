@@ -9,36 +9,38 @@ namespace Cavra.Actors.WorkerAgent.Execution;
 /// <param name="proofs">The probe results for sandbox profiles that require verification.</param>
 /// <param name="outputLimitBytes">The output limit. Beyond it, only the beginning and the tail are kept, and a notice is added.</param>
 internal sealed class SandboxStepExecutor(
-    CommandProcess commands,
-    MachineControls machine,
-    ControlProofs proofs,
+    StepCommandRunner commands,
+    MachineSandboxSupport machine,
+    SandboxVerifier proofs,
     TimeProvider time,
-    long outputLimitBytes = OutputPump.DefaultLimitBytes
+    long outputLimitBytes = StepOutputPump.DefaultLimitBytes
 ) : IStepExecutor
 {
     internal const int ResultTailCharacters = 8 * 1024;
 
     /// <inheritdoc/>
-    public async Task<StepEnd> Run(StepRun step, IStepObserver observer, CancellationToken cancellationToken)
+    public async Task<StepExecutionResult> RunStepAsync(StepExecution step, IStepObserver observer, CancellationToken cancellationToken)
     {
-        if (machine.Missing(step.Profile) is { } missing)
-            return StepEnd.NotRun(StepReason.SandboxError, $"sandbox.{missing.Name}: {missing.Detail}");
+        if (machine.FindMissingControl(step.Profile) is { } missing)
+            return StepExecutionResult.CreateNotRun(StepReason.SandboxError, $"sandbox.{missing.Name}: {missing.Detail}");
         if (!step.Network.IsEmpty && !step.Profile.AllowsNetwork)
-            return StepEnd.NotRun(
+            return StepExecutionResult.CreateNotRun(
                 StepReason.SandboxError,
-                $"sandbox.{SandboxControls.NoEgress}: profile {step.Profile.Name} does not allow network access"
+                $"sandbox.{SandboxControlNames.NoEgress}: profile {step.Profile.Name} does not allow network access"
             );
-        if (step.Profile.Proven && (proofs.Fresh(step.Profile) ?? await proofs.Prove(step.Profile, cancellationToken)).Broken is { } broken)
-            return StepEnd.NotRun(StepReason.SandboxError, $"sandbox.{broken.Control}: probe {broken.Name}: {broken.Broken}");
+        if (step.Profile.RequiresProbe && (proofs.GetValidCachedResult(step.Profile)
+            ?? await proofs.VerifyProfileWithRetryAsync(step.Profile, cancellationToken)).FirstFailure is { } failedProbe)
+            return StepExecutionResult.CreateNotRun(
+                StepReason.SandboxError, $"sandbox.{failedProbe.Control}: probe {failedProbe.Name}: {failedProbe.Failure}");
 
-        await using var pump = new OutputPump(observer.Output, time, outputLimitBytes, cancellationToken, step.Hosts.Length);
-        var guard = new PreviewGuard(commands, step, observer, pump, time);
-        var end = !step.Hosts.IsEmpty ? await new RolloutRun(commands, step, observer, pump, guard).Run(cancellationToken)
-            : await guard.Change(observer.Starting, cancellationToken)
-                ?? await commands.Run(step, null, observer.Starting, observer.AwaitLease, pump, cancellationToken);
-        return end with { Truncated = pump.Truncated, LastStreamSeq = pump.LastSeq, Redactions = step.Redactor.Counts };
+        await using var pump = new StepOutputPump(observer.OnOutputAsync, time, outputLimitBytes, cancellationToken, step.Hosts.Length);
+        var driftChecker = new PreviewDriftChecker(commands, step, observer, pump, time);
+        var result = !step.Hosts.IsEmpty ? await new RolloutRunner(commands, step, observer, pump, driftChecker).RunAsync(cancellationToken)
+            : await driftChecker.CheckForDriftAsync(observer.OnStartingAsync, cancellationToken)
+                ?? await commands.RunAsync(step, null, observer.OnStartingAsync, observer.WaitForLeaseAsync, pump, cancellationToken);
+        return result with { Truncated = pump.IsTruncated, LastStreamSeq = pump.LastSequenceNumber, Redactions = step.Redactor.Counts };
     }
 
     /// <inheritdoc/>
-    public Task End(string workFolder) => commands.EndConnections(workFolder);
+    public Task ReleaseSessionResourcesAsync(string workFolder) => commands.CloseConnectionsAsync(workFolder);
 }

@@ -17,7 +17,7 @@ namespace Cavra.Actors.WorkerAgent.GrainClient;
 /// </summary>
 internal sealed class GatewayConnection : IAsyncDisposable
 {
-    private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
+    private const string ServerAuthenticationOid = "1.3.6.1.5.5.7.3.1";
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(1);
 
@@ -31,7 +31,7 @@ internal sealed class GatewayConnection : IAsyncDisposable
         (Address, Certificate) = (address, options.Certificates.Current);
         // No logging providers: Orleans would log stack traces for every failed attempt, and the agent logs the reason once.
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { ContentRootPath = AppContext.BaseDirectory });
-        builder.Services.AddSingleton<IHostLifetime, PassiveLifetime>();
+        builder.Services.AddSingleton<IHostLifetime, NoOpHostLifetime>();
         builder.UseOrleansClient(client => client
             .UseStaticClustering(address.EndPoint)
             .UseConnectionRetryFilter((_, _) => Task.FromResult(false))
@@ -59,10 +59,10 @@ internal sealed class GatewayConnection : IAsyncDisposable
         var connection = new GatewayConnection(address, options);
         try
         {
-            var starting = connection._host.StartAsync(cancellationToken);
+            var startTask = connection._host.StartAsync(cancellationToken);
             // Orleans would keep retrying its first call on a connection that has already closed.
-            await Task.WhenAny(starting, connection.Closed).WaitAsync(ConnectTimeout, cancellationToken);
-            await (starting.IsCompleted ? starting : throw new IOException("the connection was closed"));
+            await Task.WhenAny(startTask, connection.Closed).WaitAsync(ConnectTimeout, cancellationToken);
+            await (startTask.IsCompleted ? startTask : throw new IOException("the connection was closed"));
             return connection;
         }
         catch (Exception e)
@@ -114,11 +114,11 @@ internal sealed class GatewayConnection : IAsyncDisposable
         });
         connection.UseClientTls(new TlsOptions
         {
-            LocalCertificate = Certificate.Own,
-            LocalClientCertificateSelector = (_, _, _, _, _) => Certificate.Own,
+            LocalCertificate = Certificate.Certificate,
+            LocalClientCertificateSelector = (_, _, _, _, _) => Certificate.Certificate,
             ClientCertificateMode = RemoteCertificateMode.RequireCertificate,
             RemoteCertificateMode = RemoteCertificateMode.RequireCertificate,
-            RemoteCertificateValidation = (certificate, _, errors) => (_certificateProblem = FindProblem(certificate, errors)) is null,
+            RemoteCertificateValidation = (certificate, _, errors) => (_certificateProblem = ValidateServerCertificate(certificate, errors)) is null,
             OnAuthenticateAsClient = (_, options) =>
             {
                 options.TargetHost = Address.Host;
@@ -128,9 +128,9 @@ internal sealed class GatewayConnection : IAsyncDisposable
         });
     }
 
-    private string? FindProblem(X509Certificate2 certificate, SslPolicyErrors errors)
+    private string? ValidateServerCertificate(X509Certificate2 certificate, SslPolicyErrors errors)
     {
-        if (!Certificate.Signed(certificate, ServerAuthentication))
+        if (!Certificate.IsPeerTrusted(certificate, ServerAuthenticationOid))
             return "the silo's certificate is not trusted by the CA in --ca. Check that the silo has CAVRA_CLUSTER__ACCEPT_WORKERS=true";
         return (errors & ~SslPolicyErrors.RemoteCertificateChainErrors) == SslPolicyErrors.None
             ? null
@@ -138,7 +138,7 @@ internal sealed class GatewayConnection : IAsyncDisposable
     }
 
     /// <summary>Replaces the console lifetime, which would take over SIGTERM from the worker.</summary>
-    private sealed class PassiveLifetime : IHostLifetime
+    private sealed class NoOpHostLifetime : IHostLifetime
     {
         public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

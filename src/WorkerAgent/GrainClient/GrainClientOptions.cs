@@ -9,7 +9,7 @@ namespace Cavra.Actors.WorkerAgent.GrainClient;
 /// <param name="Gateways">The silos' gateways, in the order in which they are tried.</param>
 /// <param name="ClusterId">The Orleans cluster ID.</param>
 /// <param name="Certificates">The worker's certificate and the CA that it trusts.</param>
-public sealed record GrainClientOptions(string Worker, ImmutableArray<DnsEndPoint> Gateways, string ClusterId, CertificateFiles Certificates)
+public sealed record GrainClientOptions(string Worker, ImmutableArray<DnsEndPoint> Gateways, string ClusterId, CertificateFileMonitor Certificates)
 {
     /// <summary>Changes the Orleans client's services. Tests use it to join TestingHost's in-memory network.</summary>
     internal Action<IServiceCollection>? ConfigureServices { get; init; }

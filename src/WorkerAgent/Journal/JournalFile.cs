@@ -14,23 +14,23 @@ internal sealed class JournalFile : IDisposable
     private const long GrowBytes = 2 * 1024 * 1024;
     private readonly SafeFileHandle _handle;
     private readonly long _maximumBytes;
-    private long _allocated;
+    private long _allocatedBytes;
 
     private JournalFile(SafeFileHandle handle, long length, long maximumBytes) =>
-        (_handle, Length, _allocated, _maximumBytes) = (handle, length, RandomAccess.GetLength(handle), maximumBytes);
+        (_handle, Length, _allocatedBytes, _maximumBytes) = (handle, length, RandomAccess.GetLength(handle), maximumBytes);
 
     /// <summary>The total size of the complete lines, in bytes.</summary>
     internal long Length { get; private set; }
 
     /// <summary>The preallocated space after the last line, in bytes.</summary>
-    internal long Room => _allocated - Length;
+    internal long ReservedBytes => _allocatedBytes - Length;
 
     internal static SafeFileHandle OpenHandle(string path) =>
         // `FileShare.None` takes an advisory lock, which stops a second worker on this folder from running the same steps.
-        Private(File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
+        RestrictToOwner(File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
 
     // The journal contains commands and output tails, so only its owner may read it.
-    private static SafeFileHandle Private(SafeFileHandle handle)
+    private static SafeFileHandle RestrictToOwner(SafeFileHandle handle)
     {
         File.SetUnixFileMode(handle, UnixFileMode.UserRead | UnixFileMode.UserWrite);
         return handle;
@@ -38,7 +38,7 @@ internal sealed class JournalFile : IDisposable
 
     /// <summary>Wraps an open handle and truncates the file after its last complete line.</summary>
     /// <param name="length">The offset at which the last complete line ends.</param>
-    internal static JournalFile Take(SafeFileHandle handle, long length, long maximumBytes)
+    internal static JournalFile FromHandle(SafeFileHandle handle, long length, long maximumBytes)
     {
         // Truncate any torn line or old preallocated space, so that stale bytes can never be mistaken for a line.
         if (RandomAccess.GetLength(handle) > length)
@@ -47,73 +47,73 @@ internal sealed class JournalFile : IDisposable
     }
 
     /// <summary>Preallocates at least the given number of bytes, or throws if that is not possible.</summary>
-    internal void Reserve(long bytes)
+    internal void ReserveSpace(long bytes)
     {
-        if (Room >= bytes)
+        if (ReservedBytes >= bytes)
             return;
         // If growing by a full increment fails on a nearly full disk, try the exact size.
-        if (TryGrow(Length + Math.Max(bytes, GrowBytes)) is not null && TryGrow(Length + bytes) is { } why)
-            throw new JournalException(why);
+        if (GrowOrGetError(Length + Math.Max(bytes, GrowBytes)) is not null && GrowOrGetError(Length + bytes) is { } reason)
+            throw new StepJournalException(reason);
     }
 
-    private string? TryGrow(long target)
+    private string? GrowOrGetError(long targetLength)
     {
-        if (target > _maximumBytes)
+        if (targetLength > _maximumBytes)
             return $"the journal has reached its limit of {_maximumBytes} bytes";
-        var error = LibC.Allocate((int)_handle.DangerousGetHandle(), _allocated, target - _allocated);
+        var error = LibC.AllocateFileSpace((int)_handle.DangerousGetHandle(), _allocatedBytes, targetLength - _allocatedBytes);
         if (error != 0)
             return $"not enough disk space for the journal: {Marshal.GetPInvokeErrorMessage(error)}";
-        _allocated = target;
+        _allocatedBytes = targetLength;
         return null;
     }
 
     /// <summary>Appends complete lines and flushes them to disk.</summary>
-    internal void Append(ReadOnlySpan<byte> lines)
+    internal void AppendLines(ReadOnlySpan<byte> lines)
     {
         try
         {
             RandomAccess.Write(_handle, lines, Length);
-            Sync(_handle);
+            SyncToDisk(_handle);
         }
         catch (Exception error) when (error is IOException or Win32Exception)
         {
-            TakeBack();
-            throw new JournalException($"the journal cannot be written: {error.Message}", error);
+            TruncateFailedWrite();
+            throw new StepJournalException($"the journal cannot be written: {error.Message}", error);
         }
 
         Length += lines.Length;
-        _allocated = Math.Max(_allocated, Length);
+        _allocatedBytes = Math.Max(_allocatedBytes, Length);
     }
 
     /// <summary>
     /// Truncates a failed write so that it is not read back as committed. If truncation fails too, the next line overwrites the data or it
     /// is treated as a torn write.
     /// </summary>
-    private void TakeBack()
+    private void TruncateFailedWrite()
     {
         try
         {
             RandomAccess.SetLength(_handle, Length);
-            _allocated = Length;
+            _allocatedBytes = Length;
         }
         catch (IOException)
         {
-            _allocated = RandomAccess.GetLength(_handle);
+            _allocatedBytes = RandomAccess.GetLength(_handle);
         }
     }
 
     /// <summary>Syncs the parent directory so that a new or renamed file survives a machine crash.</summary>
-    internal static void MakeNameDurable(string path)
+    internal static void SyncParentDirectory(string path)
     {
-        using var folder = OwnedFd.Open(Path.GetDirectoryName(path)!, 0);
-        Sync(folder);
+        using var folder = FileDescriptorHelper.OpenFile(Path.GetDirectoryName(path)!, 0);
+        SyncToDisk(folder);
     }
 
     public void Dispose() => _handle.Dispose();
 
-    private static void Sync(SafeFileHandle handle)
+    private static void SyncToDisk(SafeFileHandle handle)
     {
         if (LibC.FileDataSync((int)handle.DangerousGetHandle()) != 0)
-            throw OwnedFd.Failed("fdatasync");
+            throw FileDescriptorHelper.CreateErrnoException("fdatasync");
     }
 }

@@ -21,41 +21,41 @@ internal enum StepProgress
 }
 
 /// <summary>The state of one step execution according to the journal.</summary>
-internal sealed record JournalStep(StepKey Key, SessionId Session, string Digest, StepProgress Progress, StepResultFrame? Result)
+internal sealed record JournaledStepExecution(StepKey Key, SessionId Session, string Digest, StepProgress Progress, StepResultFrame? Result)
 {
     /// <summary>The target hosts in order. Empty if there are none or if an earlier version did not record them.</summary>
     internal ImmutableArray<string> Hosts { get; init; } = [];
 
     /// <summary>The latest progress of each host that has started.</summary>
-    internal ImmutableDictionary<string, HostProgress> Begun { get; init; } = ImmutableDictionary<string, HostProgress>.Empty;
+    internal ImmutableDictionary<string, HostProgress> StartedHosts { get; init; } = ImmutableDictionary<string, HostProgress>.Empty;
 }
 
 /// <summary>The in-memory state built from the journal's records. Deterministic: the same records always produce the same state.</summary>
 internal sealed class JournalState
 {
     /// <summary>The number of released assignments to remember, so that a late duplicate is not mistaken for a new assignment.</summary>
-    internal const int ReleasedRemembered = 8192;
+    internal const int MaxReleasedAssignments = 8192;
 
     /// <summary>The number of unused plans to cache, so that the next session of the same runbook does not need another copy.</summary>
-    internal const int IdlePlansKept = 32;
+    internal const int MaxIdlePlans = 32;
 
-    private readonly Dictionary<StepKey, JournalStep> _steps = [];
+    private readonly Dictionary<StepKey, JournaledStepExecution> _steps = [];
     private readonly Dictionary<AssignmentId, AssignFrame> _assignments = [];
     private readonly Dictionary<string, ImmutableArray<PlannedStep>> _plans = new(StringComparer.Ordinal);
     private readonly Queue<string> _planOrder = new();
     private readonly HashSet<AssignmentId> _released = [];
     private readonly Queue<AssignmentId> _releasedOrder = new();
 
-    internal IReadOnlyDictionary<StepKey, JournalStep> Steps => _steps;
+    internal IReadOnlyDictionary<StepKey, JournaledStepExecution> Steps => _steps;
 
     /// <summary>The active assignments, without their steps.</summary>
     internal IReadOnlyDictionary<AssignmentId, AssignFrame> Assignments => _assignments;
 
     internal bool IsReleased(AssignmentId assignment) => _released.Contains(assignment);
 
-    internal ImmutableArray<PlannedStep>? Plan(string digest) => _plans.TryGetValue(digest, out var steps) ? steps : null;
+    internal ImmutableArray<PlannedStep>? FindPlanSteps(string digest) => _plans.TryGetValue(digest, out var steps) ? steps : null;
 
-    internal void Apply(JournalRecord record)
+    internal void ApplyRecord(JournalRecord record)
     {
         switch (record)
         {
@@ -67,10 +67,10 @@ internal sealed class JournalState
                 _assignments[assigned.Frame.AssignmentId] = assigned.Frame;
                 break;
             case ReleasedRecord released:
-                Release(released.Assignment);
+                ReleaseAssignment(released.Assignment);
                 break;
             case IntentRecord intent when !IsReleased(intent.Key.Assignment):
-                _steps[intent.Key] = new JournalStep(intent.Key, intent.Session, intent.Digest, StepProgress.Intended, null)
+                _steps[intent.Key] = new JournaledStepExecution(intent.Key, intent.Session, intent.Digest, StepProgress.Intended, null)
                 {
                     Hosts = intent.Hosts ?? [],
                 };
@@ -80,19 +80,20 @@ internal sealed class JournalState
                 // release.
                 break;
             case StartedRecord started:
-                Move(started.Key, StepProgress.Started, null);
+                AdvanceStep(started.Key, StepProgress.Started, null);
                 break;
-            case HostsRecord told when _steps.TryGetValue(told.Key, out var step):
-                _steps[told.Key] = step with { Begun = step.Begun.SetItems(told.Hosts.Select(host => KeyValuePair.Create(host.Host, host))) };
+            case HostsRecord hostsRecord when _steps.TryGetValue(hostsRecord.Key, out var step):
+                _steps[hostsRecord.Key] =
+                    step with { StartedHosts = step.StartedHosts.SetItems(hostsRecord.Hosts.Select(host => KeyValuePair.Create(host.Host, host))) };
                 break;
             case HostsRecord:
                 // The step execution is no longer tracked, so ignore its host progress.
                 break;
             case EndedRecord ended:
-                Move(ended.Key, StepProgress.Ended, ended.Result);
+                AdvanceStep(ended.Key, StepProgress.Ended, ended.Result);
                 break;
             case ReportedRecord reported:
-                Move(reported.Key, StepProgress.Reported, null);
+                AdvanceStep(reported.Key, StepProgress.Reported, null);
                 break;
             default:
                 throw new InvalidOperationException($"unknown journal record {record.GetType().Name}");
@@ -100,34 +101,34 @@ internal sealed class JournalState
     }
 
     /// <summary>Returns the minimal set of records that reproduces the current state.</summary>
-    internal IEnumerable<JournalRecord> Snapshot()
+    internal IEnumerable<JournalRecord> CreateSnapshot()
     {
         foreach (var released in _releasedOrder)
             yield return new ReleasedRecord(released);
-        TrimPlans();
+        EvictIdlePlans();
         foreach (var digest in _planOrder)
             yield return new PlanRecord(digest, _plans[digest]);
         foreach (var assignment in _assignments.Values)
             yield return new AssignedRecord(assignment);
         foreach (var step in _steps.Values)
-            foreach (var record in Records(step))
+            foreach (var record in ToRecords(step))
                 yield return record;
     }
 
-    private static IEnumerable<JournalRecord> Records(JournalStep step)
+    private static IEnumerable<JournalRecord> ToRecords(JournaledStepExecution step)
     {
         yield return new IntentRecord(step.Key, step.Session, step.Digest) { Hosts = step.Hosts.IsEmpty ? null : step.Hosts };
         if (step.Progress >= StepProgress.Started)
             yield return new StartedRecord(step.Key);
-        if (!step.Begun.IsEmpty)
-            yield return new HostsRecord(step.Key, [.. step.Begun.Values]);
+        if (!step.StartedHosts.IsEmpty)
+            yield return new HostsRecord(step.Key, [.. step.StartedHosts.Values]);
         if (step.Progress >= StepProgress.Ended && step.Result is { } result)
             yield return new EndedRecord(step.Key, result);
         if (step.Progress == StepProgress.Reported)
             yield return new ReportedRecord(step.Key);
     }
 
-    private void Move(StepKey key, StepProgress progress, StepResultFrame? result)
+    private void AdvanceStep(StepKey key, StepProgress progress, StepResultFrame? result)
     {
         if (!_steps.TryGetValue(key, out var step))
             return;
@@ -136,7 +137,7 @@ internal sealed class JournalState
             _steps[key] = step with { Progress = progress > step.Progress ? progress : step.Progress, Result = result ?? step.Result };
     }
 
-    private void Release(AssignmentId assignment)
+    private void ReleaseAssignment(AssignmentId assignment)
     {
         _assignments.Remove(assignment);
         foreach (var key in _steps.Keys.Where(key => key.Assignment == assignment).ToList())
@@ -144,14 +145,14 @@ internal sealed class JournalState
         if (!_released.Add(assignment))
             return;
         _releasedOrder.Enqueue(assignment);
-        if (_releasedOrder.Count > ReleasedRemembered)
+        if (_releasedOrder.Count > MaxReleasedAssignments)
             _released.Remove(_releasedOrder.Dequeue());
     }
 
-    private void TrimPlans()
+    private void EvictIdlePlans()
     {
         var used = _assignments.Values.Select(frame => frame.PlanDigest).ToHashSet(StringComparer.Ordinal);
-        for (var looked = _planOrder.Count; looked > 0 && _planOrder.Count > IdlePlansKept; looked--)
+        for (var remaining = _planOrder.Count; remaining > 0 && _planOrder.Count > MaxIdlePlans; remaining--)
         {
             var digest = _planOrder.Dequeue();
             if (used.Contains(digest))

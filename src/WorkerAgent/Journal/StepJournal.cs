@@ -14,29 +14,29 @@ internal sealed class StepJournal : IDisposable
 {
     internal const long DefaultMaximumBytes = 256L * 1024 * 1024;
 
-    private const long LargestFileBytes = 1024L * 1024 * 1024;
+    private const long MaxReadableFileBytes = 1024L * 1024 * 1024;
 
     // Space reserved for the results of steps that have started. Each result contains at most 2 x 8 KiB of output.
-    private const long ReserveBytes = 512 * 1024;
-    private const long CompactBytes = 16 * 1024 * 1024;
+    private const long ResultReserveBytes = 512 * 1024;
+    private const long MinCompactionBytes = 16 * 1024 * 1024;
     private readonly Lock _lock = new();
     private readonly string _path;
     private readonly long _maximumBytes;
     private readonly JournalState _state;
-    private readonly JournalQueue _queue = new();
+    private readonly JournalWriteQueue _queue = new();
     private readonly Thread _writer;
     private JournalFile _file;
-    private long _compactAt = CompactBytes;
+    private long _compactionThreshold = MinCompactionBytes;
 
     private StepJournal(string path, JournalFile file, JournalState state, long maximumBytes)
     {
         (_path, _file, _state, _maximumBytes) = (path, file, state, maximumBytes);
-        _writer = new Thread(Write) { IsBackground = true, Name = "cavra-journal" };
+        _writer = new Thread(RunWriterLoop) { IsBackground = true, Name = "cavra-journal" };
         _writer.Start();
     }
 
     /// <summary>Opens or creates the journal in a data folder and locks it.</summary>
-    /// <exception cref="JournalException">Another worker holds the lock, the journal is corrupt, or the disk is full.</exception>
+    /// <exception cref="StepJournalException">Another worker holds the lock, the journal is corrupt, or the disk is full.</exception>
     internal static StepJournal Open(string folder, long maximumBytes = DefaultMaximumBytes)
     {
         Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
@@ -45,13 +45,13 @@ internal sealed class StepJournal : IDisposable
         {
             var handle = JournalFile.OpenHandle(path);
             var state = new JournalState();
-            var length = JournalReader.Read(ReadAll(handle), state);
-            JournalFile.MakeNameDurable(path);
-            return new StepJournal(path, JournalFile.Take(handle, length, maximumBytes), state, maximumBytes);
+            var length = JournalReader.ReplayLines(ReadAllBytes(handle), state);
+            JournalFile.SyncParentDirectory(path);
+            return new StepJournal(path, JournalFile.FromHandle(handle, length, maximumBytes), state, maximumBytes);
         }
         catch (IOException error)
         {
-            throw new JournalException($"the journal {path} cannot be opened: {error.Message}", error);
+            throw new StepJournalException($"the journal {path} cannot be opened: {error.Message}", error);
         }
     }
 
@@ -59,20 +59,21 @@ internal sealed class StepJournal : IDisposable
     /// <param name="isAwaited">
     /// If true, the record and all earlier ones are written immediately. Otherwise it is written within a few milliseconds.
     /// </param>
-    /// <exception cref="JournalException">The record could not be persisted and does not take effect.</exception>
-    internal Task Append(JournalRecord record, bool isAwaited = true)
+    /// <exception cref="StepJournalException">The record could not be persisted and does not take effect.</exception>
+    internal Task AppendRecordAsync(JournalRecord record, bool isAwaited = true)
     {
         // Apply these records before they are durable. A plan is only data, and the next assignment with the same plan may need it. A step
         // result or a release must be visible immediately, so that a late duplicate is not mistaken for new work.
         if (record is PlanRecord or EndedRecord or ReleasedRecord)
             lock (_lock)
-                _state.Apply(record);
-        var entry = new JournalEntry(record, JournalLine.Encode(record), isAwaited, new(TaskCreationOptions.RunContinuationsAsynchronously));
-        _queue.Add(entry);
-        return entry.Done.Task;
+                _state.ApplyRecord(record);
+        var entry = new PendingJournalWrite(
+            record, JournalLineCodec.Encode(record), isAwaited, new(TaskCreationOptions.RunContinuationsAsynchronously));
+        _queue.Enqueue(entry);
+        return entry.Completion.Task;
     }
 
-    internal JournalStep? Find(StepKey key)
+    internal JournaledStepExecution? FindStep(StepKey key)
     {
         lock (_lock)
             return _state.Steps.GetValueOrDefault(key);
@@ -85,21 +86,21 @@ internal sealed class StepJournal : IDisposable
     }
 
     /// <summary>Returns the steps of a cached plan, or null if this worker does not have it.</summary>
-    internal ImmutableArray<PlannedStep>? Plan(string digest)
+    internal ImmutableArray<PlannedStep>? FindPlanSteps(string digest)
     {
         lock (_lock)
-            return _state.Plan(digest);
+            return _state.FindPlanSteps(digest);
     }
 
     /// <summary>Returns the active assignments, without their steps.</summary>
-    internal ImmutableArray<AssignFrame> Assignments()
+    internal ImmutableArray<AssignFrame> GetActiveAssignments()
     {
         lock (_lock)
             return [.. _state.Assignments.Values];
     }
 
     /// <summary>Returns all step executions that the journal tracks.</summary>
-    internal ImmutableArray<JournalStep> Steps()
+    internal ImmutableArray<JournaledStepExecution> GetStepExecutions()
     {
         lock (_lock)
             return [.. _state.Steps.Values];
@@ -113,80 +114,80 @@ internal sealed class StepJournal : IDisposable
         _file.Dispose();
     }
 
-    private static ReadOnlySpan<byte> ReadAll(SafeFileHandle handle)
+    private static ReadOnlySpan<byte> ReadAllBytes(SafeFileHandle handle)
     {
-        if (RandomAccess.GetLength(handle) > LargestFileBytes)
-            throw new IOException($"the file is larger than {LargestFileBytes} bytes, so it is not a valid worker journal");
+        if (RandomAccess.GetLength(handle) > MaxReadableFileBytes)
+            throw new IOException($"the file is larger than {MaxReadableFileBytes} bytes, so it is not a valid worker journal");
         var content = new byte[RandomAccess.GetLength(handle)];
-        var read = 0;
-        while (read < content.Length && RandomAccess.Read(handle, content.AsSpan(read), read) is var more and > 0)
-            read += more;
-        return content.AsSpan(0, read);
+        var offset = 0;
+        while (offset < content.Length && RandomAccess.Read(handle, content.AsSpan(offset), offset) is var count and > 0)
+            offset += count;
+        return content.AsSpan(0, offset);
     }
 
-    private void Write()
+    private void RunWriterLoop()
     {
-        for (var emptied = new List<JournalEntry>(); _queue.Take(emptied) is { } batch; emptied = batch)
+        for (var emptyBuffer = new List<PendingJournalWrite>(); _queue.DequeueAll(emptyBuffer) is { } batch; emptyBuffer = batch)
         {
             WriteBatch(batch);
             batch.Clear();
         }
     }
 
-    private void WriteBatch(List<JournalEntry> batch)
+    private void WriteBatch(List<PendingJournalWrite> batch)
     {
-        if (TryWrite(batch) is not { } failure)
+        if (CommitOrGetError(batch) is not { } failure)
             return;
         // The whole batch could not be written. Write the completion records into the reserved space, and fail the others.
         foreach (var entry in batch)
-            if (IsOfAnEnd(entry.Record))
-                _ = TryWrite([entry]) is { } still ? entry.Done.TrySetException(still) : true;
+            if (IsCompletionRecord(entry.Record))
+                _ = CommitOrGetError([entry]) is { } retryError ? entry.Completion.TrySetException(retryError) : true;
             else
-                entry.Done.TrySetException(failure);
+                entry.Completion.TrySetException(failure);
     }
 
-    private JournalException? TryWrite(List<JournalEntry> batch)
+    private StepJournalException? CommitOrGetError(List<PendingJournalWrite> batch)
     {
         try
         {
             var bytes = batch.Sum(entry => entry.Line.Length);
-            var starts = batch.Any(entry => !IsOfAnEnd(entry.Record));
-            _file.Reserve(bytes + (starts ? ReserveBytes : 0));
-            Put(batch, bytes);
+            var startsNewWork = batch.Any(entry => !IsCompletionRecord(entry.Record));
+            _file.ReserveSpace(bytes + (startsNewWork ? ResultReserveBytes : 0));
+            AppendBatchToFile(batch, bytes);
         }
-        catch (JournalException error)
+        catch (StepJournalException error)
         {
             return error;
         }
 
         lock (_lock)
             foreach (var entry in batch)
-                _state.Apply(entry.Record);
+                _state.ApplyRecord(entry.Record);
         foreach (var entry in batch)
-            entry.Done.TrySetResult();
-        if (_file.Length >= _compactAt)
-            Compact();
+            entry.Completion.TrySetResult();
+        if (_file.Length >= _compactionThreshold)
+            CompactJournal();
         return null;
     }
 
-    private static bool IsOfAnEnd(JournalRecord record) =>
+    private static bool IsCompletionRecord(JournalRecord record) =>
         record is EndedRecord or ReportedRecord or ReleasedRecord
-        || (record is HostsRecord told && told.Hosts.All(host => host.State != StepState.Running));
+        || (record is HostsRecord hostsRecord && hostsRecord.Hosts.All(host => host.State != StepState.Running));
 
-    private void Put(List<JournalEntry> batch, int bytes)
+    private void AppendBatchToFile(List<PendingJournalWrite> batch, int totalBytes)
     {
-        var buffer = ArrayPool<byte>.Shared.Rent(bytes);
+        var buffer = ArrayPool<byte>.Shared.Rent(totalBytes);
         try
         {
-            var at = 0;
+            var offset = 0;
             foreach (var entry in batch)
             {
-                JournalLine.Seal(entry.Line, _file.Length);
-                entry.Line.CopyTo(buffer, at);
-                at += entry.Line.Length;
+                JournalLineCodec.WriteLineHeader(entry.Line, _file.Length);
+                entry.Line.CopyTo(buffer, offset);
+                offset += entry.Line.Length;
             }
 
-            _file.Append(buffer.AsSpan(0, at));
+            _file.AppendLines(buffer.AsSpan(0, offset));
         }
         finally
         {
@@ -194,26 +195,27 @@ internal sealed class StepJournal : IDisposable
         }
     }
 
-    private void Compact()
+    private void CompactJournal()
     {
-        var fresh = _path + ".new";
+        var newPath = _path + ".new";
         JournalFile? file = null;
         try
         {
-            File.Delete(fresh);
-            file = JournalFile.Take(JournalFile.OpenHandle(fresh), 0, _maximumBytes);
+            File.Delete(newPath);
+            file = JournalFile.FromHandle(JournalFile.OpenHandle(newPath), 0, _maximumBytes);
             var content = new MemoryStream();
             lock (_lock)
-                foreach (var record in _state.Snapshot())
+                foreach (var record in _state.CreateSnapshot())
                     WriteLine(content, record);
-            file.Reserve(content.Length + ReserveBytes);
-            file.Append(content.GetBuffer().AsSpan(0, (int)content.Length));
-            File.Move(fresh, _path, overwrite: true);
+            file.ReserveSpace(content.Length + ResultReserveBytes);
+            file.AppendLines(content.GetBuffer().AsSpan(0, (int)content.Length));
+            File.Move(newPath, _path, overwrite: true);
             // Switch files immediately. The old file is now unlinked, so a line written to it would be lost.
             (file, _file) = (_file, file);
-            JournalFile.MakeNameDurable(_path);
+            JournalFile.SyncParentDirectory(_path);
         }
-        catch (Exception error) when (error is JournalException or IOException or UnauthorizedAccessException or System.ComponentModel.Win32Exception)
+        catch (Exception error)
+            when (error is StepJournalException or IOException or UnauthorizedAccessException or System.ComponentModel.Win32Exception)
         {
             // Keep the uncompacted journal, and retry when it has doubled in size.
         }
@@ -223,13 +225,13 @@ internal sealed class StepJournal : IDisposable
         }
 
         // Base the next threshold on the current size, so that a journal full of live records is not rewritten on every append.
-        _compactAt = Math.Max(CompactBytes, 2 * _file.Length);
+        _compactionThreshold = Math.Max(MinCompactionBytes, 2 * _file.Length);
     }
 
     private static void WriteLine(MemoryStream content, JournalRecord record)
     {
-        var line = JournalLine.Encode(record);
-        JournalLine.Seal(line, 0);
+        var line = JournalLineCodec.Encode(record);
+        JournalLineCodec.WriteLineHeader(line, 0);
         content.Write(line);
     }
 }

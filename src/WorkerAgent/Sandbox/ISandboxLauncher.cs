@@ -11,12 +11,12 @@ internal interface ISandboxLauncher
     string Description { get; }
 
     /// <summary>The path of the program that creates the sandboxes. A verification result is valid only for this exact file.</summary>
-    string Program { get; }
+    string ProgramPath { get; }
 
     /// <summary>The user that steps run as when the worker is root, or null if they run as the worker's user.</summary>
     StepUser? User { get; }
 
     /// <summary>Creates a sandbox. The command does not run until <see cref="SandboxedProcess.Release"/> is called.</summary>
     /// <exception cref="SandboxException">The sandbox cannot be created. Nothing has run.</exception>
-    Task<SandboxedProcess> Start(SandboxRequest request, CancellationToken cancellationToken);
+    Task<SandboxedProcess> StartSandboxAsync(SandboxRequest request, CancellationToken cancellationToken);
 }

@@ -13,16 +13,16 @@ internal sealed class SandboxPipes : IDisposable
     internal SandboxPipes(bool hasInput = false)
     {
         if (hasInput)
-            (Input, InputWrite) = OwnedFd.Pipe();
+            (InputRead, InputWrite) = FileDescriptorHelper.CreatePipe();
         else
-            Input = OwnedFd.Open("/dev/null", 0);
-        (OutputRead, OutputWrite) = OwnedFd.Pipe();
-        (ErrorRead, ErrorWrite) = OwnedFd.Pipe();
-        (_statusRead, StatusWrite) = OwnedFd.Pipe();
-        Gate = OwnedFd.Gate();
+            InputRead = FileDescriptorHelper.OpenFile("/dev/null", 0);
+        (OutputRead, OutputWrite) = FileDescriptorHelper.CreatePipe();
+        (ErrorRead, ErrorWrite) = FileDescriptorHelper.CreatePipe();
+        (_statusRead, StatusWrite) = FileDescriptorHelper.CreatePipe();
+        Barrier = FileDescriptorHelper.CreateBarrierPipe();
     }
 
-    internal SafeFileHandle Input { get; }
+    internal SafeFileHandle InputRead { get; }
 
     /// <summary>The worker's end of standard input, if it is a pipe.</summary>
     internal SafeFileHandle? InputWrite { get; }
@@ -37,13 +37,13 @@ internal sealed class SandboxPipes : IDisposable
 
     internal SafeFileHandle StatusWrite { get; }
 
-    internal SafeFileHandle Gate { get; }
+    internal SafeFileHandle Barrier { get; }
 
-    internal SafeFileHandle TakeStatus() => _statusRead;
+    internal SafeFileHandle TakeStatusReadEnd() => _statusRead;
 
     internal void CloseChildEnds()
     {
-        Input.Dispose();
+        InputRead.Dispose();
         OutputWrite.Dispose();
         ErrorWrite.Dispose();
         StatusWrite.Dispose();
@@ -53,7 +53,7 @@ internal sealed class SandboxPipes : IDisposable
     {
         CloseChildEnds();
         InputWrite?.Dispose();
-        Gate.Dispose();
+        Barrier.Dispose();
         OutputRead.Dispose();
         ErrorRead.Dispose();
         _statusRead.Dispose();

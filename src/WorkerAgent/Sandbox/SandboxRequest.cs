@@ -25,32 +25,32 @@ internal sealed record SecretVariable(string Name, ReadOnlyMemory<byte> Value)
     public override string ToString() => $"variable {Name}";
 }
 /// <summary>A step's network target, pinned to the address that its name resolved to when the step started.</summary>
-internal sealed record PinnedTarget(string Host, IPAddress Address, int Port)
+internal sealed record PinnedNetworkTarget(string Host, IPAddress Address, int Port)
 {
     /// <summary>
     /// Opens the connection through a tunnel instead of directly from the worker. If set, the address is used only inside the sandbox.
     /// </summary>
-    internal Func<CancellationToken, Task<IConnectionSide>>? Through { get; init; }
+    internal Func<CancellationToken, Task<IProxyConnection>>? OpenTunnel { get; init; }
 
     /// <summary>
     /// The prefix of the server's expected greeting. If the server sends other text and disconnects, that text is reported as the error.
     /// </summary>
-    internal string? Greeting { get; init; }
+    internal string? ExpectedGreeting { get; init; }
 }
 
 /// <summary>
 /// A worker folder or file that is mounted read-only in a sandbox, such as the worker's program for probes and connectors, or a step's
 /// input file.
 /// </summary>
-internal sealed record ToolFolder(string Source, string Target);
+internal sealed record ReadOnlyMount(string Source, string Target);
 
 /// <summary>Describes one process tree to start in a sandbox.</summary>
 internal sealed record SandboxRequest
 {
-    private static readonly SearchValues<char> IdCharacters = SearchValues.Create(
+    private static readonly SearchValues<char> FileNameChars = SearchValues.Create(
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_."
     );
-    private static readonly SearchValues<char> NameCharacters = SearchValues.Create(
+    private static readonly SearchValues<char> VariableNameChars = SearchValues.Create(
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
     );
 
@@ -59,20 +59,20 @@ internal sealed record SandboxRequest
     /// <summary>The command's arguments exactly as executed. They are never joined or parsed again.</summary>
     internal required ImmutableArray<string> Argv { get; init; }
 
-    /// <summary>The folder on the worker that is mounted at <see cref="WorkTarget"/>.</summary>
+    /// <summary>The folder on the worker that is mounted at <see cref="WorkMountPath"/>.</summary>
     internal required string WorkFolder { get; init; }
 
     /// <summary>
     /// The work folder's path inside the sandbox. With the machine's real root it is under <c>/run</c>, because no folder can be created in
     /// that root.
     /// </summary>
-    internal string WorkTarget => View == MachineView.Host ? "/run/cavra/work" : "/work";
+    internal string WorkMountPath => View == MachineView.Host ? "/run/cavra/work" : "/work";
 
     /// <summary>How much of the machine's file system the sandbox can see.</summary>
     internal MachineView View { get; init; }
 
     /// <summary>Whether the sandbox can see all of the machine's processes, not only its own.</summary>
-    internal bool SeesProcesses { get; init; }
+    internal bool CanSeeAllProcesses { get; init; }
 
     /// <summary>The text files that the step's connector provides to the process.</summary>
     internal ImmutableArray<ConnectorFile> Files { get; init; } = [];
@@ -93,7 +93,7 @@ internal sealed record SandboxRequest
     internal string Cwd { get; init; } = "/work";
 
     /// <summary>
-    /// The machine paths that are mounted read-write at the same location. They have been validated by <see cref="WritablePaths"/>.
+    /// The machine paths that are mounted read-write at the same location. They have been validated by <see cref="WritablePathValidator"/>.
     /// </summary>
     internal ImmutableArray<string> Writable { get; init; } = [];
 
@@ -101,7 +101,7 @@ internal sealed record SandboxRequest
     internal ImmutableArray<string> ReadOnlyPaths { get; init; } = [];
 
     /// <summary>The host and port pairs that the sandbox may reach. Must be empty if the profile denies network access.</summary>
-    internal ImmutableArray<PinnedTarget> Network { get; init; } = [];
+    internal ImmutableArray<PinnedNetworkTarget> Network { get; init; } = [];
 
     /// <summary>
     /// Environment variables in addition to <c>PATH</c>, <c>HOME</c>, <c>LANG</c> and <c>TERM</c>. Their values reach only the step, not
@@ -114,7 +114,7 @@ internal sealed record SandboxRequest
 
     internal ImmutableArray<CredentialFile> Credentials { get; init; } = [];
 
-    internal ImmutableArray<ToolFolder> Tools { get; init; } = [];
+    internal ImmutableArray<ReadOnlyMount> ReadOnlyMounts { get; init; } = [];
 
     /// <summary>The <c>argv[0]</c> of the bwrap processes, which lets a restarted worker find the sandboxes that a dead one left.</summary>
     internal required string Label { get; init; }
@@ -123,7 +123,7 @@ internal sealed record SandboxRequest
     /// Returns the reason why the request is unsafe to start, or null if it is valid. This repeats the planner's checks, because a NUL
     /// could inject a bwrap option and a crafted credential ID could escape its folder.
     /// </summary>
-    internal string? Problem()
+    internal string? Validate()
     {
         if (Argv.IsDefaultOrEmpty || Argv[0].Length == 0)
             return "the command is missing";
@@ -134,14 +134,14 @@ internal sealed record SandboxRequest
         if (
             Environment
                 .Keys.Concat(SecretEnvironment.Select(variable => variable.Name))
-                .Any(name => name.Length == 0 || char.IsAsciiDigit(name[0]) || name.AsSpan().ContainsAnyExcept(NameCharacters))
+                .Any(name => name.Length == 0 || char.IsAsciiDigit(name[0]) || name.AsSpan().ContainsAnyExcept(VariableNameChars))
         )
             return "a variable name is invalid";
         if (SecretEnvironment.Any(variable => variable.Value.Span.Contains((byte)0)))
             return "a secret variable contains a NUL byte";
-        if (Files.Any(file => file.Name.Length is 0 or > 255 || file.Name[0] == '.' || file.Name.AsSpan().ContainsAnyExcept(IdCharacters)))
+        if (Files.Any(file => file.Name.Length is 0 or > 255 || file.Name[0] == '.' || file.Name.AsSpan().ContainsAnyExcept(FileNameChars)))
             return "a connector file has an invalid name";
-        if (Credentials.Any(file => file.Id.Length is 0 or > 255 || file.Id[0] == '.' || file.Id.AsSpan().ContainsAnyExcept(IdCharacters)))
+        if (Credentials.Any(file => file.Id.Length is 0 or > 255 || file.Id[0] == '.' || file.Id.AsSpan().ContainsAnyExcept(FileNameChars)))
             return "a credential ID is not a valid file name";
         return Network.IsEmpty || Profile.AllowsNetwork ? null : $"profile {Profile.Name} does not allow network access";
     }
@@ -150,9 +150,9 @@ internal sealed record SandboxRequest
 /// <summary>Thrown when a sandbox cannot be created as requested. The command has not run.</summary>
 internal sealed class SandboxException(string control, string message) : Exception(message)
 {
-    /// <summary>The control that is missing or failed: one of <see cref="SandboxControls"/>, or <c>start</c>.</summary>
+    /// <summary>The control that is missing or failed: one of <see cref="SandboxControlNames"/>, or <c>start</c>.</summary>
     internal string Control { get; } = control;
 
     /// <summary>Whether the failure was a timeout, as on an overloaded machine. A timeout does not mean that the control is broken.</summary>
-    internal bool IsLate { get; init; }
+    internal bool IsTimeout { get; init; }
 }

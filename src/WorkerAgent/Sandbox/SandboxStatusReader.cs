@@ -7,9 +7,9 @@ namespace Cavra.Actors.WorkerAgent.Sandbox;
 internal sealed class SandboxStatusReader : IDisposable
 {
     // bwrap writes about 200 bytes, so anything beyond this limit did not come from bwrap.
-    private const int MaximumBytes = 8 * 1024;
+    private const int MaxStatusBytes = 8 * 1024;
     private readonly AnonymousPipeClientStream _pipe;
-    private readonly byte[] _buffer = new byte[MaximumBytes];
+    private readonly byte[] _buffer = new byte[MaxStatusBytes];
     private int _start;
     private int _end;
 
@@ -20,19 +20,19 @@ internal sealed class SandboxStatusReader : IDisposable
     }
 
     /// <summary>Reads the PID of the sandbox's first process. Returns null if bwrap failed before creating it.</summary>
-    internal Task<int?> ReadChild(CancellationToken cancellationToken) => Read("child-pid", cancellationToken);
+    internal Task<int?> ReadChildPidAsync(CancellationToken cancellationToken) => ReadInt32PropertyAsync("child-pid", cancellationToken);
 
     /// <summary>
     /// Reads the command's exit code, which is 128 plus the signal number if a signal terminated it. Returns null if the command never
     /// started or bwrap was killed.
     /// </summary>
-    internal Task<int?> ReadExit(CancellationToken cancellationToken) => Read("exit-code", cancellationToken);
+    internal Task<int?> ReadExitCodeAsync(CancellationToken cancellationToken) => ReadInt32PropertyAsync("exit-code", cancellationToken);
 
     public void Dispose() => _pipe.Dispose();
 
-    private async Task<int?> Read(string property, CancellationToken cancellationToken)
+    private async Task<int?> ReadInt32PropertyAsync(string property, CancellationToken cancellationToken)
     {
-        while (await ReadLine(cancellationToken) is { } line)
+        while (await ReadLineAsync(cancellationToken) is { } line)
         {
             using var json = JsonDocument.Parse(line);
             if (json.RootElement.TryGetProperty(property, out var value))
@@ -42,7 +42,7 @@ internal sealed class SandboxStatusReader : IDisposable
         return null;
     }
 
-    private async Task<ReadOnlyMemory<byte>?> ReadLine(CancellationToken cancellationToken)
+    private async Task<ReadOnlyMemory<byte>?> ReadLineAsync(CancellationToken cancellationToken)
     {
         while (true)
         {

@@ -12,17 +12,17 @@ namespace Cavra.Actors.WorkerAgent.Sandbox;
 /// <param name="ExitCode">
 /// The command's exit code (128 plus the signal number if a signal terminated it), or null if it never started or its tree was killed.
 /// </param>
-/// <param name="TreeEmpty">Whether all processes in the tree are confirmed to have exited.</param>
+/// <param name="AllProcessesExited">Whether all processes in the tree are confirmed to have exited.</param>
 /// <param name="IsOutOfMemory">Whether the kernel killed a process in the tree for exceeding the memory limit.</param>
-internal sealed record SandboxExit(int? ExitCode, bool TreeEmpty, bool IsOutOfMemory = false)
+internal sealed record SandboxExitStatus(int? ExitCode, bool AllProcessesExited, bool IsOutOfMemory = false)
 {
     /// <summary>The names of the processes that the command left running. They were killed with the sandbox.</summary>
-    internal ImmutableArray<string> Left { get; init; } = [];
+    internal ImmutableArray<string> LeftoverProcesses { get; init; } = [];
 
     /// <summary>
     /// Describes an operation that the worker started for the command outside the sandbox and that is still running. Null if there is none.
     /// </summary>
-    internal string? GoesOn { get; init; }
+    internal string? OngoingOperation { get; init; }
 }
 
 /// <summary>
@@ -34,22 +34,22 @@ internal sealed class SandboxedProcess : ICommandProcess
     /// How long to wait for killed processes to exit and their cgroup to empty. Ten seconds allows for a process that is stuck in a device
     /// call and for a busy machine.
     /// </summary>
-    internal static readonly TimeSpan EmptyLimit = TimeSpan.FromSeconds(10);
-    private readonly ProcessWatch _monitor;
-    private readonly ProcessWatch? _init;
+    internal static readonly TimeSpan KillTimeout = TimeSpan.FromSeconds(10);
+    private readonly ProcessFdHandle _monitor;
+    private readonly ProcessFdHandle? _init;
     private readonly SandboxStatusReader _status;
     private readonly SandboxPipes _pipes;
-    private readonly CgroupScope? _scope;
-    private readonly TaskCompletionSource<ImmutableArray<string>> _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly StepCgroupScope? _cgroup;
+    private readonly TaskCompletionSource<ImmutableArray<string>> _leftovers = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     internal SandboxedProcess(
-        ProcessWatch monitor, ProcessWatch? init, SandboxStatusReader status, SandboxPipes pipes, CgroupScope? scope)
+        ProcessFdHandle monitor, ProcessFdHandle? init, SandboxStatusReader status, SandboxPipes pipes, StepCgroupScope? cgroup)
     {
-        (_monitor, _init, _status, _pipes, _scope) = (monitor, init, status, pipes, scope);
-        Input = pipes.InputWrite is { } input ? Writer(input) : null;
-        Output = Reader(pipes.OutputRead);
-        Error = Reader(pipes.ErrorRead);
-        Completion = Watch();
+        (_monitor, _init, _status, _pipes, _cgroup) = (monitor, init, status, pipes, cgroup);
+        Input = pipes.InputWrite is { } input ? CreateWriteStream(input) : null;
+        Output = CreateReadStream(pipes.OutputRead);
+        Error = CreateReadStream(pipes.ErrorRead);
+        Completion = WaitForExitAsync();
     }
 
     /// <summary>The command's standard input, if it is a pipe. The caller must close it.</summary>
@@ -62,16 +62,17 @@ internal sealed class SandboxedProcess : ICommandProcess
     public Stream Error { get; }
 
     /// <summary>Completes when the command and its whole process tree have exited. The pipes may still hold unread output.</summary>
-    public Task<SandboxExit> Completion { get; }
+    public Task<SandboxExitStatus> Completion { get; }
 
     /// <summary>The PID of the sandbox's first process, as seen from outside the sandbox. Null if the sandbox was not created.</summary>
-    internal int? HostPid => _init?.Pid;
+    internal int? InitPid => _init?.Pid;
 
     /// <inheritdoc/>
-    public bool IsHeld => _init is not null;
+    public bool IsWaitingForRelease => _init is not null;
 
     /// <inheritdoc/>
-    public string? Problem => Doors.OfType<EgressProxy>().Select(proxy => proxy.Problem).FirstOrDefault(problem => problem is not null);
+    public string? FailureReason =>
+        AttachedServices.OfType<EgressProxy>().Select(proxy => proxy.LastError).FirstOrDefault(problem => problem is not null);
 
     /// <summary>Whether the process holds a connection instead of running a command. Leftover processes are not tracked in that case.</summary>
     internal bool HoldsConnection { get; init; }
@@ -79,11 +80,11 @@ internal sealed class SandboxedProcess : ICommandProcess
     /// <summary>
     /// The worker-side services for this sandbox, such as the egress proxy and the service broker. They are disposed when the tree exits.
     /// </summary>
-    internal List<IAsyncDisposable> Doors { get; } = [];
+    internal List<IAsyncDisposable> AttachedServices { get; } = [];
 
     /// <summary>Verifies that the sandbox is in its cgroup with these limits. Returns an error message, or null on success.</summary>
-    internal string? GroupProblem(SandboxLimits limits) =>
-        _scope is null || HostPid is not { } pid ? "the process is not in a control group" : _scope.Problem(pid, limits);
+    internal string? VerifyCgroupLimits(SandboxLimits limits) =>
+        _cgroup is null || InitPid is not { } pid ? "the process is not in a control group" : _cgroup.VerifyLimits(pid, limits);
 
     /// <summary>
     /// Releases the start barrier so that the command runs. If the tree was already killed, nothing runs and <see cref="Completion"/>
@@ -91,23 +92,23 @@ internal sealed class SandboxedProcess : ICommandProcess
     /// </summary>
     public void Release()
     {
-        _ = FindLeft();
+        _ = DetectLeftoverProcessesAsync();
         try
         {
-            OwnedFd.Write(_pipes.Gate, "x"u8);
+            FileDescriptorHelper.WriteAllBytes(_pipes.Barrier, "x"u8);
         }
         catch (Exception error) when (error is ObjectDisposedException or System.ComponentModel.Win32Exception)
         {
             return;
         }
 
-        _pipes.Gate.Dispose();
+        _pipes.Barrier.Dispose();
     }
 
-    private async Task FindLeft()
+    private async Task DetectLeftoverProcessesAsync()
     {
-        using var watch = _init is null || HoldsConnection ? null : LeftProcesses.Watch(_monitor, _init);
-        _left.SetResult(watch is null ? [] : await watch.End());
+        using var detector = _init is null || HoldsConnection ? null : LeftoverProcessDetector.AttachToSandbox(_monitor, _init);
+        _leftovers.SetResult(detector is null ? [] : await detector.WaitForLeftoverProcessesAsync());
     }
 
     /// <summary>Kills the whole process tree. Idempotent.</summary>
@@ -118,65 +119,71 @@ internal sealed class SandboxedProcess : ICommandProcess
         _init?.Kill();
     }
 
-    private static AnonymousPipeClientStream Writer(SafeFileHandle write)
+    private static AnonymousPipeClientStream CreateWriteStream(SafeFileHandle write)
     {
         var stream = new AnonymousPipeClientStream(PipeDirection.Out, new SafePipeHandle(write.DangerousGetHandle(), ownsHandle: true));
         write.SetHandleAsInvalid();
         return stream;
     }
 
-    private static AnonymousPipeClientStream Reader(SafeFileHandle read)
+    private static AnonymousPipeClientStream CreateReadStream(SafeFileHandle read)
     {
         var stream = new AnonymousPipeClientStream(PipeDirection.In, new SafePipeHandle(read.DangerousGetHandle(), ownsHandle: true));
         read.SetHandleAsInvalid();
         return stream;
     }
 
-    private async Task<SandboxExit> Watch()
+    private async Task<SandboxExitStatus> WaitForExitAsync()
     {
-        int? exit;
+        int? exitCode;
         try
         {
             // Only bwrap's monitor holds the write end of the status pipe, so this read ends when the monitor exits, whatever happens in
             // the sandbox.
-            exit = await _status.ReadExit(CancellationToken.None);
+            exitCode = await _status.ReadExitCodeAsync(CancellationToken.None);
         }
         catch (Exception error) when (error is IOException or System.Text.Json.JsonException)
         {
-            exit = null;
+            exitCode = null;
         }
 
         // These blocking waits are short: the monitor has exited or is about to, and its exit kills the init process.
-        var gone = await Task.Run(ClearTree);
+        var hasExited = await Task.Run(ReapProcessTree);
         // Destroying the PID namespace killed its processes. Removing the cgroup confirms that and kills any survivor.
-        var isOutOfMemory = _scope is not null && _scope.HasKilledForMemory();
-        var left = exit is null ? [] : await _left.Task;
-        var ended = new SandboxExit(exit, (_scope is null || await _scope.Clear()) && gone, isOutOfMemory) { Left = left };
-        foreach (var door in Doors)
-            await door.DisposeAsync();
-        return ended with { GoesOn = Doors.OfType<ServiceBroker>().Select(broker => broker.GoesOn).FirstOrDefault(job => job is not null) };
+        var isOutOfMemory = _cgroup is not null && _cgroup.HasOomKill();
+        var leftovers = exitCode is null ? [] : await _leftovers.Task;
+        var exitStatus = new SandboxExitStatus(
+            exitCode, (_cgroup is null || await _cgroup.TryKillAndRemoveAsync()) && hasExited, isOutOfMemory)
+        { LeftoverProcesses = leftovers };
+        foreach (var service in AttachedServices)
+            await service.DisposeAsync();
+        return exitStatus with
+        {
+            OngoingOperation = AttachedServices.OfType<SystemctlBroker>().Select(broker => broker.OngoingOperation)
+            .FirstOrDefault(job => job is not null)
+        };
     }
 
-    private bool ClearTree()
+    private bool ReapProcessTree()
     {
-        var gone = _monitor.WaitGone(EmptyLimit);
-        if (!gone)
+        var hasExited = _monitor.WaitForExit(KillTimeout);
+        if (!hasExited)
             Kill();
-        gone &= _init is null || ClearTree(_init);
-        _monitor.Reap();
+        hasExited &= _init is null || KillAndReapInit(_init);
+        _monitor.ReapIfExited();
         _monitor.Dispose();
         _status.Dispose();
-        _pipes.Gate.Dispose();
-        return gone;
+        _pipes.Barrier.Dispose();
+        return hasExited;
     }
 
-    private static bool ClearTree(ProcessWatch init)
+    private static bool KillAndReapInit(ProcessFdHandle init)
     {
         // Kill init explicitly. The parent-death signal is missed if the monitor dies before init has requested it.
         init.Kill();
-        var gone = init.WaitGone(EmptyLimit);
-        init.Reap();
+        var hasExited = init.WaitForExit(KillTimeout);
+        init.ReapIfExited();
         init.Dispose();
-        return gone;
+        return hasExited;
     }
 }

@@ -23,7 +23,7 @@ public sealed class AccountTokenTests(ApiFixture fixture)
         (await tenant.Host.Client(secret).Get("/api/v1/executions")).Status.ShouldBe(200);
         var shown = await tenant.Admin.Get($"{Root}/ci");
         shown.Text.ShouldNotContain(secret[6..]);
-        shown.Text.ShouldNotContain(AccountSecret.HashOf(secret), customMessage: "hashes are nobody's business");
+        shown.Text.ShouldNotContain(AccountTokenFormat.ComputeHash(secret), customMessage: "hashes are nobody's business");
         await tenant.Host.Execute($"""
             DO $$ BEGIN IF EXISTS (
                 SELECT FROM (SELECT a::text FROM accounts a UNION ALL SELECT t::text FROM account_tokens t UNION ALL SELECT l::text FROM audit_log l) r(text)
@@ -110,7 +110,7 @@ public sealed class AccountTokenTests(ApiFixture fixture)
         var mistyped = secret[..20] + (secret[20] == 'x' ? 'y' : 'x') + secret[21..];
         (await Detail(mistyped)).ShouldContain("its checksum is invalid");
         (await Detail(secret[..^1])).ShouldContain("its checksum is invalid");
-        (await Detail(AccountSecret.Create())).ShouldContain("its account is unknown");
+        (await Detail(AccountTokenFormat.GenerateToken())).ShouldContain("its account is unknown");
         await tenant.Admin.Delete($"{Root}/ci");
         (await Detail(secret)).ShouldContain("its account is unknown");
 

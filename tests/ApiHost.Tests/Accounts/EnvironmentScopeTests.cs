@@ -112,7 +112,7 @@ public sealed class EnvironmentScopeTests(ApiFixture fixture)
     {
         var routes =
             from endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
-            where EndpointAccess.Describe(endpoint) is { IsAnonymous: false, IsWorker: false }
+            where EndpointAuthorizationSummary.FromEndpoint(endpoint) is { IsAnonymous: false, IsWorker: false }
             where endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods.Contains("GET")
             select "/" + endpoint.RoutePattern.RawText!.Trim('/');
         var found = new HashSet<string>();

@@ -178,13 +178,13 @@ public sealed class AgentChannelTests(ApiFixture fixture)
         await worker.TakeAssignment();
         var command = await worker.Next("session.command");
         await worker.Start(command);
-        var refused = TestWorker.Output(command, 1, new string('x', FrameKind.MaxData + 1));
+        var refused = TestWorker.Output(command, 1, new string('x', FrameKind.MaxDataBytes + 1));
         await worker.Send(refused);
         JsonObject ack;
         do ack = await worker.Next("ack");
         while (ack["message_id"]!.GetValue<string>() != refused["message_id"]!.GetValue<string>());
         ack["code"]!.GetValue<string>().ShouldBe("malformed_frame");
-        await worker.Send(TestWorker.Output(command, 1, new string('\u0001', FrameKind.MaxData)));
+        await worker.Send(TestWorker.Output(command, 1, new string('\u0001', FrameKind.MaxDataBytes)));
         (await worker.Next("output.ack"))["stream_seq"]!.GetValue<long>().ShouldBe(1);
         await worker.Finish(command, lastStreamSeq: 1);
         (await tenant.Viewer.Until(id, "completed"))
@@ -192,7 +192,7 @@ public sealed class AgentChannelTests(ApiFixture fixture)
             .GetProperty("1")
             .GetProperty("bytes")
             .GetInt64()
-            .ShouldBe(FrameKind.MaxData);
+            .ShouldBe(FrameKind.MaxDataBytes);
     }
 
     [Fact]

@@ -25,14 +25,14 @@ public sealed class AgentClientTests
             asked.Add($"{wanted.Name} {arguments[0]}");
             return wanted == typeof(IExecutionSession) ? session : null;
         });
-        var client = new AgentClients(grains, new()).Of(new WorkerIdentity(new WorkerId("worker-a"), [], "key"));
+        var client = new WorkerGrainClientFactory(grains, new()).CreateForWorker(new WorkerIdentity(new WorkerId("worker-a"), [], "key"));
 
-        _ = client.Port;
-        await client.Report(new SessionId(7), []);
+        _ = client.WorkerGrain;
+        await client.ReportFramesAsync(new SessionId(7), []);
 
         asked.ShouldBe(["IAgentPort worker-a", "IExecutionSession 7", "Report as worker-a"]);
         // All that it has: whoever adds a way decides what every worker may do.
-        typeof(AgentClient)
+        typeof(WorkerGrainClient)
             .GetMethods(BindingFlags.Instance | BindingFlags.Public | BindingFlags.DeclaredOnly)
             .Select(m => m.Name)
             .Order(StringComparer.Ordinal)

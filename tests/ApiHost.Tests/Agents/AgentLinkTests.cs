@@ -21,18 +21,18 @@ public sealed class AgentLinkTests
                     ? Task.FromException<ImmutableArray<FrameReceipt>>(new OperationCanceledException("a call below was given up"))
                     : Task.FromResult(((ImmutableArray<SessionFrame>)args[1]!).Select(_ => new FrameReceipt(true, false, null)).ToImmutableArray())
         );
-        using var link = new AgentLink(
-            new AgentClient(Recorder.Of<IGrainFactory>((_, _) => session), new(), new WorkerId("w")),
+        using var link = new WorkerChannelLink(
+            new WorkerGrainClient(Recorder.Of<IGrainFactory>((_, _) => session), new(), new WorkerId("w")),
             "c",
             TimeProvider.System,
             RedactionRules.BuiltIn,
             NullLogger.Instance
         );
 
-        await link.Accept([Started("m1")]);
+        await link.AcceptInboundFramesAsync([Started("m1")]);
         var refused = (AckFrame)await Next(link);
         (refused.MessageId, refused.Code).ShouldBe(("m1", "internal_error"));
-        await link.Accept([Started("m1")]);
+        await link.AcceptInboundFramesAsync([Started("m1")]);
         var taken = (AckFrame)await Next(link);
         (taken.MessageId, taken.Code).ShouldBe(("m1", null));
     }
@@ -46,11 +46,11 @@ public sealed class AgentLinkTests
             StepNumber = 1,
         };
 
-    private static async Task<AgentFrame> Next(AgentLink link)
+    private static async Task<AgentFrame> Next(WorkerChannelLink link)
     {
         using var bound = new CancellationTokenSource(Bound);
-        while (await link.WaitToSend(bound.Token))
-            if (link.TryTake(out var frame)) return frame;
+        while (await link.WaitForOutboundFrameAsync(bound.Token))
+            if (link.TryDequeueOutbound(out var frame)) return frame;
         throw new InvalidOperationException("the link has ended");
     }
 }

@@ -211,7 +211,7 @@ public sealed class AgentPortTests(ApiFixture fixture)
             BaseAddress = fixture.Host.AgentAddress,
         };
         await Should.ThrowAsync<HttpRequestException>(() => none.GetAsync(new Uri($"{Path}/heartbeat", UriKind.Relative)));
-        foreach (var issued in new[] { Foreign(), Expired(), fixture.Host.Authority.IssueServer(["local-1"], DateTimeOffset.UtcNow) })
+        foreach (var issued in new[] { Foreign(), Expired(), fixture.Host.Authority.IssueServerCertificate(["local-1"], DateTimeOffset.UtcNow) })
         {
             using var http = new HttpClient(new SocketsHttpHandler { SslOptions = TestWorker.TlsOf(fixture.Host, issued) })
             {
@@ -233,5 +233,5 @@ public sealed class AgentPortTests(ApiFixture fixture)
 
     // Five minutes ago, which is after the CA's begin: that lies ten minutes before the host's start.
     private IssuedCertificate Expired() =>
-        fixture.Host.Authority.IssueWorker("local-1", WorkerAuthority.EveryTenant, DateTimeOffset.UtcNow.AddDays(-365).AddMinutes(-5));
+        fixture.Host.Authority.IssueWorkerCertificate("local-1", WorkerCertificateAuthority.AllTenants, DateTimeOffset.UtcNow.AddDays(-365).AddMinutes(-5));
 }

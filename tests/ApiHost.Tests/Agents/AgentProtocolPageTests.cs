@@ -27,13 +27,13 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
     {
         var page = File.ReadAllText(Path.Combine(GeneratedDocument.Root, Page));
         page = Put(page, "requests", Requests());
-        page = Put(page, "common", Table(Rows(FrameSchemas.Described(FrameKind.All[0]), "", n => Common.Concat(OfSession).Contains(n), [])));
+        page = Put(page, "common", Table(Rows(FrameSchemaProvider.GetDocumentedSchema(FrameKind.All[0]), "", n => Common.Concat(OfSession).Contains(n), [])));
         var described = new HashSet<string>(StringComparer.Ordinal);
         page = Put(page, "frames", string.Join('\n', FrameKind.All.Select(kind => Frame(kind, described))));
         page = Put(page, "codes", Lines(
-            "Code | Retry | Description", AckCodes.All.Select(c => $"`{c.Code}` | {(c.AsksAgain ? "yes" : "no")} | {c.Meaning}")));
+            "Code | Retry | Description", AckCodes.All.Select(c => $"`{c.Code}` | {(c.IsRetryable ? "yes" : "no")} | {c.Description}")));
         page = Put(page, "ends", Lines(
-            "Close code | Reason | Description", ChannelEnds.All.Select(e => $"{e.Code} | {e.Reason} | {e.Meaning}")));
+            "Close code | Reason | Description", ChannelCloseReasons.All.Select(e => $"{e.Code} | {e.Reason} | {e.Description}")));
         GeneratedDocument.Difference(Page, page).ShouldBeNull();
     }
 
@@ -51,17 +51,18 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
         var details = new StringBuilder();
         foreach (var endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>())
         {
-            if (!EndpointAccess.Describe(endpoint)!.IsWorker) continue;
+            if (!EndpointAuthorizationSummary.FromEndpoint(endpoint)!.IsWorker) continue;
             var doc = endpoint.Metadata.GetMetadata<RouteDoc>()!;
             var request = $"{endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods[0]} /{endpoint.RoutePattern.RawText!.Trim('/')}";
             text.Append($"| `{request}` | {doc.Summary} |\n");
-            if (doc.Body is null && doc.Query.IsEmpty) continue;
-            details.Append($"\n### `{request}`\n\nExample response: `{doc.AnswerExample}`\n\n");
+            if (doc.Body is null && doc.QueryParameters.IsEmpty) continue;
+            details.Append($"\n### `{request}`\n\nExample response: `{doc.ResponseExample}`\n\n");
             details.Append(doc.Body is null ? "Query parameters:\n\n" : "Request fields:\n\n");
             if (doc.Body?.Name == "StepResult") details.Append("This request has the same fields as the `session.result` frame.\n");
             else details.Append(Table(doc.Body?.Schema is { } schema
                 ? Rows(schema(), "", _ => true, null)
-                : doc.Query.Select(f => (Name(f.Name, f.Required), SchemaWords.Of(JsonNode.Parse(f.Schema)!), f.Description))));
+                : doc.QueryParameters.Select(
+                    f => (Name(f.Name, f.Required), SchemaDescriptionFormatter.DescribeSchema(JsonNode.Parse(f.Schema)!), f.Description))));
         }
 
         return text.Append(details).ToString();
@@ -69,8 +70,8 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
 
     private static string Frame(FrameKind kind, HashSet<string> described)
     {
-        var schema = FrameSchemas.Described(kind);
-        var way = kind is { GoesUp: true, GoesDown: true } ? "in both directions" : kind.GoesUp ? "from the worker" : "to the worker";
+        var schema = FrameSchemaProvider.GetDocumentedSchema(kind);
+        var way = kind is { IsSentByWorker: true, IsSentToWorker: true } ? "in both directions" : kind.IsSentByWorker ? "from the worker" : "to the worker";
         string[] shared = kind.Type.IsAssignableTo(typeof(SessionFrame)) ? [.. Common, .. OfSession] : Common;
         return $"### `{kind.Name}`, {way}\n\n{Table(Rows(schema, "", n => !shared.Contains(n), described))}";
     }
@@ -105,7 +106,7 @@ public sealed partial class AgentProtocolPageTests(ApiFixture fixture)
             if (!isWanted(name) || name == "type") continue;
             var meaning = (string?)member!["description"];
             meaning.ShouldNotBeNullOrEmpty($"{schema["title"]} {path}{name}");
-            yield return (Name(path + name, required.Contains(name)), SchemaWords.Of(member), meaning!);
+            yield return (Name(path + name, required.Contains(name)), SchemaDescriptionFormatter.DescribeSchema(member), meaning!);
             if (described is null || name == "runbook_steps") continue;
             var inner = member["items"] is { } item ? (item, $"{path}{name}[].") : (member, $"{path}{name}.");
             if (inner.Item1["properties"] is null || !described.Add(inner.Item1.ToJsonString())) continue;

@@ -9,8 +9,8 @@ public sealed class CertificateFilesTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-files-").FullName;
     private readonly ManualTimeProvider _time = new(DateTimeOffset.UtcNow);
-    private readonly WorkerAuthority _authority;
-    private readonly List<CertificateNews> _news = [];
+    private readonly WorkerCertificateAuthority _authority;
+    private readonly List<CertificateNotification> _news = [];
 
     public CertificateFilesTests()
     {
@@ -28,12 +28,12 @@ public sealed class CertificateFilesTests : IDisposable
     public void FilesAreRenewedInPlace_WithinSeconds_TheNewCertificateIsInForce()
     {
         using var files = Open(Issue(days: -100));
-        var before = files.Current.Ends;
+        var before = files.Current.ExpiresAt;
         Write(Issue(days: 0));
 
         _time.Advance(TimeSpan.FromSeconds(10));
 
-        files.Current.Ends.ShouldBeGreaterThan(before);
+        files.Current.ExpiresAt.ShouldBeGreaterThan(before);
         _news.ShouldHaveSingleItem().IsWarning.ShouldBeFalse();
     }
 
@@ -65,13 +65,13 @@ public sealed class CertificateFilesTests : IDisposable
         _news[0].Text.ShouldContain("has not been renewed");
     }
 
-    private CertificateFiles Open(IssuedCertificate issued)
+    private CertificateFileMonitor Open(IssuedCertificate issued)
     {
         Write(issued);
-        return new CertificateFiles("worker", At("crt"), At("key"), At("ca"), _time, _ => null) { Tell = _news.Add };
+        return new CertificateFileMonitor("worker", At("crt"), At("key"), At("ca"), _time, _ => null) { OnNotification = _news.Add };
     }
 
-    private IssuedCertificate Issue(int days) => _authority.IssueWorker("w-1", "demo", DateTimeOffset.UtcNow.AddDays(days));
+    private IssuedCertificate Issue(int days) => _authority.IssueWorkerCertificate("w-1", "demo", DateTimeOffset.UtcNow.AddDays(days));
 
     private void Write(IssuedCertificate issued)
     {

@@ -87,7 +87,8 @@ public sealed class FrameSchemaTests(ApiFixture fixture)
         ack.ToJsonString().ShouldNotContain(Secret);
     }
 
-    private static JsonObject SchemaOf(JsonObject frame) => FrameSchemas.Of(FrameKind.All.Single(k => k.Name == frame["type"]!.GetValue<string>()));
+    private static JsonObject SchemaOf(JsonObject frame) =>
+        FrameSchemaProvider.GetSchema(FrameKind.All.Single(k => k.Name == frame["type"]!.GetValue<string>()));
 
     private static string? Fits(JsonObject frame)
     {
@@ -99,7 +100,7 @@ public sealed class FrameSchemaTests(ApiFixture fixture)
         return result.IsValid ? null : string.Join("; ", errors);
     }
 
-    private static FrameFault? Read(JsonObject frame) => FrameCheck.Read(Encoding.UTF8.GetBytes(frame.ToJsonString())).Fault;
+    private static FrameValidationError? Read(JsonObject frame) => WorkerFrameParser.ParseFrame(Encoding.UTF8.GetBytes(frame.ToJsonString())).Fault;
 
     /// <summary>One frame of each kind that workers send, with every member that it can have.</summary>
     private static IEnumerable<JsonObject> Whole() =>

@@ -73,7 +73,7 @@ public sealed class OnePageWorkerTests(ApiFixture fixture) : IDisposable
 
     private void Enrol(string name, string tenant)
     {
-        var issued = fixture.Host.Authority.IssueWorker(name, tenant, DateTimeOffset.UtcNow);
+        var issued = fixture.Host.Authority.IssueWorkerCertificate(name, tenant, DateTimeOffset.UtcNow);
         File.WriteAllText(At("crt"), issued.CertificatePem);
         File.WriteAllText(At("key"), issued.KeyPem);
         File.WriteAllText(At("ca"), fixture.Host.Authority.CertificatePem);

@@ -44,7 +44,7 @@ public sealed class RecordedFramesTests(ApiFixture fixture)
         {
             var later = frame.DeepClone().AsObject();
             later[member] = "of_a_later_version";
-            var (read, problem, messageId) = FrameCheck.Read(Encoding.UTF8.GetBytes(later.ToJsonString()));
+            var (read, problem, messageId) = WorkerFrameParser.ParseFrame(Encoding.UTF8.GetBytes(later.ToJsonString()));
             read.ShouldBeNull(version);
             problem.ShouldNotBeNull(version);
             messageId.ShouldBe(frame["message_id"]!.GetValue<string>());
@@ -70,7 +70,7 @@ public sealed class RecordedFramesTests(ApiFixture fixture)
 
     private static AgentFrame Read(JsonObject frame)
     {
-        var (read, problem, _) = FrameCheck.Read(Encoding.UTF8.GetBytes(frame.ToJsonString()));
+        var (read, problem, _) = WorkerFrameParser.ParseFrame(Encoding.UTF8.GetBytes(frame.ToJsonString()));
         problem.ShouldBeNull(frame.ToJsonString());
         return read!;
     }

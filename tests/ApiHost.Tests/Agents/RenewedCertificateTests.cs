@@ -14,7 +14,7 @@ namespace Cavra.Actors.ApiHost.Tests.Agents;
 public sealed class RenewedCertificateTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-renewed-").FullName;
-    private WorkerAuthority _authority = null!;
+    private WorkerCertificateAuthority _authority = null!;
 
     public ValueTask InitializeAsync()
     {
@@ -33,7 +33,7 @@ public sealed class RenewedCertificateTests : IAsyncLifetime
     [Fact]
     public async Task TheAgentPortsFiles_AreRenewed_NewConnectionsGetTheNewCertificate()
     {
-        Write("port", _authority.IssueServer([], DateTimeOffset.UtcNow.AddDays(-300)));
+        Write("port", _authority.IssueServerCertificate([], DateTimeOffset.UtcNow.AddDays(-300)));
         await using var host = await TestHost.Start(new()
         {
             ["AGENT_TLS:CERT"] = At("port.crt"),
@@ -42,8 +42,8 @@ public sealed class RenewedCertificateTests : IAsyncLifetime
         });
         var before = await Shown(host.AgentAddress);
 
-        Write("port", _authority.IssueServer([], DateTimeOffset.UtcNow));
-        host.Api.Services.GetServices<CertificateFiles>().Single().Look();
+        Write("port", _authority.IssueServerCertificate([], DateTimeOffset.UtcNow));
+        host.Api.Services.GetServices<CertificateFileMonitor>().Single().CheckForRenewal();
 
         (await Shown(host.AgentAddress)).ShouldBeGreaterThan(before.AddDays(200));
         (await host.Client(null).Get("/metrics")).Text.ShouldContain("certificate_expires_in_seconds{certificate=\"agent_port\"");
@@ -52,7 +52,7 @@ public sealed class RenewedCertificateTests : IAsyncLifetime
     [Fact]
     public async Task AWorkersFiles_AreRenewed_ItsNextConnectionShowsTheNewCertificate()
     {
-        Write("port", _authority.IssueServer([], DateTimeOffset.UtcNow));
+        Write("port", _authority.IssueServerCertificate([], DateTimeOffset.UtcNow));
         await using var host = await TestHost.Start(new()
         {
             ["AGENT_TLS:CERT"] = At("port.crt"),
@@ -60,12 +60,12 @@ public sealed class RenewedCertificateTests : IAsyncLifetime
             ["AGENT_TLS:CA"] = At("ca.crt")
         });
         // Over for a day: with it nobody gets in.
-        Write("worker", _authority.IssueWorker("w-renewed", "demo", DateTimeOffset.UtcNow.AddDays(-366)));
+        Write("worker", _authority.IssueWorkerCertificate("w-renewed", "demo", DateTimeOffset.UtcNow.AddDays(-366)));
         using var files = Files("worker", TimeProvider.System);
         await Should.ThrowAsync<HttpRequestException>(() => Register(host, files));
 
-        Write("worker", _authority.IssueWorker("w-renewed", "demo", DateTimeOffset.UtcNow));
-        files.Look();
+        Write("worker", _authority.IssueWorkerCertificate("w-renewed", "demo", DateTimeOffset.UtcNow));
+        files.CheckForRenewal();
 
         (await Register(host, files)).Status.ShouldBe(200);
         (await host.Client(null).Get("/metrics")).Text.ShouldContain("certificate_expires_in_seconds{certificate=\"w-renewed\"");
@@ -75,21 +75,21 @@ public sealed class RenewedCertificateTests : IAsyncLifetime
     public async Task AnEnrolledWorker_ComesFromAnotherMachine_ByTheNameThatTheOptionGives()
     {
         await using var host = await TestHost.Start(new() { ["AGENT_ADDRESS"] = "0.0.0.0", ["AGENT_TLS:NAMES"] = "cavra.example, 127.0.0.2" });
-        host.Authority.Enroll(At("remote"), "w-remote", "demo", DateTimeOffset.UtcNow);
-        using var files = new CertificateFiles("worker", At("remote/worker.crt"), At("remote/worker.key"), At("remote/ca.crt"), TimeProvider.System,
+        host.Authority.EnrollWorker(At("remote"), "w-remote", "demo", DateTimeOffset.UtcNow);
+        using var files = new CertificateFileMonitor("worker", At("remote/worker.crt"), At("remote/worker.key"), At("remote/ca.crt"), TimeProvider.System,
             _ => null);
 
         foreach (var name in new[] { "cavra.example", "127.0.0.2" }) (await Register(host, files, name)).Status.ShouldBe(200);
 
-        host.Api.Dev.AgentHosts!.Split(',').ShouldContain("cavra.example");
+        host.Api.DevFile.AgentHosts!.Split(',').ShouldContain("cavra.example");
         await Should.ThrowAsync<HttpRequestException>(() => Register(host, files, "other.example"));
     }
 
-    private static async Task<ApiAnswer> Register(TestHost host, CertificateFiles files, string name = "127.0.0.1")
+    private static async Task<ApiAnswer> Register(TestHost host, CertificateFileMonitor files, string name = "127.0.0.1")
     {
         var handler = new SocketsHttpHandler
         {
-            SslOptions = files.ForClient(),
+            SslOptions = files.CreateTlsClientOptions(),
             ConnectCallback = async (_, cancellationToken) =>
             {
                 var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
@@ -103,18 +103,18 @@ public sealed class RenewedCertificateTests : IAsyncLifetime
 
     private async Task<DateTime> Shown(Uri address)
     {
-        Write("probe", _authority.IssueWorker("w-probe", "demo", DateTimeOffset.UtcNow));
+        Write("probe", _authority.IssueWorkerCertificate("w-probe", "demo", DateTimeOffset.UtcNow));
         using var files = Files("probe", TimeProvider.System);
         using var socket = new TcpClient();
         await socket.ConnectAsync(address.Host, address.Port);
         await using var tls = new SslStream(socket.GetStream());
-        var options = files.ForClient();
+        var options = files.CreateTlsClientOptions();
         options.TargetHost = address.Host;
         await tls.AuthenticateAsClientAsync(options);
         return DateTime.Parse(tls.RemoteCertificate!.GetExpirationDateString(), System.Globalization.CultureInfo.CurrentCulture);
     }
 
-    private CertificateFiles Files(string name, TimeProvider time) => new(name, At(name + ".crt"), At(name + ".key"), At("ca.crt"), time, _ => null);
+    private CertificateFileMonitor Files(string name, TimeProvider time) => new(name, At(name + ".crt"), At(name + ".key"), At("ca.crt"), time, _ => null);
 
     private void Write(string name, IssuedCertificate issued)
     {

@@ -178,8 +178,8 @@ public sealed class SelfApprovalTests(ApiFixture fixture)
 
     private ApiClient Owned(Tenant tenant, string subject, string owner, params string[] roles) =>
         fixture.Host.Client(
-            fixture.Host.Issuer.Mint(
-                new TokenRequest
+            fixture.Host.Issuer.CreateToken(
+                new DevelopmentTokenRequest
                 {
                     Subject = subject,
                     Tenant = tenant.Name,

@@ -43,11 +43,12 @@ public sealed class AuditTableTests(ApiFixture fixture)
     public void Cell_IsReadAsText(string? value, string expected)
     {
         var row = new StringBuilder();
-        Csv.Row(row, value);
+        CsvFormatter.AppendRow(row, value);
         row.ToString().ShouldBe(expected + "\r\n");
     }
 
     private static Task Write(Tenant tenant, string actor, string action, string outcome, string? detail) =>
         tenant.Host.Api.Services.GetRequiredService<IAuditLog>()
-            .Write(new(new(2026, 3, 10, 12, 0, 0, TimeSpan.Zero), actor, new(tenant.Name), action, "x", outcome, null, null, detail), default);
+            .WriteEntryAsync(
+                new(new(2026, 3, 10, 12, 0, 0, TimeSpan.Zero), actor, new(tenant.Name), action, "x", outcome, null, null, detail), default);
 }

@@ -115,7 +115,8 @@ public sealed class ChangeStreamTests(ApiFixture fixture)
     {
         var tenant = fixture.NewTenant();
         var clients = new[] { tenant.Viewer, tenant.Operator };
-        var watchers = await Task.WhenAll(Enumerable.Range(0, 2 * ChangeRoutes.MostOfSubject).Select(n => ChangeWatcher.Open(clients[n % 2])));
+        var watchers = await Task.WhenAll(
+            Enumerable.Range(0, 2 * ChangeStreamEndpoints.MaxStreamsPerSubject).Select(n => ChangeWatcher.Open(clients[n % 2])));
         try
         {
             (await tenant.Viewer.Get("/api/v1/events")).ShouldBeProblem(429, "rate_limited");

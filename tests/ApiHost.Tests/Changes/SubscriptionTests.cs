@@ -27,42 +27,42 @@ public sealed class SubscriptionTests(ApiFixture fixture)
         var (tenant, format) = (fixture.NewTenant(), new SettableFormat { Level = FormatLevel.Sixth });
         var cluster = fixture.Host.Api.Services.GetRequiredService<IClusterClient>();
         var received = Channel.CreateUnbounded<ImmutableArray<Change>>();
-        var subscriptions = new ChangeSubscriptions(
+        var subscriptions = new ChangeSubscriptionManager(
             Subscriber, cluster, format, (_, changes) => received.Writer.TryWrite(changes), NullLogger.Instance);
 
         await subscriptions.SubscribeAsync(new TenantId(tenant.Name)).WaitAsync(Timeout);
-        await cluster.GetGrain<IChangeFeed>(tenant.Name).Tell([new("host", "from-an-old-server", Start)]);
+        await cluster.GetGrain<IChangeFeed>(tenant.Name).PublishChangesAsync([new("host", "from-an-old-server", Start)]);
         (await received.Reader.ReadAsync().AsTask().WaitAsync(Timeout)).ShouldHaveSingleItem().Id.ShouldBe("from-an-old-server");
 
         format.Level = FormatLevel.Seventh;
         await subscriptions.SubscribeAsync(new TenantId(tenant.Name)).WaitAsync(Timeout);
         await tenant.HarmlessRunbook();
         (await received.Reader.ReadAsync().AsTask().WaitAsync(Timeout)).ShouldContain(change => change.Id == "rb-harmless");
-        await subscriptions.UnsubscribeAsync();
+        await subscriptions.UnsubscribeAllAsync();
     }
 
     [Fact]
     public async Task Inbox_IsReplacedOnlyWhenSuspectOrOld()
     {
         var time = new ManualTimeProvider();
-        var inbox = new RunInbox(Subscriber, _ => { }, time);
+        var inbox = new SessionInbox(Subscriber, _ => { }, time);
         var first = await OpenAsync();
         (await OpenAsync()).ShouldBe(first);
 
-        inbox.Replace();
+        inbox.MarkForReplacement();
         var second = await OpenAsync();
-        time.Advance(EventStreams.MaxInboxAge);
+        time.Advance(EventStreamRules.MaxInboxAge);
 
         new[] { first, second, await OpenAsync() }.ShouldBeUnique();
         await inbox.CloseAsync();
 
-        Task<string> OpenAsync() => inbox.OpenAsync().WaitAsync(Timeout);
+        Task<string> OpenAsync() => inbox.GetOrOpenInboxAsync().WaitAsync(Timeout);
     }
 
     [Fact]
     public void RepeatedMisses_ReplaceASubscription_AtMostOnceAMinute()
     {
-        var misses = new MissedMessages();
+        var misses = new MissedMessageTracker();
         int[] seconds = [0, 5, 10, 15, 60, 65];
 
         seconds.Where(second => misses.RecordMiss(Start.AddSeconds(second))).ToList().ShouldBe([5, 65]);
@@ -75,9 +75,9 @@ public sealed class SubscriptionTests(ApiFixture fixture)
     [InlineData("still-in-flight", 4, false)]
     public void StoredChange_CountsAsMissed_OnlyIfItShouldHaveArrived(string id, int second, bool isMissed)
     {
-        var readers = new TenantReaders(Start);
-        readers.Tell([new(ChangeTypes.Run, "delivered", Start)]);
+        var readers = new TenantChangeBroadcaster(Start);
+        readers.BroadcastChanges([new(ChangeTypes.Session, "delivered", Start)]);
 
-        readers.HasMissed([new(ChangeTypes.Run, id, Start.AddSeconds(second))], Start.AddSeconds(5)).ShouldBe(isMissed);
+        readers.HasMissedChanges([new(ChangeTypes.Session, id, Start.AddSeconds(second))], Start.AddSeconds(5)).ShouldBe(isMissed);
     }
 }

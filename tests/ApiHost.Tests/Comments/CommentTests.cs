@@ -43,7 +43,7 @@ public sealed class CommentTests(ApiFixture fixture)
 
         (await tenant.Operator.Post(path, new { })).ShouldName("text");
         (await tenant.Operator.Post(path, new { text = " \n" })).ShouldName("text");
-        (await tenant.Operator.Post(path, new { text = new string('x', RunComment.MaxText + 1) })).ShouldName("text");
+        (await tenant.Operator.Post(path, new { text = new string('x', RunComment.MaxTextLength + 1) })).ShouldName("text");
         (await tenant.Operator.Post(path, new { text = "x", author = "somebody" })).ShouldName("author");
         (await tenant.Viewer.Post(path, new { text = "viewers read" })).ShouldBeProblem(403, "forbidden");
         (await tenant.Operator.Post($"{Path}/999999/comments", new { text = "x" })).ShouldBeProblem(404, "not_found");
@@ -112,7 +112,7 @@ public sealed class CommentTests(ApiFixture fixture)
         var (tenant, path) = await Run();
         await fixture.Host.Execute($"""
             INSERT INTO run_comments (tenant_id, session_id, comment_id, author, created_at, comment)
-            SELECT '{tenant.Name}', {path.Split('/')[4]}, 'cmt-' || n, 'otto', now(), 'n' FROM generate_series(1, {RunComment.MaxOfRun}) n
+            SELECT '{tenant.Name}', {path.Split('/')[4]}, 'cmt-' || n, 'otto', now(), 'n' FROM generate_series(1, {RunComment.MaxPerSession}) n
             """);
 
         (await tenant.Operator.Post(path, new { text = "one more" })).ShouldBeProblem(409, "too_many_comments");

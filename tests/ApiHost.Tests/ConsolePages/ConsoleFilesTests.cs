@@ -15,13 +15,13 @@ public sealed class ConsoleFilesTests(ApiFixture fixture)
         File.WriteAllText(Path.Combine(folder, "index.html"), "<!doctype html>");
         File.WriteAllText(Path.Combine(folder, "assets", "index-Ab_d-f12.js"), "1");
         File.WriteAllText(Path.Combine(folder, "assets", "secret.key"), "no type of the console's");
-        var files = ConsoleFiles.Load(folder);
-        files.Index!.IsHashed.ShouldBeFalse();
-        files.Find("assets/index-Ab_d-f12.js")!.IsHashed.ShouldBeTrue();
-        files.Find("assets/secret.key").ShouldBeNull();
-        files.Find("assets/../index.html").ShouldBeNull();
+        var files = ConsoleAssetStore.Load(folder);
+        files.IndexPage!.HasHashedName.ShouldBeFalse();
+        files.FindByPath("assets/index-Ab_d-f12.js")!.HasHashedName.ShouldBeTrue();
+        files.FindByPath("assets/secret.key").ShouldBeNull();
+        files.FindByPath("assets/../index.html").ShouldBeNull();
         Directory.Delete(folder, recursive: true);
-        ConsoleFiles.Load(folder).Index.ShouldBeNull();
+        ConsoleAssetStore.Load(folder).IndexPage.ShouldBeNull();
     }
 
     [Fact]
@@ -31,7 +31,7 @@ public sealed class ConsoleFilesTests(ApiFixture fixture)
         foreach (var page in new[] { "/", "/executions/17?step=2", "/approvals" })
         {
             var answer = await anybody.Get(page);
-            if (ConsoleFiles.Load(ConsoleFiles.Folder).Index is null)
+            if (ConsoleAssetStore.Load(ConsoleAssetStore.DefaultFolder).IndexPage is null)
             {
                 (answer.Status, answer.Type).ShouldBe((503, "text/plain"));
                 answer.Text.ShouldContain("The console is not built");
@@ -39,7 +39,7 @@ public sealed class ConsoleFilesTests(ApiFixture fixture)
             }
 
             (answer.Status, answer.Type).ShouldBe((200, "text/html"));
-            answer.Headers["Content-Security-Policy"].ShouldBe(ConsolePage.SecurityPolicy);
+            answer.Headers["Content-Security-Policy"].ShouldBe(WebConsoleMiddleware.ContentSecurityPolicy);
             answer.Headers["Cache-Control"].ShouldBe("no-cache");
         }
 

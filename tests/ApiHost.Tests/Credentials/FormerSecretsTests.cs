@@ -14,7 +14,7 @@ public sealed class FormerSecretsTests : IDisposable
         VALUES ('demo', 'cred-stored', 'dev', 'local', 1766000000000, now(), 'ada')
         """;
 
-    private static readonly SealedName Name = SealedName.OfCredential("demo", "cred-stored", "dev", 1766000000000);
+    private static readonly SealedValueName Name = SealedValueName.ForCredential("demo", "cred-stored", "dev", 1766000000000);
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-former-").FullName;
 
     public static TheoryData<int> Releases => [.. Enumerable.Range(0, StoredFormats.WithKeyFiles.Count)];
@@ -39,14 +39,15 @@ public sealed class FormerSecretsTests : IDisposable
     {
         await using var first = await TestHost.Start(new() { ["CLUSTER:MEMBERSHIP"] = "postgres" });
         await first.Execute(Row);
-        await first.Api.Services.GetRequiredService<SealedValues>().Put(Name, "put-at-the-first-host"u8.ToArray());
+        await first.Api.Services.GetRequiredService<SealedValueService>().TryAddValueAsync(Name, "put-at-the-first-host"u8.ToArray());
         StoredFormats.CopyData(StoredFormats.WithKeyFiles[0], Data("two"));
 
         await using var second = await TestHost.Start(
             new() { ["CLUSTER:MEMBERSHIP"] = "postgres", ["DATA"] = Data("two") }, _ => first.Database);
 
         (await Open(second)).ShouldBe("put-at-the-first-host");
-        await using var log = new FileStream(Directory.GetFiles(second.Data.Logs, "*.log").Single(), FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        await using var log = new FileStream(
+            Directory.GetFiles(second.Data.LogsDirectory, "*.log").Single(), FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
         using var reader = new StreamReader(log);
         (await reader.ReadToEndAsync()).ShouldContain("credentials_differ");
     }
@@ -56,7 +57,7 @@ public sealed class FormerSecretsTests : IDisposable
 
     private static async Task<string> Open(TestHost host)
     {
-        using var value = await host.Api.Services.GetRequiredService<SealedValues>().Open(Name, CancellationToken.None);
+        using var value = await host.Api.Services.GetRequiredService<SealedValueService>().LoadAndDecryptAsync(Name, CancellationToken.None);
         return Encoding.UTF8.GetString(value.GetSpan());
     }
 }

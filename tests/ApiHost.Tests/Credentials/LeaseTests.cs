@@ -179,7 +179,7 @@ public class LeaseTests(ApiFixture fixture)
         await given.Note(id, "fetching", 300, accessor: "accessor-1", requestId: "login-id");
 
         await given.Note(id, "leased", 0);
-        await fixture.Host.Api.Services.GetRequiredService<LeaseKeeper>().Look(CancellationToken.None);
+        await fixture.Host.Api.Services.GetRequiredService<LeaseCleanupService>().RunOnceAsync(CancellationToken.None);
 
         var row = (await given.Leases())["items"][0];
         (row.GetProperty("expires_at").GetDateTimeOffset() - row.GetProperty("granted_at").GetDateTimeOffset()).TotalSeconds.ShouldBeLessThan(300);
@@ -209,11 +209,11 @@ public class LeaseTests(ApiFixture fixture)
     // The keeper looks by itself every few seconds; here it looks until the lease's second is over.
     private async Task Look(Given given, string state)
     {
-        var keeper = fixture.Host.Api.Services.GetRequiredService<LeaseKeeper>();
+        var keeper = fixture.Host.Api.Services.GetRequiredService<LeaseCleanupService>();
         var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(100));
         await poller.UntilAsync(async cancellationToken =>
         {
-            await keeper.Look(cancellationToken);
+            await keeper.RunOnceAsync(cancellationToken);
             return (await given.Leases())["items"][0].GetProperty("state").GetString() == state;
         }, $"the lease to be {state}");
     }

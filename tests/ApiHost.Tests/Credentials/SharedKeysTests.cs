@@ -25,17 +25,17 @@ public sealed class SharedKeysTests : IDisposable
     {
         await using var first = await Start("one", 0);
         await using var second = await Start("two", 1, first);
-        await first.Api.Services.GetRequiredService<SharedKeyWatch>().Look(CancellationToken.None);
+        await first.Api.Services.GetRequiredService<SharedKeyRefreshService>().RunOnceAsync(CancellationToken.None);
 
-        using var own = EvidenceKey.Load(first.Data)!;
-        using var other = EvidenceKey.Load(second.Data)!;
+        using var own = LocalEvidenceKey.LoadLegacyKey(first.Data)!;
+        using var other = LocalEvidenceKey.LoadLegacyKey(second.Data)!;
         foreach (var host in new[] { first, second })
         {
-            host.Api.Services.GetRequiredService<EvidenceKeys>().Signing.KeyId.ShouldBe(own.KeyId);
+            host.Api.Services.GetRequiredService<EvidenceKeyRing>().PrimaryKey.KeyId.ShouldBe(own.KeyId);
             var listed = (await new Tenant(host, "demo").Viewer.Get("/api/v1/keys"))["keys"].EnumerateArray();
             listed.Select(k => k.GetProperty("kid").GetString()).ShouldBe([own.KeyId, other.KeyId]);
             foreach (var format in StoredFormats.WithKeyFiles)
-                EvidencePublicKey.ReadAll(await File.ReadAllTextAsync(host.Data.EvidencePublicKeys)).ShouldContain(k => k.Verify(
+                EvidencePublicKey.ParseAllFromPem(await File.ReadAllTextAsync(host.Data.EvidencePublicKeysFile)).ShouldContain(k => k.VerifySignature(
                     File.ReadAllBytes(Path.Combine(format, "data", "signed")), File.ReadAllBytes(Path.Combine(format, "data", "signed.sig"))));
         }
     }
@@ -45,13 +45,13 @@ public sealed class SharedKeysTests : IDisposable
     {
         await using var first = await Start("one", 0);
         await using var second = await Start("two", 1, first);
-        await first.Api.Services.GetRequiredService<SharedKeyWatch>().Look(CancellationToken.None);
+        await first.Api.Services.GetRequiredService<SharedKeyRefreshService>().RunOnceAsync(CancellationToken.None);
 
-        using var own = WorkerAuthority.Load(first.Data)!;
-        using var other = WorkerAuthority.Load(second.Data)!;
+        using var own = WorkerCertificateAuthority.LoadLegacyCa(first.Data)!;
+        using var other = WorkerCertificateAuthority.LoadLegacyCa(second.Data)!;
         foreach (var enrolledAt in new[] { own, other })
         {
-            var worker = enrolledAt.IssueWorker("w-1", "demo", DateTimeOffset.UtcNow);
+            var worker = enrolledAt.IssueWorkerCertificate("w-1", "demo", DateTimeOffset.UtcNow);
             foreach (var (host, trusted) in new[] { (first, own), (second, other) })
             {
                 using var client = new HttpClient(new SocketsHttpHandler { SslOptions = TestWorker.TlsOf(trusted, worker) });
@@ -62,7 +62,7 @@ public sealed class SharedKeysTests : IDisposable
 
         // New ones trust both ports.
         second.Authority.CertificatePem.ShouldBe(own.CertificatePem);
-        (await File.ReadAllTextAsync(second.Data.WorkerAuthorityCertificate)).ShouldBe(other.CertificatePem + own.CertificatePem);
+        (await File.ReadAllTextAsync(second.Data.WorkerCaCertificateFile)).ShouldBe(other.CertificatePem + own.CertificatePem);
     }
 
     /// <summary>After a year, or when the CA was lost with its key, a local worker would be locked out.</summary>
@@ -73,16 +73,17 @@ public sealed class SharedKeysTests : IDisposable
     {
         var data = new DataDirectory(Path.Combine(Directory.CreateDirectory(Path.Combine(_folder, "one")).FullName, "data"));
         using var known = TestAuthority.LoadOrCreate(data, new ManualTimeProvider(DateTimeOffset.UtcNow.AddYears(-2)));
-        using var other = WorkerAuthority.Create(DateTimeOffset.UtcNow);
-        var folder = data.Worker("local-1");
-        (isKnown ? known : other).Enroll(folder, "local-1", WorkerAuthority.EveryTenant, DateTimeOffset.UtcNow.AddDays(days));
+        using var other = WorkerCertificateAuthority.Create(DateTimeOffset.UtcNow);
+        var folder = data.GetWorkerDirectory("local-1");
+        (isKnown ? known : other).EnrollWorker(folder, "local-1", WorkerCertificateAuthority.AllTenants, DateTimeOffset.UtcNow.AddDays(days));
         var key = await File.ReadAllTextAsync(Path.Combine(folder, "worker.key"));
 
         await using var host = await TestHost.Start(new() { ["DATA"] = data.Root, ["WORKERS"] = "1" });
 
         using var renewed = X509Certificate2.CreateFromPemFile(Path.Combine(folder, "worker.crt"), Path.Combine(folder, "worker.key"));
         renewed.NotAfter.ShouldBeGreaterThan(DateTime.Now.AddDays(300));
-        host.Api.Services.GetRequiredService<WorkerAuthorities>().Port.Signed(renewed, WorkerAuthority.ClientUse).ShouldBeTrue();
+        host.Api.Services.GetRequiredService<WorkerCertificateAuthorityStore>().PortCertificate.IsPeerTrusted(
+            renewed, WorkerCertificateAuthority.ClientAuthOid).ShouldBeTrue();
         using var before = ECDsa.Create();
         before.ImportFromPem(key);
         renewed.GetECDsaPublicKey()!.ExportSubjectPublicKeyInfo().ShouldBe(before.ExportSubjectPublicKeyInfo());
@@ -93,7 +94,7 @@ public sealed class SharedKeysTests : IDisposable
         // A test host removes the folder around its data directory.
         var data = Path.Combine(Directory.CreateDirectory(Path.Combine(_folder, name)).FullName, "data");
         StoredFormats.CopyData(StoredFormats.WithKeyFiles[release], data);
-        if (first is not null) File.Copy(first.Data.InstallationKey, Path.Combine(data, "keys", "installation.key"));
+        if (first is not null) File.Copy(first.Data.InstallationKeyPath, Path.Combine(data, "keys", "installation.key"));
         return await TestHost.Start(
             new() { ["CLUSTER:MEMBERSHIP"] = "postgres", ["DATA"] = data, ["SECRETS:KEY_FILE"] = null }, first is null ? null : _ => first.Database);
     }

@@ -60,9 +60,9 @@ public sealed class SharedSecretsTests : IDisposable
         var missing = await Should.ThrowAsync<SealedValueException>(() => TestHost.Start(Cluster(null), _ => first.Database));
         var wrong = await Should.ThrowAsync<SealedValueException>(() => TestHost.Start(Cluster(MakeKey("two")), _ => first.Database));
 
-        StartProblem.Explain(missing, null)!.ShouldContain("installation_key_missing");
-        StartProblem.Explain(missing, null)!.ShouldContain("CAVRA_SECRETS__KEY_FILE");
-        StartProblem.Explain(wrong, null)!.ShouldContain("installation_key_wrong");
+        ApiStartupErrorFormatter.FormatKnownError(missing, null)!.ShouldContain("installation_key_missing");
+        ApiStartupErrorFormatter.FormatKnownError(missing, null)!.ShouldContain("CAVRA_SECRETS__KEY_FILE");
+        ApiStartupErrorFormatter.FormatKnownError(wrong, null)!.ShouldContain("installation_key_wrong");
     }
 
     [Fact]
@@ -80,10 +80,10 @@ public sealed class SharedSecretsTests : IDisposable
         (changed["sealed"].GetInt32(), changed["left"].GetInt32()).ShouldBe((3, 0), "the credential, the worker CA and the evidence key");
         (await host.Read("SELECT string_agg(DISTINCT key_id, ',') FROM sealed_values")).ShouldBe(changed["key_id"].GetString());
         (await admin.Post("/api/v1/admin/rekey", new { }))["sealed"].GetInt32().ShouldBe(0);
-        var signs = host.Api.Services.GetRequiredService<EvidenceKeys>().Signing.KeyId;
+        var signs = host.Api.Services.GetRequiredService<EvidenceKeyRing>().PrimaryKey.KeyId;
         await host.Api.DisposeAsync();
         await using var later = await TestHost.Start(new() { ["SECRETS:KEY_FILE"] = Path.Combine(_folder, "two") }, _ => host.Database);
-        later.Api.Services.GetRequiredService<EvidenceKeys>().Signing.KeyId.ShouldBe(signs);
+        later.Api.Services.GetRequiredService<EvidenceKeyRing>().PrimaryKey.KeyId.ShouldBe(signs);
     }
 
     private static Dictionary<string, string?> Cluster(string? key) => new() { ["CLUSTER:MEMBERSHIP"] = "postgres", ["SECRETS:KEY_FILE"] = key };

@@ -40,8 +40,8 @@ public sealed class EvidenceReportTests(ApiFixture fixture)
 
         using var bytes = new MemoryStream(await answer.Content.ReadAsByteArrayAsync());
         using var key = EvidencePublicKey.FromPem((await tenant.Viewer.Get("/api/v1/keys"))["keys"][0].GetProperty("pem").GetString()!);
-        var result = BundleVerifier.Verify(bytes, [key], []);
-        result.Verdict.ShouldBe(Verdict.Intact, string.Join('\n', result.Findings));
+        var result = EvidenceVerifier.Verify(bytes, [key], []);
+        result.Verdict.ShouldBe(EvidenceVerdict.Intact, string.Join('\n', result.Findings));
         result.Archive.ShouldNotBeNull().Runs.Select(r => r.SessionId).ShouldBe([second, first]);
         using var zip = new ZipArchive(bytes);
         zip.Entries.Select(e => e.FullName).ShouldBe(

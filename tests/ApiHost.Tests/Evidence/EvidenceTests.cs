@@ -23,7 +23,7 @@ public sealed class EvidenceTests(ApiFixture fixture)
         var bundle = await Bundle(tenant.Auditor, id);
         var result = await Verify(tenant, bundle);
         result.Findings.ShouldBeEmpty();
-        result.Verdict.ShouldBe(Verdict.Intact);
+        result.Verdict.ShouldBe(EvidenceVerdict.Intact);
         result.Manifest!.Ended.ShouldBeTrue();
         result.Manifest.CreatedBy.ShouldBe("audrey");
 
@@ -75,7 +75,7 @@ public sealed class EvidenceTests(ApiFixture fixture)
         {
             var result = await Verify(tenant, one, AnchorPath);
             result.Findings.ShouldBeEmpty();
-            result.Verdict.ShouldBe(Verdict.Intact);
+            result.Verdict.ShouldBe(EvidenceVerdict.Intact);
         }
 
         (await Verify(tenant, bundle)).Manifest!.Ended.ShouldBeFalse();
@@ -92,7 +92,7 @@ public sealed class EvidenceTests(ApiFixture fixture)
 
         var bundle = await Bundle(tenant.Auditor, id);
 
-        (await Verify(tenant, bundle)).Verdict.ShouldBe(Verdict.Intact);
+        (await Verify(tenant, bundle)).Verdict.ShouldBe(EvidenceVerdict.Intact);
         var comment = JsonDocument.Parse(Members(bundle)["session.json"]).RootElement.GetProperty("comments").EnumerateArray().ShouldHaveSingleItem();
         (comment.GetProperty("author").GetString(), comment.GetProperty("text").GetString()).ShouldBe(("anna", "größer als gedacht"));
     }
@@ -138,7 +138,7 @@ public sealed class EvidenceTests(ApiFixture fixture)
         (before["intact"].GetBoolean(), before["events"].GetInt64()).ShouldBe(
             (true, (await tenant.Viewer.Get($"{Path}/{id}"))["last_event_seq"].GetInt64())
         );
-        await using (var connection = new NpgsqlConnection(fixture.Host.Api.Dev.Database))
+        await using (var connection = new NpgsqlConnection(fixture.Host.Api.DevFile.Database))
         {
             await connection.OpenAsync();
             await using var command = new NpgsqlCommand(tampering.Replace("{0}", $"{id}", StringComparison.Ordinal), connection);
@@ -147,10 +147,10 @@ public sealed class EvidenceTests(ApiFixture fixture)
 
         (await tenant.Viewer.Get($"{Path}/{id}/chain"))["intact"].GetBoolean().ShouldBe(onlyByAnchor);
         var bundle = await Bundle(tenant.Auditor, id);
-        if (onlyByAnchor) (await Verify(tenant, bundle)).Verdict.ShouldBe(Verdict.Intact);
+        if (onlyByAnchor) (await Verify(tenant, bundle)).Verdict.ShouldBe(EvidenceVerdict.Intact);
         var result = await Verify(tenant, bundle, AnchorPath);
-        result.Verdict.ShouldBe(Verdict.Tampered);
-        result.Findings[0].What.ShouldContain(what);
+        result.Verdict.ShouldBe(EvidenceVerdict.Tampered);
+        result.Findings[0].Description.ShouldContain(what);
     }
 
     [Fact]
@@ -160,7 +160,7 @@ public sealed class EvidenceTests(ApiFixture fixture)
         long id;
         await using (var first = await TestHost.Start(new() { ["EVIDENCE:CHECKPOINT"] = "1h" }))
         {
-            connection = first.Api.Dev.Database;
+            connection = first.Api.DevFile.Database;
             var tenant = new Tenant(first, "t-anchors");
             await tenant.HarmlessRunbook();
             id = await tenant.Start("rb-harmless");
@@ -170,7 +170,7 @@ public sealed class EvidenceTests(ApiFixture fixture)
 
             // A second host has the first one's database and an anchor file of its own with nothing in it, as after a crash.
             var second = await TestHost.Start(new() { ["EVIDENCE:CHECKPOINT"] = "100ms" }, _ => connection);
-            using var written = new FileSystemWatcher(second.Data.Anchors) { NotifyFilter = NotifyFilters.Size, EnableRaisingEvents = true };
+            using var written = new FileSystemWatcher(second.Data.AnchorsDirectory) { NotifyFilter = NotifyFilters.Size, EnableRaisingEvents = true };
             var grown = new TaskCompletionSource();
             written.Changed += (_, _) => grown.TrySetResult();
             if (Heads(second, id) == 0) await grown.Task.WaitAsync(TimeSpan.FromSeconds(30));
@@ -181,13 +181,13 @@ public sealed class EvidenceTests(ApiFixture fixture)
 
     private static int Heads(TestHost host, long session) =>
         AnchorFile
-            .All(host.Data)
+            .EnumerateFiles(host.Data)
             .SelectMany(File.ReadLines)
             .Select(AnchorLine.Parse)
             .SelectMany(l => l?.Heads ?? [])
             .Count(h => h.Session == new SessionId(session));
 
-    private string AnchorPath => System.IO.Path.Combine(fixture.Host.Data.Anchors, "anchor.log");
+    private string AnchorPath => System.IO.Path.Combine(fixture.Host.Data.AnchorsDirectory, "anchor.log");
 
     private static async Task<long> RunToEnd(Tenant tenant)
     {
@@ -223,7 +223,7 @@ public sealed class EvidenceTests(ApiFixture fixture)
         return await answer.Content.ReadAsByteArrayAsync();
     }
 
-    private static async Task<CheckResult> Verify(Tenant tenant, byte[] bundle, params string[] anchors)
+    private static async Task<EvidenceVerificationResult> Verify(Tenant tenant, byte[] bundle, params string[] anchors)
     {
         var keys = await tenant.Viewer.Get("/api/v1/keys");
         keys.Status.ShouldBe(200, keys.Text);
@@ -231,7 +231,7 @@ public sealed class EvidenceTests(ApiFixture fixture)
         published.GetProperty("use").GetString().ShouldBe("evidence");
         using var key = EvidencePublicKey.FromPem(published.GetProperty("pem").GetString()!);
         key.KeyId.ShouldBe(published.GetProperty("kid").GetString());
-        return BundleVerifier.Verify(new MemoryStream(bundle), [key], anchors);
+        return EvidenceVerifier.Verify(new MemoryStream(bundle), [key], anchors);
     }
 
     private static Dictionary<string, byte[]> Members(byte[] bundle)

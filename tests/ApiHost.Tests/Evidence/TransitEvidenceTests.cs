@@ -77,7 +77,7 @@ public sealed class TransitEvidenceTests(RealVault vault) : IClassFixture<RealVa
                 refused["detail"].GetString().ShouldNotBeNull().ShouldMatch("CAVRA_VAULT__TRANSIT_KEY.*Vault is sealed");
             }
 
-            (await host.Api.Services.GetRequiredService<RetentionSweeper>().Sweep(CancellationToken.None)).ShouldBeTrue();
+            (await host.Api.Services.GetRequiredService<RetentionSweeper>().SweepAllTenantsAsync(CancellationToken.None)).ShouldBeTrue();
             (await tenant.Viewer.Get($"{Runs}/{requested}/steps/1/output")).Text.ShouldBe("hello\n");
             ListAnchoredRuns(host).ShouldBeEmpty();
 
@@ -102,9 +102,10 @@ public sealed class TransitEvidenceTests(RealVault vault) : IClassFixture<RealVa
         await using var host = await TestHost.Start(settings);
         var worker = (await vault.WriteAsync("auth/token/create", new { policies = "default" }))!["auth"]!;
 
-        var authority = await host.Api.Services.GetRequiredService<ILoginSigner>().PublicKeys(new TenantId("demo"), CancellationToken.None);
+        var authority = await host.Api.Services.GetRequiredService<ISshCertificateSigner>()
+            .GetPublicKeysAsync(new TenantId("demo"), CancellationToken.None);
         var (state, _) = await host.Api.Services.GetRequiredService<VaultRevoker>()
-            .Revoke(CreateLease((string)worker["accessor"]!), CancellationToken.None);
+            .RevokeAbandonedLeaseAsync(CreateLease((string)worker["accessor"]!), CancellationToken.None);
         var run = await RunAsync(host);
 
         authority.ShouldHaveSingleItem().ShouldStartWith("ssh-ed25519 ");
@@ -154,19 +155,20 @@ public sealed class TransitEvidenceTests(RealVault vault) : IClassFixture<RealVa
     /// <summary>Verifies as the CLI does, with the files in the data directory. Returns the id of the signing key.</summary>
     private static string? VerifyOffline(TestHost host, byte[] bundle)
     {
-        var keys = EvidencePublicKey.ReadAll(File.ReadAllText(host.Data.EvidencePublicKeys));
-        var result = BundleVerifier.Verify(new MemoryStream(bundle), keys, [.. AnchorFile.All(host.Data)]);
-        result.Verdict.ShouldBe(Verdict.Intact, string.Join("; ", result.Findings));
+        var keys = EvidencePublicKey.ParseAllFromPem(File.ReadAllText(host.Data.EvidencePublicKeysFile));
+        var result = EvidenceVerifier.Verify(new MemoryStream(bundle), keys, [.. AnchorFile.EnumerateFiles(host.Data)]);
+        result.Verdict.ShouldBe(EvidenceVerdict.Intact, string.Join("; ", result.Findings));
         return result.KeyId;
     }
 
     private static List<long> ListAnchoredRuns(TestHost host) =>
-        [.. AnchorFile.All(host.Data).SelectMany(File.ReadLines).SelectMany(line => AnchorLine.Parse(line)!.Heads).Select(h => h.Session.Value)];
+        [.. AnchorFile.EnumerateFiles(host.Data).SelectMany(File.ReadLines).SelectMany(line => AnchorLine.Parse(line)!.Heads)
+            .Select(h => h.Session.Value)];
 
     private static async Task ArchiveAsync(TestHost host, long run, TestHost databaseOwner)
     {
         await databaseOwner.Execute($"UPDATE execution_sessions SET completed_at = now() - interval '40 days' WHERE session_id = {run}");
-        (await host.Api.Services.GetRequiredService<RetentionSweeper>().Sweep(CancellationToken.None)).ShouldBeTrue();
+        (await host.Api.Services.GetRequiredService<RetentionSweeper>().SweepAllTenantsAsync(CancellationToken.None)).ShouldBeTrue();
         var tenant = new Tenant(host, "demo");
         (await tenant.Viewer.Get($"{Runs}/{run}/steps/1/output")).Status.ShouldBe(410, (await tenant.Auditor.Get("/api/v1/retention")).Text);
     }

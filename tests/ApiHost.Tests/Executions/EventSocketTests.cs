@@ -213,8 +213,8 @@ public sealed class EventSocketTests(ApiFixture fixture)
     public async Task D06_TokenThatEndsWhileOpen_Is4401()
     {
         var (tenant, id) = await Queued();
-        var token = fixture.Host.Issuer.Mint(
-            new TokenRequest
+        var token = fixture.Host.Issuer.CreateToken(
+            new DevelopmentTokenRequest
             {
                 Subject = "brief",
                 Tenant = tenant.Name,

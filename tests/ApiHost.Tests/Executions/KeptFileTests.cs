@@ -17,7 +17,7 @@ public sealed class KeptFileTests(ApiFixture fixture)
     public async Task FileOfAStep_IsInItsEventWithItsDigest_AndDownloadedAsItIs_InPartsToo()
     {
         await using var given = await KeptFileRun.Make(fixture.NewTenant());
-        var content = RandomNumberGenerator.GetBytes(KeptFile.PieceBytes + 1000);
+        var content = RandomNumberGenerator.GetBytes(KeptFile.ChunkBytes + 1000);
         var digest = await given.Keep(content);
         await given.Finish(new JsonObject { ["name"] = Name, ["size"] = content.Length, ["sha256"] = digest });
         var tenant = given.Tenant;
@@ -37,9 +37,9 @@ public sealed class KeptFileTests(ApiFixture fixture)
         whole.Content.Headers.ContentDisposition!.DispositionType.ShouldBe("attachment");
         whole.Content.Headers.ContentDisposition.ToString().ShouldNotContain("reports");
 
-        using var rest = await Download(tenant.Viewer, $"{given.Path}/files/{digest}", new(KeptFile.PieceBytes - 10, null));
+        using var rest = await Download(tenant.Viewer, $"{given.Path}/files/{digest}", new(KeptFile.ChunkBytes - 10, null));
         rest.StatusCode.ShouldBe(HttpStatusCode.PartialContent);
-        (await rest.Content.ReadAsByteArrayAsync()).ShouldBe(content[(KeptFile.PieceBytes - 10)..]);
+        (await rest.Content.ReadAsByteArrayAsync()).ShouldBe(content[(KeptFile.ChunkBytes - 10)..]);
         using var last = await Download(tenant.Viewer, $"{given.Path}/files/{digest}", new(null, 5));
         (await last.Content.ReadAsByteArrayAsync()).ShouldBe(content[^5..]);
         using var behind = await Download(tenant.Viewer, $"{given.Path}/files/{digest}", new(content.Length, null));
@@ -76,7 +76,7 @@ public sealed class KeptFileTests(ApiFixture fixture)
         (await Send(given.Worker, 3, 0, [1])).ShouldBeProblem(404, "not_found");
         (await Send(given.Worker, 2L << 30, 0, [])).ShouldBeProblem(507, "files_full");
         (await Send(given.Worker, 3, 0, [])).Status.ShouldBe(200);
-        (await Send(given.Worker, 3, 0, new byte[KeptFile.PieceBytes + 1])).ShouldBeProblem(413, "file_too_large");
+        (await Send(given.Worker, 3, 0, new byte[KeptFile.ChunkBytes + 1])).ShouldBeProblem(413, "file_too_large");
         (await Send(given.Worker, 3, 0, [1, 2, 3]))["stored"].GetInt64().ShouldBe(3);
         (await Send(given.Worker, 3, 3, [])).ShouldBeProblem(409, "digest_mismatch");
         (await given.Worker.Http.Send(HttpMethod.Put, given.Files(given.Worker) + "/xyz?size=1", KeptFileRun.Body([]))).ShouldName("sha256");

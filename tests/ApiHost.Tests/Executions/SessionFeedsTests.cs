@@ -22,22 +22,22 @@ public sealed class SessionFeedsTests(ApiFixture fixture)
     public async Task FormatLevelRises_FeedsSwitchFromObserversToTheInbox_AndBothDeliver()
     {
         var format = new SettableFormat { Level = FormatLevel.Sixth };
-        using var feeds = ActivatorUtilities.CreateInstance<SessionFeeds>(Services, format);
+        using var feeds = ActivatorUtilities.CreateInstance<SessionFeedService>(Services, format);
         var tenant = fixture.NewTenant();
         await tenant.HarmlessRunbook();
-        await using var observed = await feeds.Join(await StartRunAsync(tenant));
+        await using var observed = await feeds.AcquireFeedAsync(await StartRunAsync(tenant));
         format.Level = FormatLevel.Seventh;
-        await using var streamed = await feeds.Join(await StartRunAsync(tenant));
+        await using var streamed = await feeds.AcquireFeedAsync(await StartRunAsync(tenant));
 
         foreach (var feed in (SessionFeed[])[observed.Feed, streamed.Feed])
         {
-            var changed = feed.After(long.MaxValue).Changed!;
+            var changed = feed.GetEventsAfter(long.MaxValue).Changed!;
             (await tenant.Operator.Post($"/api/v1/executions/{feed.Head.SessionId}/cancel", new { reason = "test" })).Status.ShouldBeLessThan(300);
             await changed.WaitAsync(Timeout);
         }
 
-        (observed.Feed.Reference is not null, observed.Feed.Follower is not null).ShouldBe((true, false));
-        (streamed.Feed.Reference is not null, streamed.Feed.Follower is not null).ShouldBe((false, true));
+        (observed.Feed.ObserverReference is not null, observed.Feed.Follower is not null).ShouldBe((true, false));
+        (streamed.Feed.ObserverReference is not null, streamed.Feed.Follower is not null).ShouldBe((false, true));
         await feeds.StopAsync(CancellationToken.None);
     }
 
@@ -45,7 +45,7 @@ public sealed class SessionFeedsTests(ApiFixture fixture)
     [Fact]
     public async Task News_ThatWasOnItsWayWhenTheLastReaderLeft_IsStillAnswered()
     {
-        using var feeds = ActivatorUtilities.CreateInstance<SessionFeeds>(Services, new SettableFormat { Level = FormatLevel.Sixth });
+        using var feeds = ActivatorUtilities.CreateInstance<SessionFeedService>(Services, new SettableFormat { Level = FormatLevel.Sixth });
         var tenant = fixture.NewTenant();
         await tenant.HarmlessRunbook();
         var follower = await JoinAndLeave(feeds, await StartRunAsync(tenant));
@@ -54,18 +54,19 @@ public sealed class SessionFeedsTests(ApiFixture fixture)
         await Task.Yield();
         GC.Collect();
 
-        await follower.Committed(new SessionNews(1, [])).WaitAsync(TimeSpan.FromSeconds(10));
+        await follower.OnEventsCommittedAsync(new SessionNews(1, [])).WaitAsync(TimeSpan.FromSeconds(10));
     }
 
-    private static async Task<ISessionFollower> JoinAndLeave(SessionFeeds feeds, SessionHead head)
+    private static async Task<ISessionFollower> JoinAndLeave(SessionFeedService feeds, SessionHead head)
     {
-        await using var lease = await feeds.Join(head);
-        return lease.Feed.Reference.ShouldNotBeNull();
+        await using var lease = await feeds.AcquireFeedAsync(head);
+        return lease.Feed.ObserverReference.ShouldNotBeNull();
     }
 
     private async Task<SessionHead> StartRunAsync(Tenant tenant)
     {
         var id = new SessionId(await tenant.Start("rb-harmless", $"INC-{++_tickets}"));
-        return (await Services.GetRequiredService<ISessionReader>().Head(new(tenant.Name), id, CancellationToken.None)).ShouldNotBeNull();
+        return (await Services.GetRequiredService<ISessionReader>().GetSessionHeadAsync(new(tenant.Name), id, CancellationToken.None))
+            .ShouldNotBeNull();
     }
 }

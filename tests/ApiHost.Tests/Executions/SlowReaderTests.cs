@@ -30,7 +30,7 @@ public sealed class SlowReaderTests(ApiFixture fixture)
         var sent = 0;
         long seen = 0;
         // Far enough behind, and for long enough; the fast one keeps pace all the while.
-        while (sent < outputs || flood.Elapsed < EventSocket.Patience + TimeSpan.FromSeconds(1))
+        while (sent < outputs || flood.Elapsed < EventSocketConnection.SlowClientTimeout + TimeSpan.FromSeconds(1))
         {
             await worker.Send(TestWorker.Output(command, ++sent, sent <= outputs ? data : "."));
             JsonElement item;
@@ -55,7 +55,7 @@ public sealed class SlowReaderTests(ApiFixture fixture)
 
         slow.CloseStatus.ShouldBe((WebSocketCloseStatus)1013);
         gap.ShouldNotBeNull().GetProperty("resume_from").GetInt64().ShouldBe(last);
-        ((long)outputs * size).ShouldBeGreaterThan(EventSocket.MaxBytesBehind);
+        ((long)outputs * size).ShouldBeGreaterThan(EventSocketConnection.MaxBytesBehind);
         using var resumed = await EventReader.Open(fixture.Host, id, tenant.Viewer.Token, last);
         (await resumed.Rest())[0].ShouldBe(last + 1);
         resumed.CloseCode.ShouldBe(1000);

@@ -93,7 +93,7 @@ public sealed class HealthTests(ApiFixture fixture)
                 var operation = document["paths"].GetProperty(path).GetProperty(method.ToLowerInvariant());
                 operation.GetProperty("summary").GetString().ShouldNotBeNullOrEmpty();
                 var good = operation.GetProperty("responses").GetProperty($"{doc.Status}");
-                if (doc.AnswerType == "application/json" && doc.Status != 101)
+                if (doc.ResponseMediaType == "application/json" && doc.Status != 101)
                     good.GetProperty("content").GetProperty("application/json").TryGetProperty("example", out _).ShouldBeTrue($"{method} {path}");
                 if (doc.Body is not null)
                     operation.TryGetProperty("requestBody", out _).ShouldBeTrue($"{method} {path}");

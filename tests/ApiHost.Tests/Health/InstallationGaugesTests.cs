@@ -12,25 +12,25 @@ public sealed class InstallationGaugesTests
     {
         using var meter = new Meter("test");
         var (counts, log) = (new Counts(), new Lines());
-        using var gauges = new InstallationGauges(counts, meter, TimeProvider.System, log);
+        using var gauges = new DatabaseGaugeCollector(counts, meter, TimeProvider.System, log);
         foreach (var away in new[] { false, true, true, false, false })
         {
             counts.Away = away;
-            await gauges.LookSafely(CancellationToken.None);
+            await gauges.RunOnceAndLogFailureAsync(CancellationToken.None);
         }
 
         log.Levels.ShouldBe([LogLevel.Error, LogLevel.Information]);
     }
 
-    private sealed class Counts : IInstallationCounts
+    private sealed class Counts : IInstallationCountReader
     {
         public bool Away { get; set; }
 
-        public Task<ImmutableArray<InstallationCount>> Read(CancellationToken cancellationToken) =>
+        public Task<ImmutableArray<InstallationCount>> ReadCountsAsync(CancellationToken cancellationToken) =>
             Away ? throw new StoreUnavailableException() : Task.FromResult(ImmutableArray<InstallationCount>.Empty);
     }
 
-    private sealed class Lines : ILogger<InstallationGauges>
+    private sealed class Lines : ILogger<DatabaseGaugeCollector>
     {
         public List<LogLevel> Levels { get; } = [];
 

@@ -166,14 +166,14 @@ public sealed class DeliveryTests(ApiFixture fixture)
         (await hook.Send(body)).ShouldBeProblem(401, "unauthorized");
         (await hook.Send(body, ("Authorization", "Bearer " + tenant.Admin.Token))).ShouldBeProblem(401, "unauthorized");
         (await hook.Send(body, ("Authorization", "Basic !"))).ShouldBeProblem(401, "unauthorized");
-        for (var i = 0; i < EdgeAudit.RowsPerMinute; i++) await hook.Send(body, ("Authorization", "Bearer wrong"));
+        for (var i = 0; i < DeniedRequestAuditor.MaxEntriesPerMinute; i++) await hook.Send(body, ("Authorization", "Bearer wrong"));
         (await tenant.Host.Client(null).Post("/hooks/none", new { })).ShouldBeProblem(404, "not_found");
 
         (await hook.Deliveries()).ShouldBeEmpty();
         (await tenant.Viewer.Get("/api/v1/executions"))["items"].GetArrayLength().ShouldBe(0);
         var audit = await tenant.Auditor.Get("/api/v1/audit?limit=200");
         var rows = audit["items"].EnumerateArray().Where(r => Text(r, "actor") == "hook:alertmanager").ToList();
-        rows.Count.ShouldBeInRange(1, 2 * EdgeAudit.RowsPerMinute);
+        rows.Count.ShouldBeInRange(1, 2 * DeniedRequestAuditor.MaxEntriesPerMinute);
         Text(rows[^1], "outcome").ShouldBe("unauthorized");
         var basic = Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes("cavra:" + hook.Secret));
         (await hook.Send(body, ("Authorization", "Basic " + basic))).Status.ShouldBe(202);

@@ -103,7 +103,7 @@ public sealed class WaitingAlertTests(ApiFixture fixture)
         await database.ExecuteAsync("UPDATE hook_runs SET started_at = started_at - interval '2 minutes'");
 
         await using var later = await TestHost.Start([], _ => database.OwnerConnectionString);
-        var viewer = later.Client(later.Api.Dev.Tokens["approver"]);
+        var viewer = later.Client(later.Api.DevFile.Tokens["approver"]);
         var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(50));
         await poller.UntilAsync(async () => (await viewer.Get("/api/v1/executions"))["items"].GetArrayLength() >= 2);
 
@@ -139,7 +139,7 @@ public sealed class WaitingAlertTests(ApiFixture fixture)
     private static string Own(HookSource hook) => $"hook_id = '{hook.Path["/hooks/".Length..]}'";
 
     private Task<bool> Wake(HookSource hook) =>
-        fixture.Host.Api.Services.GetRequiredService<IGrainFactory>().GetGrain<IHookReceiver>(hook.Path["/hooks/".Length..]).Wake();
+        fixture.Host.Api.Services.GetRequiredService<IGrainFactory>().GetGrain<IHookReceiver>(hook.Path["/hooks/".Length..]).ProcessPendingWorkAsync();
 
     private static async Task<List<string?>> Waiting(Tenant tenant)
     {

@@ -21,7 +21,7 @@ public sealed class ClusterWorkerTests
         await using var host = await TestHost.Start(new() { ["CLUSTER:MEMBERSHIP"] = "postgres" });
         var tenant = new Tenant(host, "demo");
         await using var worker = await Start(host, "engine-a");
-        var own = new ApiClient(new HttpClient { BaseAddress = new Uri(worker.Dev.Api) });
+        var own = new ApiClient(new HttpClient { BaseAddress = new Uri(worker.DevFile.Api) });
         await Poller.UntilAsync(async () => (await own.Get("/readyz")).Status == 200);
         (await tenant.Viewer.Get("/api/v1/workers/engine-a")).Json.GetProperty("transport").GetString().ShouldBe("grain");
 
@@ -42,24 +42,24 @@ public sealed class ClusterWorkerTests
 
         (await own.Get("/readyz")).Json.GetProperty("checks").GetProperty("worker").GetString().ShouldBe("ok");
         (await own.Get("/api/v1/workers")).Status.ShouldBe(404);
-        worker.Dev.Agent.ShouldBeEmpty();
-        worker.Dev.Tokens.ShouldBeEmpty();
-        File.Exists(worker.Settings.Data.EvidencePublicKeys).ShouldBeFalse();
+        worker.DevFile.Agent.ShouldBeEmpty();
+        worker.DevFile.Tokens.ShouldBeEmpty();
+        File.Exists(worker.Settings.Data.EvidencePublicKeysFile).ShouldBeFalse();
 
         await using (var other = await Start(host, "engine-a"))
         {
-            var refusal = await Should.ThrowAsync<AgentServerException>(() => other.Ended().WaitAsync(Bound));
+            var refusal = await Should.ThrowAsync<OrchestratorClientException>(() => other.WaitForShutdownAsync().WaitAsync(Bound));
             refusal.Code.ShouldBe("worker_mismatch");
-            StartProblem.Explain(refusal, other.Settings)!.ShouldContain("CAVRA_HOST");
+            ApiStartupErrorFormatter.FormatKnownError(refusal, other.Settings)!.ShouldContain("CAVRA_HOST");
         }
 
-        var access = await Should.ThrowAsync<AgentStartException>(() => Start(host, "engine-b", new() { ["WORKER:HOST_ACCESS"] = "read" }));
+        var access = await Should.ThrowAsync<WorkerStartupException>(() => Start(host, "engine-b", new() { ["WORKER:HOST_ACCESS"] = "read" }));
         access.Message.ShouldContain("CAVRA_WORKER__HOST_ACCESS");
-        var environment = await Should.ThrowAsync<AgentStartException>(() => Start(host, "engine-b", new() { ["WORKER:ENVIRONMENTS"] = "moon" }));
+        var environment = await Should.ThrowAsync<WorkerStartupException>(() => Start(host, "engine-b", new() { ["WORKER:ENVIRONMENTS"] = "moon" }));
         environment.Message.ShouldContain("CAVRA_WORKER__ENVIRONMENTS");
     }
 
-    private static Task<RunningApi> Start(TestHost host, string name, Dictionary<string, string?>? more = null)
+    private static Task<ApiServer> Start(TestHost host, string name, Dictionary<string, string?>? more = null)
     {
         var folder = Path.Combine(Path.GetDirectoryName(host.Data.Root)!, Path.GetRandomFileName());
         var values = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase)
@@ -76,6 +76,6 @@ public sealed class ClusterWorkerTests
         };
         foreach (var (key, value) in more ?? []) values[key] = value;
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(values).Build();
-        return RunningApi.Start(ApiSettings.Read(configuration, folder), configuration);
+        return ApiServer.StartAsync(ApiSettings.Read(configuration, folder), configuration);
     }
 }

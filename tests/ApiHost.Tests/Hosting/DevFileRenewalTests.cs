@@ -9,7 +9,7 @@ public sealed class DevFileRenewalTests
     public async Task HostThatRunsOverADay_WritesNewTokensBeforeTheOldOnesEnd()
     {
         var (time, written) = (new ManualTimeProvider(), 0);
-        await using var renewal = DevFileRenewal.Start(() => written++, time);
+        await using var renewal = DevFileRenewalTimer.Start(() => written++, time);
         for (var hour = 0; hour < 48; hour++) time.Advance(TimeSpan.FromHours(1));
         written.ShouldBeInRange(3, 4);
     }
@@ -18,7 +18,7 @@ public sealed class DevFileRenewalTests
     public async Task FullDisk_IsTriedAgain()
     {
         var (time, tries) = (new ManualTimeProvider(), 0);
-        await using var renewal = DevFileRenewal.Start(() => _ = ++tries < 3 ? throw new IOException("full") : tries, time);
+        await using var renewal = DevFileRenewalTimer.Start(() => _ = ++tries < 3 ? throw new IOException("full") : tries, time);
         time.Advance(TimeSpan.FromHours(13));
         tries.ShouldBe(3);
     }

@@ -18,8 +18,8 @@ public sealed class HostTests
     public async Task StartedHost_LeavesWhatClientsNeed_AndKeysSurviveARestart()
     {
         await using var host = await TestHost.Start(new() { ["WORKERS"] = "2" });
-        var dev = DevFile.Read(host.Data.DevFile).ShouldNotBeNull();
-        File.GetUnixFileMode(host.Data.DevFile).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        var dev = DevFile.Read(host.Data.DevFilePath).ShouldNotBeNull();
+        File.GetUnixFileMode(host.Data.DevFilePath).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
         foreach (var path in new[] { dev.AgentCa, dev.Jwks, dev.DataDir, dev.Logs, dev.Pids })
             Path.IsPathFullyQualified(path).ShouldBeTrue(path);
         dev.Tokens.Keys.ShouldBe([
@@ -39,7 +39,7 @@ public sealed class HostTests
         for (var n = 1; n <= 2; n++)
         {
             foreach (var file in new[] { "worker.key", "worker.crt", "ca.crt" })
-                File.GetUnixFileMode(Path.Combine(host.Data.Worker($"local-{n}"), file)).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
+                File.GetUnixFileMode(Path.Combine(host.Data.GetWorkerDirectory($"local-{n}"), file)).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
         }
 
         (await host.Client(dev.Tokens["other_tenant"]).Get("/api/v1/executions")).Status.ShouldBe(200);
@@ -67,8 +67,8 @@ public sealed class HostTests
         await using var host = await TestHost.Start(new() { ["CLOCK_OFFSET"] = "+3h" });
         (
             await host.Client(
-                    host.Issuer.Mint(
-                        new TokenRequest
+                    host.Issuer.CreateToken(
+                        new DevelopmentTokenRequest
                         {
                             Subject = "s",
                             Tenant = "demo",
@@ -80,7 +80,7 @@ public sealed class HostTests
                 )
                 .Get("/api/v1/workers")
         ).ShouldBeProblem(401, "unauthorized");
-        (await host.Client(host.Api.Dev.Tokens["viewer"]).Get("/api/v1/workers")).Status.ShouldBe(200);
+        (await host.Client(host.Api.DevFile.Tokens["viewer"]).Get("/api/v1/workers")).Status.ShouldBe(200);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class HostTests
         var worker = await tenant.Worker();
         using var reader = await EventReader.Open(host, id, tenant.Viewer.Token);
         (await reader.Next()).ShouldNotBeNull();
-        var devFile = host.Data.DevFile;
+        var devFile = host.Data.DevFilePath;
         var stopping = host.DisposeAsync();
         while (await reader.Next() is not null)
         {
@@ -121,9 +121,9 @@ public sealed class HostTests
             {
                 Data = new DataDirectory("/tmp"),
                 ApiPort = setting == "API_PORT" ? port : 0,
-                AgentPort = setting == "AGENT_PORT" ? port : 0,
+                WorkerPortNumber = setting == "AGENT_PORT" ? port : 0,
             };
-            StartProblem.Explain(error, settings).ShouldNotBeNull().ShouldContain(variable);
+            ApiStartupErrorFormatter.FormatKnownError(error, settings).ShouldNotBeNull().ShouldContain(variable);
         }
     }
 
@@ -196,7 +196,7 @@ public sealed class HostTests
         );
         host.Address.Host.ShouldBe("127.0.0.1");
         host.AgentAddress.Host.ShouldBe("127.0.0.1");
-        (await host.Client(host.Api.Dev.Tokens["viewer"]).Get("/api/v1/workers")).Status.ShouldBe(200);
+        (await host.Client(host.Api.DevFile.Tokens["viewer"]).Get("/api/v1/workers")).Status.ShouldBe(200);
     }
 
     [Fact]
@@ -206,7 +206,7 @@ public sealed class HostTests
         using var own = TestAuthority.LoadOrCreate(new DataDirectory(Path.Combine(folder, "pki")), TimeProvider.System);
         using var next = TestAuthority.LoadOrCreate(new DataDirectory(Path.Combine(folder, "next")), TimeProvider.System);
         using var other = TestAuthority.LoadOrCreate(new DataDirectory(Path.Combine(folder, "other")), TimeProvider.System);
-        var port = own.IssueServer(["agents.example"], DateTimeOffset.UtcNow);
+        var port = own.IssueServerCertificate(["agents.example"], DateTimeOffset.UtcNow);
         var (certificate, key, authority) = (Path.Combine(folder, "port.crt"), Path.Combine(folder, "port.key"), Path.Combine(folder, "ca.crt"));
         await File.WriteAllTextAsync(certificate, port.CertificatePem);
         await File.WriteAllTextAsync(key, port.KeyPem);
@@ -219,16 +219,16 @@ public sealed class HostTests
                 ["AGENT_TLS:CA"] = authority,
             }
         );
-        host.Api.Dev.AgentCa.ShouldBe(authority);
-        File.Exists(host.Data.SealedWorkerAuthority).ShouldBeFalse("the host needs no CA key, so it makes none");
+        host.Api.DevFile.AgentCa.ShouldBe(authority);
+        File.Exists(host.Data.SealedWorkerCaFile).ShouldBeFalse("the host needs no CA key, so it makes none");
         (await Register(own, "own-ca-1")).ShouldBe(200);
         (await Register(next, "own-ca-2")).ShouldBe(200);
         await Should.ThrowAsync<HttpRequestException>(() => Register(other, "own-ca-3"));
         Directory.Delete(folder, recursive: true);
 
-        async Task<int> Register(WorkerAuthority signer, string worker)
+        async Task<int> Register(WorkerCertificateAuthority signer, string worker)
         {
-            var tls = TestWorker.TlsOf(own, signer.IssueWorker(worker, "demo", DateTimeOffset.UtcNow));
+            var tls = TestWorker.TlsOf(own, signer.IssueWorkerCertificate(worker, "demo", DateTimeOffset.UtcNow));
             using var http = new HttpClient(new SocketsHttpHandler { SslOptions = tls }) { BaseAddress = host.AgentAddress };
             return (await new ApiClient(http).Post("/api/v1/agent/register", TestWorker.Registration())).Status;
         }
@@ -247,7 +247,7 @@ public sealed class HostTests
             .AddInMemoryCollection([new("CLUSTER:MEMBERSHIP", membership), new("DATABASE", "Host=db"), new(key, value)])
             .Build();
 
-        Should.Throw<SettingException>(() => ClusterSettings.Read(configuration)).Message.ShouldContain(named);
+        Should.Throw<SettingException>(() => ClusterSettings.FromConfiguration(configuration)).Message.ShouldContain(named);
     }
 
     [Theory]
@@ -260,7 +260,7 @@ public sealed class HostTests
         var configuration = new ConfigurationBuilder()
             .AddInMemoryCollection([new("CLUSTER:MEMBERSHIP", membership), new("DATABASE", database), new("CLUSTER:REDIS", redis)])
             .Build();
-        Should.Throw<SettingException>(() => ClusterSettings.Read(configuration)).Message.ShouldContain(variable);
+        Should.Throw<SettingException>(() => ClusterSettings.FromConfiguration(configuration)).Message.ShouldContain(variable);
     }
 
     [Fact]
@@ -273,8 +273,8 @@ public sealed class HostTests
                 new("CLUSTER:REDIS", "redis:6379,password=planted-secret"),
             ])
             .Build();
-        var settings = ClusterSettings.Read(configuration);
-        settings.Redis.ShouldNotBeNull().ShouldContain("planted-secret");
+        var settings = ClusterSettings.FromConfiguration(configuration);
+        settings.RedisConnectionString.ShouldNotBeNull().ShouldContain("planted-secret");
         settings.ToString().ShouldNotContain("planted-secret");
     }
 }

@@ -27,7 +27,7 @@ public sealed class MixedClusterTests
         await using var host = await TestHost.Start(
             new() { ["CLUSTER:MEMBERSHIP"] = "postgres", ["CLUSTER:DEAD_AFTER"] = "3s", ["HOST"] = "new-1" },
             _ => database.OwnerConnectionString);
-        var admin = host.Client(host.Api.Dev.Tokens["admin"]);
+        var admin = host.Client(host.Api.DevFile.Tokens["admin"]);
 
         await using var worker = await TestWorker.Connect(host, "w-old", "demo");
 
@@ -58,7 +58,7 @@ public sealed class MixedClusterTests
 
     private static async Task<JsonElement> Start(TestHost host, string ticket)
     {
-        var admin = host.Client(host.Api.Dev.Tokens["admin"]);
+        var admin = host.Client(host.Api.DevFile.Tokens["admin"]);
         // No worker takes it: one that has a run may not leave.
         const string Plain = """
             runbook_id: rb-plain
@@ -67,7 +67,7 @@ public sealed class MixedClusterTests
             steps: [{name: Look, command: [df], confidence_score: 0.99}]
             """;
         (await admin.Put("/api/v1/runbooks/rb-plain", Plain, "application/yaml")).Status.ShouldBeOneOf(200, 201);
-        var started = await host.Client(host.Api.Dev.Tokens["operator"]).Post(
+        var started = await host.Client(host.Api.DevFile.Tokens["operator"]).Post(
             "/api/v1/executions", new { ticket_id = ticket, runbook_id = "rb-plain", environment_profile = "dev-flex" });
         started.Status.ShouldBe(201, started.Text);
         return started.Json;

@@ -27,9 +27,9 @@ public sealed partial class OptionsPageTests
             |---|---|---|---|
 
             """);
-        foreach (var setting in HostSettings.All.Concat(SettingTable.All))
+        foreach (var setting in HostSettings.All.Concat(SiloSettingTable.All))
             page.Append(
-                $"| `{setting.Variable}` | {(setting.Default.Length > 0 ? $"`{setting.Default}`" : "")} | {Short(setting.Bounds)} | {setting.Meaning} |\n"
+                $"| `{setting.VariableName}` | {(setting.Default.Length > 0 ? $"`{setting.Default}`" : "")} | {Short(setting.Bounds)} | {setting.Meaning} |\n"
             );
         page.Append(
             """
@@ -57,9 +57,9 @@ public sealed partial class OptionsPageTests
             |---|---|---|---|---|
 
             """);
-        foreach (var option in WorkerOptionTable.All)
+        foreach (var option in WorkerOptionCatalog.All)
             page.Append(
-                $"| `{option.Variable}` | {(option.Argument.Length > 0 ? $"`{option.Argument}`" : "")} | {(option.Default.Length > 0 ? $"`{option.Default}`" : "")} | {Short(option.Bounds)} | {option.Meaning} |\n"
+                $"| `{option.Variable}` | {(option.Argument.Length > 0 ? $"`{option.Argument}`" : "")} | {(option.Default.Length > 0 ? $"`{option.Default}`" : "")} | {Short(option.AllowedValues)} | {option.Description} |\n"
             );
         page.Append("""
 
@@ -73,7 +73,7 @@ public sealed partial class OptionsPageTests
             |---|---|---|
 
             """);
-        foreach (var field in ConnectorFields.All) page.Append($"| `{field.Name}` | {(field.Types.Length > 0 ? field.Types : "all")} | {field.Meaning} |\n");
+        foreach (var field in NotificationConfigSchema.All) page.Append($"| `{field.Name}` | {(field.Types.Length > 0 ? field.Types : "all")} | {field.Description} |\n");
         GeneratedDocument.Difference("docs/reference/options.md", page.ToString().ReplaceLineEndings("\n")).ShouldBeNull();
     }
 
@@ -102,7 +102,7 @@ public sealed partial class OptionsPageTests
     private static string Short(string bounds) => bounds is "a path" or "text" or "true or false" ? "" : Article().Replace(bounds, "");
 
     private static IEnumerable<string> Variables =>
-        HostSettings.All.Concat(SettingTable.All).Select(s => s.Variable).Concat(WorkerOptionTable.All.Select(o => o.Variable));
+        HostSettings.All.Concat(SiloSettingTable.All).Select(s => s.VariableName).Concat(WorkerOptionCatalog.All.Select(o => o.Variable));
 
     [GeneratedRegex("""(?:configuration|settings)\["(?<key>[A-Za-z_:]+)"\]""", RegexOptions.ExplicitCapture, 10_000)]
     private static partial Regex Key();

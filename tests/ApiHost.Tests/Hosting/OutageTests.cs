@@ -44,13 +44,13 @@ public sealed class OutageTests
         ready.Status.ShouldBe(503, ready.Text);
         ready.Code.ShouldBe("unavailable");
         (await tenant.Viewer.Get("/healthz")).Status.ShouldBe(200);
-        var gauges = host.Api.Services.GetRequiredService<InstallationGauges>();
-        await gauges.LookSafely(CancellationToken.None);
+        var gauges = host.Api.Services.GetRequiredService<DatabaseGaugeCollector>();
+        await gauges.RunOnceAndLogFailureAsync(CancellationToken.None);
         (await tenant.Viewer.Get("/metrics")).Text.ShouldContain("\ndatabase_reachable 0\n");
         // Reported while nothing can be stored: kept, and stored when it can be.
         await worker.Finish(command);
         gate.Open();
-        await gauges.LookSafely(CancellationToken.None);
+        await gauges.RunOnceAndLogFailureAsync(CancellationToken.None);
         (await tenant.Viewer.Get("/metrics")).Text.ShouldContain("\ndatabase_reachable 1\n");
         await worker.Finish(await worker.Next("session.command"));
         (await tenant.Viewer.Until(id, "completed")).GetProperty("steps").GetArrayLength().ShouldBe(2);

@@ -33,7 +33,7 @@ public sealed class OwnDatabaseTests
         await using var first = await TestHost.Start();
         var error = await Should.ThrowAsync<StorageStartException>(() => TestHost.Start(database: _ => first.Database));
         error.Code.ShouldBe("database_in_use");
-        StartProblem.Explain(error, null).ShouldBe(error.Message);
+        ApiStartupErrorFormatter.FormatKnownError(error, null).ShouldBe(error.Message);
     }
 
     [Fact]
@@ -81,10 +81,10 @@ public sealed class OwnDatabaseTests
     {
         var folder = Directory.CreateTempSubdirectory("cavra-issuer-").FullName;
         var data = new DataDirectory(Path.Combine(folder, "data"));
-        data.Create();
-        DevelopmentIssuer.LoadOrCreate(data).Dispose();
-        await using var host = await TestHost.Start(new() { ["DATA"] = data.Root, ["JWKS"] = data.Jwks });
-        host.Api.Dev.Tokens.ShouldBeEmpty();
+        data.EnsureCreated();
+        DevelopmentTokenIssuer.LoadOrCreate(data).Dispose();
+        await using var host = await TestHost.Start(new() { ["DATA"] = data.Root, ["JWKS"] = data.JwksFile });
+        host.Api.DevFile.Tokens.ShouldBeEmpty();
         var tenant = new Tenant(host, "demo");
         await tenant.GatedRunbook();
         var started = await tenant.Operator.Post(
@@ -101,8 +101,8 @@ public sealed class OwnDatabaseTests
 
     [Fact]
     public void PortThatNeedsRights_IsSaidInASentence() =>
-        StartProblem
-            .Explain(new SocketException((int)SocketError.AccessDenied), new ApiSettings { Data = new DataDirectory("/tmp"), ApiPort = 81 })
+        ApiStartupErrorFormatter
+            .FormatKnownError(new SocketException((int)SocketError.AccessDenied), new ApiSettings { Data = new DataDirectory("/tmp"), ApiPort = 81 })
             .ShouldNotBeNull()
             .ShouldContain("CAVRA_API_PORT");
 }

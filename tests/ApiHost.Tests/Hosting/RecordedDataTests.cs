@@ -27,7 +27,7 @@ public sealed class RecordedDataTests
         var offset = $"{(age > TimeSpan.Zero ? '-' : '+')}{(long)age.Duration().TotalSeconds}s";
         await using var host = await TestHost.Start(
             new() { ["DATA"] = data, ["SECRETS:KEY_FILE"] = null, ["CLOCK_OFFSET"] = offset }, _ => database.OwnerConnectionString);
-        var admin = host.Client(host.Api.Dev.Tokens["admin"]);
+        var admin = host.Client(host.Api.DevFile.Tokens["admin"]);
 
         var differences = new List<string>();
         foreach (var recorded in (await File.ReadAllLinesAsync(Path.Combine(folder, "answers.jsonl"))).Select(line => JsonNode.Parse(line)!))
@@ -42,13 +42,13 @@ public sealed class RecordedDataTests
         differences.RemoveAll(d => d.EndsWith("effect: was \"undo nothing: end here\", is \"end the run without rolling back\"", StringComparison.Ordinal));
         differences.ShouldBeEmpty();
         var version = long.Parse((await database.ReadAsync("SELECT version::text FROM credentials WHERE credential_id = 'cred-stored'"))[0]);
-        using var secret = await host.Api.Services.GetRequiredService<SealedValues>()
-            .Open(SealedName.OfCredential("demo", "cred-stored", "dev", version), CancellationToken.None);
+        using var secret = await host.Api.Services.GetRequiredService<SealedValueService>()
+            .LoadAndDecryptAsync(SealedValueName.ForCredential("demo", "cred-stored", "dev", version), CancellationToken.None);
         Encoding.UTF8.GetString(secret.GetSpan()).ShouldBe("stored-by-an-earlier-release");
         using var key = EvidencePublicKey.FromPem((await admin.Get("/api/v1/keys"))["keys"][0].GetProperty("pem").GetString()!);
         await using var bundle = File.OpenRead(Path.Combine(folder, "evidence.zip"));
-        BundleVerifier.Verify(bundle, [key], []).Verdict.ShouldBe(Verdict.Intact);
-        var decided = await host.Client(host.Api.Dev.Tokens["approver"])
+        EvidenceVerifier.Verify(bundle, [key], []).Verdict.ShouldBe(EvidenceVerdict.Intact);
+        var decided = await host.Client(host.Api.DevFile.Tokens["approver"])
             .Post("/api/v1/executions/2/approve", new { step_number = 2, approved = true, notes = "after the upgrade" });
         decided.Status.ShouldBe(200, decided.Text);
     }

@@ -17,19 +17,19 @@ public sealed class RepeatedWorkTests
         work.ExecuteTask!.IsFaulted.ShouldBeFalse();
     }
 
-    private sealed class FailsTwice() : RepeatedWork(TimeSpan.FromMilliseconds(1), TimeProvider.System)
+    private sealed class FailsTwice() : PeriodicService(TimeSpan.FromMilliseconds(1), TimeProvider.System)
     {
         public TaskCompletionSource Succeeded { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public List<bool> Failures { get; } = [];
 
-        public override Task Look(CancellationToken cancellationToken)
+        public override Task RunOnceAsync(CancellationToken cancellationToken)
         {
             if (Failures.Count < 2) throw new InvalidOperationException("no outage, but a fault of the code");
             Succeeded.TrySetResult();
             return Task.CompletedTask;
         }
 
-        protected override void Failed(Exception error, bool isFirst) => Failures.Add(isFirst);
+        protected override void OnIterationFailed(Exception error, bool isFirstFailure) => Failures.Add(isFirstFailure);
     }
 }

@@ -19,7 +19,7 @@ public sealed class RestartTests
 
     private static async Task<string> ReadLog(TestHost host)
     {
-        await using var file = new FileStream(Path.Combine(host.Data.Logs, "api.log"), FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        await using var file = new FileStream(Path.Combine(host.Data.LogsDirectory, "api.log"), FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
         using var reader = new StreamReader(file);
         return await reader.ReadToEndAsync();
     }

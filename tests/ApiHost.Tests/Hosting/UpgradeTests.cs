@@ -24,7 +24,7 @@ public sealed class UpgradeTests
             new() { ["CLOCK_OFFSET"] = string.Create(CultureInfo.InvariantCulture, $"{(offset > 0 ? '-' : '+')}{Math.Abs(offset):0}s") },
             _ => database.OwnerConnectionString
         );
-        var approver = host.Client(host.Api.Dev.Tokens["approver"]);
+        var approver = host.Client(host.Api.DevFile.Tokens["approver"]);
 
         (await approver.Get("/api/v1/approvals")).Text.ShouldContain("appr-2-2");
         var decided = await approver.Post("/api/v1/executions/2/approve", new { step_number = 2, approved = true, notes = "after the upgrade" });

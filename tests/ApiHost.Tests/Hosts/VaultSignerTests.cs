@@ -23,10 +23,10 @@ public sealed class VaultSignerTests
                 ["VAULT:SSH_ROLE"] = "ssh-{tenant}/cavra",
                 ["VAULT:SSH_TOKEN_FILE"] = token,
             };
-            using var vault = new ServerVault(name => settings.GetValueOrDefault("VAULT:" + name), TimeProvider.System);
-            var signer = VaultSigner.Read(new ConfigurationBuilder().AddInMemoryCollection(settings).Build(), vault)!;
+            using var vault = new ServerVaultIdentities(name => settings.GetValueOrDefault("VAULT:" + name), TimeProvider.System);
+            var signer = VaultSshCertificateSigner.FromConfiguration(new ConfigurationBuilder().AddInMemoryCollection(settings).Build(), vault)!;
 
-            (await Should.ThrowAsync<VaultException>(() => signer.PublicKeys(new TenantId(tenant), CancellationToken.None)))
+            (await Should.ThrowAsync<VaultException>(() => signer.GetPublicKeysAsync(new TenantId(tenant), CancellationToken.None)))
                 .Message.ShouldContain("the tenant name cannot be used");
         }
         finally

@@ -89,7 +89,7 @@ public sealed class ConventionTests(ApiFixture fixture)
     [Fact]
     public async Task D11_BodyOverOneMebibyte_Is413()
     {
-        var body = "{\"ticket_id\":\"" + new string('x', RequestBody.Limit) + "\"}";
+        var body = "{\"ticket_id\":\"" + new string('x', RequestBodyReader.MaxBodyBytes) + "\"}";
         (await _operator.PostRaw(Create, body)).ShouldBeProblem(413, "body_too_large");
     }
 
@@ -102,7 +102,7 @@ public sealed class ConventionTests(ApiFixture fixture)
     public async Task D11_ChunkedBodyOverOneMebibyte_Is413()
     {
         using var content = new StreamContent(
-            new MemoryStream(Encoding.ASCII.GetBytes("{\"ticket_id\":\"" + new string('x', RequestBody.Limit) + "\"}"))
+            new MemoryStream(Encoding.ASCII.GetBytes("{\"ticket_id\":\"" + new string('x', RequestBodyReader.MaxBodyBytes) + "\"}"))
         );
         content.Headers.ContentType = new("application/json");
         using var request = new HttpRequestMessage(HttpMethod.Post, Create) { Content = content };

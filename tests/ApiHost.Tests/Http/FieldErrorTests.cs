@@ -72,7 +72,7 @@ public sealed class FieldErrorTests(ApiFixture fixture)
 
     private static IEnumerable<(string How, JsonNode Value)> Wrong(JsonNode schema)
     {
-        var kind = WireSchemas.KindOf(schema.AsObject()) ?? "string";
+        var kind = WireSchemaGenerator.GetNonNullType(schema.AsObject()) ?? "string";
         yield return ("of another kind", kind == "object" ? 7 : new JsonObject());
         switch (kind)
         {

@@ -77,7 +77,7 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
             |---|---|
 
             """);
-        foreach (var end in SocketEnd.Told) page.Append($"| {end.Code} | {end.Reason} |\n");
+        foreach (var end in EventSocketCloseReason.SentToClients) page.Append($"| {end.Code} | {end.Reason} |\n");
         page.Append("""
 
             ## Change notifications
@@ -119,16 +119,16 @@ public sealed class HttpApiPageTests(ApiFixture fixture)
     /// <summary>The rest of a summary is for the OpenAPI document.</summary>
     private static string Beginning(string summary) => summary.Split(". ")[0].Split("; ")[0];
 
-    private static string Who(EndpointAccess access)
+    private static string Who(EndpointAuthorizationSummary access)
     {
         var roles = access.Roles.Length == Everybody ? "any" : string.Join(", ", access.Roles);
         if (access.BreakGlassRole is { } role) roles += $"; {role} during break-glass";
         return access.RequiresPerson ? $"{roles}; people only" : roles;
     }
 
-    private IEnumerable<(string Route, EndpointAccess Access, RouteDoc Doc)> Routes() =>
+    private IEnumerable<(string Route, EndpointAuthorizationSummary Access, RouteDoc Doc)> Routes() =>
         from endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
-        let access = EndpointAccess.Describe(endpoint)!
+        let access = EndpointAuthorizationSummary.FromEndpoint(endpoint)!
         where access is { IsAnonymous: false, IsWorker: false }
         from method in endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods
         let route = $"{method} /{endpoint.RoutePattern.RawText!.Trim('/')}"

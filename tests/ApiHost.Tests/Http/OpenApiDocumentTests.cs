@@ -44,7 +44,7 @@ public sealed class OpenApiDocumentTests(ApiFixture fixture)
     {
         using var buffer = new MemoryStream();
 
-        using (var json = new Utf8JsonWriter(buffer)) OpenApiDocument.Write(json, JsonElement.Parse("{}"), "/cavra");
+        using (var json = new Utf8JsonWriter(buffer)) OpenApiDocumentBuilder.WriteDocument(json, JsonElement.Parse("{}"), "/cavra");
 
         JsonElement.Parse(buffer.ToArray()).GetProperty("servers")[0].GetProperty("url").GetString().ShouldBe("/cavra");
     }

@@ -58,9 +58,9 @@ public sealed class UnknownFieldTests(ApiFixture fixture)
 
     private IEnumerable<(string Route, string? Example)> Routes() =>
         from endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
-        where EndpointAccess.Describe(endpoint) is { IsWorker: false }
+        where EndpointAuthorizationSummary.FromEndpoint(endpoint) is { IsWorker: false }
         let doc = endpoint.Metadata.GetMetadata<RouteDoc>()
-        where doc is { Body: not null } && doc.BodyTypes.Contains("application/json")
+        where doc is { Body: not null } && doc.BodyMediaTypes.Contains("application/json")
         from method in endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods
         let route = $"{method} /{endpoint.RoutePattern.RawText!.Trim('/')}"
         where !Foreign.Contains(route)

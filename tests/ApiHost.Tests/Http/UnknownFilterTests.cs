@@ -34,10 +34,10 @@ public sealed class UnknownFilterTests(ApiFixture fixture)
     // Lists, dashboards, and whatever else says that it takes parameters.
     private IEnumerable<string> Paths(long session) =>
         from endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
-        where EndpointAccess.Describe(endpoint) is { IsAnonymous: false, IsWorker: false }
+        where EndpointAuthorizationSummary.FromEndpoint(endpoint) is { IsAnonymous: false, IsWorker: false }
             && endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods.Contains("GET")
         let path = "/" + endpoint.RoutePattern.RawText!.Trim('/')
-        where !path.Contains('{', StringComparison.Ordinal) || endpoint.Metadata.GetMetadata<RouteDoc>()!.Query.Length > 0
+        where !path.Contains('{', StringComparison.Ordinal) || endpoint.Metadata.GetMetadata<RouteDoc>()!.QueryParameters.Length > 0
         select path.Replace("{id}", path.Contains("/runbooks/", StringComparison.Ordinal) ? "rb-harmless" : $"{session}", StringComparison.Ordinal)
             .Replace("{step}", "1", StringComparison.Ordinal);
 }

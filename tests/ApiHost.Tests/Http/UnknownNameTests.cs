@@ -40,7 +40,7 @@ public sealed class UnknownNameTests(ApiFixture fixture)
 
     private IEnumerable<(string Method, string Path, RouteDoc Doc)> Routes() =>
         from endpoint in fixture.Host.Api.Services.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
-        where EndpointAccess.Describe(endpoint) is { IsAnonymous: false, IsWorker: false }
+        where EndpointAuthorizationSummary.FromEndpoint(endpoint) is { IsAnonymous: false, IsWorker: false }
         let method = endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods[0]
         let path = "/" + endpoint.RoutePattern.RawText!.Trim('/')
         where method != "GET" && path.Contains('{', StringComparison.Ordinal) && !Creating.Contains($"{method} {path}")

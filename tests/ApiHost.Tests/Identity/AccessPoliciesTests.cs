@@ -51,7 +51,7 @@ public sealed class AccessPoliciesTests(ApiFixture fixture)
     {
         foreach (var endpoint in GetEndpoints())
         {
-            var access = EndpointAccess.Describe(endpoint).ShouldNotBeNull(endpoint.DisplayName);
+            var access = EndpointAuthorizationSummary.FromEndpoint(endpoint).ShouldNotBeNull(endpoint.DisplayName);
             var requirements = endpoint.Metadata.GetOrderedMetadata<AuthorizationPolicy>().SelectMany(policy => policy.Requirements);
             var documented = access.Roles.Append(access.BreakGlassRole).OfType<string>().ToList();
             foreach (var requirement in requirements.OfType<RoleRequirement>())

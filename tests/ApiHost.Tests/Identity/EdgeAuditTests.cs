@@ -26,24 +26,24 @@ public sealed class EdgeAuditTests(ApiFixture fixture)
     public async Task FloodOfForbiddenRequests_IsBounded_AndCounted()
     {
         var tenant = fixture.NewTenant();
-        for (var i = 0; i < EdgeAudit.RowsPerMinute + 5; i++)
+        for (var i = 0; i < DeniedRequestAuditor.MaxEntriesPerMinute + 5; i++)
             await tenant.Viewer.Put("/api/v1/feature-flags/ui.task_workspace.enabled", new { enabled = true });
-        await fixture.Host.Api.Services.GetRequiredService<EdgeAudit>().Flush();
+        await fixture.Host.Api.Services.GetRequiredService<DeniedRequestAuditor>().FlushAggregatedEntriesAsync();
         var rows = await Rows(tenant);
         rows.Count(r => Text(r, "object") == "PUT /api/v1/feature-flags/ui.task_workspace.enabled")
-            .ShouldBeLessThanOrEqualTo(2 * EdgeAudit.RowsPerMinute);
+            .ShouldBeLessThanOrEqualTo(2 * DeniedRequestAuditor.MaxEntriesPerMinute);
         rows.ShouldContain(r => Text(r, "object") == "requests" && Text(r, "outcome") == "forbidden");
     }
 
     [Fact]
     public async Task RequestsWithoutAToken_AreCountedByAddress()
     {
-        var edge = fixture.Host.Api.Services.GetRequiredService<EdgeAudit>();
-        await edge.Flush();
+        var edge = fixture.Host.Api.Services.GetRequiredService<DeniedRequestAuditor>();
+        await edge.FlushAggregatedEntriesAsync();
         for (var i = 0; i < 3; i++) (await fixture.Host.Client("nonsense").Get("/api/v1/executions")).ShouldBeProblem(401, "unauthorized");
-        await edge.Flush();
+        await edge.FlushAggregatedEntriesAsync();
         var log = fixture.Host.Api.Services.GetRequiredService<IAuditLog>();
-        var page = await log.List(new TenantId("system"), 50, null, CancellationToken.None);
+        var page = await log.ListEntriesAsync(new TenantId("system"), 50, null, CancellationToken.None);
         page.Items.ShouldContain(e =>
             e.Outcome == "unauthorized" && e.Actor == "anonymous" && e.Ip == "127.0.0.1" && e.Detail!.Contains("request(s)")
         );

@@ -90,7 +90,7 @@ public sealed class IssuerTokenTests : IAsyncLifetime
         "email_verified")]
     [InlineData("\"aud\":\"cavra\",\"sub\":\"s\",\"_claim_names\":{\"groups\":\"src1\"}", "CLAIMS:DEFAULT_TENANT=a|CLAIMS:ROLES=groups", "groups")]
     public async Task ATokenThatIsRefused_SaysWhichClaim(string claims, string settings, string claim) =>
-        (await Read(claims, settings)).Fault!.Claim.ShouldBe(claim);
+        (await Read(claims, settings)).Error!.Claim.ShouldBe(claim);
 
     [Fact]
     public async Task APersonInManyGroups_HasThemAll()
@@ -100,7 +100,7 @@ public sealed class IssuerTokenTests : IAsyncLifetime
         var (actor, _, _) = await Read($"\"aud\":\"cavra\",\"sub\":\"s\",\"tenant\":\"t\",\"roles\":[{groups}]", "");
 
         actor!.Roles.Length.ShouldBe(301);
-        actor.Holds(Roles.Operator).ShouldBeTrue();
+        actor.HasRole(Roles.Operator).ShouldBeTrue();
     }
 
     [Fact]
@@ -125,23 +125,23 @@ public sealed class IssuerTokenTests : IAsyncLifetime
         var poller = new Poller(TestHost.Patience, TimeSpan.FromMilliseconds(20));
         return await poller.ReadUntilAsync(async () =>
         {
-            await using var file = new FileStream(Path.Combine(host.Data.Logs, "api.log"), FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            await using var file = new FileStream(Path.Combine(host.Data.LogsDirectory, "api.log"), FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
             using var reader = new StreamReader(file);
             var written = (await reader.ReadToEndAsync()).Split('\n')[..^1];
             return string.Join('\n', written.Where(l => l.Contains("Token rejected", StringComparison.Ordinal)));
         }, refusals => refusals.Length > 0, "'Token rejected' in api.log");
     }
 
-    private async Task<TokenVerdict> Read(string claims, string settings)
+    private async Task<TokenClaimsResult> Read(string claims, string settings)
     {
         var values = settings.Split('|', StringSplitOptions.RemoveEmptyEntries).Select(s => s.Split('=', 2)).ToDictionary(
             s => s[0], s => (string?)s[1]);
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(values).Build();
-        using var keys = new KeyRing(_issuer.Address + "/jwks", new HttpClient(), TimeProvider.System, NullLogger<KeyRing>.Instance);
-        await keys.Load(CancellationToken.None);
-        var judge = new TokenClaims(_issuer.Address, [values.GetValueOrDefault("AUDIENCE") ?? "cavra"], ClaimSettings.Read(configuration),
+        using var keys = new JwksKeyCache(_issuer.Address + "/jwks", new HttpClient(), TimeProvider.System, NullLogger<JwksKeyCache>.Instance);
+        await keys.LoadInitialKeysAsync(CancellationToken.None);
+        var judge = new TokenClaimsValidator(_issuer.Address, [values.GetValueOrDefault("AUDIENCE") ?? "cavra"], ClaimSettingsReader.ReadClaimMap(configuration),
             TimeProvider.System);
-        return await new TokenReader(keys, judge).Read(Sign(claims), CancellationToken.None);
+        return await new JwtVerifier(keys, judge).VerifyTokenAsync(Sign(claims), CancellationToken.None);
     }
 
     private string Sign(string claims)

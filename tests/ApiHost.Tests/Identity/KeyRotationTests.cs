@@ -12,12 +12,12 @@ public sealed class KeyRotationTests : IAsyncLifetime, IDisposable
     private readonly ManualTimeProvider _time = new();
     private readonly List<string> _folders = [];
     private IssuerStandIn _issuer = null!;
-    private KeyRing _keys = null!;
+    private JwksKeyCache _keys = null!;
 
     public async ValueTask InitializeAsync()
     {
         _issuer = await IssuerStandIn.Start();
-        _keys = new KeyRing(_issuer.Address + "/jwks", new HttpClient(), _time, NullLogger<KeyRing>.Instance);
+        _keys = new JwksKeyCache(_issuer.Address + "/jwks", new HttpClient(), _time, NullLogger<JwksKeyCache>.Instance);
     }
 
     public void Dispose() => _keys.Dispose();
@@ -32,7 +32,7 @@ public sealed class KeyRotationTests : IAsyncLifetime, IDisposable
     public async Task IssuerRotatesItsKey_NewTokens_AreGoodWithoutARestart()
     {
         using var first = Publish();
-        await _keys.Load(CancellationToken.None);
+        await _keys.LoadInitialKeysAsync(CancellationToken.None);
         (await Subject(first)).ShouldBe("s");
 
         // Twice: the second look fails in other ways than the first.
@@ -50,10 +50,10 @@ public sealed class KeyRotationTests : IAsyncLifetime, IDisposable
     public async Task ForgedKeyIds_AskTheIssuer_AtMostOnceInHalfAMinute()
     {
         using var signer = Publish();
-        await _keys.Load(CancellationToken.None);
+        await _keys.LoadInitialKeysAsync(CancellationToken.None);
         _time.Advance(TimeSpan.FromSeconds(31));
 
-        for (var forged = 0; forged < 20; forged++) (await _keys.Find("forged-" + forged, CancellationToken.None)).ShouldBeNull();
+        for (var forged = 0; forged < 20; forged++) (await _keys.FindSigningKeyAsync("forged-" + forged, CancellationToken.None)).ShouldBeNull();
 
         _issuer.KeyRequests.ShouldBe(2);
         (await Subject(signer)).ShouldBe("s");
@@ -63,14 +63,14 @@ public sealed class KeyRotationTests : IAsyncLifetime, IDisposable
     public async Task IssuerWithdrawsAKey_WithinTheHour_ItsTokensAreRefused()
     {
         using var withdrawn = Publish();
-        await _keys.Load(CancellationToken.None);
+        await _keys.LoadInitialKeysAsync(CancellationToken.None);
         using var next = Publish();
         _time.Advance(TimeSpan.FromHours(1));
 
-        await _keys.Find(withdrawn.KeyId, CancellationToken.None);
+        await _keys.FindSigningKeyAsync(withdrawn.KeyId, CancellationToken.None);
 
         // The look goes on in the background; one for the new key waits for it.
-        (await _keys.Find(next.KeyId, CancellationToken.None)).ShouldNotBeNull();
+        (await _keys.FindSigningKeyAsync(next.KeyId, CancellationToken.None)).ShouldNotBeNull();
         (await Subject(withdrawn)).ShouldBeNull();
     }
 
@@ -79,7 +79,7 @@ public sealed class KeyRotationTests : IAsyncLifetime, IDisposable
     {
         using var signer = Publish();
         _issuer.IsAway = true;
-        await _keys.Load(CancellationToken.None);
+        await _keys.LoadInitialKeysAsync(CancellationToken.None);
         (await Subject(signer)).ShouldBeNull();
 
         _issuer.IsAway = false;
@@ -90,35 +90,36 @@ public sealed class KeyRotationTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task AnAddressThatHoldsNoKeys_StopsTheStart()
     {
-        using var keys = new KeyRing(_issuer.Address + "/wrong", new HttpClient(), _time, NullLogger<KeyRing>.Instance);
-        (await Should.ThrowAsync<InvalidOperationException>(() => keys.Load(CancellationToken.None))).Message.ShouldContain("CAVRA_JWKS");
+        using var keys = new JwksKeyCache(_issuer.Address + "/wrong", new HttpClient(), _time, NullLogger<JwksKeyCache>.Instance);
+        (await Should.ThrowAsync<InvalidOperationException>(() => keys.LoadInitialKeysAsync(CancellationToken.None))).Message.ShouldContain("CAVRA_JWKS");
     }
 
     [Fact]
     public async Task IssuerIsAway_ItsKnownKeys_StayGood()
     {
         using var signer = Publish();
-        await _keys.Load(CancellationToken.None);
+        await _keys.LoadInitialKeysAsync(CancellationToken.None);
         _issuer.Jwks = "<html>maintenance";
         _time.Advance(TimeSpan.FromHours(2));
 
-        (await _keys.Find("another", CancellationToken.None)).ShouldBeNull();
+        (await _keys.FindSigningKeyAsync("another", CancellationToken.None)).ShouldBeNull();
         (await Subject(signer)).ShouldBe("s");
     }
 
-    private DevelopmentIssuer Publish()
+    private DevelopmentTokenIssuer Publish()
     {
         var folder = Directory.CreateTempSubdirectory("cavra-keys-").FullName;
         _folders.Add(folder);
-        var issuer = DevelopmentIssuer.LoadOrCreate(new DataDirectory(folder));
-        _issuer.Jwks = issuer.Jwks();
+        var issuer = DevelopmentTokenIssuer.LoadOrCreate(new DataDirectory(folder));
+        _issuer.Jwks = issuer.ExportJwks();
         return issuer;
     }
 
-    private async Task<string?> Subject(DevelopmentIssuer signer)
+    private async Task<string?> Subject(DevelopmentTokenIssuer signer)
     {
-        var reader = new TokenReader(_keys, new TokenClaims(
-            DevelopmentIssuer.DefaultIssuer, [DevelopmentIssuer.DefaultAudience], ClaimMap.Default, _time));
-        return (await reader.Read(signer.Mint(new TokenRequest { Subject = "s", Tenant = "t" }, _time), CancellationToken.None)).Actor?.Subject;
+        var reader = new JwtVerifier(_keys, new TokenClaimsValidator(
+            DevelopmentTokenIssuer.DefaultIssuer, [DevelopmentTokenIssuer.DefaultAudience], TokenClaimMapping.Default, _time));
+        return (await reader.VerifyTokenAsync(
+            signer.CreateToken(new DevelopmentTokenRequest { Subject = "s", Tenant = "t" }, _time), CancellationToken.None)).Actor?.Subject;
     }
 }

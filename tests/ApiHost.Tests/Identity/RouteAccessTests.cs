@@ -192,7 +192,7 @@ public sealed class RouteAccessTests(ApiFixture fixture)
     [Fact]
     public void D01_EveryRoute_HasItsAccess_AndIsTestedHere()
     {
-        foreach (var endpoint in Endpoints()) EndpointAccess.Describe(endpoint).ShouldNotBeNull(endpoint.DisplayName);
+        foreach (var endpoint in Endpoints()) EndpointAuthorizationSummary.FromEndpoint(endpoint).ShouldNotBeNull(endpoint.DisplayName);
         Guarded().Select(g => g.Route).ShouldBe(Bodies.Keys, ignoreOrder: true);
     }
 
@@ -271,9 +271,9 @@ public sealed class RouteAccessTests(ApiFixture fixture)
         return fixture.Host.Client(token).Send(new HttpMethod(method), path, body);
     }
 
-    private IEnumerable<(string Route, EndpointAccess Access)> Guarded() =>
+    private IEnumerable<(string Route, EndpointAuthorizationSummary Access)> Guarded() =>
         from endpoint in Endpoints()
-        let access = EndpointAccess.Describe(endpoint)!
+        let access = EndpointAuthorizationSummary.FromEndpoint(endpoint)!
         where access is { IsAnonymous: false, IsWorker: false }
         from method in endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods
         select ($"{method} /{endpoint.RoutePattern.RawText!.Trim('/')}", access);

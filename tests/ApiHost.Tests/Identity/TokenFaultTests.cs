@@ -11,7 +11,7 @@ namespace Cavra.Actors.ApiHost.Tests.Identity;
 /// <summary>What a refused token's owner is told, and which keys of an issuer count.</summary>
 public sealed class TokenFaultTests : IDisposable
 {
-    private static readonly TokenRequest Good = new() { Subject = "s", Tenant = "t" };
+    private static readonly DevelopmentTokenRequest Good = new() { Subject = "s", Tenant = "t" };
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-faults-").FullName;
     private readonly ManualTimeProvider _time = new();
 
@@ -21,13 +21,13 @@ public sealed class TokenFaultTests : IDisposable
     public async Task ARefusedToken_IsToldWhatIsWrongWithIt()
     {
         var data = new DataDirectory(_folder);
-        using var issuer = DevelopmentIssuer.LoadOrCreate(data);
-        using var keys = new KeyRing(data.Jwks, new HttpClient(), _time, NullLogger<KeyRing>.Instance);
-        await keys.Load(CancellationToken.None);
-        var reader = new TokenReader(keys, new TokenClaims(
-            DevelopmentIssuer.DefaultIssuer, [DevelopmentIssuer.DefaultAudience], ClaimMap.Default, _time));
-        async Task<string?> Fault(string token) => (await reader.Read(token, CancellationToken.None)).Fault?.ToString();
-        string Mint(TokenRequest request) => issuer.Mint(request, _time);
+        using var issuer = DevelopmentTokenIssuer.LoadOrCreate(data);
+        using var keys = new JwksKeyCache(data.JwksFile, new HttpClient(), _time, NullLogger<JwksKeyCache>.Instance);
+        await keys.LoadInitialKeysAsync(CancellationToken.None);
+        var reader = new JwtVerifier(keys, new TokenClaimsValidator(
+            DevelopmentTokenIssuer.DefaultIssuer, [DevelopmentTokenIssuer.DefaultAudience], TokenClaimMapping.Default, _time));
+        async Task<string?> Fault(string token) => (await reader.VerifyTokenAsync(token, CancellationToken.None)).Error?.ToString();
+        string Mint(DevelopmentTokenRequest request) => issuer.CreateToken(request, _time);
         var parts = Mint(Good).Split('.');
 
         (await Fault(string.Join('.', parts))).ShouldBeNull();
@@ -70,11 +70,11 @@ public sealed class TokenFaultTests : IDisposable
             """{"kty":"RSA","kid":"empty"}""",
         ];
 
-        var read = IssuerKeys.Read($$"""{"keys":[{{string.Join(',', keys)}}]}""");
+        var read = JwksParser.ParseSigningKeys($$"""{"keys":[{{string.Join(',', keys)}}]}""");
 
         read.Keys.ShouldBe(["rsa", "ec"], ignoreOrder: true);
         read["rsa"].ShouldBeOfType<Microsoft.IdentityModel.Tokens.RsaSecurityKey>();
-        Should.Throw<FormatException>(() => IssuerKeys.Read("<html>")).Message.ShouldStartWith("not a valid JWKS document");
+        Should.Throw<FormatException>(() => JwksParser.ParseSigningKeys("<html>")).Message.ShouldStartWith("not a valid JWKS document");
     }
 
     private static string Rsa(string id, RSA key, string more)

@@ -101,8 +101,8 @@ public sealed class TokenTests(ApiFixture fixture)
     private (string, string)[] Authorization(string forgery)
     {
         var host = fixture.Host;
-        TokenRequest good = new() { Subject = "s", Tenant = "tokens", Roles = ["viewer"] };
-        string Mint(TokenRequest request) => host.Issuer.Mint(request, TimeProvider.System);
+        DevelopmentTokenRequest good = new() { Subject = "s", Tenant = "tokens", Roles = ["viewer"] };
+        string Mint(DevelopmentTokenRequest request) => host.Issuer.CreateToken(request, TimeProvider.System);
         var parts = Mint(good).Split('.');
         return forgery switch
         {
@@ -111,7 +111,7 @@ public sealed class TokenTests(ApiFixture fixture)
             "alg none" => Bearer(Encode("""{"alg":"none","typ":"JWT"}""") + "." + parts[1] + "."),
             "alg none with signature" => Bearer(Encode($$"""{"alg":"none","kid":"{{host.Issuer.KeyId}}"}""") + "." + parts[1] + "." + parts[2]),
             "HS256 with the public key" => Bearer(Hmac(PublicKeyPem())),
-            "HS256 with the JWKS" => Bearer(Hmac(host.Issuer.Jwks())),
+            "HS256 with the JWKS" => Bearer(Hmac(host.Issuer.ExportJwks())),
             "unknown kid" => Bearer(Mint(good with { KeyId = "another" })),
             "kid is a path" => Bearer(Mint(good with { KeyId = "../../../../etc/passwd" })),
             "no kid" => Bearer(Sign("""{"alg":"ES256"}""", Claims())),
@@ -176,7 +176,7 @@ public sealed class TokenTests(ApiFixture fixture)
     private string Sign(string header, string claims)
     {
         using var key = ECDsa.Create();
-        key.ImportFromPem(File.ReadAllText(fixture.Host.Data.IssuerKey));
+        key.ImportFromPem(File.ReadAllText(fixture.Host.Data.IssuerKeyFile));
         var signed = Encode(header) + "." + Encode(claims);
         return signed + "." + Base64Url.EncodeToString(key.SignData(Encoding.ASCII.GetBytes(signed), HashAlgorithmName.SHA256));
     }
@@ -190,7 +190,7 @@ public sealed class TokenTests(ApiFixture fixture)
     private string PublicKeyPem()
     {
         using var key = ECDsa.Create();
-        key.ImportFromPem(File.ReadAllText(fixture.Host.Data.IssuerKey));
+        key.ImportFromPem(File.ReadAllText(fixture.Host.Data.IssuerKeyFile));
         return key.ExportSubjectPublicKeyInfoPem();
     }
 

@@ -116,8 +116,8 @@ public sealed class InvestigationTests(ApiFixture fixture)
 
         using var key = EvidencePublicKey.FromPem((await tenant.Viewer.Get("/api/v1/keys"))["keys"][0].GetProperty("pem").GetString()!);
         using var file = new MemoryStream(bytes);
-        var result = BundleVerifier.Verify(file, [key], []);
-        result.Verdict.ShouldBe(Verdict.Intact);
+        var result = EvidenceVerifier.Verify(file, [key], []);
+        result.Verdict.ShouldBe(EvidenceVerdict.Intact);
         result.Archive!.Runs.Select(r => r.SessionId).ShouldBe([run]);
         result.Archive.Investigation!.TicketId.ShouldBe("INC-1");
         result.Archive.Comments!.Select(c => c.Text).ShouldBe(["old logs fill the disk"]);

@@ -31,7 +31,7 @@ public sealed class NotificationTests(NotificationHost host) : IClassFixture<Not
             {
                 got.Headers["X-Cavra-Signature"]
                     .ShouldBe(
-                        ConnectorClient.Sign(
+                        NotificationClient.ComputeSignature(
                             "hook-secret",
                             long.Parse(got.Headers["X-Cavra-Timestamp"]),
                             System.Text.Encoding.UTF8.GetBytes(got.Body)

@@ -25,7 +25,7 @@ public sealed class LogEventIdTests
     // The host refers to every part that logs, the worker's included.
     private static Assembly[] Product()
     {
-        var (found, open) = (new Dictionary<string, Assembly>(StringComparer.Ordinal), new Queue<Assembly>([typeof(RunningApi).Assembly]));
+        var (found, open) = (new Dictionary<string, Assembly>(StringComparer.Ordinal), new Queue<Assembly>([typeof(ApiServer).Assembly]));
         while (open.TryDequeue(out var assembly))
         {
             if (!found.TryAdd(assembly.GetName().Name!, assembly)) continue;

@@ -77,7 +77,7 @@ public sealed class MetricsTests(ApiFixture fixture)
         var counter = book.Meter.CreateCounter<long>("things_total", description: "Things");
         for (var n = 0; n < 1000; n++) counter.Add(1, new KeyValuePair<string, object?>("worker_id", $"w-{n}"), new("status", "a\"b\\c\nd"));
 
-        var lines = System.Text.Encoding.UTF8.GetString(book.Render()).Split('\n');
+        var lines = System.Text.Encoding.UTF8.GetString(book.RenderPrometheusText()).Split('\n');
 
         lines.Count(l => l.StartsWith("things_total{", StringComparison.Ordinal)).ShouldBe(201);
         lines.ShouldContain("""things_total{worker_id="other",status="a\"b\\c\nd"} 800""");
@@ -90,8 +90,8 @@ public sealed class MetricsTests(ApiFixture fixture)
         book.Meter.CreateObservableGauge("broken", Gone);
         book.Meter.CreateObservableGauge("sound", () => 7);
 
-        book.Render();
-        var lines = System.Text.Encoding.UTF8.GetString(book.Render()).Split('\n');
+        book.RenderPrometheusText();
+        var lines = System.Text.Encoding.UTF8.GetString(book.RenderPrometheusText()).Split('\n');
 
         lines.ShouldContain("sound 7");
         lines.ShouldContain(l => Regex.IsMatch(l, "^metrics_unread_total [1-9]", RegexOptions.None, TimeSpan.FromSeconds(1)));
@@ -110,7 +110,7 @@ public sealed class MetricsTests(ApiFixture fixture)
                 foreach (var counter in counters) counter.Add(1, new KeyValuePair<string, object?>("n", value));
         });
 
-        while (!begin.IsCompleted) book.Render().ShouldNotBeEmpty();
+        while (!begin.IsCompleted) book.RenderPrometheusText().ShouldNotBeEmpty();
 
         await begin;
     }

@@ -111,17 +111,17 @@ public sealed class OnCallTests : IAsyncLifetime
         _pagerDuty.Entries.Add(("PI7DH85", "Abel@Example.com", now.AddHours(-1), now.AddHours(8)));
         _pagerDuty.Entries.Add(("PI7DH85", "Carl@example.com", now.AddHours(-1), now.AddHours(8)));
         _pagerDuty.Unused.Add("PI7DH85");
-        var schedules = _host.Api.Services.GetRequiredService<OnCallSchedules>();
+        var schedules = _host.Api.Services.GetRequiredService<OnCallScheduleService>();
 
         await Refresh();
-        schedules.RolesOf(new("acme"), "abel").ShouldBe(["on-call(payments)"]);
-        schedules.RolesOf(new("acme"), "carl@example.com").ShouldBe(["on-call(payments)"]);
-        schedules.RolesOf(new("acme"), "Abel").ShouldBeEmpty();
+        schedules.GetOnCallRoles(new("acme"), "abel").ShouldBe(["on-call(payments)"]);
+        schedules.GetOnCallRoles(new("acme"), "carl@example.com").ShouldBe(["on-call(payments)"]);
+        schedules.GetOnCallRoles(new("acme"), "Abel").ShouldBeEmpty();
 
         _pagerDuty.Entries.Clear();
         await Refresh();
         (await Problem())!.ShouldContain("PagerDuty lists no on-call shifts for PI7DH85");
-        schedules.RolesOf(new("acme"), "abel").ShouldBeEmpty();
+        schedules.GetOnCallRoles(new("acme"), "abel").ShouldBeEmpty();
     }
 
     [Fact]
@@ -134,7 +134,8 @@ public sealed class OnCallTests : IAsyncLifetime
         (await _tenant.Viewer.Get("/api/v1/on-call"))["items"][0].GetProperty("people").GetArrayLength().ShouldBe(0);
     }
 
-    private Task Refresh() => _host.Api.Services.GetRequiredService<OnCallSchedules>().Refresh(TestContext.Current.CancellationToken);
+    private Task Refresh() =>
+        _host.Api.Services.GetRequiredService<OnCallScheduleService>().RefreshSchedulesAsync(TestContext.Current.CancellationToken);
 
     private async Task<string?> Problem() =>
         (await _tenant.Viewer.Get("/api/v1/on-call"))["items"][0].TryGetProperty("problem", out var problem) ? problem.GetString() : null;

@@ -51,30 +51,30 @@ public sealed class DashboardTests
     public void Cookie_EndsWithTheToken_AndAfterAnHourAtMost(double tokenHours, int minutes)
     {
         var time = new ManualTimeProvider();
-        var cookie = new DashboardCookie(new EphemeralDataProtectionProvider(), new WallClock(time));
+        var cookie = new DashboardCookieManager(new EphemeralDataProtectionProvider(), new WallClock(time));
         var services = new ServiceCollection().AddSingleton(cookie).BuildServiceProvider();
-        var caller = new Caller(
+        var caller = new AuthenticatedCaller(
             new Actor { Subject = "ada", Tenant = new TenantId("demo") },
             time.Start.AddHours(tokenHours),
-            new RequestBudgets(time, 1, 1).Of("demo", "ada")
+            new RequestRateLimiterCache(time, 1, 1).GetOrCreateLimiter("demo", "ada")
         );
         var answer = new DefaultHttpContext();
         // More than one cookie can hold.
         var token = new string('t', 6000);
 
-        cookie.Give(answer, caller, token).ShouldBe(time.Start.AddMinutes(minutes));
+        cookie.IssueCookie(answer, caller, token).ShouldBe(time.Start.AddMinutes(minutes));
 
         var request = new DefaultHttpContext { RequestServices = services };
         (request.Request.Method, request.Request.Path) = ("GET", "/orleans/ClusterStats");
         request.Request.Headers.Cookie = string.Join("; ", answer.Response.Headers.SetCookie.Select(c => c!.Split(';')[0]));
-        DashboardCookie.Token(request).ShouldBe(token);
+        DashboardCookieManager.GetDashboardToken(request).ShouldBe(token);
         request.Request.Path = "/orleans-other";
-        DashboardCookie.Token(request).ShouldBeNull();
+        DashboardCookieManager.GetDashboardToken(request).ShouldBeNull();
         (request.Request.Method, request.Request.Path) = ("POST", "/orleans/");
-        DashboardCookie.Token(request).ShouldBeNull();
+        DashboardCookieManager.GetDashboardToken(request).ShouldBeNull();
         request.Request.Method = "GET";
         time.Advance(TimeSpan.FromMinutes(minutes));
-        DashboardCookie.Token(request).ShouldBeNull();
+        DashboardCookieManager.GetDashboardToken(request).ShouldBeNull();
     }
 
     [Fact]

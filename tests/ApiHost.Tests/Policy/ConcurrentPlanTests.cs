@@ -25,16 +25,16 @@ public sealed class ConcurrentPlanTests(ApiFixture api)
             EnvironmentProfile = EnvironmentProfile.DevFlex,
         };
         var slow = cached with { RunbookId = await tenant.GatedRunbook() };
-        await catalog.Plan(cached);
+        await catalog.PlanSessionAsync(cached);
         using var release = new ManualResetEventSlim();
         var threads = services.GetRequiredService<IPlanThreads>();
-        var busy = Enumerable.Range(0, Silo.Runbooks.PlanThreads.MaxThreadsPerTenant)
+        var busy = Enumerable.Range(0, Silo.Runbooks.PlanThreadScheduler.MaxThreadsPerTenant)
             .Select(_ => threads.RunAsync(id, () => release.Wait(TestHost.Patience))).ToList();
 
-        var pending = catalog.Plan(slow);
+        var pending = catalog.PlanSessionAsync(slow);
         try
         {
-            (await catalog.Plan(cached)).Plan.ShouldNotBeNull();
+            (await catalog.PlanSessionAsync(cached)).Plan.ShouldNotBeNull();
             await tenant.Runbook("rb-other", "  - {name: Look, command: [df]}\n");
             pending.IsCompleted.ShouldBeFalse();
         }

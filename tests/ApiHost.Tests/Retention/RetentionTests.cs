@@ -127,8 +127,8 @@ public sealed class RetentionTests(RetentionTests.UsualHost usual) : IClassFixtu
         var archiver = host.Api.Services.GetRequiredService<SessionArchiver>();
         var due = new DueSession(new(id), "INC-1", DateTimeOffset.UtcNow);
 
-        (await archiver.Archive(new("t-two"), due, CancellationToken.None)).ShouldBeTrue();
-        (await archiver.Archive(new("t-two"), due, CancellationToken.None)).ShouldBeFalse();
+        (await archiver.TryArchiveSessionAsync(new("t-two"), due, CancellationToken.None)).ShouldBeTrue();
+        (await archiver.TryArchiveSessionAsync(new("t-two"), due, CancellationToken.None)).ShouldBeFalse();
 
         var noted = await host.Read($"SELECT location || ' ' || sha256 FROM session_archives WHERE session_id = {id}");
         var (location, sha256) = (noted.Split(' ')[0], noted.Split(' ')[1]);
@@ -136,7 +136,7 @@ public sealed class RetentionTests(RetentionTests.UsualHost usual) : IClassFixtu
 
         // A copy of the database from the moment before the bundle was recorded; both know the same archive.
         await host.Execute($"INSERT INTO archive_attempts (location, began_at) VALUES ('{location}', now())");
-        await archiver.RemoveUnrecorded(CancellationToken.None);
+        await archiver.DeleteOrphanedBundlesAsync(CancellationToken.None);
         File.Exists(location).ShouldBeTrue();
         (await host.Read("SELECT count(*)::text FROM archive_attempts")).ShouldBe("0");
     }
@@ -158,7 +158,7 @@ public sealed class RetentionTests(RetentionTests.UsualHost usual) : IClassFixtu
         await host.Execute("REVOKE INSERT ON session_archives FROM cavra_writer");
         var archiver = host.Api.Services.GetRequiredService<SessionArchiver>();
         await Should.ThrowAsync<Exception>(() =>
-            archiver.Archive(new("t-died"), new DueSession(new(id), "INC-1", DateTimeOffset.UtcNow), CancellationToken.None));
+            archiver.TryArchiveSessionAsync(new("t-died"), new DueSession(new(id), "INC-1", DateTimeOffset.UtcNow), CancellationToken.None));
         await host.Execute("GRANT INSERT ON session_archives TO cavra_writer");
         var left = Bundles().ShouldHaveSingleItem();
         // One that died earlier still left half of a file.
@@ -196,15 +196,15 @@ public sealed class RetentionTests(RetentionTests.UsualHost usual) : IClassFixtu
             Head = [.. Convert.FromHexString(await host.Read($"SELECT encode(head_hash, 'hex') FROM execution_sessions WHERE session_id = {id}"))],
             Tombstone = "signed",
         };
-        (await store.BeginArchive(archive.Location, archive.ArchivedAt)).ShouldBeTrue();
-        (await store.GiveUpArchives()).ShouldBe([archive.Location]);
+        (await store.TryStartArchiveAsync(archive.Location, archive.ArchivedAt)).ShouldBeTrue();
+        (await store.AbandonPendingArchivesAsync()).ShouldBe([archive.Location]);
 
-        (await store.Save(archive)).ShouldBeFalse("its file may be gone");
+        (await store.TrySaveArchiveAsync(archive)).ShouldBeFalse("its file may be gone");
 
-        await store.ForgetArchive(archive.Location);
-        (await store.Save(archive)).ShouldBeFalse();
-        (await store.BeginArchive(archive.Location, archive.ArchivedAt)).ShouldBeTrue();
-        (await store.Save(archive)).ShouldBeTrue();
+        await store.RemovePendingArchiveAsync(archive.Location);
+        (await store.TrySaveArchiveAsync(archive)).ShouldBeFalse();
+        (await store.TryStartArchiveAsync(archive.Location, archive.ArchivedAt)).ShouldBeTrue();
+        (await store.TrySaveArchiveAsync(archive)).ShouldBeTrue();
     }
 
     [Fact]
@@ -262,7 +262,8 @@ public sealed class RetentionTests(RetentionTests.UsualHost usual) : IClassFixtu
         ["RETENTION:S3:SECRET_FILE"] = secret,
     };
 
-    private static Task<bool> Sweep(TestHost host) => host.Api.Services.GetRequiredService<RetentionSweeper>().Sweep(CancellationToken.None);
+    private static Task<bool> Sweep(TestHost host) =>
+        host.Api.Services.GetRequiredService<RetentionSweeper>().SweepAllTenantsAsync(CancellationToken.None);
 
     private static Task EndedDaysAgo(TestHost host, long id, int days) =>
         host.Execute($"UPDATE execution_sessions SET completed_at = now() - interval '{days} days' WHERE session_id = {id}");
@@ -294,7 +295,7 @@ public sealed class RetentionTests(RetentionTests.UsualHost usual) : IClassFixtu
         ((int)answer.StatusCode).ShouldBe(200, Encoding.UTF8.GetString(bundle));
         var pem = (await tenant.Viewer.Get("/api/v1/keys"))["keys"][0].GetProperty("pem").GetString()!;
         using var key = EvidencePublicKey.FromPem(pem);
-        BundleVerifier.Verify(new MemoryStream(bundle), [key], []).Verdict.ShouldBe(Verdict.Intact);
+        EvidenceVerifier.Verify(new MemoryStream(bundle), [key], []).Verdict.ShouldBe(EvidenceVerdict.Intact);
     }
 
     /// <summary>A host for tests that look at runs of their own tenant alone.</summary>

@@ -38,14 +38,14 @@ public sealed class SampleRunbookTests
     {
         var folder = Directory.CreateTempSubdirectory("cavra-samples-").FullName;
         await using var host = await TestHost.Start(new() { ["RUNBOOKS"] = folder });
-        var (tenant, admin) = (new Tenant(host, "demo"), host.Client(host.Api.Dev.Tokens["admin"]));
+        var (tenant, admin) = (new Tenant(host, "demo"), host.Client(host.Api.DevFile.Tokens["admin"]));
         await Store("rb-once", "first");
         await Store("rb-twice", "first");
         await Store("rb-twice", "second");
         await Store("rb-edited", "first");
         await Store("rb-edited", "ours");
         // That release noted nothing.
-        File.Delete(host.Data.Samples);
+        File.Delete(host.Data.SamplesPath);
         Write(folder, "rb-once", "changed");
         Write(folder, "rb-twice", "second");
         Write(folder, "rb-edited", "changed");
@@ -80,19 +80,19 @@ public sealed class SampleRunbookTests
         await using var host = await TestHost.Start(new() { ["RUNBOOKS"] = folder });
         var calls = 0;
         var grains = Recorder.Of<IGrainFactory>((_, _) => ++calls > 0 ? throw new TimeoutException() : null);
-        var samples = ActivatorUtilities.CreateInstance<SampleRunbooks>(
+        var samples = ActivatorUtilities.CreateInstance<SampleRunbookStartupService>(
             host.Api.Services, ActivatorUtilities.CreateInstance<SampleRunbookLoader>(host.Api.Services, grains));
-        File.Delete(host.Data.Samples);
+        File.Delete(host.Data.SamplesPath);
 
         await samples.StartedAsync(CancellationToken.None);
 
         calls.ShouldBeGreaterThan(1);
-        File.Exists(host.Data.Samples).ShouldBeFalse("the next start must know that it is the first that loads them");
+        File.Exists(host.Data.SamplesPath).ShouldBeFalse("the next start must know that it is the first that loads them");
         Directory.Delete(folder, recursive: true);
     }
 
     private static Task NextStart(TestHost host) =>
-        host.Api.Services.GetServices<IHostedService>().OfType<SampleRunbooks>().Single().StartedAsync(CancellationToken.None);
+        host.Api.Services.GetServices<IHostedService>().OfType<SampleRunbookStartupService>().Single().StartedAsync(CancellationToken.None);
 
     private static async Task<string> SourceOf(Tenant tenant, string id) =>
         (await tenant.Viewer.Get($"/api/v1/runbooks/{id}"))["source"].GetString()!;

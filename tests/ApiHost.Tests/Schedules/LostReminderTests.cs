@@ -24,7 +24,7 @@ public sealed class LostReminderTests
 
         // An hour later by the host's clock.
         await using var later = await TestHost.Start(new() { ["CLOCK_OFFSET"] = "+3601s" }, _ => database.OwnerConnectionString);
-        var viewer = later.Client(later.Api.Dev.Tokens["approver"]);
+        var viewer = later.Client(later.Api.DevFile.Tokens["approver"]);
         var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(50));
         await poller.UntilAsync(async () => (await viewer.Get(Nightly))["last_run"].ValueKind != JsonValueKind.Null);
 

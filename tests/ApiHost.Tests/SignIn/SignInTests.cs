@@ -92,10 +92,10 @@ public sealed class SignInTests(ApiFixture fixture)
             remote.Address,
             remote.Port
         );
-        LocalPeer.IsOwner(connection).ShouldBeTrue();
+        LoopbackPeerResolver.IsSameUserOrRoot(connection).ShouldBeTrue();
         connection.RemotePort = 1;
-        LocalPeer.UserOf(connection).ShouldBeNull();
-        LocalPeer.IsOwner(connection).ShouldBeFalse();
+        LoopbackPeerResolver.FindPeerUserId(connection).ShouldBeNull();
+        LoopbackPeerResolver.IsSameUserOrRoot(connection).ShouldBeFalse();
     }
 
     private HttpClient Browser() => new(new SocketsHttpHandler { CookieContainer = new(), AllowAutoRedirect = false }) { BaseAddress = Host.Address };

@@ -40,30 +40,30 @@ internal sealed class TestHost : IAsyncDisposable
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private readonly TestDatabase _database;
-    private readonly DevelopmentIssuer _issuer;
+    private readonly DevelopmentTokenIssuer _issuer;
 
     private readonly string _folder;
 
-    private TestHost(RunningApi api, TestDatabase database, string folder)
+    private TestHost(ApiServer api, TestDatabase database, string folder)
     {
         (Api, _database, _folder) = (api, database, folder);
-        _issuer = DevelopmentIssuer.LoadOrCreate(api.Settings.Data);
+        _issuer = DevelopmentTokenIssuer.LoadOrCreate(api.Settings.Data);
     }
 
-    public RunningApi Api { get; }
+    public ApiServer Api { get; }
 
     public DataDirectory Data => Api.Settings.Data;
 
     /// <summary>Its database, as its owner sees it.</summary>
     public string Database => _database.OwnerConnectionString;
 
-    public Uri Address => new(Api.Dev.Api);
+    public Uri Address => new(Api.DevFile.Api);
 
-    public Uri AgentAddress => new(Api.Dev.Agent);
+    public Uri AgentAddress => new(Api.DevFile.Agent);
 
-    public DevelopmentIssuer Issuer => _issuer;
+    public DevelopmentTokenIssuer Issuer => _issuer;
 
-    public WorkerAuthority Authority => Api.Services.GetRequiredService<WorkerAuthorities>().Signing;
+    public WorkerCertificateAuthority Authority => Api.Services.GetRequiredService<WorkerCertificateAuthorityStore>().SigningAuthority;
 
     /// <summary>Starts one; settings come on top of the tests' own.</summary>
     public static async Task<TestHost> Start(
@@ -89,7 +89,7 @@ internal sealed class TestHost : IAsyncDisposable
         var configuration = new ConfigurationBuilder().AddInMemoryCollection(values).Build();
         try
         {
-            return new TestHost(await RunningApi.Start(ApiSettings.Read(configuration, folder), configuration, clock), made, folder);
+            return new TestHost(await ApiServer.StartAsync(ApiSettings.Read(configuration, folder), configuration, clock), made, folder);
         }
         catch
         {
@@ -100,8 +100,8 @@ internal sealed class TestHost : IAsyncDisposable
     }
 
     public string Token(string subject, string tenant, params string[] roles) =>
-        _issuer.Mint(
-            new TokenRequest
+        _issuer.CreateToken(
+            new DevelopmentTokenRequest
             {
                 Subject = subject,
                 Tenant = tenant,
@@ -112,7 +112,8 @@ internal sealed class TestHost : IAsyncDisposable
 
     /// <summary>Creates the token of an issuer's service account that belongs to a person.</summary>
     public string CreateOwnedToken(string subject, string owner, string tenant, params string[] roles) =>
-        _issuer.Mint(new TokenRequest { Subject = subject, Owner = owner, Tenant = tenant, Roles = [.. roles] }, TimeProvider.System);
+        _issuer.CreateToken(
+            new DevelopmentTokenRequest { Subject = subject, Owner = owner, Tenant = tenant, Roles = [.. roles] }, TimeProvider.System);
 
     /// <summary>Does something to the host's database behind its back.</summary>
     public async Task Execute(string sql)

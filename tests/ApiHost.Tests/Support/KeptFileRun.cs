@@ -42,7 +42,7 @@ internal sealed class KeptFileRun : IAsyncDisposable
             answer.Status.ShouldBe(200, answer.Text);
             if (answer["whole"].GetBoolean()) return digest;
             stored = answer["stored"].GetInt64();
-            piece = [.. content.Skip((int)stored).Take(KeptFile.PieceBytes)];
+            piece = [.. content.Skip((int)stored).Take(KeptFile.ChunkBytes)];
         }
     }
 

@@ -7,5 +7,6 @@ internal sealed class SettableFormat : IClusterFormat
 {
     public int Level { get; set; }
 
-    public Task<ImmutableArray<FormatMember>> Members(CancellationToken cancellationToken) => Task.FromResult(ImmutableArray<FormatMember>.Empty);
+    public Task<ImmutableArray<FormatMember>> GetMembersAsync(CancellationToken cancellationToken) =>
+        Task.FromResult(ImmutableArray<FormatMember>.Empty);
 }

@@ -33,7 +33,8 @@ internal sealed class TestWorker : IAsyncDisposable
     public static HttpClient Client(TestHost host, string id, string tenant)
     {
 #pragma warning disable CA2000 // The client owns its handler.
-        return new HttpClient(new SocketsHttpHandler { SslOptions = TlsOf(host, host.Authority.IssueWorker(id, tenant, DateTimeOffset.UtcNow)) })
+        return new HttpClient(
+            new SocketsHttpHandler { SslOptions = TlsOf(host, host.Authority.IssueWorkerCertificate(id, tenant, DateTimeOffset.UtcNow)) })
         {
             BaseAddress = host.AgentAddress,
             Timeout = TestHost.Patience,
@@ -45,7 +46,7 @@ internal sealed class TestWorker : IAsyncDisposable
     public static SslClientAuthenticationOptions TlsOf(TestHost host, IssuedCertificate? issued) => TlsOf(host.Authority, issued);
 
     /// <summary>TLS options that trust a CA and show a certificate.</summary>
-    public static SslClientAuthenticationOptions TlsOf(WorkerAuthority authority, IssuedCertificate? issued)
+    public static SslClientAuthenticationOptions TlsOf(WorkerCertificateAuthority authority, IssuedCertificate? issued)
     {
         var root = X509Certificate2.CreateFromPem(authority.CertificatePem);
         var options = new SslClientAuthenticationOptions
@@ -78,7 +79,7 @@ internal sealed class TestWorker : IAsyncDisposable
     )
     {
         // One certificate for both: a worker's key is its identity.
-        var tls = TlsOf(host, host.Authority.IssueWorker(id, tenant, DateTimeOffset.UtcNow));
+        var tls = TlsOf(host, host.Authority.IssueWorkerCertificate(id, tenant, DateTimeOffset.UtcNow));
         return await Open(host, id, tls, protocol, Registration(concurrency, hasSsh, capabilities));
     }
 

@@ -118,21 +118,21 @@ public sealed class ApiTargetTests
         cli.Error.ShouldContain("not JSON: <html>hello");
     }
 
-    private static void WriteDevFile(CliRun cli, string address, string host = DataDirectory.DefaultHost)
+    private static void WriteDevFile(CliRun cli, string address, string host = DataDirectory.DefaultServerName)
     {
-        var data = DataDirectory.From(null, cli.Folder);
+        var data = DataDirectory.FromConfiguredPath(null, cli.Folder);
         new DevFile
         {
             Api = address,
             Agent = "https://127.0.0.1:2",
             Console = address,
-            AgentCa = data.WorkerAuthorityCertificate,
-            Jwks = data.Jwks,
+            AgentCa = data.WorkerCaCertificateFile,
+            Jwks = data.JwksFile,
             DataDir = data.Root,
             Database = "",
-            Logs = data.Logs,
-            Pids = data.PidsFile,
+            Logs = data.LogsDirectory,
+            Pids = data.PidsFilePath,
             Tokens = new[] { "viewer", "approver", "auditor" }.ToImmutableSortedDictionary(n => n, n => "token-" + n),
-        }.Write(data.DevFileOf(host));
+        }.Write(data.GetDevFilePath(host));
     }
 }

@@ -14,15 +14,15 @@ public sealed class DemoHostsTests
     public async Task HostEndedAndAnotherHalfMade_SecondCallRepairsThemAndLeavesTheRest_AndDownKeepsTheirKeys()
     {
         using var cli = new CliRun();
-        var data = DataDirectory.From(null, cli.Folder);
-        int Process(string host) => MachineProcess.Find(Path.Combine(data.Demo, host));
+        var data = DataDirectory.FromConfiguredPath(null, cli.Folder);
+        int Process(string host) => DemoHostProcessManager.FindProcessId(Path.Combine(data.DemoDirectory, host));
         try
         {
             (await Run(cli, "demo", "hosts")).ShouldBe(0, cli.Error);
             var former = Process("web-2");
-            await MachineProcess.EndAsync(Path.Combine(data.Demo, "web-1"), CancellationToken.None);
-            await MachineProcess.EndAsync(Path.Combine(data.Demo, "db-1"), CancellationToken.None);
-            Directory.Move(Path.Combine(data.Demo, "db-1"), Path.Combine(data.Demo, "db-1.new"));
+            await DemoHostProcessManager.KillHostAsync(Path.Combine(data.DemoDirectory, "web-1"), CancellationToken.None);
+            await DemoHostProcessManager.KillHostAsync(Path.Combine(data.DemoDirectory, "db-1"), CancellationToken.None);
+            Directory.Move(Path.Combine(data.DemoDirectory, "db-1"), Path.Combine(data.DemoDirectory, "db-1.new"));
 
             (await Run(cli, "demo", "hosts")).ShouldBe(0, cli.Error);
 
@@ -30,13 +30,13 @@ public sealed class DemoHostsTests
             Process("db-1").ShouldNotBe(0);
             Process("web-2").ShouldBe(former);
 
-            var key = MachineFiles.HostKeyOf(Path.Combine(data.Demo, "web-1"));
+            var key = DemoHostRootBuilder.ReadHostKey(Path.Combine(data.DemoDirectory, "web-1"));
             (await Run(cli, "down")).ShouldBe(0, cli.Error);
             cli.Out.ShouldContain("stopped the demo hosts");
-            foreach (var host in DemoHosts.All) Process(host.Name).ShouldBe(0);
-            MachineNetwork.Find(data.Demo).ShouldBeNull();
+            foreach (var host in DemoHostManager.All) Process(host.Name).ShouldBe(0);
+            DemoHostNetwork.FindByDirectory(data.DemoDirectory).ShouldBeNull();
             (await Run(cli, "demo", "hosts")).ShouldBe(0, cli.Error);
-            MachineFiles.HostKeyOf(Path.Combine(data.Demo, "web-1")).ShouldBe(key);
+            DemoHostRootBuilder.ReadHostKey(Path.Combine(data.DemoDirectory, "web-1")).ShouldBe(key);
         }
         finally
         {
@@ -44,40 +44,40 @@ public sealed class DemoHostsTests
         }
 
         cli.Out.ShouldContain("removed the demo hosts");
-        foreach (var host in DemoHosts.All) Process(host.Name).ShouldBe(0);
-        Directory.Exists(data.Demo).ShouldBeFalse();
-        MachineNetwork.Find(data.Demo).ShouldBeNull();
+        foreach (var host in DemoHostManager.All) Process(host.Name).ShouldBe(0);
+        Directory.Exists(data.DemoDirectory).ShouldBeFalse();
+        DemoHostNetwork.FindByDirectory(data.DemoDirectory).ShouldBeNull();
     }
 
     [SshHostsFact]
     public async Task DirectoryCopiedAndThenMoved_OnlyItsOwnHostsAreRemoved()
     {
         using var cli = new CliRun();
-        var data = DataDirectory.From(null, cli.Folder);
+        var data = DataDirectory.FromConfiguredPath(null, cli.Folder);
         var moved = new DataDirectory(Path.Combine(cli.Folder, "moved"));
         try
         {
             (await Run(cli, "demo", "hosts")).ShouldBe(0, cli.Error);
-            var host = MachineProcess.Find(Path.Combine(data.Demo, "web-1"));
+            var host = DemoHostProcessManager.FindProcessId(Path.Combine(data.DemoDirectory, "web-1"));
             using (var cp = Process.Start("cp", ["-a", data.Root, Path.Combine(cli.Folder, "copy")])) await cp.WaitForExitAsync();
 
             (await Run(cli.With("CAVRA_DATA", "copy"), "demo", "hosts", "--remove")).ShouldBe(0, cli.Error);
-            MachineProcess.Find(Path.Combine(data.Demo, "web-1")).ShouldBe(host);
+            DemoHostProcessManager.FindProcessId(Path.Combine(data.DemoDirectory, "web-1")).ShouldBe(host);
 
             Directory.Move(data.Root, moved.Root);
-            MachineProcess.Find(Path.Combine(moved.Demo, "web-1")).ShouldBe(host);
+            DemoHostProcessManager.FindProcessId(Path.Combine(moved.DemoDirectory, "web-1")).ShouldBe(host);
         }
         finally
         {
             (await Run(cli.With("CAVRA_DATA", "moved"), "demo", "hosts", "--remove")).ShouldBe(0, cli.Error);
         }
 
-        foreach (var host in DemoHosts.All) MachineProcess.Find(Path.Combine(moved.Demo, host.Name)).ShouldBe(0);
-        MachineNetwork.Find(data.Demo).ShouldBeNull();
+        foreach (var host in DemoHostManager.All) DemoHostProcessManager.FindProcessId(Path.Combine(moved.DemoDirectory, host.Name)).ShouldBe(0);
+        DemoHostNetwork.FindByDirectory(data.DemoDirectory).ShouldBeNull();
     }
 
     // Longer than other commands may take: five machines start.
-    private static Task<int> Run(CliRun cli, params string[] args) => CommandLine.RunAsync(args, cli.Context()).WaitAsync(TimeSpan.FromMinutes(5));
+    private static Task<int> Run(CliRun cli, params string[] args) => CliApplication.RunAsync(args, cli.Context()).WaitAsync(TimeSpan.FromMinutes(5));
 
     [Fact]
     public async Task NoHosts_RemovalSaysSo()

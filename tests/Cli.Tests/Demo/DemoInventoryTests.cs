@@ -57,12 +57,12 @@ public sealed class DemoInventoryTests : IDisposable
             """);
         using var client = Client(api);
 
-        await new DemoInventory(client).RemoveAsync(CancellationToken.None);
+        await new DemoInventoryClient(client).UnregisterHostsAsync(CancellationToken.None);
 
         api.Requests.Where(r => r.Method == "DELETE").Select(r => r.Path).ShouldBe(["/api/v1/hosts/web-1", "/api/v1/credentials/cred-demo-ssh"]);
     }
 
-    private static ApiClient Client(StandInApi api) => new(new ApiTarget(new Uri(api.Address), "token-of-the-test"));
+    private static ApiClient Client(StandInApi api) => new(new ApiConnectionSettings(new Uri(api.Address), "token-of-the-test"));
 
     private static async Task<StandInApi> StartAsync(string hosts) => (await StandInApi.StartAsync())
         .On("GET /api/v1/hosts", hosts)
@@ -75,7 +75,7 @@ public sealed class DemoInventoryTests : IDisposable
     private async Task AddAsync(StandInApi api)
     {
         using var client = Client(api);
-        var machine = new Machine("web-1", "10.213.77.11", "ssh-ed25519 AAAA", _cli.File("key", "a private key\n"));
-        await new DemoInventory(client).AddAsync([machine], null, CancellationToken.None);
+        var machine = new RunningDemoHost("web-1", "10.213.77.11", "ssh-ed25519 AAAA", _cli.File("key", "a private key\n"));
+        await new DemoInventoryClient(client).RegisterHostsAsync([machine], null, CancellationToken.None);
     }
 }

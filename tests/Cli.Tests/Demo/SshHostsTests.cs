@@ -56,7 +56,7 @@ public sealed class SshHostsTests
 
         await hosts.Kill("host-1");
 
-        MachineProcess.Find(hosts["host-1"].Root).ShouldBe(0);
+        DemoHostProcessManager.FindProcessId(hosts["host-1"].Root).ShouldBe(0);
         (await hosts.Run("host-2", "echo here")).Output.ShouldBe("here\n");
         await hosts.Restart("host-1");
         (await hosts.Run("host-1", "cat file")).Output.ShouldBe("kept\n");
@@ -67,15 +67,15 @@ public sealed class SshHostsTests
     public async Task TestRunKilledBefore_ItsHostsAreRemovedByTheNext()
     {
         var abandoned = Path.Combine(Path.GetTempPath(), "cavra-hosts-" + Guid.NewGuid().ToString("N")[..6]);
-        var group = new MachineGroup(abandoned);
+        var group = new DemoHostGroup(abandoned);
         // As a killed run leaves it: its hosts are there, and nobody holds the folder's lock any more.
-        using (MachineLock.TryTake(abandoned + ".lock")) await group.StartAsync([new MachineSetup("old", 11)], CancellationToken.None);
+        using (DemoHostFileLock.TryAcquire(abandoned + ".lock")) await group.StartAsync([new DemoHostOptions("old", 11)], CancellationToken.None);
 
         await using var hosts = await SshHosts.Start(1);
 
         Directory.Exists(abandoned).ShouldBeFalse();
-        MachineProcess.Find(group.Root("old")).ShouldBe(0);
-        MachineNetwork.Find(abandoned).ShouldBeNull();
+        DemoHostProcessManager.FindProcessId(group.GetRootDirectory("old")).ShouldBe(0);
+        DemoHostNetwork.FindByDirectory(abandoned).ShouldBeNull();
         (await hosts.Run("host-1", "echo here")).Output.ShouldBe("here\n");
     }
 

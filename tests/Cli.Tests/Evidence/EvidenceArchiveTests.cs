@@ -63,7 +63,7 @@ public sealed class EvidenceArchiveTests : IDisposable
     {
         var now = new DateTimeOffset(2026, 12, 1, 12, 0, 0, TimeSpan.Zero);
 
-        PastTime.TryRead("30d", now, out var time).ShouldBeTrue();
+        TimeArgumentParser.TryParse("30d", now, out var time).ShouldBeTrue();
 
         time.ShouldBe(new DateTimeOffset(2026, 11, 1, 12, 0, 0, TimeSpan.Zero));
     }

@@ -67,7 +67,7 @@ public sealed class EvidenceCommandTests : IDisposable
     [Fact]
     public async Task OtherKey_IsThree()
     {
-        using var other = EvidenceKey.Create();
+        using var other = LocalEvidenceKey.Create();
         (await _cli.RunAsync("evidence", "verify", await Bundle(), "--key", Pem(other))).ShouldBe(3);
         _cli.Out.ShouldContain("NOT TRUSTED");
         _cli.Out.ShouldContain(_given.Key.KeyId);
@@ -118,5 +118,5 @@ public sealed class EvidenceCommandTests : IDisposable
         return path;
     }
 
-    private string Pem(EvidenceKey key) => _cli.File(key.KeyId + ".pem", key.PublicKey.Pem);
+    private string Pem(LocalEvidenceKey key) => _cli.File(key.KeyId + ".pem", key.PublicKey.Pem);
 }

@@ -166,11 +166,11 @@ public sealed class VaultReadsControlTests(RealVault vault) : IClassFixture<Real
     {
         await BeginAsync();
         await WriteArchiveAsync(await ReadSecretAsync(OfRun7), await ReadSecretAsync(OfRun7));
-        var control = new VaultReads([], logs => logs.ReadFile("audit.log", ReadNewLines())) { MaxReads = 1 };
+        var control = new VaultReadsControl([], logs => logs.ReadFile("audit.log", ReadNewLines())) { MaxReads = 1 };
 
-        control.End(_given.Verify(await _given.Archive(7)));
+        control.CompleteEvaluation(_given.Verify(await _given.Archive(7)));
 
-        control.Unread.ShouldContain(problem => problem.Contains("more than 1 reads", StringComparison.Ordinal));
+        control.UnreadEvidence.ShouldContain(problem => problem.Contains("more than 1 reads", StringComparison.Ordinal));
     }
 
     private static List<JsonNode> FindItems(JsonNode result, string answer) =>

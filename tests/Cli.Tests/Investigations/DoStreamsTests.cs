@@ -22,7 +22,7 @@ public sealed class DoStreamsTests
     {
         foreach (var command in new[] { "cat", "true; cat | cat # all of it" })
         {
-            var runbook = AdHocRunbook.Read(new(CommandInput.Attach(command, Encoding.UTF8.GetBytes(input))), out var refusal);
+            var runbook = AdHocRunbookBuilder.BuildRunbook(new(StdinEmbedder.EmbedInput(command, Encoding.UTF8.GetBytes(input))), out var refusal);
             refusal.ShouldBeNull();
             using var shell = Process.Start(
                 new ProcessStartInfo("/bin/sh", ["-c", runbook!.Steps[0].Command.Argv[0]]) { RedirectStandardOutput = true, UseShellExecute = false })!;
@@ -39,10 +39,10 @@ public sealed class DoStreamsTests
     [InlineData("echo '{{range .Items}}{{ index . 0 }}{{end}} {{{a {{b' | cat")]
     public void GoTemplate_InATypedCommandOrRollback_IsText(string text)
     {
-        var runbook = AdHocRunbook.Read(new(text) { Rollback = text }, out var refusal);
+        var runbook = AdHocRunbookBuilder.BuildRunbook(new(text) { Rollback = text }, out var refusal);
 
         refusal.ShouldBeNull();
-        var (words, script) = AdHocRunbook.Typed(text);
+        var (words, script) = AdHocRunbookBuilder.ParseCommandText(text);
         runbook!.Steps[0].Command.Argv.ShouldBe(words ?? [script]);
         runbook.Steps[0].Rollback!.Command.ShouldBe(runbook.Steps[0].Command);
     }
@@ -55,7 +55,8 @@ public sealed class DoStreamsTests
     [InlineData("cat /dev/stdin", true)]
     [InlineData("uptime && cat", true)]
     [InlineData("echo \"$(cat)\"", true)]
-    public void Command_ThatCannotReadInput_LeavesItToTheCaller(string command, bool mayRead) => CommandInput.MayRead(command).ShouldBe(mayRead);
+    public void Command_ThatCannotReadInput_LeavesItToTheCaller(string command, bool mayRead) =>
+        StdinEmbedder.MayReadStdin(command).ShouldBe(mayRead);
 
     [Fact]
     public async Task PipedText_IsSentAsPartOfTheCommand()
@@ -70,7 +71,7 @@ public sealed class DoStreamsTests
 
     [Theory]
     [InlineData("a\0b", 1, "not text")]
-    [InlineData("line\n", PipedInput.MaxBytes, "larger than 24 KiB")]
+    [InlineData("line\n", PipedInputReader.MaxBytes, "larger than 24 KiB")]
     public async Task UndeliverableInput_IsRefusedBeforeAnythingRuns(string text, int times, string reason)
     {
         await using var api = await StartApiAsync("");

@@ -40,7 +40,7 @@ public sealed class RunbookCommandTests
         (await cli.RunAsync("runbook", "apply", "x.yaml")).ShouldBe(0, cli.Error);
 
         cli.Out.ShouldBe("rb-x: version 2, uses rb-a version 3\n");
-        cli.Error.ShouldContain($"runbook rb-z still uses an earlier version; to update it: {ThisCommand.Name} runbook refresh rb-z");
+        cli.Error.ShouldContain($"runbook rb-z still uses an earlier version; to update it: {CliExecutable.Name} runbook refresh rb-z");
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class RunbookCommandTests
         (await cli.RunAsync("runbook", "show", "rb-x")).ShouldBe(0, cli.Error);
 
         cli.Error.ShouldContain("uses rb-a version 1\n");
-        cli.Error.ShouldContain($"uses rb-b version 1 through rb-a; to update to version 4: {ThisCommand.Name} runbook refresh rb-a rb-x\n");
+        cli.Error.ShouldContain($"uses rb-b version 1 through rb-a; to update to version 4: {CliExecutable.Name} runbook refresh rb-a rb-x\n");
         cli.Error.ShouldContain("uses rb-c version 2, which was removed\n");
     }
 

@@ -17,13 +17,14 @@ public sealed class LiveWatchTests
             State = n == 3 ? "failed" : n < 500 ? "succeeded" : n == 500 ? "running" : "pending",
         }).ToList();
 
-        var window = StepWindow.Of(steps, 500, 30);
+        var window = VisibleStepWindow.CreateAroundStep(steps, 500, 30);
 
-        window.Shown.Select(s => s.Number).ShouldBe(Enumerable.Range(494, 20));
-        window.Before.ShouldBe("1 failed, 492 succeeded");
-        window.Behind.ShouldBe("6487 more");
-        StepWindow.Of(steps, 7000, 30).ShouldSatisfyAllConditions(w => w.Shown[^1].Number.ShouldBe(7000), w => w.Behind.ShouldBeEmpty());
-        StepWindow.Of(steps[..20], 1, 30).Shown.Count.ShouldBe(20);
+        window.VisibleSteps.Select(s => s.Number).ShouldBe(Enumerable.Range(494, 20));
+        window.PrecedingSummary.ShouldBe("1 failed, 492 succeeded");
+        window.FollowingSummary.ShouldBe("6487 more");
+        VisibleStepWindow.CreateAroundStep(steps, 7000, 30)
+            .ShouldSatisfyAllConditions(w => w.VisibleSteps[^1].Number.ShouldBe(7000), w => w.FollowingSummary.ShouldBeEmpty());
+        VisibleStepWindow.CreateAroundStep(steps[..20], 1, 30).VisibleSteps.Count.ShouldBe(20);
     }
 
     [Theory]
@@ -33,5 +34,5 @@ public sealed class LiveWatchTests
     [InlineData("日本語", 4, "日本|語")]
     [InlineData("", 4, "")]
     public void LongLine_IsCutBetweenWords_AndNothingIsLost(string line, int width, string rows) =>
-        string.Join('|', WrappedLine.Of(line, width)).ShouldBe(rows);
+        string.Join('|', TerminalLineWrapper.WrapLine(line, width)).ShouldBe(rows);
 }

@@ -122,7 +122,7 @@ public sealed class RunSteerTests
                 df -h
                 rollback none (irreversible)
                 where    in a sandbox on the worker
-              {ThisCommand.Name} approve 7 --step 2 --approval-id appr-7-1
+              {CliExecutable.Name} approve 7 --step 2 --approval-id appr-7-1
 
             """);
     }
@@ -248,8 +248,8 @@ public sealed class RunSteerTests
             (await cli.RunAsync("run", command, "7")).ShouldBe(0, cli.Error);
             cli.Out.ShouldContain($"""
                 to continue, run one of:
-                  {ThisCommand.Name} run directive 7 retry    --reason TEXT   # run step 1 again
-                  {ThisCommand.Name} run directive 7 cancel   --reason TEXT   # end the run without rolling back
+                  {CliExecutable.Name} run directive 7 retry    --reason TEXT   # run step 1 again
+                  {CliExecutable.Name} run directive 7 cancel   --reason TEXT   # end the run without rolling back
 
                 """);
             cli.Out.ShouldNotContain("rollback");
@@ -377,6 +377,6 @@ public sealed class RunSteerTests
 
         (cli.Out + cli.Error).ShouldNotContain("no pending approvals or questions");
         cli.Out.ShouldContain("run 7 is waiting for an answer at step 1 Call the owner: ");
-        cli.Out.ShouldContain($"{ThisCommand.Name} run answer 7");
+        cli.Out.ShouldContain($"{CliExecutable.Name} run answer 7");
     }
 }

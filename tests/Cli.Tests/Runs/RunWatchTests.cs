@@ -39,7 +39,7 @@ public sealed class RunWatchTests
         lines.ShouldContain("  1| Filesystem");
         lines.ShouldContain("  1| no\\x1b[31m end");
         lines.ShouldContain(l => l.EndsWith("step 1 Look: succeeded, 12 ms"));
-        lines.ShouldContain(l => l.EndsWith($"step 2 is waiting for approval (1 of approver): {ThisCommand.Name} approve 7 --step 2"));
+        lines.ShouldContain(l => l.EndsWith($"step 2 is waiting for approval (1 of approver): {CliExecutable.Name} approve 7 --step 2"));
         lines.ShouldContain("run 7 completed, 1 of 2 steps succeeded");
     }
 
@@ -169,7 +169,7 @@ public sealed class RunWatchTests
 
         (await cli.RunAsync("run", "watch", "7", "--exit-status")).ShouldBe(4, cli.Error);
 
-        cli.Out.Split('\n').Count(l => l.Contains($"to continue: {ThisCommand.Name} run answer 7")).ShouldBe(1);
+        cli.Out.Split('\n').Count(l => l.Contains($"to continue: {CliExecutable.Name} run answer 7")).ShouldBe(1);
         cli.Out.ShouldNotContain("directive");
     }
 

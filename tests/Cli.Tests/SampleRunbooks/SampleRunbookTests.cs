@@ -34,7 +34,7 @@ public sealed class SampleRunbookTests
         prefix.ShouldNotBeNullOrEmpty();
 
         var all = All().Select(n => Load(n).Runbook!).ToList();
-        RunbookMatching.Candidates<Runbook>(all, r => r.Match, prefix + "1").Select(r => r.RunbookId).ShouldBe([name]);
+        TicketRunbookMatcher.FindMatchingRunbooks<Runbook>(all, r => r.Match, prefix + "1").Select(r => r.RunbookId).ShouldBe([name]);
     }
 
     [Theory]
@@ -42,9 +42,9 @@ public sealed class SampleRunbookTests
     public void Sample_InEachOfItsEnvironments_CanStart(string name)
     {
         // No shell runs under prod-critical, nor Ansible, which needs the network: samples with such steps run in prod under prod-standard.
-        var needsMore = Load(name).Runbook!.Numbered().Any(s => s.Step.Command.Shell || s.Step.Connector == "ansible");
+        var needsMore = Load(name).Runbook!.EnumerateAllSteps().Any(s => s.Step.Command.Shell || s.Step.Connector == "ansible");
         var profiles = Enum.GetValues<EnvironmentProfile>().Where(p => !needsMore || p != EnvironmentProfile.ProdCritical);
-        foreach (var profile in profiles.Where(p => Load(name).Runbook!.Environments.Contains(EnvironmentProfiles.Of(p).Environment)))
+        foreach (var profile in profiles.Where(p => Load(name).Runbook!.Environments.Contains(EnvironmentProfileCatalog.GetRules(p).Environment)))
             Compile(name, profile).Problems.Select(p => $"{profile}: {p.Code}: {p.Detail}").ShouldBeEmpty();
     }
 
@@ -72,11 +72,11 @@ public sealed class SampleRunbookTests
         RunbookDigest = "d",
         Profile = profile,
         Policy = PolicyData.Default,
-        Hosts = SampleInventory.Of(EnvironmentProfiles.Of(profile).Environment),
+        Hosts = SampleInventory.Of(EnvironmentProfileCatalog.GetRules(profile).Environment),
     });
 
     private static List<string> All() =>
         [.. Directory.GetFiles(Folder, "*.yaml").Select(f => Path.GetFileNameWithoutExtension(f)).Order(StringComparer.Ordinal)];
 
-    private static LoadedRunbook Load(string name) => RunbookLoader.Load(File.ReadAllText(Path.Combine(Folder, name + ".yaml")));
+    private static RunbookLoadResult Load(string name) => RunbookLoader.Load(File.ReadAllText(Path.Combine(Folder, name + ".yaml")));
 }

@@ -62,11 +62,11 @@ internal sealed class CliRun : IDisposable
         HasPipedInput = () => Pipe is not null,
         IsTerminal = IsTerminal,
         Height = Height,
-        CanAsk = CanAsk,
+        CanPrompt = CanAsk,
         Width = 250,
-        Variable = name => _variables.GetValueOrDefault(name),
+        GetVariable = name => _variables.GetValueOrDefault(name),
         CurrentDirectory = _folder,
-        Stop = Stop,
+        CancellationToken = Stop,
         Time = Time,
         // Waiting costs no time here; how long it would be is kept.
         Delay = async (wait, stop) =>
@@ -77,7 +77,7 @@ internal sealed class CliRun : IDisposable
         },
     };
 
-    internal Task<int> RunAsync(params string[] args) => CommandLine.RunAsync(args, Context()).WaitAsync(TimeSpan.FromSeconds(60));
+    internal Task<int> RunAsync(params string[] args) => CliApplication.RunAsync(args, Context()).WaitAsync(TimeSpan.FromSeconds(60));
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 }

@@ -15,7 +15,7 @@ public sealed class CliPageTests
     public void CliPage_MatchesTheCommands()
     {
         using var cli = new CliRun();
-        var root = CommandLine.Root(cli.Context());
+        var root = CliApplication.CreateRootCommand(cli.Context());
         var commands = root.Subcommands.ToDictionary(c => c.Name, StringComparer.Ordinal);
         var page = new StringBuilder($"""
             # CLI reference

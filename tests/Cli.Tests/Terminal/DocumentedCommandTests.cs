@@ -12,7 +12,7 @@ public sealed partial class DocumentedCommandTests
     [Fact]
     public void EveryCommandOfThePages_IsUnderstood()
     {
-        var root = CommandLine.Root(CliContext.OfThisProcess());
+        var root = CliApplication.CreateRootCommand(CliContext.ForCurrentProcess());
         var found = 0;
         var wrong = new List<string>();
         foreach (var page in Directory.EnumerateFiles(Path.Combine(AppContext.BaseDirectory, "Pages"), "*.md", SearchOption.AllDirectories))
@@ -27,7 +27,7 @@ public sealed partial class DocumentedCommandTests
                     .Where(w => w != "--orleans")
                     .Select(w => w is "ID" or "RUN" or "$RUN" or "N" ? "1" : w)
                     .ToArray();
-                var result = CommandLine.Parse(root, words);
+                var result = CliApplication.Parse(root, words);
                 var isOnlyNamed = words.Length > 0 && result.Tokens.All(t => t.Type == TokenType.Command) && result.UnmatchedTokens.Count == 0;
                 if (!isOnlyNamed) wrong.AddRange(result.Errors.Select(e => $"{Path.GetFileName(page)}: {command}: {e.Message}"));
             }

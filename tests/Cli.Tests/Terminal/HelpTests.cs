@@ -12,7 +12,7 @@ public sealed class HelpTests
         (await cli.RunAsync("--help")).ShouldBe(0);
 
         var lines = cli.Out.Split('\n');
-        foreach (var command in CommandLine.Root(cli.Context()).Subcommands)
+        foreach (var command in CliApplication.CreateRootCommand(cli.Context()).Subcommands)
             lines.Count(line => line.StartsWith($"  {command.Name} ", StringComparison.Ordinal)).ShouldBe(1, command.Name);
         cli.Out.ShouldContain("\nCORE COMMANDS\n  run ");
         cli.Out.ShouldContain("\nEXAMPLES\n  $ cavra ");

@@ -17,18 +17,19 @@ public sealed class SafeTextTests
     [InlineData("c1\u009b31m", "c1\\x9b31m")]
     [InlineData("one\ntwo\tthree", "one\\ntwo\\tthree")]
     [InlineData("\U000e0041tag", "\\U000e0041tag")]
-    public void E05_TextFromElsewhere_OnOneLine_IsShownEscaped(string text, string shown) => SafeText.Line(text).ShouldBe(shown);
+    public void E05_TextFromElsewhere_OnOneLine_IsShownEscaped(string text, string shown) => TerminalTextEscaper.EscapeLine(text).ShouldBe(shown);
 
     [Fact]
-    public void E05_HalfASurrogatePair_IsShownEscaped() => SafeText.Line("half \ud83d pair").ShouldBe("half \\ud83d pair");
+    public void E05_HalfASurrogatePair_IsShownEscaped() => TerminalTextEscaper.EscapeLine("half \ud83d pair").ShouldBe("half \\ud83d pair");
 
     [Fact]
-    public void E05_Block_KeepsLinesAndTabs_AndNothingElse() => SafeText.Block("a\n\tb\r\u001b[2J").ShouldBe("a\n\tb\\r\\x1b[2J");
+    public void E05_Block_KeepsLinesAndTabs_AndNothingElse() => TerminalTextEscaper.EscapeMultiline("a\n\tb\r\u001b[2J").ShouldBe("a\n\tb\\r\\x1b[2J");
 
     [Fact]
     public void E05_AnyText_ShowsNoControlCharacter() =>
         Prop.ForAll(ArbMap.Default.ArbFor<string?>(), text =>
-                !SafeText.Line(text).Any(c => char.IsControl(c) || char.GetUnicodeCategory(c) == System.Globalization.UnicodeCategory.Format)
+                !TerminalTextEscaper.EscapeLine(text)
+                    .Any(c => char.IsControl(c) || char.GetUnicodeCategory(c) == System.Globalization.UnicodeCategory.Format)
             )
             .QuickCheckThrowOnFailure();
 }

@@ -12,7 +12,7 @@ public sealed class ValueTypeTests
     [Fact]
     public void EveryOptionAndArgument_CanBeMadeOfAText()
     {
-        var symbols = Commands(CommandLine.Root(CliContext.OfThisProcess()))
+        var symbols = Commands(CliApplication.CreateRootCommand(CliContext.ForCurrentProcess()))
             .SelectMany(
                 c => c.Options.Where(o => o.ValueType != typeof(void)).Cast<Symbol>().Concat(c.Arguments),
                 (c, s) => (Command: c.Name, Symbol: s))

@@ -17,7 +17,7 @@ public sealed class DevTokenTests
     [InlineData("0s", 0)]
     public void Duration_InTheContractsForms_IsRead(string text, int seconds)
     {
-        DurationText.TryParse(text, out var duration).ShouldBeTrue();
+        CliDurationParser.TryParse(text, out var duration).ShouldBeTrue();
         duration.ShouldBe(TimeSpan.FromSeconds(seconds));
     }
 
@@ -28,13 +28,13 @@ public sealed class DevTokenTests
     [InlineData("--1h")]
     [InlineData("1m1h")]
     [InlineData("99999999h")]
-    public void Duration_OtherwiseWritten_IsRefused(string text) => DurationText.TryParse(text, out _).ShouldBeFalse();
+    public void Duration_OtherwiseWritten_IsRefused(string text) => CliDurationParser.TryParse(text, out _).ShouldBeFalse();
 
     [Fact]
     public async Task Token_AllOptions_AreInTheClaims()
     {
         using var cli = new CliRun();
-        using var issuer = DevelopmentIssuer.LoadOrCreate(DataDirectory.From(null, cli.Folder));
+        using var issuer = DevelopmentTokenIssuer.LoadOrCreate(DataDirectory.FromConfiguredPath(null, cli.Folder));
 
         var code = await cli.RunAsync(
             "dev",
@@ -77,7 +77,7 @@ public sealed class DevTokenTests
     public async Task Token_RealIssuerConfigured_IsRefused()
     {
         using var cli = new CliRun().With("CAVRA_JWKS", "https://issuer.example/jwks.json");
-        using var issuer = DevelopmentIssuer.LoadOrCreate(DataDirectory.From(null, cli.Folder));
+        using var issuer = DevelopmentTokenIssuer.LoadOrCreate(DataDirectory.FromConfiguredPath(null, cli.Folder));
 
         (await cli.RunAsync("dev", "token", "--sub", "eve")).ShouldBe(1);
 

@@ -23,7 +23,7 @@ public sealed class InstalledTests
         using var cli = new CliRun();
         var script = cli.File("requirements", "echo \"cavra: error: needed for $1: postgresql-15\" >&2; exit 1\n");
 
-        var failure = await Should.ThrowAsync<CliFailureException>(() => Requirements.EnsureAsync(cli.Context(), "up", script));
+        var failure = await Should.ThrowAsync<CliFailureException>(() => SystemDependencyInstaller.EnsureInstalledAsync(cli.Context(), "up", script));
 
         failure.Message.ShouldContain("`up` cannot start");
         cli.Error.ShouldContain("needed for up: postgresql-15");
@@ -35,6 +35,6 @@ public sealed class InstalledTests
         using var cli = new CliRun();
         cli.With("CAVRA_HOME", cli.Folder);
 
-        await Requirements.EnsureAsync(cli.Context(), "up", cli.File("requirements", "exit 1\n"));
+        await SystemDependencyInstaller.EnsureInstalledAsync(cli.Context(), "up", cli.File("requirements", "exit 1\n"));
     }
 }

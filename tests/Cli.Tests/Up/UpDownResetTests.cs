@@ -17,7 +17,7 @@ public sealed class UpDownResetTests
         listener.Start();
         var port = ((IPEndPoint)listener.LocalEndpoint).Port;
 
-        var failure = Should.Throw<CliFailureException>(() => Ports.MustBeFree("CAVRA_API_PORT", port));
+        var failure = Should.Throw<CliFailureException>(() => PortAvailabilityChecker.EnsurePortIsFree("CAVRA_API_PORT", port));
 
         failure.Message.ShouldContain($"port {port} is in use");
         failure.Message.ShouldContain("CAVRA_API_PORT=0");
@@ -27,14 +27,14 @@ public sealed class UpDownResetTests
     public void Lock_HeldByOne_IsNotGivenToAnother_UntilReleased()
     {
         using var cli = new CliRun();
-        var data = DataDirectory.From(null, cli.Folder);
+        var data = DataDirectory.FromConfiguredPath(null, cli.Folder);
 
-        using (var held = UpLock.TryTake(data))
+        using (var held = DataDirectoryLock.TryAcquire(data))
         {
             held.ShouldNotBeNull();
-            UpLock.TryTake(data).ShouldBeNull();
+            DataDirectoryLock.TryAcquire(data).ShouldBeNull();
         }
-        using var again = UpLock.TryTake(data);
+        using var again = DataDirectoryLock.TryAcquire(data);
         again.ShouldNotBeNull();
     }
 
@@ -53,30 +53,30 @@ public sealed class UpDownResetTests
     public async Task Down_IdsThatBelongToOthersNow_TouchesNoProcess()
     {
         using var cli = new CliRun();
-        var data = DataDirectory.From(null, cli.Folder);
+        var data = DataDirectory.FromConfiguredPath(null, cli.Folder);
         new PidsFile
         {
             Up = Environment.ProcessId,
             Api = Environment.ProcessId,
             Workers = [Environment.ProcessId],
             Postgres = Environment.ProcessId,
-        }.Write(data.PidsFile);
+        }.Write(data.PidsFilePath);
 
         // This process is a test host: no API, no worker, no PostgreSQL. Had it been taken for one, the test would end here.
-        Signals.Runs(Environment.ProcessId, "Cavra.Actors.ApiHost").ShouldBeFalse();
-        await Leftovers.StopAsync(cli.Context(), data);
+        PosixProcessHelper.IsRunning(Environment.ProcessId, "Cavra.Actors.ApiHost").ShouldBeFalse();
+        await OrphanedProcessCleaner.StopOrphansAsync(cli.Context(), data);
 
-        File.Exists(data.PidsFile).ShouldBeFalse();
+        File.Exists(data.PidsFilePath).ShouldBeFalse();
     }
 
     [Fact]
     public async Task Reset_Confirmed_DeletesTheDataDirectoryAndThePostgresPlaceElsewhere()
     {
         using var cli = new CliRun { CanAsk = true, Input = "yes\n" };
-        var data = DataDirectory.From(null, cli.Folder);
-        PrivateFile.Write(data.IssuerKey, "key");
+        var data = DataDirectory.FromConfiguredPath(null, cli.Folder);
+        PrivateFile.WriteAtomically(data.IssuerKeyFile, "key");
         cli.File("elsewhere/pgdata/PG_VERSION", "15");
-        PrivateFile.Write(Path.Combine(data.Root, "postgres.location"), Path.Combine(cli.Folder, "elsewhere") + "\n");
+        PrivateFile.WriteAtomically(Path.Combine(data.Root, "postgres.location"), Path.Combine(cli.Folder, "elsewhere") + "\n");
 
         (await cli.RunAsync("reset")).ShouldBe(0, cli.Error);
 
@@ -91,20 +91,20 @@ public sealed class UpDownResetTests
     public async Task Reset_NotConfirmed_DeletesNothing(string input, bool canAsk, int code)
     {
         using var cli = new CliRun { CanAsk = canAsk, Input = input };
-        var data = DataDirectory.From(null, cli.Folder);
-        PrivateFile.Write(data.IssuerKey, "key");
+        var data = DataDirectory.FromConfiguredPath(null, cli.Folder);
+        PrivateFile.WriteAtomically(data.IssuerKeyFile, "key");
 
         (await cli.RunAsync("reset")).ShouldBe(code);
 
-        File.Exists(data.IssuerKey).ShouldBeTrue();
+        File.Exists(data.IssuerKeyFile).ShouldBeTrue();
     }
 
     [Fact]
     public async Task Reset_WhileSomethingRuns_IsRefused()
     {
         using var cli = new CliRun();
-        var data = DataDirectory.From(null, cli.Folder);
-        using var held = UpLock.TryTake(data);
+        var data = DataDirectory.FromConfiguredPath(null, cli.Folder);
+        using var held = DataDirectoryLock.TryAcquire(data);
 
         (await cli.RunAsync("reset", "--yes")).ShouldBe(1);
 
@@ -130,9 +130,9 @@ public sealed class UpDownResetTests
     {
         using var cli = new CliRun().With("CAVRA_DATA", "project");
         var data = new DataDirectory(Path.Combine(cli.Folder, "project"));
-        PrivateFile.Write(data.IssuerKey, "key");
-        PrivateFile.Write(data.DevFileOf("api-2"), "{}");
-        PrivateFile.Write(Path.Combine(data.Root, ".pids.json.17.abc"), "{");
+        PrivateFile.WriteAtomically(data.IssuerKeyFile, "key");
+        PrivateFile.WriteAtomically(data.GetDevFilePath("api-2"), "{}");
+        PrivateFile.WriteAtomically(Path.Combine(data.Root, ".pids.json.17.abc"), "{");
         var letter = cli.File("project/letters/letter.txt", "dear reader");
 
         (await cli.RunAsync("reset", "--yes")).ShouldBe(0, cli.Error);
@@ -145,7 +145,7 @@ public sealed class UpDownResetTests
     public async Task Reset_ReachedByALink_DeletesFolderAndLink()
     {
         using var cli = new CliRun().With("CAVRA_DATA", "link");
-        PrivateFile.Write(Path.Combine(cli.Folder, "real", "keys", "issuer.key"), "key");
+        PrivateFile.WriteAtomically(Path.Combine(cli.Folder, "real", "keys", "issuer.key"), "key");
         Directory.CreateSymbolicLink(Path.Combine(cli.Folder, "link"), Path.Combine(cli.Folder, "real"));
 
         (await cli.RunAsync("reset", "--yes")).ShouldBe(0, cli.Error);
@@ -161,12 +161,12 @@ public sealed class UpDownResetTests
         using var cli = new CliRun();
         var original = Path.Combine(cli.Folder, "original");
         var database = Path.GetFullPath(place, original);
-        PrivateFile.Write(Path.Combine(original, "keys", "issuer.key"), "key");
+        PrivateFile.WriteAtomically(Path.Combine(original, "keys", "issuer.key"), "key");
         cli.File(Path.Combine(database, "pgdata", "PG_VERSION"), "15");
-        PrivateFile.Write(Path.Combine(original, DatabasePlace.NoteFile), database + "\n");
-        if (!database.StartsWith(original, StringComparison.Ordinal)) DatabasePlace.Claim(database, original);
+        PrivateFile.WriteAtomically(Path.Combine(original, PrivateDatabaseLocation.LocationFileName), database + "\n");
+        if (!database.StartsWith(original, StringComparison.Ordinal)) PrivateDatabaseLocation.ClaimOwnership(database, original);
         var copy = Directory.CreateDirectory(Path.Combine(cli.Folder, "copy")).FullName;
-        File.Copy(Path.Combine(original, DatabasePlace.NoteFile), Path.Combine(copy, DatabasePlace.NoteFile));
+        File.Copy(Path.Combine(original, PrivateDatabaseLocation.LocationFileName), Path.Combine(copy, PrivateDatabaseLocation.LocationFileName));
 
         (await cli.With("CAVRA_DATA", copy).RunAsync("reset", "--yes")).ShouldBe(0, cli.Error);
 
@@ -187,12 +187,12 @@ public sealed class UpDownResetTests
         await using var api = await StandInApi.StartAsync();
         using var cli = new CliRun();
         var original = new DataDirectory(Path.Combine(cli.Folder, "original"));
-        PrivateFile.CreateFolder(original.Logs);
-        PrivateFile.CreateFolder(original.Demo);
-        string[] waits = ["-c", "exec 2>\"$0\"; read line", Path.Combine(original.Logs, "api.err"), "Cavra.Actors.ApiHost"];
+        PrivateFile.CreateFolder(original.LogsDirectory);
+        PrivateFile.CreateFolder(original.DemoDirectory);
+        string[] waits = ["-c", "exec 2>\"$0\"; read line", Path.Combine(original.LogsDirectory, "api.err"), "Cavra.Actors.ApiHost"];
         using var host = Process.Start(new ProcessStartInfo("/bin/sh", waits) { RedirectStandardInput = true, UseShellExecute = false })!;
-        new PidsFile { Api = host.Id }.Write(original.PidsFile);
-        DevFileOf(original, api.Address).Write(original.DevFile);
+        new PidsFile { Api = host.Id }.Write(original.PidsFilePath);
+        DevFileOf(original, api.Address).Write(original.DevFilePath);
         using (var cp = Process.Start("cp", ["-a", original.Root, Path.Combine(cli.Folder, "copy")])) await cp.WaitForExitAsync();
 
         (await cli.With("CAVRA_DATA", "copy").RunAsync("down")).ShouldBe(0, cli.Error);
@@ -212,12 +212,12 @@ public sealed class UpDownResetTests
     {
         using var cli = new CliRun();
         var data = new DataDirectory(Path.Combine(cli.Folder, "cluster"));
-        PrivateFile.CreateFolder(data.Logs);
-        string[] arguments = ["-c", "exec 2>\"$0\"; echo started; read line", Path.Combine(data.Logs, "silo-1.err"), "Cavra.Actors.Silo"];
+        PrivateFile.CreateFolder(data.LogsDirectory);
+        string[] arguments = ["-c", "exec 2>\"$0\"; echo started; read line", Path.Combine(data.LogsDirectory, "silo-1.err"), "Cavra.Actors.Silo"];
         using var silo = Process.Start(
             new ProcessStartInfo("/bin/sh", arguments) { UseShellExecute = false, RedirectStandardInput = true, RedirectStandardOutput = true })!;
         await silo.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(30));
-        new PidsFile { Hosts = [silo.Id] }.Write(data.PidsFile);
+        new PidsFile { Hosts = [silo.Id] }.Write(data.PidsFilePath);
 
         (await cli.With("CAVRA_DATA", data.Root).RunAsync("down")).ShouldBe(0, cli.Error);
 
@@ -230,12 +230,12 @@ public sealed class UpDownResetTests
         Api = address,
         Agent = address,
         Console = address,
-        AgentCa = data.WorkerAuthorityCertificate,
-        Jwks = data.Jwks,
+        AgentCa = data.WorkerCaCertificateFile,
+        Jwks = data.JwksFile,
         DataDir = data.Root,
         Database = "",
-        Logs = data.Logs,
-        Pids = data.PidsFile,
+        Logs = data.LogsDirectory,
+        Pids = data.PidsFilePath,
         Tokens = new[] { "viewer", "admin" }.ToImmutableSortedDictionary(n => n, n => "token-" + n),
     };
 }

@@ -10,10 +10,10 @@ public sealed class UpSettingsTests
     {
         using var cli = new CliRun();
 
-        var settings = UpSettings.Read(cli.Context(), null);
+        var settings = LocalInstanceSettings.Load(cli.Context(), null);
 
         settings.Data.Root.ShouldBe(Path.Combine(cli.Folder, ".cavra"));
-        (settings.ApiPort, settings.AgentPort, settings.Workers).ShouldBe((8080, 8443, 1));
+        (settings.ApiPort, settings.WorkerPort, settings.WorkerCount).ShouldBe((8080, 8443, 1));
     }
 
     [Fact]
@@ -22,10 +22,10 @@ public sealed class UpSettingsTests
         using var cli = new CliRun().With("CAVRA_API_PORT", "0");
         cli.File("conf/settings.json", """{"Data": "/srv/cavra", "api_port": 9000, "AGENT_PORT": 9001, "workers": 3}""");
 
-        var settings = UpSettings.Read(cli.Context(), "conf/settings.json");
+        var settings = LocalInstanceSettings.Load(cli.Context(), "conf/settings.json");
 
         settings.Data.Root.ShouldBe("/srv/cavra");
-        (settings.ApiPort, settings.AgentPort, settings.Workers).ShouldBe((0, 9001, 3));
+        (settings.ApiPort, settings.WorkerPort, settings.WorkerCount).ShouldBe((0, 9001, 3));
         settings.ConfigFile.ShouldBe(Path.Combine(cli.Folder, "conf", "settings.json"));
     }
 

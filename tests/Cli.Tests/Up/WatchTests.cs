@@ -15,7 +15,7 @@ public sealed class WatchTests
         using var stop = new CancellationTokenSource();
         var starts = 0;
         var enough = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var watch = new Watch(
+        using var watch = new SupervisedProcess(
             cli.Context(),
             () => Program(cli, "echo out of luck >&2; for n in 1 2 3 4 5; do echo '   at Some.Method()' >&2; done; exit 3"),
             () =>
@@ -26,7 +26,7 @@ public sealed class WatchTests
         );
 
         watch.Start();
-        watch.Supervise(stop.Token);
+        watch.StartSupervising(stop.Token);
         await enough.Task.WaitAsync(Generous);
         await stop.CancelAsync();
         await watch.StopAsync(Generous, CancellationToken.None);
@@ -45,7 +45,7 @@ public sealed class WatchTests
     public void Program_BetweenTwoLives_StillHasItsFormerId()
     {
         using var cli = new CliRun();
-        var watch = new Watch(cli.Context(), () => Program(cli, "exit 0"), () => { });
+        var watch = new SupervisedProcess(cli.Context(), () => Program(cli, "exit 0"), () => { });
         watch.Start();
         var id = watch.Current.Id;
 
@@ -59,7 +59,7 @@ public sealed class WatchTests
     {
         using var cli = new CliRun();
         var ready = Path.Combine(cli.Folder, "ready");
-        using var watch = new Watch(cli.Context(), () => Program(cli, $"trap '' TERM; : > '{ready}'; while :; do sleep 1; done"), () => { });
+        using var watch = new SupervisedProcess(cli.Context(), () => Program(cli, $"trap '' TERM; : > '{ready}'; while :; do sleep 1; done"), () => { });
         watch.Start();
         await FileAsync(ready);
 
@@ -74,7 +74,7 @@ public sealed class WatchTests
     {
         using var cli = new CliRun();
         var ready = Path.Combine(cli.Folder, "ready");
-        using var watch = new Watch(cli.Context(), () => Program(cli, $"trap 'exit 0' TERM; : > '{ready}'; while :; do sleep 0.05; done"), () => { });
+        using var watch = new SupervisedProcess(cli.Context(), () => Program(cli, $"trap 'exit 0' TERM; : > '{ready}'; while :; do sleep 0.05; done"), () => { });
         watch.Start();
         await FileAsync(ready);
 
@@ -84,7 +84,7 @@ public sealed class WatchTests
         cli.Out.ShouldBeEmpty();
     }
 
-    private static ChildProgram Program(CliRun cli, string script) =>
+    private static ChildProgramStartInfo Program(CliRun cli, string script) =>
         new("sample", ["/bin/sh", "-c", script], Path.Combine(cli.Folder, "sample.err"));
 
     // The program says that its trap is set by making a file; the folder's watcher says that it is there.

@@ -59,7 +59,7 @@ public sealed class WorkerCommandTests
     public async Task Enroll_AWorker_WritesAKeyAndACertificateOfTheDevelopmentCa(string? tenant, string serves)
     {
         using var cli = new CliRun();
-        var data = DataDirectory.From(null, cli.Folder);
+        var data = DataDirectory.FromConfiguredPath(null, cli.Folder);
         using var authority = TestAuthority.LoadOrCreate(data, TimeProvider.System);
 
         (
@@ -68,7 +68,7 @@ public sealed class WorkerCommandTests
 
         var folder = Path.Combine(cli.Folder, "keys");
         using var certificate = X509Certificate2.CreateFromPemFile(Path.Combine(folder, "worker.crt"), Path.Combine(folder, "worker.key"));
-        WorkerCertificate.Read(certificate).ShouldBe(new WorkerCertificate("db-worker-1", serves));
+        WorkerCertificateSubject.FromCertificate(certificate).ShouldBe(new WorkerCertificateSubject("db-worker-1", serves));
         File.ReadAllText(Path.Combine(folder, "ca.crt")).ShouldBe(authority.CertificatePem);
         (await cli.RunAsync("worker", "enroll", "db-worker-2", "--out", "keys")).ShouldBe(2, "an existing key is not replaced");
     }
@@ -77,35 +77,36 @@ public sealed class WorkerCommandTests
     public async Task Enroll_WithTheCaThatAHostLeftSealed_NeedsTheInstallationsKey()
     {
         using var cli = new CliRun();
-        var data = DataDirectory.From(null, cli.Folder);
-        data.Create();
-        PrivateFile.CreateFolder(data.Keys);
-        using var authority = WorkerAuthority.Create(DateTimeOffset.UtcNow);
-        var exported = new byte[WorkerAuthority.ExportLimit];
-        using var key = new InstallationKey(TestInstallationKey.Make(data.InstallationKey), isGiven: false);
-        key.Read();
-        var name = SealedName.OfInstallation(SealedKind.WorkerAuthority, 1);
-        SealedCopy.Write(data.SealedWorkerAuthority, key.Seal(key.Newest, name, exported.AsSpan(0, authority.Export(exported))), keyFile: null);
-        PrivateFile.Write(data.WorkerAuthorityCertificate, authority.CertificatePem);
+        var data = DataDirectory.FromConfiguredPath(null, cli.Folder);
+        data.EnsureCreated();
+        PrivateFile.CreateFolder(data.KeysDirectory);
+        using var authority = WorkerCertificateAuthority.Create(DateTimeOffset.UtcNow);
+        var exported = new byte[WorkerCertificateAuthority.MaxExportBytes];
+        using var key = new InstallationKeyRing(TestInstallationKey.Make(data.InstallationKeyPath), isConfigured: false);
+        key.LoadKeys();
+        var name = SealedValueName.ForInstallation(SealedValueKinds.WorkerAuthority, 1);
+        SealedRowFile.Write(
+            data.SealedWorkerCaFile, key.Encrypt(key.NewestKeyId, name, exported.AsSpan(0, authority.ExportWithPrivateKey(exported))), keyFile: null);
+        PrivateFile.WriteAtomically(data.WorkerCaCertificateFile, authority.CertificatePem);
 
         (await cli.RunAsync("worker", "enroll", "w1", "--out", "keys")).ShouldBe(0, cli.Error);
 
         using var issued = X509Certificate2.CreateFromPem(await File.ReadAllTextAsync(Path.Combine(cli.Folder, "keys", "worker.crt")));
-        LoadedCertificate.From(issued.ExportCertificatePem(), await File.ReadAllTextAsync(Path.Combine(cli.Folder, "keys", "worker.key")), authority.CertificatePem)
-            .Signed(issued, "1.3.6.1.5.5.7.3.2").ShouldBeTrue();
-        TestInstallationKey.Make(data.InstallationKey);
+        LoadedCertificate.FromPem(issued.ExportCertificatePem(), await File.ReadAllTextAsync(Path.Combine(cli.Folder, "keys", "worker.key")), authority.CertificatePem)
+            .IsPeerTrusted(issued, "1.3.6.1.5.5.7.3.2").ShouldBeTrue();
+        TestInstallationKey.Make(data.InstallationKeyPath);
         (await cli.RunAsync("worker", "enroll", "w2", "--out", "more")).ShouldBe(1);
-        cli.Error.ShouldContain(data.InstallationKey);
+        cli.Error.ShouldContain(data.InstallationKeyPath);
     }
 
     [Fact]
     public async Task Enroll_TenantOfTheToken_IsTheDefault()
     {
         using var cli = new CliRun();
-        var data = DataDirectory.From(null, cli.Folder);
+        var data = DataDirectory.FromConfiguredPath(null, cli.Folder);
         using var authority = TestAuthority.LoadOrCreate(data, TimeProvider.System);
-        using var issuer = DevelopmentIssuer.LoadOrCreate(data);
-        cli.With("CAVRA_TOKEN", issuer.Mint(new TokenRequest { Subject = "ann", Tenant = "acme" }, TimeProvider.System));
+        using var issuer = DevelopmentTokenIssuer.LoadOrCreate(data);
+        cli.With("CAVRA_TOKEN", issuer.CreateToken(new DevelopmentTokenRequest { Subject = "ann", Tenant = "acme" }, TimeProvider.System));
 
         (await cli.RunAsync("worker", "enroll", "w1", "--out", "keys")).ShouldBe(0, cli.Error);
 
@@ -120,7 +121,7 @@ public sealed class WorkerCommandTests
     public async Task Enroll_BadName_IsRefused(string name)
     {
         using var cli = new CliRun();
-        using var authority = TestAuthority.LoadOrCreate(DataDirectory.From(null, cli.Folder), TimeProvider.System);
+        using var authority = TestAuthority.LoadOrCreate(DataDirectory.FromConfiguredPath(null, cli.Folder), TimeProvider.System);
 
         (await cli.RunAsync("worker", "enroll", "--out", "keys", "--", name)).ShouldBe(2);
 

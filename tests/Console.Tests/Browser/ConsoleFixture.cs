@@ -82,8 +82,8 @@ public sealed class ConsoleFixture : IAsyncLifetime
     /// <summary>A token for anybody of the demo tenant.</summary>
     internal string TokenOf(string subject, params string[] roles)
     {
-        using var issuer = DevelopmentIssuer.LoadOrCreate(Installation.Data);
-        return issuer.Mint(new() { Subject = subject, Tenant = "demo", Roles = [.. roles] }, TimeProvider.System);
+        using var issuer = DevelopmentTokenIssuer.LoadOrCreate(Installation.Data);
+        return issuer.CreateToken(new() { Subject = subject, Tenant = "demo", Roles = [.. roles] }, TimeProvider.System);
     }
 
     /// <summary>The same with nobody signed in.</summary>

@@ -1,7 +1,8 @@
 namespace Cavra.Actors.Contracts.Architecture;
 
 /// <summary>
-/// Who may decide an approval is said by src/Core/Runbooks/Approvals/Eligibility.cs alone, so that no list promises what a vote is refused.
+/// Who may decide an approval is said by src/Core/Runbooks/Approvals/ApprovalEligibilityEvaluator.cs alone, so that no list promises what a
+/// vote is refused.
 /// </summary>
 public class EligibilityCodeTests
 {

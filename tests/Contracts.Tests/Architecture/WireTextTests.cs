@@ -6,7 +6,7 @@ public class WireTextTests
     private const string Home = "src/Core/Contracts/Wire/";
 
     /// <summary>A log line has values of any type; OpenApi reads names from documentation, not from values.</summary>
-    private static readonly string[] WithoutTypes = ["src/Infrastructure/Telemetry/Logging/FieldName.cs", "src/Application/Schemas/WireWords.cs"];
+    private static readonly string[] WithoutTypes = ["src/Infrastructure/Telemetry/Logging/LogFieldName.cs", "src/Application/Schemas/WireDocumentationReader.cs"];
 
     private static readonly IReadOnlyList<string> Others = [.. SourceTree.Files("src").Where(f => !f.StartsWith(Home, StringComparison.Ordinal))];
 

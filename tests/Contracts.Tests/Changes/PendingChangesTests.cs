@@ -10,27 +10,27 @@ public sealed class PendingChangesTests
     [Fact]
     public void SameThing_ThatChangedTwice_WaitsOnce()
     {
-        var pending = new PendingChanges();
-        var signal = pending.Some;
+        var pending = new PendingChangeBuffer();
+        var signal = pending.WhenAvailable;
         signal.IsCompleted.ShouldBeFalse();
 
         pending.Add(new("run", "7", Noon.AddSeconds(1)));
         pending.Add(new("run", "7", Noon));
 
         signal.IsCompleted.ShouldBeTrue();
-        pending.Take().ShouldBe([new Change("run", "7", Noon.AddSeconds(1))]);
-        (pending.Take().Length, pending.Some.IsCompleted).ShouldBe((0, false));
+        pending.DequeueAll().ShouldBe([new Change("run", "7", Noon.AddSeconds(1))]);
+        (pending.DequeueAll().Length, pending.WhenAvailable.IsCompleted).ShouldBe((0, false));
     }
 
     [Fact]
     public void MoreThanMayWait_BecomeOneOfEachType_AndStayIt()
     {
-        var pending = new PendingChanges();
+        var pending = new PendingChangeBuffer();
         pending.Add(new("worker", "w", Noon));
         for (var n = 0; n < 10_000; n++) pending.Add(new("run", $"{n}", Noon.AddSeconds(n)));
 
-        pending.Take().ShouldBe([new Change("worker", null, Noon), new Change("run", null, Noon.AddSeconds(9999))], ignoreOrder: true);
+        pending.DequeueAll().ShouldBe([new Change("worker", null, Noon), new Change("run", null, Noon.AddSeconds(9999))], ignoreOrder: true);
         pending.Add(new("run", "1", Noon));
-        pending.Take().ShouldHaveSingleItem().Id.ShouldBe("1");
+        pending.DequeueAll().ShouldHaveSingleItem().Id.ShouldBe("1");
     }
 }

@@ -25,7 +25,7 @@ public sealed class ApiErrorTests
         var code = ApiError.FromWire("from_a_newer_server");
 
         (code.Value, code.Status, code.Title).ShouldBe(("from_a_newer_server", 409, "Not allowed in the current state"));
-        Refusal.Of(code, "detail").Code.ShouldBe("from_a_newer_server");
+        Refusal.Create(code, "detail").Code.ShouldBe("from_a_newer_server");
         ApiError.All.ShouldNotContain(code);
     }
 

@@ -15,8 +15,8 @@ public sealed class FormerReleaseCallsTests
             ["Find"] = ImmutableArray<RunbookSummary>.Empty,
         });
 
-        (await catalog.OnThisRelease(c => c.Find(new RunbookQuery { Limit = 1 }))).ShouldBeEmpty();
-        (await catalog.OnThisRelease(c => c.Find(new RunbookQuery { Limit = 1 }))).ShouldBeEmpty();
+        (await catalog.InvokeOnCurrentReleaseAsync(c => c.SearchRunbooksAsync(new RunbookQuery { Limit = 1 }))).ShouldBeEmpty();
+        (await catalog.InvokeOnCurrentReleaseAsync(c => c.SearchRunbooksAsync(new RunbookQuery { Limit = 1 }))).ShouldBeEmpty();
 
         calls.ShouldBe(["Find", "List", "Find", "Find"]);
     }
@@ -26,7 +26,7 @@ public sealed class FormerReleaseCallsTests
     {
         var (catalog, calls) = Former<IRunbookCatalog>([], []);
 
-        await Should.ThrowAsync<TimeoutException>(() => catalog.OnThisRelease<int>(_ => throw new TimeoutException()));
+        await Should.ThrowAsync<TimeoutException>(() => catalog.InvokeOnCurrentReleaseAsync<int>(_ => throw new TimeoutException()));
 
         calls.ShouldBeEmpty();
     }
@@ -36,7 +36,7 @@ public sealed class FormerReleaseCallsTests
     {
         var (schedule, calls) = Former<ISchedule>(new() { ["Put"] = new ScheduleReply(null, null) }, []);
 
-        await schedule.WakeOnAnyRelease(new("demo"), "nightly");
+        await schedule.CheckDueOnAnyReleaseAsync(new("demo"), "nightly");
 
         calls.ShouldBe(["Wake", "Put -1"]);
     }

@@ -15,8 +15,8 @@ public sealed class RequestSignatureTests
             ["x-amz-date"] = "20130524T000000Z",
         };
 
-        var header = new RequestSignature("AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", "us-east-1", "s3")
-            .CreateHeader("GET", "/test.txt", headers, headers["x-amz-content-sha256"], new DateTimeOffset(2013, 5, 24, 0, 0, 0, TimeSpan.Zero));
+        var header = new AwsRequestSigner("AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY", "us-east-1", "s3")
+            .CreateAuthorizationHeader("GET", "/test.txt", headers, headers["x-amz-content-sha256"], new DateTimeOffset(2013, 5, 24, 0, 0, 0, TimeSpan.Zero));
 
         header.ShouldBe(
             "AWS4-HMAC-SHA256 Credential=AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/aws4_request, "

@@ -32,7 +32,7 @@ public class SecretBufferTests
         using var secret = Copy("correct horse\n"u8);
 
         var whole = secret.GetSpan();
-        secret.Shorten(13);
+        secret.Truncate(13);
 
         secret.GetSpan().SequenceEqual("correct horse"u8).ShouldBeTrue();
         whole[13].ShouldBe((byte)0);
@@ -41,9 +41,9 @@ public class SecretBufferTests
     [Fact]
     public async Task AStreamBeyondTheLimit_IsRefusedWhole()
     {
-        using var fits = await SecretBuffer.ReadToEnd(new MemoryStream(new byte[10]), 10, CancellationToken.None);
+        using var fits = await SecretBuffer.ReadToEndAsync(new MemoryStream(new byte[10]), 10, CancellationToken.None);
         fits!.Length.ShouldBe(10);
-        (await SecretBuffer.ReadToEnd(new MemoryStream(new byte[11]), 10, CancellationToken.None)).ShouldBeNull();
+        (await SecretBuffer.ReadToEndAsync(new MemoryStream(new byte[11]), 10, CancellationToken.None)).ShouldBeNull();
     }
 
     [Fact]

@@ -1,7 +1,7 @@
 namespace Cavra.Actors.Credentials.Sealed;
 
 /// <summary>The rows of a database that several hosts share, in memory and with the same fences.</summary>
-internal sealed class MemoryRows : ISealedRows
+internal sealed class MemoryRows : ISealedRowStore
 {
     private string? _sealing;
 
@@ -19,49 +19,50 @@ internal sealed class MemoryRows : ISealedRows
         _sealing = null;
     }
 
-    public Task<string?> SealingKey(CancellationToken cancellationToken) => Task.FromResult(_sealing);
+    public Task<string?> GetActiveKeyIdAsync(CancellationToken cancellationToken) => Task.FromResult(_sealing);
 
-    public async Task UseKey(string? before, string keyId)
+    public async Task SetActiveKeyAsync(string? expectedKeyId, string keyId)
     {
         var first = BeforeUse;
         BeforeUse = null;
         if (first is not null) await first();
-        if (_sealing == before) _sealing = keyId;
+        if (_sealing == expectedKeyId) _sealing = keyId;
     }
 
-    public Task<bool> Add(SealedRow row)
+    public Task<bool> TryAddAsync(SealedRow row)
     {
         var isNew = row.KeyId == _sealing && !Rows.Exists(r => r.Name == row.Name);
         if (isNew) Rows.Add(row);
         return Task.FromResult(isNew);
     }
 
-    public Task<SealedRow?> Find(SealedName name, CancellationToken cancellationToken) => Task.FromResult(Rows.Find(r => r.Name == name));
+    public Task<SealedRow?> FindByNameAsync(SealedValueName name, CancellationToken cancellationToken) =>
+        Task.FromResult(Rows.Find(r => r.Name == name));
 
-    public Task<IReadOnlyList<SealedRow>> All(string kind, CancellationToken cancellationToken) =>
+    public Task<IReadOnlyList<SealedRow>> ListByKindAsync(string kind, CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlyList<SealedRow>>(Rows.FindAll(r => r.Name.Kind == kind));
 
-    public Task Remove(SealedName name)
+    public Task RemoveUpToVersionAsync(SealedValueName name)
     {
         Rows.RemoveAll(r => r.Name == name with { Version = r.Name.Version } && r.Name.Version <= name.Version);
         return Task.CompletedTask;
     }
 
-    public Task<IReadOnlyList<SealedRow>> Others(string keyId, SealedName? after, CancellationToken cancellationToken) =>
+    public Task<IReadOnlyList<SealedRow>> ListWithOtherKeysAsync(string keyId, SealedValueName? after, CancellationToken cancellationToken) =>
         Task.FromResult<IReadOnlyList<SealedRow>>([.. Rows
             .Where(r => r.KeyId != keyId && (after is null || string.CompareOrdinal(r.Name.Id, after.Id) > 0))
             .OrderBy(r => r.Name.Id, StringComparer.Ordinal)
             .Take(2)]);
 
-    public Task<bool> Replace(SealedRow row, string before)
+    public Task<bool> TryReplaceAsync(SealedRow row, string previousKeyId)
     {
         if (Replacements-- == 0) throw new IOException("the host was killed");
-        var at = Rows.FindIndex(r => r.Name == row.Name && r.KeyId == before);
+        var at = Rows.FindIndex(r => r.Name == row.Name && r.KeyId == previousKeyId);
         if (at >= 0) Rows[at] = row;
         return Task.FromResult(at >= 0);
     }
 
-    public Task<int> Forget(string keyId)
+    public Task<int> DeleteByKeyAsync(string keyId)
     {
         if (_sealing == keyId) _sealing = null;
         return Task.FromResult(Rows.RemoveAll(r => r.KeyId == keyId));

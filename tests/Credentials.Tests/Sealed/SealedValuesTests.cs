@@ -5,7 +5,7 @@ namespace Cavra.Actors.Credentials.Sealed;
 /// <summary>Hazard E09: the database never has a value or a key, and a host without the installation's key says so.</summary>
 public sealed class SealedValuesTests : IDisposable
 {
-    private static readonly SealedName Name = SealedName.OfCredential("demo", "cred-db", "prod", 7);
+    private static readonly SealedValueName Name = SealedValueName.ForCredential("demo", "cred-db", "prod", 7);
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-sealed-").FullName;
     private readonly MemoryRows _rows = new();
 
@@ -14,31 +14,31 @@ public sealed class SealedValuesTests : IDisposable
     [Fact]
     public async Task AValueOfOneHost_OpensAtAnotherWithTheSameKey_AndTheRowsAloneAreWorthNothing()
     {
-        (await Host("a").Values.Put(Name, "planted-value-123"u8.ToArray())).ShouldBeTrue();
+        (await Host("a").Values.TryAddValueAsync(Name, "planted-value-123"u8.ToArray())).ShouldBeTrue();
         File.Copy(KeyFile("a"), Made(KeyFile("b")));
 
-        using var value = await Host("b").Values.Open(Name, CancellationToken.None);
+        using var value = await Host("b").Values.LoadAndDecryptAsync(Name, CancellationToken.None);
 
         Encoding.UTF8.GetString(value.GetSpan()).ShouldBe("planted-value-123");
         File.GetUnixFileMode(KeyFile("a")).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
         var row = _rows.Rows.ShouldHaveSingleItem();
         row.Content.AsSpan().IndexOf("planted-value"u8).ShouldBe(-1);
         File.ReadAllText(KeyFile("a")).ShouldNotContain(row.KeyId);
-        (await Should.ThrowAsync<SealedValueException>(() => Host("c").Values.Open(Name, CancellationToken.None))).Code.ShouldBe("installation_key_missing");
+        (await Should.ThrowAsync<SealedValueException>(() => Host("c").Values.LoadAndDecryptAsync(Name, CancellationToken.None))).Code.ShouldBe("installation_key_missing");
     }
 
     [Fact]
     public async Task AHostWithAnotherKey_IsToldAtItsStart_AndSealsNothing()
     {
-        await Host("a").Values.Put(Name, "planted-value-123"u8.ToArray());
+        await Host("a").Values.TryAddValueAsync(Name, "planted-value-123"u8.ToArray());
         var other = Host("b");
-        other.Key.Create();
+        other.Key.CreateKeyFileIfMissing();
 
-        var error = await Should.ThrowAsync<SealedValueException>(() => other.Values.Check([], CancellationToken.None));
+        var error = await Should.ThrowAsync<SealedValueException>(() => other.Values.VerifyActiveKeyAsync([], CancellationToken.None));
 
         error.Code.ShouldBe("installation_key_wrong");
         error.Message.ShouldContain(KeyFile("b"));
-        (await Should.ThrowAsync<SealedValueException>(() => other.Values.Put(Name with { Version = 8 }, "planted-value-456"u8.ToArray())))
+        (await Should.ThrowAsync<SealedValueException>(() => other.Values.TryAddValueAsync(Name with { Version = 8 }, "planted-value-456"u8.ToArray())))
             .Code.ShouldBe("installation_key_wrong");
         _rows.Rows.Count.ShouldBe(1);
     }
@@ -46,11 +46,12 @@ public sealed class SealedValuesTests : IDisposable
     [Fact]
     public async Task AHostWithoutAKey_StartsOnlyWhereItOpensNothing()
     {
-        await Host("a").Values.Check([SealedKind.Credential], CancellationToken.None);
-        await Host("a").Values.Put(Name, "planted-value-123"u8.ToArray());
+        await Host("a").Values.VerifyActiveKeyAsync([SealedValueKinds.Credential], CancellationToken.None);
+        await Host("a").Values.TryAddValueAsync(Name, "planted-value-123"u8.ToArray());
 
-        await Host("b").Values.Check([], CancellationToken.None);
-        var error = await Should.ThrowAsync<SealedValueException>(() => Host("b").Values.Check([SealedKind.Credential], CancellationToken.None));
+        await Host("b").Values.VerifyActiveKeyAsync([], CancellationToken.None);
+        var error = await Should.ThrowAsync<SealedValueException>(
+            () => Host("b").Values.VerifyActiveKeyAsync([SealedValueKinds.Credential], CancellationToken.None));
 
         error.Code.ShouldBe("installation_key_missing");
         error.Message.ShouldContain("CAVRA_SECRETS__KEY_FILE");
@@ -61,9 +62,9 @@ public sealed class SealedValuesTests : IDisposable
     public async Task OfTwoHostsThatMakeAKeyAtOnce_TheSecondKeepsNone()
     {
         var first = Host("a");
-        _rows.BeforeUse = () => first.Values.Put(Name, "planted-value-123"u8.ToArray());
+        _rows.BeforeUse = () => first.Values.TryAddValueAsync(Name, "planted-value-123"u8.ToArray());
 
-        var error = await Should.ThrowAsync<SealedValueException>(() => Host("b").Values.Put(Name with { Version = 8 }, "planted-value-456"u8.ToArray()));
+        var error = await Should.ThrowAsync<SealedValueException>(() => Host("b").Values.TryAddValueAsync(Name with { Version = 8 }, "planted-value-456"u8.ToArray()));
 
         error.Code.ShouldBe("installation_key_missing");
         File.Exists(KeyFile("b")).ShouldBeFalse();
@@ -73,9 +74,9 @@ public sealed class SealedValuesTests : IDisposable
     [Fact]
     public async Task AHostOfACluster_MakesNoKeyThatItsOthersWouldLack()
     {
-        var values = new SealedValues(_rows, new InstallationKey(KeyFile("a"), isGiven: false), isAlone: false);
+        var values = new SealedValueService(_rows, new InstallationKeyRing(KeyFile("a"), isConfigured: false), isSingleServer: false);
 
-        var error = await Should.ThrowAsync<SealedValueException>(() => values.Put(Name, "planted-value-123"u8.ToArray()));
+        var error = await Should.ThrowAsync<SealedValueException>(() => values.TryAddValueAsync(Name, "planted-value-123"u8.ToArray()));
 
         error.Code.ShouldBe("installation_key_missing");
         error.Message.ShouldContain("openssl rand -base64 32");
@@ -91,23 +92,23 @@ public sealed class SealedValuesTests : IDisposable
     public async Task ARow_PutInAnothersPlace_DoesNotOpen(string tenant, string kind, string id, string scope, long version)
     {
         var host = Host("a");
-        await host.Values.Put(Name, "planted-value-123"u8.ToArray());
-        var other = new SealedName(tenant, kind, id, scope, version);
+        await host.Values.TryAddValueAsync(Name, "planted-value-123"u8.ToArray());
+        var other = new SealedValueName(tenant, kind, id, scope, version);
         _rows.Rows[0] = _rows.Rows[0] with { Name = other };
 
-        (await Should.ThrowAsync<SealedValueException>(() => host.Values.Open(other, CancellationToken.None))).Code.ShouldBe("sealed_value_damaged");
+        (await Should.ThrowAsync<SealedValueException>(() => host.Values.LoadAndDecryptAsync(other, CancellationToken.None))).Code.ShouldBe("sealed_value_damaged");
     }
 
     [Fact]
     public async Task AChangedByte_IsNoticed_AndSoIsARowThatIsGone()
     {
         var host = Host("a");
-        await host.Values.Put(Name, "planted-value-123"u8.ToArray());
+        await host.Values.TryAddValueAsync(Name, "planted-value-123"u8.ToArray());
         _rows.Rows[0].Content[^1] ^= 1;
 
-        (await Should.ThrowAsync<SealedValueException>(() => host.Values.Open(Name, CancellationToken.None))).Code.ShouldBe("sealed_value_damaged");
-        await host.Values.Remove(Name);
-        (await Should.ThrowAsync<SealedValueException>(() => host.Values.Open(Name, CancellationToken.None))).Code.ShouldBe("sealed_value_missing");
+        (await Should.ThrowAsync<SealedValueException>(() => host.Values.LoadAndDecryptAsync(Name, CancellationToken.None))).Code.ShouldBe("sealed_value_damaged");
+        await host.Values.RemoveUpToVersionAsync(Name);
+        (await Should.ThrowAsync<SealedValueException>(() => host.Values.LoadAndDecryptAsync(Name, CancellationToken.None))).Code.ShouldBe("sealed_value_missing");
     }
 
     [Theory]
@@ -120,17 +121,17 @@ public sealed class SealedValuesTests : IDisposable
         File.WriteAllText(Made(KeyFile("a")), text);
         File.SetUnixFileMode(KeyFile("a"), UnixFileMode.UserRead | UnixFileMode.UserWrite);
 
-        (await Should.ThrowAsync<SealedValueException>(() => Host("a").Values.Check([], CancellationToken.None))).Code.ShouldBe("installation_key_unsafe");
+        (await Should.ThrowAsync<SealedValueException>(() => Host("a").Values.VerifyActiveKeyAsync([], CancellationToken.None))).Code.ShouldBe("installation_key_unsafe");
     }
 
     [Fact]
     public async Task E09_AKeyThatOthersMayRead_IsRefused_AndTheMessageSaysWhatToDo()
     {
         var host = Host("a");
-        await host.Values.Put(Name, "planted-value-123"u8.ToArray());
+        await host.Values.TryAddValueAsync(Name, "planted-value-123"u8.ToArray());
         File.SetUnixFileMode(KeyFile("a"), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead);
 
-        var error = await Should.ThrowAsync<SealedValueException>(() => Host("a").Values.Check([], CancellationToken.None));
+        var error = await Should.ThrowAsync<SealedValueException>(() => Host("a").Values.VerifyActiveKeyAsync([], CancellationToken.None));
 
         error.Code.ShouldBe("installation_key_unsafe");
         error.Message.ShouldContain($"chmod 600 {KeyFile("a")}");
@@ -139,16 +140,18 @@ public sealed class SealedValuesTests : IDisposable
     [Fact]
     public async Task AMountedKeyBehindALink_IsRead_AndOneThatIsMissing_IsNotMade()
     {
-        await Host("a").Values.Put(Name, "planted-value-123"u8.ToArray());
+        await Host("a").Values.TryAddValueAsync(Name, "planted-value-123"u8.ToArray());
         var mounted = Path.Combine(_folder, "mounted.key");
         File.CreateSymbolicLink(mounted, KeyFile("a"));
 
-        using (await new SealedValues(_rows, new InstallationKey(mounted, isGiven: true), isAlone: false).Open(Name, CancellationToken.None)) { }
+        using (await new SealedValueService(_rows, new InstallationKeyRing(mounted, isConfigured: true), isSingleServer: false)
+            .LoadAndDecryptAsync(Name, CancellationToken.None)) { }
 
         File.Delete(mounted);
         _rows.Clear();
         var error = await Should.ThrowAsync<SealedValueException>(() =>
-            new SealedValues(_rows, new InstallationKey(mounted, isGiven: true), isAlone: true).Put(Name, "planted-value-123"u8.ToArray()));
+            new SealedValueService(_rows, new InstallationKeyRing(mounted, isConfigured: true), isSingleServer: true)
+                .TryAddValueAsync(Name, "planted-value-123"u8.ToArray()));
         error.Code.ShouldBe("installation_key_missing");
         File.Exists(mounted).ShouldBeFalse();
     }
@@ -157,34 +160,34 @@ public sealed class SealedValuesTests : IDisposable
     public async Task AChangeOfTheKey_ThatWasCutShort_LosesNothing_AndGoesOn()
     {
         const int Values = 7;
-        for (var n = 0; n < Values; n++) await Host("a").Values.Put(Name with { Id = $"cred-{n}" }, Encoding.UTF8.GetBytes($"planted-{n}"));
+        for (var n = 0; n < Values; n++) await Host("a").Values.TryAddValueAsync(Name with { Id = $"cred-{n}" }, Encoding.UTF8.GetBytes($"planted-{n}"));
         File.Copy(KeyFile("a"), Made(KeyFile("b")));
         var running = Host("b");
-        await running.Values.Check([], CancellationToken.None);
+        await running.Values.VerifyActiveKeyAsync([], CancellationToken.None);
         var before = _rows.Rows[0].KeyId;
         AppendKey("a");
         File.Copy(KeyFile("a"), KeyFile("b"), overwrite: true);
 
         _rows.Replacements = 3;
-        await Should.ThrowAsync<IOException>(() => Host("a").Values.Rekey(CancellationToken.None));
+        await Should.ThrowAsync<IOException>(() => Host("a").Values.RotateKeyAsync(CancellationToken.None));
 
         _rows.Rows.Count(r => r.KeyId == before).ShouldBe(Values - 3);
         await AllOpen(running.Values);
-        (await running.Values.Put(Name with { Version = 8 }, "put-meanwhile"u8.ToArray())).ShouldBeTrue();
+        (await running.Values.TryAddValueAsync(Name with { Version = 8 }, "put-meanwhile"u8.ToArray())).ShouldBeTrue();
         _rows.Replacements = int.MaxValue;
-        var done = await Host("a").Values.Rekey(CancellationToken.None);
+        var done = await Host("a").Values.RotateKeyAsync(CancellationToken.None);
 
-        (done.Count, done.Left.Count).ShouldBe((Values - 3, 0));
+        (done.ReencryptedCount, done.SkippedValues.Count).ShouldBe((Values - 3, 0));
         _rows.Rows.ShouldAllBe(r => r.KeyId == done.KeyId);
         // Only the new key stays.
         File.WriteAllText(KeyFile("b"), File.ReadAllLines(KeyFile("b"))[^1]);
         await AllOpen(Host("b").Values);
 
-        async Task AllOpen(SealedValues values)
+        async Task AllOpen(SealedValueService values)
         {
             for (var n = 0; n < Values; n++)
             {
-                using var value = await values.Open(Name with { Id = $"cred-{n}" }, CancellationToken.None);
+                using var value = await values.LoadAndDecryptAsync(Name with { Id = $"cred-{n}" }, CancellationToken.None);
                 Encoding.UTF8.GetString(value.GetSpan()).ShouldBe($"planted-{n}");
             }
         }
@@ -193,28 +196,29 @@ public sealed class SealedValuesTests : IDisposable
     [Fact]
     public async Task AKeyThatIsLostForGood_IsGivenUpWithWhatItSealed_AndAnotherIsMade()
     {
-        await Host("a").Values.Put(Name, "planted-value-123"u8.ToArray());
+        await Host("a").Values.TryAddValueAsync(Name, "planted-value-123"u8.ToArray());
         var lost = _rows.Rows[0].KeyId;
         var values = Host("b").Values;
-        var refused = await Should.ThrowAsync<SealedValueException>(() => values.Check([SealedKind.Credential], CancellationToken.None));
+        var refused = await Should.ThrowAsync<SealedValueException>(
+            () => values.VerifyActiveKeyAsync([SealedValueKinds.Credential], CancellationToken.None));
         refused.Message.ShouldContain(lost);
 
-        (await Host("a").Values.GiveUp(lost)).ShouldBe(0, "that host has it");
-        (await values.GiveUp(lost)).ShouldBe(1);
+        (await Host("a").Values.DiscardLostKeyAsync(lost)).ShouldBe(0, "that host has it");
+        (await values.DiscardLostKeyAsync(lost)).ShouldBe(1);
 
-        await values.Check([SealedKind.Credential], CancellationToken.None);
+        await values.VerifyActiveKeyAsync([SealedValueKinds.Credential], CancellationToken.None);
 
-        (await Should.ThrowAsync<SealedValueException>(() => values.Open(Name, CancellationToken.None))).Code.ShouldBe("sealed_value_missing");
-        (await values.Put(Name, "planted-value-456"u8.ToArray())).ShouldBeTrue();
+        (await Should.ThrowAsync<SealedValueException>(() => values.LoadAndDecryptAsync(Name, CancellationToken.None))).Code.ShouldBe("sealed_value_missing");
+        (await values.TryAddValueAsync(Name, "planted-value-456"u8.ToArray())).ShouldBeTrue();
     }
 
     // As `openssl rand -base64 32 >> FILE`.
     private void AppendKey(string host) => File.AppendAllText(KeyFile(host), Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)) + "\n");
 
-    private (SealedValues Values, InstallationKey Key) Host(string name)
+    private (SealedValueService Values, InstallationKeyRing Key) Host(string name)
     {
-        var key = new InstallationKey(KeyFile(name), isGiven: false);
-        return (new SealedValues(_rows, key, isAlone: true), key);
+        var key = new InstallationKeyRing(KeyFile(name), isConfigured: false);
+        return (new SealedValueService(_rows, key, isSingleServer: true), key);
     }
 
     private string KeyFile(string host) => Path.Combine(_folder, host, "installation.key");

@@ -24,13 +24,13 @@ public sealed class RealVaultClientTests(RealVault vault) : IClassFixture<RealVa
     {
         await vault.PutKvAsync(engine, "app/db", "password", Value, version);
         using var client = CreateClient(await vault.CreateAppRoleAsync(RealVault.Allow(read, "read")));
-        var token = await client.Login(Stop);
+        var token = await client.LoginAsync(Stop);
 
-        using var correlation = VaultCorrelation.BeginStep(42, 3, 1, ("worker", "w 1\n"));
-        var secret = await client.ReadKv(token, mount, path, "password", Stop);
+        using var correlation = VaultCorrelation.BeginStepScope(42, 3, 1, ("worker", "w 1\n"));
+        var secret = await client.ReadKvSecretAsync(token, mount, path, "password", Stop);
 
         Decode(secret.Value).ShouldBe(Value);
-        secret.LeaseS.ShouldBe(0);
+        secret.LeaseSeconds.ShouldBe(0);
         secret.Wipe();
         var entry = FindEntry(secret.RequestId);
         ((string?)entry["request"]!["path"]).ShouldBe(read);
@@ -43,12 +43,12 @@ public sealed class RealVaultClientTests(RealVault vault) : IClassFixture<RealVa
     {
         await vault.PutKvAsync("secret", "app/allowed", "password", Value);
         using var client = CreateClient(await vault.CreateAppRoleAsync(RealVault.Allow("secret/data/app/allowed", "read")));
-        var token = await client.Login(Stop);
+        var token = await client.LoginAsync(Stop);
 
-        var refused = await Should.ThrowAsync<VaultException>(() => client.ReadKv(token, "secret", "app/other", "password", Stop));
-        var noField = await Should.ThrowAsync<VaultException>(() => client.ReadKv(token, "secret", "app/allowed", "pin", Stop));
+        var refused = await Should.ThrowAsync<VaultException>(() => client.ReadKvSecretAsync(token, "secret", "app/other", "password", Stop));
+        var noField = await Should.ThrowAsync<VaultException>(() => client.ReadKvSecretAsync(token, "secret", "app/allowed", "pin", Stop));
         await vault.SendAsync(HttpMethod.Delete, "secret/data/app/allowed");
-        var deleted = await Should.ThrowAsync<VaultException>(() => client.ReadKv(token, "secret", "app/allowed", "password", Stop));
+        var deleted = await Should.ThrowAsync<VaultException>(() => client.ReadKvSecretAsync(token, "secret", "app/allowed", "password", Stop));
 
         refused.Message.ShouldStartWith("reading secret/app/other: Vault refused (403: permission denied)");
         refused.RequestId.ShouldBeNull();
@@ -62,9 +62,9 @@ public sealed class RealVaultClientTests(RealVault vault) : IClassFixture<RealVa
     {
         await vault.PutKvAsync("legacy", "odd", "error", Value, version: 1);
         using var client = CreateClient(await vault.CreateAppRoleAsync(RealVault.Allow("legacy/odd", "read")));
-        var token = await client.Login(Stop);
+        var token = await client.LoginAsync(Stop);
 
-        (await Should.ThrowAsync<VaultException>(() => client.ReadKv(token, "legacy", "odd", "error", Stop))).Message.ShouldNotContain("planted");
+        (await Should.ThrowAsync<VaultException>(() => client.ReadKvSecretAsync(token, "legacy", "odd", "error", Stop))).Message.ShouldNotContain("planted");
     }
 
     [RealVaultFact]
@@ -73,9 +73,9 @@ public sealed class RealVaultClientTests(RealVault vault) : IClassFixture<RealVa
         await using var database = await TestDatabase.CreateAsync(migrated: false);
         await vault.CreateDatabaseRoleAsync(database, "not-kv");
         using var client = CreateClient(await vault.CreateAppRoleAsync(DatabaseRules));
-        var token = await client.Login(Stop);
+        var token = await client.LoginAsync(Stop);
 
-        var error = await Should.ThrowAsync<VaultException>(() => client.ReadKv(token, "database", "creds/not-kv", "password", Stop));
+        var error = await Should.ThrowAsync<VaultException>(() => client.ReadKvSecretAsync(token, "database", "creds/not-kv", "password", Stop));
 
         error.Message.ShouldContain("is a database engine, not a KV engine");
         (await vault.ListAsync("sys/leases/lookup/database/creds/not-kv")).ShouldBeEmpty();
@@ -87,13 +87,13 @@ public sealed class RealVaultClientTests(RealVault vault) : IClassFixture<RealVa
         await using var database = await TestDatabase.CreateAsync(migrated: false);
         await vault.CreateDatabaseRoleAsync(database, "app-rw");
         using var client = CreateClient(await vault.CreateAppRoleAsync(DatabaseRules));
-        var token = await client.Login(Stop);
+        var token = await client.LoginAsync(Stop);
 
-        var secret = await client.ReadDatabase(token, "database", "app-rw", Stop);
+        var secret = await client.CreateDatabaseCredentialsAsync(token, "database", "app-rw", Stop);
 
-        secret.LeaseS.ShouldBe(300);
+        secret.LeaseSeconds.ShouldBe(300);
         await ExecuteAsUserAsync(database, secret, "SELECT 1");
-        await client.Revoke(token, secret.LeaseId, Stop);
+        await client.RevokeLeaseAsync(token, secret.LeaseId, Stop);
         await Should.ThrowAsync<PostgresException>(() => ExecuteAsUserAsync(database, secret, "SELECT 1"));
         secret.Wipe();
     }
@@ -104,11 +104,11 @@ public sealed class RealVaultClientTests(RealVault vault) : IClassFixture<RealVa
         await using var database = await TestDatabase.CreateAsync(migrated: false);
         await vault.CreateDatabaseRoleAsync(database, "owner");
         using var client = CreateClient(await vault.CreateAppRoleAsync(DatabaseRules));
-        var token = await client.Login(Stop);
-        var secret = await client.ReadDatabase(token, "database", "owner", Stop);
+        var token = await client.LoginAsync(Stop);
+        var secret = await client.CreateDatabaseCredentialsAsync(token, "database", "owner", Stop);
         await ExecuteAsUserAsync(database, secret, "CREATE TABLE leftover ()");
 
-        var error = await Should.ThrowAsync<VaultException>(() => client.Revoke(token, secret.LeaseId, Stop));
+        var error = await Should.ThrowAsync<VaultException>(() => client.RevokeLeaseAsync(token, secret.LeaseId, Stop));
 
         error.Message.ShouldContain($"role \"{Decode(secret.User!)}\" cannot be dropped because some objects depend on it");
         error.Message.ShouldNotContain("\n");
@@ -120,7 +120,7 @@ public sealed class RealVaultClientTests(RealVault vault) : IClassFixture<RealVa
     {
         using var client = CreateClient(await vault.CreateAppRoleAsync("", tokenType: "batch"));
 
-        (await Should.ThrowAsync<VaultException>(() => client.Login(Stop))).Message.ShouldContain("not batch tokens");
+        (await Should.ThrowAsync<VaultException>(() => client.LoginAsync(Stop))).Message.ShouldContain("not batch tokens");
     }
 
     [RealVaultTheory]
@@ -133,7 +133,7 @@ public sealed class RealVaultClientTests(RealVault vault) : IClassFixture<RealVa
         settings[name] = value is null ? null : name == "ADDRESS" ? $"https://{value}:{vault.Address.Port}" : vault.WriteFile(value);
         using var client = CreateClient(settings);
 
-        (await Should.ThrowAsync<VaultException>(() => client.Login(Stop))).Message.ShouldContain(expected);
+        (await Should.ThrowAsync<VaultException>(() => client.LoginAsync(Stop))).Message.ShouldContain(expected);
     }
 
     [RealVaultFact]
@@ -144,7 +144,7 @@ public sealed class RealVaultClientTests(RealVault vault) : IClassFixture<RealVa
         await vault.SealAsync();
         try
         {
-            (await Should.ThrowAsync<VaultException>(() => client.Login(Stop))).Message.ShouldContain("(503: Vault is sealed)");
+            (await Should.ThrowAsync<VaultException>(() => client.LoginAsync(Stop))).Message.ShouldContain("(503: Vault is sealed)");
             (await Should.ThrowAsync<VaultException>(() => client.CheckHealthAsync(Stop))).Message.ShouldContain("sealed");
         }
         finally
@@ -158,20 +158,20 @@ public sealed class RealVaultClientTests(RealVault vault) : IClassFixture<RealVa
     {
         var settings = vault.CreateSettings();
         settings["ADDRESS"] = $"https://127.0.0.1:1, {vault.Address}";
-        var options = VaultOptions.Read(settings.GetValueOrDefault, needsLogin: false)!;
+        var options = VaultOptions.FromSettings(settings.GetValueOrDefault, needsLogin: false)!;
         using var http = new HttpClient(new VaultHttpHandler(options)) { BaseAddress = options.Addresses[0] };
         var lookup = new Uri("/v1/auth/token/lookup-self", UriKind.Relative);
         (await Should.ThrowAsync<VaultException>(() => http.GetStringAsync(lookup, Stop))).Status.ShouldBe(403);
         http.DefaultRequestHeaders.Add("X-Vault-Token", vault.RootToken);
 
-        using var correlation = VaultCorrelation.BeginPurpose("token-renewal");
+        using var correlation = VaultCorrelation.BeginPurposeScope("token-renewal");
         var answer = JsonNode.Parse(await http.GetStringAsync(lookup, Stop))!;
 
         RealVault.GetCorrelationId(FindEntry((string)answer["request_id"]!)).ShouldBe("cavra purpose=token-renewal");
     }
 
     private static VaultClient CreateClient(Dictionary<string, string?> settings) =>
-        new(VaultOptions.Read(settings.GetValueOrDefault)!, TimeProvider.System);
+        new(VaultOptions.FromSettings(settings.GetValueOrDefault)!, TimeProvider.System);
 
     private static string Decode(SecretBuffer value) => Encoding.UTF8.GetString(value.GetSpan());
 

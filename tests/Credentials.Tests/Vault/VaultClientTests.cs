@@ -30,7 +30,7 @@ public sealed class VaultClientTests : IAsyncLifetime
                     ("LOGIN_FILE", File("body", """{"role":"worker","iam_request_headers":"e30="}"""))
                 );
 
-        (await client.Login(CancellationToken.None)).Accessor.ShouldNotBeEmpty();
+        (await client.LoginAsync(CancellationToken.None)).Accessor.ShouldNotBeEmpty();
     }
 
     [Theory]
@@ -42,7 +42,7 @@ public sealed class VaultClientTests : IAsyncLifetime
         (_vault.Fault, _vault.FaultReason) = (_ => 400, reason);
         using var client = Client();
 
-        (await Should.ThrowAsync<VaultException>(() => client.Login(CancellationToken.None))).Message.ShouldContain(expected);
+        (await Should.ThrowAsync<VaultException>(() => client.LoginAsync(CancellationToken.None))).Message.ShouldContain(expected);
     }
 
     [Theory]
@@ -53,7 +53,7 @@ public sealed class VaultClientTests : IAsyncLifetime
         (_vault.Fault, _vault.FaultReason) = (_ => 400, string.Join(' ', Enumerable.Repeat("word", words)));
         using var client = Client();
 
-        (await Should.ThrowAsync<VaultException>(() => client.Login(CancellationToken.None))).Message.Length.ShouldBeLessThan(500);
+        (await Should.ThrowAsync<VaultException>(() => client.LoginAsync(CancellationToken.None))).Message.Length.ShouldBeLessThan(500);
     }
 
     [Fact]
@@ -63,11 +63,11 @@ public sealed class VaultClientTests : IAsyncLifetime
         var left = 1;
         _vault.Fault = call => call is "GET secret/data/app/db" or "GET database/creds/app-rw" && Interlocked.Decrement(ref left) >= 0 ? 503 : null;
         using var client = Client();
-        var token = await client.Login(CancellationToken.None);
+        var token = await client.LoginAsync(CancellationToken.None);
 
-        (await client.ReadKv(token, "secret", "app/db", "password", CancellationToken.None)).Wipe();
+        (await client.ReadKvSecretAsync(token, "secret", "app/db", "password", CancellationToken.None)).Wipe();
         left = 1;
-        (await Should.ThrowAsync<VaultException>(() => client.ReadDatabase(token, "database", "app-rw", CancellationToken.None))).Status.ShouldBe(
+        (await Should.ThrowAsync<VaultException>(() => client.CreateDatabaseCredentialsAsync(token, "database", "app-rw", CancellationToken.None))).Status.ShouldBe(
             503
         );
 
@@ -81,7 +81,7 @@ public sealed class VaultClientTests : IAsyncLifetime
         using var client = Client();
         await _vault.DisposeAsync();
 
-        (await Should.ThrowAsync<VaultException>(() => client.Login(CancellationToken.None))).Message.ShouldContain("cannot be reached");
+        (await Should.ThrowAsync<VaultException>(() => client.LoginAsync(CancellationToken.None))).Message.ShouldContain("cannot be reached");
         _vault = await VaultServer.Start();
     }
 
@@ -93,7 +93,7 @@ public sealed class VaultClientTests : IAsyncLifetime
         _vault.Put("app/db", "password", "planted-value");
         using var client = Client(("ADDRESS", standby.Address.ToString()));
 
-        var secret = await client.ReadKv(await client.Login(CancellationToken.None), "secret", "app/db", "password", CancellationToken.None);
+        var secret = await client.ReadKvSecretAsync(await client.LoginAsync(CancellationToken.None), "secret", "app/db", "password", CancellationToken.None);
 
         Encoding.UTF8.GetString(secret.Value.GetSpan()).ShouldBe("planted-value");
         secret.Wipe();
@@ -109,7 +109,7 @@ public sealed class VaultClientTests : IAsyncLifetime
         standby.ActiveNode = new Uri(string.Format(System.Globalization.CultureInfo.InvariantCulture, elsewhere, _vault.Address.Port));
         using var client = Client(("ADDRESS", standby.Address.ToString()));
 
-        (await Should.ThrowAsync<VaultException>(() => client.Login(CancellationToken.None))).Message.ShouldContain("CAVRA_VAULT__ADDRESS");
+        (await Should.ThrowAsync<VaultException>(() => client.LoginAsync(CancellationToken.None))).Message.ShouldContain("CAVRA_VAULT__ADDRESS");
 
         _vault.Calls.ShouldBeEmpty();
     }
@@ -121,7 +121,7 @@ public sealed class VaultClientTests : IAsyncLifetime
         (standby.ActiveNode, _vault.ActiveNode) = (_vault.Address, standby.Address);
         using var client = Client();
 
-        (await Should.ThrowAsync<VaultException>(() => client.Login(CancellationToken.None))).Message.ShouldContain("redirect to each other");
+        (await Should.ThrowAsync<VaultException>(() => client.LoginAsync(CancellationToken.None))).Message.ShouldContain("redirect to each other");
     }
 
     [Fact]
@@ -129,7 +129,7 @@ public sealed class VaultClientTests : IAsyncLifetime
     {
         using var client = Client(("ADDRESS", $"http://127.0.0.1:1, {_vault.Address}"));
 
-        (await client.Login(CancellationToken.None)).Accessor.ShouldNotBeEmpty();
+        (await client.LoginAsync(CancellationToken.None)).Accessor.ShouldNotBeEmpty();
     }
 
     [Fact]
@@ -159,7 +159,7 @@ public sealed class VaultClientTests : IAsyncLifetime
         };
         foreach (var (name, value) in settings)
             values[name] = value;
-        return VaultOptions.Read(values.GetValueOrDefault);
+        return VaultOptions.FromSettings(values.GetValueOrDefault);
     }
 
     private string File(string name, string content)

@@ -15,12 +15,12 @@ public sealed class AnchorFileTests : IDisposable
     {
         var first = await _given.AnchorAsync([[], []], Given.T0);
         _given.Reopen();
-        _given.Anchors.Last.ShouldBe(Given.T0);
+        _given.Anchors.LastWrittenAt.ShouldBe(Given.T0);
         var third = (await _given.AnchorAsync([[]], Given.T0))[0];
         var lines = _given.AnchorLines();
         lines.ShouldBe([first[0].Text, first[1].Text, third.Text]);
-        first[0].Previous.ShouldBe(AnchorLine.Genesis);
-        (first[1].Previous, third.Previous, third.Number).ShouldBe((first[0].Hash, first[1].Hash, 3));
+        first[0].PreviousHash.ShouldBe(AnchorLine.GenesisHash);
+        (first[1].PreviousHash, third.PreviousHash, third.Number).ShouldBe((first[0].Hash, first[1].Hash, 3));
         lines.ShouldAllBe(l => AnchorLine.Parse(l)!.IsSignedBy(_given.Key.PublicKey));
     }
 
@@ -49,8 +49,8 @@ public sealed class AnchorFileTests : IDisposable
     {
         using var second = AnchorFile.Open(_given.Data);
         Path.GetFileName(second.FilePath).ShouldBe("anchor-2.log");
-        (await second.AppendAsync(_given.Key, [[]], Given.T0, CancellationToken.None))[0].Previous.ShouldBe(AnchorLine.Genesis);
-        AnchorFile.All(_given.Data).Select(Path.GetFileName).ShouldBe(["anchor.log", "anchor-2.log"]);
+        (await second.AppendAsync(_given.Key, [[]], Given.T0, CancellationToken.None))[0].PreviousHash.ShouldBe(AnchorLine.GenesisHash);
+        AnchorFile.EnumerateFiles(_given.Data).Select(Path.GetFileName).ShouldBe(["anchor.log", "anchor-2.log"]);
     }
 
     [Fact]
@@ -65,15 +65,15 @@ public sealed class AnchorFileTests : IDisposable
         var lines = _given.AnchorLines();
         lines.Count.ShouldBe(4);
         lines[2].ShouldBe(whole.Text[..40]);
-        AnchorLine.Parse(lines[3])!.Previous.ShouldBe(whole.Hash);
-        _given.Verify(bundle, _given.AnchorPath).Verdict.ShouldBe(Verdict.Intact);
+        AnchorLine.Parse(lines[3])!.PreviousHash.ShouldBe(whole.Hash);
+        _given.Verify(bundle, _given.AnchorPath).Verdict.ShouldBe(EvidenceVerdict.Intact);
     }
 
     [Fact]
     public void OtherFileInItsPlace_IsNotGoneOnWith()
     {
         _given.Anchors.Dispose();
-        File.WriteAllText(_given.AnchorPath, new string('x', AnchorLine.LengthLimit + 1));
+        File.WriteAllText(_given.AnchorPath, new string('x', AnchorLine.MaxLength + 1));
         Should.Throw<InvalidDataException>(() => AnchorFile.Open(_given.Data)).Message.ShouldContain("anchor.log");
     }
 
@@ -85,7 +85,7 @@ public sealed class AnchorFileTests : IDisposable
 
         // Who owns the database removes the last events and sets the head back; the host signs what it finds.
         var bundle = await _given.Bundle(whole[..9]);
-        _given.Verify(bundle).Verdict.ShouldBe(Verdict.Intact);
+        _given.Verify(bundle).Verdict.ShouldBe(EvidenceVerdict.Intact);
         ShouldFind(bundle, "truncated: event 12 was anchored");
     }
 
@@ -101,7 +101,7 @@ public sealed class AnchorFileTests : IDisposable
     {
         var bundle = await _given.Bundle(Given.History()[..9]);
         await _given.AnchorAsync([[Given.Head(Given.History())]], Given.T0.AddHours(1));
-        _given.Verify(bundle, _given.AnchorPath).Verdict.ShouldBe(Verdict.Intact);
+        _given.Verify(bundle, _given.AnchorPath).Verdict.ShouldBe(EvidenceVerdict.Intact);
     }
 
     [Theory]
@@ -114,7 +114,7 @@ public sealed class AnchorFileTests : IDisposable
     {
         for (var n = 0; n < 3; n++) await _given.AnchorAsync([[new(new(99), n + 1, Given.History()[n].Hash)]], Given.T0);
         var bundle = await _given.Bundle();
-        _given.Verify(bundle, _given.AnchorPath).Verdict.ShouldBe(Verdict.Intact);
+        _given.Verify(bundle, _given.AnchorPath).Verdict.ShouldBe(EvidenceVerdict.Intact);
         var lines = _given.AnchorLines();
         switch (change)
         {
@@ -137,9 +137,9 @@ public sealed class AnchorFileTests : IDisposable
         var kept = Path.Combine(_given.Data.Root, "kept.json");
         File.WriteAllBytes(kept, Given.Members(await _given.Bundle())["anchor.json"]);
         var result = _given.Verify(await _given.Bundle(Given.History(words: "other")), kept);
-        result.Verdict.ShouldBe(Verdict.Tampered);
-        result.Findings[0].What.ShouldContain("history was rewritten");
-        _given.Verify(await _given.Bundle(), kept).Verdict.ShouldBe(Verdict.Intact);
+        result.Verdict.ShouldBe(EvidenceVerdict.Tampered);
+        result.Findings[0].Description.ShouldContain("history was rewritten");
+        _given.Verify(await _given.Bundle(), kept).Verdict.ShouldBe(EvidenceVerdict.Intact);
     }
 
     [Fact]
@@ -147,13 +147,13 @@ public sealed class AnchorFileTests : IDisposable
     {
         var empty = Path.Combine(_given.Data.Root, "empty");
         File.WriteAllText(empty, "nothing\n");
-        _given.Verify(await _given.Bundle(), empty).Findings[0].What.ShouldContain("is not an anchor file");
+        _given.Verify(await _given.Bundle(), empty).Findings[0].Description.ShouldContain("is not an anchor file");
     }
 
     private void ShouldFind(byte[] bundle, string what)
     {
         var result = _given.Verify(bundle, _given.AnchorPath);
-        result.Verdict.ShouldBe(Verdict.Tampered);
-        result.Findings[0].What.ShouldContain(what);
+        result.Verdict.ShouldBe(EvidenceVerdict.Tampered);
+        result.Findings[0].Description.ShouldContain(what);
     }
 }

@@ -16,7 +16,7 @@ public sealed class ArchiveTests : IDisposable
         var result = _given.Verify(await _given.Archive(7, 8), _given.AnchorPath);
 
         result.Findings.ShouldBeEmpty();
-        result.Verdict.ShouldBe(Verdict.Intact);
+        result.Verdict.ShouldBe(EvidenceVerdict.Intact);
         result.Archive!.Runs.Select(r => r.SessionId).ShouldBe([7L, 8L]);
         result.Notes.ShouldContain($"{_given.AnchorPath}: compared 2 chain heads for these runs");
     }
@@ -26,7 +26,7 @@ public sealed class ArchiveTests : IDisposable
     {
         var members = Given.Members(await _given.Archive(7, 8)).Select(m => KeyValuePair.Create("month/" + m.Key, m.Value));
 
-        _given.Verify(Given.Zip(members)).Verdict.ShouldBe(Verdict.Intact);
+        _given.Verify(Given.Zip(members)).Verdict.ShouldBe(EvidenceVerdict.Intact);
     }
 
     [Fact]
@@ -55,7 +55,8 @@ public sealed class ArchiveTests : IDisposable
         m =>
         {
             var run = Given.Members(m["evidence-8.zip"]);
-            run[MemberNames.Events] = Given.Utf8(System.Text.Encoding.UTF8.GetString(run[MemberNames.Events]).Replace("hello 4", "HELLO 4", StringComparison.Ordinal));
+            run[EvidenceMemberNames.Events] = Given.Utf8(
+                System.Text.Encoding.UTF8.GetString(run[EvidenceMemberNames.Events]).Replace("hello 4", "HELLO 4", StringComparison.Ordinal));
             m["evidence-8.zip"] = Given.Zip(run);
         },
         "evidence-8.zip, events.ndjson, line 4",
@@ -65,17 +66,18 @@ public sealed class ArchiveTests : IDisposable
     public async Task ListTakenAway_AsInArchivesOfTheReleaseBefore_IsNotCalledWhole()
     {
         var members = Given.Members(await _given.Archive(7, 8));
-        members.Remove(MemberNames.Manifest);
-        members.Remove(MemberNames.Signature);
+        members.Remove(EvidenceMemberNames.Manifest);
+        members.Remove(EvidenceMemberNames.Signature);
 
         var result = _given.Verify(Given.Zip(members));
 
-        result.Verdict.ShouldBe(Verdict.Unlisted);
+        result.Verdict.ShouldBe(EvidenceVerdict.Unlisted);
         result.Findings.ShouldBeEmpty();
     }
 
     [Fact]
-    public async Task OnlyTheManifestTakenAway_IsTampered() => await Tampered(m => m.Remove(MemberNames.Manifest), MemberNames.Manifest, "missing");
+    public async Task OnlyTheManifestTakenAway_IsTampered() =>
+        await Tampered(m => m.Remove(EvidenceMemberNames.Manifest), EvidenceMemberNames.Manifest, "missing");
 
     private async Task Tampered(Action<Dictionary<string, byte[]>> change, string where, string what)
     {
@@ -84,7 +86,8 @@ public sealed class ArchiveTests : IDisposable
 
         var result = _given.Verify(Given.Zip(members));
 
-        result.Verdict.ShouldBe(Verdict.Tampered);
-        result.Findings.ShouldContain(f => f.Where == where && f.What.Contains(what, StringComparison.Ordinal), string.Join('\n', result.Findings));
+        result.Verdict.ShouldBe(EvidenceVerdict.Tampered);
+        result.Findings.ShouldContain(
+            f => f.Location == where && f.Description.Contains(what, StringComparison.Ordinal), string.Join('\n', result.Findings));
     }
 }

@@ -18,7 +18,7 @@ public sealed class TamperedBundleTests : IDisposable
     {
         var result = _given.Verify(await _given.Bundle());
         result.Findings.ShouldBeEmpty();
-        result.Verdict.ShouldBe(Verdict.Intact);
+        result.Verdict.ShouldBe(EvidenceVerdict.Intact);
     }
 
     [Theory]
@@ -30,7 +30,7 @@ public sealed class TamperedBundleTests : IDisposable
 
         // Another order and the folder as an entry of its own, as `zip -r` makes it.
         var packed = Given.Zip(members.OrderByDescending(m => m.Key, StringComparer.Ordinal).Prepend(new("outputs/", [])), level);
-        _given.Verify(packed).Verdict.ShouldBe(Verdict.Intact);
+        _given.Verify(packed).Verdict.ShouldBe(EvidenceVerdict.Intact);
     }
 
     [Theory]
@@ -84,7 +84,7 @@ public sealed class TamperedBundleTests : IDisposable
     public async Task InsertionAtTheEndThatFollowsTheChain_IsFound()
     {
         var history = Given.History();
-        var next = EventChain.Seal(history[^1].Hash, history[^1] with { EventId = 13 });
+        var next = EventChain.WithChainHash(history[^1].Hash, history[^1] with { EventId = 13 });
         await Tampered(lines => lines.Add(LineOf(next)), "events.ndjson, event 13", "inserted: 1 events follow event 12");
     }
 
@@ -100,7 +100,7 @@ public sealed class TamperedBundleTests : IDisposable
     public async Task ChainMadeAnew_IsFound()
     {
         var members = Given.Members(await _given.Bundle());
-        members[MemberNames.Events] = Given.Lines(Given.History(words: "other"));
+        members[EvidenceMemberNames.Events] = Given.Lines(Given.History(words: "other"));
         ShouldBeTampered(Given.Zip(members), "events.ndjson, event 12", "the chain was regenerated");
     }
 
@@ -112,7 +112,7 @@ public sealed class TamperedBundleTests : IDisposable
     {
         var members = Given.Members(await _given.Bundle());
         var others = Given.Members(await _given.Bundle(Given.History(9, "others", new(8))));
-        foreach (var name in new[] { MemberNames.Session, MemberNames.Events, MemberNames.Anchor, "outputs/1.stdout" })
+        foreach (var name in new[] { EvidenceMemberNames.Session, EvidenceMemberNames.Events, EvidenceMemberNames.Anchor, "outputs/1.stdout" })
         {
             var swapped = new Dictionary<string, byte[]>(members) { [name] = others[name] };
             ShouldBeTampered(Given.Zip(swapped), name, "");
@@ -134,7 +134,7 @@ public sealed class TamperedBundleTests : IDisposable
     {
         var members = Given.Members(await _given.Bundle());
         members.Remove(name).ShouldBeTrue();
-        ShouldBeTampered(Given.Zip(members), name, name == MemberNames.Events ? "" : "missing");
+        ShouldBeTampered(Given.Zip(members), name, name == EvidenceMemberNames.Events ? "" : "missing");
     }
 
     [Theory]
@@ -152,8 +152,8 @@ public sealed class TamperedBundleTests : IDisposable
         var bytes = members[name];
         bytes[bytes.Length / 2] ^= 1;
         var result = _given.Verify(Given.Zip(members));
-        result.Verdict.ShouldNotBe(Verdict.Intact);
-        result.Findings.Select(f => f.Where).ShouldContain(w => w.StartsWith("manifest", StringComparison.Ordinal) || w == name);
+        result.Verdict.ShouldNotBe(EvidenceVerdict.Intact);
+        result.Findings.Select(f => f.Location).ShouldContain(w => w.StartsWith("manifest", StringComparison.Ordinal) || w == name);
     }
 
     [Fact]
@@ -184,7 +184,7 @@ public sealed class TamperedBundleTests : IDisposable
     public async Task E07_MemberThereTwice_IsRefused()
     {
         var members = Given.Members(await _given.Bundle());
-        ShouldBeTampered(Given.Zip([.. members, new(MemberNames.Session, Given.Utf8("{}"))]), MemberNames.Session, "twice");
+        ShouldBeTampered(Given.Zip([.. members, new(EvidenceMemberNames.Session, Given.Utf8("{}"))]), EvidenceMemberNames.Session, "twice");
     }
 
     [Fact]
@@ -207,8 +207,8 @@ public sealed class TamperedBundleTests : IDisposable
         using var other = OtherKey();
         var forged = await _given.Bundle(Given.History(words: "forged"), other);
         var result = _given.Verify(forged);
-        result.Verdict.ShouldBe(Verdict.NotTrusted);
-        result.Findings[0].What.ShouldContain(other.KeyId);
+        result.Verdict.ShouldBe(EvidenceVerdict.NotTrusted);
+        result.Findings[0].Description.ShouldContain(other.KeyId);
     }
 
     [Fact]
@@ -217,21 +217,21 @@ public sealed class TamperedBundleTests : IDisposable
         using var other = OtherKey();
         ShouldBeTampered(
             await _given.Bundle(Given.History(words: "forged"), other, _given.Key.KeyId),
-            MemberNames.Manifest,
+            EvidenceMemberNames.Manifest,
             "signed by someone else"
         );
     }
 
     [Fact]
     public async Task NoKeyTrusted_IsNotTrusted() =>
-        BundleVerifier.Verify(new MemoryStream(await _given.Bundle()), [], []).Verdict.ShouldBe(Verdict.NotTrusted);
+        EvidenceVerifier.Verify(new MemoryStream(await _given.Bundle()), [], []).Verdict.ShouldBe(EvidenceVerdict.NotTrusted);
 
     [Fact]
     public async Task HeadThatWasNeverAnchored_IsFound()
     {
         // Signed by the right key, with the checkpoint of another head.
         var anchor = (await _given.AnchorAsync([[Given.Head(Given.History(words: "other"))]], Given.T0))[0];
-        ShouldBeTampered(await _given.Bundle(anchored: anchor), MemberNames.Anchor, "is not a signed checkpoint");
+        ShouldBeTampered(await _given.Bundle(anchored: anchor), EvidenceMemberNames.Anchor, "is not a signed checkpoint");
     }
 
     [Theory]
@@ -242,31 +242,31 @@ public sealed class TamperedBundleTests : IDisposable
     {
         var bundle = await _given.Bundle();
         var result = _given.Verify(bundle[..(keep < 0 ? bundle.Length - 30 : keep)]);
-        result.Verdict.ShouldBe(Verdict.Unreadable);
-        result.Findings[0].Where.ShouldBe("zip");
+        result.Verdict.ShouldBe(EvidenceVerdict.Unreadable);
+        result.Findings[0].Location.ShouldBe("zip");
     }
 
     private static string LineOf(StoredEvent stored) => Encoding.UTF8.GetString(Given.Lines([stored])).TrimEnd('\n');
 
-    private static EvidenceKey OtherKey() =>
-        EvidenceKey.Create();
+    private static LocalEvidenceKey OtherKey() =>
+        LocalEvidenceKey.Create();
 
     private async Task Tampered(Action<List<string>> change, string where, string what)
     {
         var members = Given.Members(await _given.Bundle());
-        var lines = Encoding.UTF8.GetString(members[MemberNames.Events]).TrimEnd('\n').Split('\n').ToList();
+        var lines = Encoding.UTF8.GetString(members[EvidenceMemberNames.Events]).TrimEnd('\n').Split('\n').ToList();
         change(lines);
-        members[MemberNames.Events] = Given.Utf8(string.Join('\n', lines) + "\n");
+        members[EvidenceMemberNames.Events] = Given.Utf8(string.Join('\n', lines) + "\n");
         ShouldBeTampered(Given.Zip(members), where, what);
     }
 
     private void ShouldBeTampered(byte[] bundle, string where, string what)
     {
         var result = _given.Verify(bundle);
-        result.Verdict.ShouldBe(Verdict.Tampered, string.Join('\n', result.Findings));
+        result.Verdict.ShouldBe(EvidenceVerdict.Tampered, string.Join('\n', result.Findings));
         result.Findings.ShouldNotBeEmpty();
         var found = result.Findings[0];
-        found.Where.ShouldStartWith(where);
-        found.What.ShouldContain(what);
+        found.Location.ShouldStartWith(where);
+        found.Description.ShouldContain(what);
     }
 }

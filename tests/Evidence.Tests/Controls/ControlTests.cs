@@ -20,7 +20,7 @@ public sealed class ControlTests : IDisposable
 
         var control = await Ask("two-people", run);
 
-        var answer = control.Answers.ShouldHaveSingleItem();
+        var answer = control.Findings.ShouldHaveSingleItem();
         answer.Result.ShouldBe(ControlResult.Held);
         answer.Proofs.ShouldHaveSingleItem().Hash.ShouldBe(Convert.ToHexStringLower(run[1].Hash.AsSpan()));
     }
@@ -33,9 +33,9 @@ public sealed class ControlTests : IDisposable
         var quorum = glass is null ? "1 of on-call(payments)" : "2 of approver";
         var vote = $$"""{"approval_id":"ap-1","by":"ada","approved":true,"quorum":"{{quorum}}","held":["{{held}}"],"break_glass":{{Json(glass)}}}""";
 
-        var answer = (await Ask("two-people", Run(7, ("approval.vote", 1, vote), ("policy.decided", 1, Sent)))).Answers.ShouldHaveSingleItem();
+        var answer = (await Ask("two-people", Run(7, ("approval.vote", 1, vote), ("policy.decided", 1, Sent)))).Findings.ShouldHaveSingleItem();
 
-        (answer.Why, answer.Proofs.Single().What).ShouldBe(($"approved by ada {said}", $"ada agreed {said}"));
+        (answer.Reason, answer.Proofs.Single().Summary).ShouldBe(($"approved by ada {said}", $"ada agreed {said}"));
     }
 
     [Fact]
@@ -43,16 +43,16 @@ public sealed class ControlTests : IDisposable
     {
         var created = Created.Replace("{", """{"break_glass":"em-7",""", StringComparison.Ordinal);
 
-        var answer = (await Ask("two-people", Given.Run(7, ("session.created", null, created), ("policy.decided", 1, Sent), End))).Answers.ShouldHaveSingleItem();
+        var answer = (await Ask("two-people", Given.Run(7, ("session.created", null, created), ("policy.decided", 1, Sent), End))).Findings.ShouldHaveSingleItem();
 
-        answer.Why.ShouldBe("no second person approved step 1; approval bypassed: emergency change em-7");
+        answer.Reason.ShouldBe("no second person approved step 1; approval bypassed: emergency change em-7");
     }
 
     [Theory]
     [InlineData("otto", null)]
     [InlineData("bot", "otto")]
     public async Task TwoPeople_OnlyTheRequestersOwnVote_IsAnException(string by, string? owner) =>
-        (await Ask("two-people", Run(7, Vote(by, owner), ("policy.decided", 1, Sent)))).Answers.ShouldHaveSingleItem().Result.ShouldBe(ControlResult.Exception);
+        (await Ask("two-people", Run(7, Vote(by, owner), ("policy.decided", 1, Sent)))).Findings.ShouldHaveSingleItem().Result.ShouldBe(ControlResult.Exception);
 
     [Theory]
     [InlineData("auto.confidence", 1)]
@@ -64,8 +64,8 @@ public sealed class ControlTests : IDisposable
 
         var control = await Ask("two-people", Run(7, ("policy.decided", 1, sent)));
 
-        control.Answers.Count(a => a.Result == ControlResult.Exception).ShouldBe(exceptions);
-        control.Answers.Count.ShouldBe(exceptions);
+        control.Findings.Count(a => a.Result == ControlResult.Exception).ShouldBe(exceptions);
+        control.Findings.Count.ShouldBe(exceptions);
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class ControlTests : IDisposable
     {
         var back = Sent.Replace("\"approvals\":[\"ap-1\"]", "\"is_rollback\":true", StringComparison.Ordinal);
 
-        (await Ask("two-people", Run(7, Vote("anna"), ("policy.decided", 1, Sent), ("policy.decided", 1, back)))).Holds.ShouldBeTrue();
+        (await Ask("two-people", Run(7, Vote("anna"), ("policy.decided", 1, Sent), ("policy.decided", 1, back)))).IsSatisfied.ShouldBeTrue();
     }
 
     [Fact]
@@ -81,7 +81,7 @@ public sealed class ControlTests : IDisposable
     {
         var control = await Ask("two-people", "dev", null, Run(7, ("policy.decided", 1, Sent)));
 
-        (control.Runs, control.Answers.Count).ShouldBe((0, 0));
+        (control.SessionCount, control.Findings.Count).ShouldBe((0, 0));
     }
 
     [Fact]
@@ -89,7 +89,7 @@ public sealed class ControlTests : IDisposable
     {
         var control = await Ask("no-self-approval", Run(7, Vote("anna")), Run(8, Vote("bot", "otto")));
 
-        control.Answers.Select(a => (a.SessionId, a.Result)).ShouldBe([(7, ControlResult.Held), (8, ControlResult.Exception)]);
+        control.Findings.Select(a => (a.SessionId, a.Result)).ShouldBe([(7, ControlResult.Held), (8, ControlResult.Exception)]);
     }
 
     [Theory]
@@ -103,7 +103,7 @@ public sealed class ControlTests : IDisposable
             "origin":{"source":"agent","name":"account:triage"},"facts":{"limits":{{limits}}}
             """, StringComparison.Ordinal);
 
-        (await Ask("agents", Given.Run(7, ("session.created", null, created), End), Run(8))).Answers.ShouldHaveSingleItem().Result.ShouldBe(expected);
+        (await Ask("agents", Given.Run(7, ("session.created", null, created), End), Run(8))).Findings.ShouldHaveSingleItem().Result.ShouldBe(expected);
     }
 
     [Theory]
@@ -119,7 +119,7 @@ public sealed class ControlTests : IDisposable
               "review_due_at":"2026-03-02T03:01:00Z","reviewed_by":{{Json(by)}},"reviewed_at":{{Json(at)}}}]
             """;
 
-        (await Ask("emergencies", null, item, Run(7))).Answers.ShouldHaveSingleItem().Result.ShouldBe(expected);
+        (await Ask("emergencies", null, item, Run(7))).Findings.ShouldHaveSingleItem().Result.ShouldBe(expected);
     }
 
     [Fact]
@@ -127,7 +127,7 @@ public sealed class ControlTests : IDisposable
     {
         const string Vote = """{"approval_id":"ap-1","by":"admin","approved":true,"break_glass":"bg-9"}""";
 
-        (await Ask("emergencies", Run(7, ("approval.vote", 1, Vote)))).Answers.ShouldHaveSingleItem().Result.ShouldBe(ControlResult.Unknown);
+        (await Ask("emergencies", Run(7, ("approval.vote", 1, Vote)))).Findings.ShouldHaveSingleItem().Result.ShouldBe(ControlResult.Unknown);
     }
 
     [Theory]
@@ -140,10 +140,10 @@ public sealed class ControlTests : IDisposable
               "revision":"0123456789abcdef","replaces":"fedcba9876543210","decided_by":"{{by}}","decided_at":"{{Given.T0.AddDays(-1):O}}"}]
             """;
 
-        var answer = (await Ask("policy-changes", null, null, change, Run(7))).Answers.ShouldHaveSingleItem();
+        var answer = (await Ask("policy-changes", null, null, change, Run(7))).Findings.ShouldHaveSingleItem();
 
-        (answer.Result, answer.Proofs.Single().What).ShouldBe((expected, "fedcba987654 -> 0123456789ab"));
-        (await Ask("policy-changes", Run(7))).Answers.ShouldHaveSingleItem().Result.ShouldBe(ControlResult.Unknown, "an archive without the member");
+        (answer.Result, answer.Proofs.Single().Summary).ShouldBe((expected, "fedcba987654 -> 0123456789ab"));
+        (await Ask("policy-changes", Run(7))).Findings.ShouldHaveSingleItem().Result.ShouldBe(ControlResult.Unknown, "an archive without the member");
     }
 
     [Theory]
@@ -159,17 +159,17 @@ public sealed class ControlTests : IDisposable
               "decided_by":"ada","decided_at":"{{Given.T0.AddDays(-1):O}}"}]
             """;
 
-        (await Ask("policy-changes", null, null, change, Run(7))).Answers.ShouldHaveSingleItem().Result.ShouldBe(expected);
+        (await Ask("policy-changes", null, null, change, Run(7))).Findings.ShouldHaveSingleItem().Result.ShouldBe(expected);
     }
 
     [Fact]
     public async Task PolicyChange_AskedOfASingleBundle_DoesNotHold()
     {
-        var control = Control.All.Select(make => make(null)).Single(c => c.Name == "policy-changes");
+        var control = AuditControl.Factories.Select(make => make(null)).Single(c => c.Name == "policy-changes");
 
-        control.End(_given.Verify(await _given.Bundle()));
+        control.CompleteEvaluation(_given.Verify(await _given.Bundle()));
 
-        control.Holds.ShouldBeFalse();
+        control.IsSatisfied.ShouldBeFalse();
     }
 
     [Theory]
@@ -179,13 +179,13 @@ public sealed class ControlTests : IDisposable
     [InlineData("emergencies")]
     public async Task RunWhoseBundleIsStoredElsewhere_IsReportedAsUnread(string name)
     {
-        var control = Control.All.Select(make => make(null)).Single(c => c.Name == name);
+        var control = AuditControl.Factories.Select(make => make(null)).Single(c => c.Name == name);
         var result = _given.Verify(await _given.Archive(7));
 
-        control.End(result with { Archive = result.Archive! with { Runs = [.. result.Archive.Runs, new(8, "cold/8.zip")] } });
+        control.CompleteEvaluation(result with { Archive = result.Archive! with { Runs = [.. result.Archive.Runs, new(8, "cold/8.zip")] } });
 
-        control.Holds.ShouldBeFalse();
-        control.Unread.ShouldHaveSingleItem().ShouldContain("cold/8.zip");
+        control.IsSatisfied.ShouldBeFalse();
+        control.UnreadEvidence.ShouldHaveSingleItem().ShouldContain("cold/8.zip");
     }
 
     [Fact]
@@ -197,12 +197,12 @@ public sealed class ControlTests : IDisposable
             """;
         var run = Given.Run(7, ("session.created", null, Created.Replace("{", """{"break_glass":"em-7",""", StringComparison.Ordinal)), End);
 
-        (await Ask("emergencies", null, Item, run)).Answers.ShouldHaveSingleItem().Result.ShouldBe(ControlResult.Exception);
+        (await Ask("emergencies", null, Item, run)).Findings.ShouldHaveSingleItem().Result.ShouldBe(ControlResult.Exception);
     }
 
     [Fact]
     public async Task SelfApproval_BySeveralVoters_NamesAllOfThem() =>
-        (await Ask("no-self-approval", Run(7, Vote("bot", "otto"), Vote("otto")))).Answers.ShouldHaveSingleItem().Why.ShouldStartWith("approved by bot, otto ");
+        (await Ask("no-self-approval", Run(7, Vote("bot", "otto"), Vote("otto")))).Findings.ShouldHaveSingleItem().Reason.ShouldStartWith("approved by bot, otto ");
 
     private const string Created =
         """{"ticket_id":"INC-1","requested_by":"otto","runbook_id":"rb-disk-pressure","environment":"prod","facts":null}""";
@@ -217,19 +217,19 @@ public sealed class ControlTests : IDisposable
     private static ImmutableArray<StoredEvent> Run(long session, params (string Type, int? Step, string Payload)[] events) =>
         Given.Run(session, [("session.created", null, Created), .. events, End]);
 
-    private Task<Control> Ask(string name, params ImmutableArray<StoredEvent>[] runs) => Ask(name, null, null, runs);
+    private Task<AuditControl> Ask(string name, params ImmutableArray<StoredEvent>[] runs) => Ask(name, null, null, runs);
 
-    private Task<Control> Ask(string name, string? environment, string? breakGlasses, params ImmutableArray<StoredEvent>[] runs) =>
+    private Task<AuditControl> Ask(string name, string? environment, string? breakGlasses, params ImmutableArray<StoredEvent>[] runs) =>
         Ask(name, environment, breakGlasses, null, runs);
 
-    private async Task<Control> Ask(
+    private async Task<AuditControl> Ask(
         string name, string? environment, string? breakGlasses, string? policyChanges, params ImmutableArray<StoredEvent>[] runs)
     {
-        var control = Control.All.Select(make => make(environment)).Single(c => c.Name == name);
+        var control = AuditControl.Factories.Select(make => make(environment)).Single(c => c.Name == name);
         using var archive = new MemoryStream(await _given.Archive(runs, breakGlasses ?? "[]", policyChanges));
-        var result = BundleVerifier.Verify(archive, [_given.Key.PublicKey], [], new(control.Take));
-        result.Verdict.ShouldBe(Verdict.Intact, string.Join('\n', result.Findings));
-        control.End(result);
+        var result = EvidenceVerifier.Verify(archive, [_given.Key.PublicKey], [], new(control.ProcessSession));
+        result.Verdict.ShouldBe(EvidenceVerdict.Intact, string.Join('\n', result.Findings));
+        control.CompleteEvaluation(result);
         return control;
     }
 }

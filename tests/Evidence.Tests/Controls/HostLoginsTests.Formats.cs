@@ -30,9 +30,9 @@ public sealed partial class HostLoginsTests
     {
         var control = await Compare(header + Login);
 
-        var answer = control.Answers.ShouldHaveSingleItem();
-        (answer.Place, answer.RequestedBy, answer.At.ToUnixTimeSeconds()).ShouldBe(("web-1", "ann", 1772332200));
-        control.Unread.ShouldBeEmpty();
+        var answer = control.Findings.ShouldHaveSingleItem();
+        (answer.Location, answer.RequestedBy, answer.OccurredAt.ToUnixTimeSeconds()).ShouldBe(("web-1", "ann", 1772332200));
+        control.UnreadEvidence.ShouldBeEmpty();
     }
 
     [Theory]
@@ -40,7 +40,7 @@ public sealed partial class HostLoginsTests
     [InlineData("Sun Mar  1 03:30:00 2026 authpriv.notice dropbear[1]: Password auth succeeded for 'ann' from 10.0.0.9:1")]
     [InlineData("{\"__REALTIME_TIMESTAMP\":\"1772332200000000\",\"_HOSTNAME\":\"web-1\",\"_COMM\":\"sshd\",\"MESSAGE\":\"" + Login + "\"}")]
     [InlineData(Header + "CRON[1]: x\r" + Header + "sshd[1]: " + Login)]
-    public async Task OtherLineFormat_IsParsed(string line) => (await Compare(line)).Answers.ShouldHaveSingleItem().RequestedBy.ShouldBe("ann");
+    public async Task OtherLineFormat_IsParsed(string line) => (await Compare(line)).Findings.ShouldHaveSingleItem().RequestedBy.ShouldBe("ann");
 
     [Theory]
     [InlineData("Accepted gssapi-with-mic for ann from ::1 port 1 ssh2: ann@EXAMPLE.ORG", "ann", "by gssapi-with-mic (ann@EXAMPLE.ORG)")]
@@ -51,10 +51,10 @@ public sealed partial class HostLoginsTests
     [InlineData("message repeated 2 times: [ " + Login + "]", "ann", "by password (repeated 2 times)")]
     public async Task AuthenticationMethod_IsListed(string message, string account, string expected)
     {
-        var answer = (await Compare(Header + "sshd-session[1]: " + message)).Answers.ShouldHaveSingleItem();
+        var answer = (await Compare(Header + "sshd-session[1]: " + message)).Findings.ShouldHaveSingleItem();
 
         answer.RequestedBy.ShouldBe(account);
-        answer.Why.ShouldContain(expected);
+        answer.Reason.ShouldContain(expected);
     }
 
     [Theory]
@@ -64,7 +64,7 @@ public sealed partial class HostLoginsTests
     [InlineData("sudo: ann : a password is required ; PWD=/ ; USER=root ; COMMAND=/bin/id")]
     [InlineData("sudo: message repeated 2 times: [     ann : PWD=/ ; USER=root ; COMMAND=/bin/id]")]
     public async Task SudoCommand_IsListed(string line) =>
-        (await Compare(Header + line)).Answers.ShouldHaveSingleItem().Why.ShouldContain("as root: /bin/id");
+        (await Compare(Header + line)).Findings.ShouldHaveSingleItem().Reason.ShouldContain("as root: /bin/id");
 
     [Theory]
     [InlineData(Header + "sshd[1]: Accepted password for ann fro", "unknown message format")]
@@ -79,8 +79,8 @@ public sealed partial class HostLoginsTests
     {
         var control = await Compare(line);
 
-        control.Holds.ShouldBeFalse();
-        control.Unread[0].ShouldContain(expected);
+        control.IsSatisfied.ShouldBeFalse();
+        control.UnreadEvidence[0].ShouldContain(expected);
     }
 
     [Theory]
@@ -92,7 +92,7 @@ public sealed partial class HostLoginsTests
     [InlineData(Header + "usermod[1]: add 'ann' to group 'sudo'")]
     [InlineData("2025-03-01T02:30:00Z web-1 sshd[1]: Accepted long before the audited period")]
     [InlineData("-- No entries --")]
-    public async Task HarmlessLine_LeavesTheResultClean(string line) => (await Compare(line)).Holds.ShouldBeTrue();
+    public async Task HarmlessLine_LeavesTheResultClean(string line) => (await Compare(line)).IsSatisfied.ShouldBeTrue();
 
     [Fact]
     public async Task SessionInRotatedAndOverlappingFiles_IsListedOnceWithItsEnd()
@@ -104,8 +104,8 @@ public sealed partial class HostLoginsTests
             "Mar  1 03:30:00 web-1 sshd[1]: pam_unix(sshd:session): session opened for user ann(uid=1) by (uid=0)",
             "Mar  1 03:30:00 web-1 sshd[1]: " + Login);
 
-        control.Answers.ShouldHaveSingleItem().Why.ShouldBe("from 10.0.0.9 by password, for 20 min; as root: /bin/id");
-        control.Unread.ShouldBeEmpty();
+        control.Findings.ShouldHaveSingleItem().Reason.ShouldBe("from 10.0.0.9 by password, for 20 min; as root: /bin/id");
+        control.UnreadEvidence.ShouldBeEmpty();
     }
 
     [Fact]
@@ -116,7 +116,7 @@ public sealed partial class HostLoginsTests
             "2026-03-01T02:30:00Z web-1 sudo: ann : PWD=/ ; USER=root ; COMMAND=/bin/id",
             "2026-03-01T02:30:00Z web-1 sshd[2]: Accepted password for ann from 10.0.0.2 port 2 ssh2");
 
-        control.Answers.Single(answer => answer.Why.Contains("/bin/id", StringComparison.Ordinal)).Why.ShouldStartWith("from 10.0.0.1 ");
+        control.Findings.Single(answer => answer.Reason.Contains("/bin/id", StringComparison.Ordinal)).Reason.ShouldStartWith("from 10.0.0.1 ");
     }
 
     [Fact]
@@ -126,12 +126,12 @@ public sealed partial class HostLoginsTests
 
         var control = await Compare(["2026-01-01T00:00:00Z web-1 sshd[1]: " + Login, .. commands]);
 
-        control.Answers.ShouldHaveSingleItem().Why.ShouldEndWith("/bin/echo 60");
+        control.Findings.ShouldHaveSingleItem().Reason.ShouldEndWith("/bin/echo 60");
     }
 
     [Fact]
     public async Task PasswordLoginDuringARun_IsNotAttributedToIt() =>
-        (await Compare("2026-03-01T02:59:55Z web-1 sshd[1]: Accepted password for deploy from 10.0.0.9 port 1 ssh2")).Holds.ShouldBeFalse();
+        (await Compare("2026-03-01T02:59:55Z web-1 sshd[1]: Accepted password for deploy from 10.0.0.9 port 1 ssh2")).IsSatisfied.ShouldBeFalse();
 
     [Fact]
     public async Task RunLoginWithoutAnEnd_DoesNotExplainLaterCommands()
@@ -140,7 +140,7 @@ public sealed partial class HostLoginsTests
             "2026-03-01T01:00:00Z web-1 sshd[1]: Accepted publickey for deploy from ::1 port 1 ssh2: RSA-CERT SHA256:f ID a (serial 123) CA RSA b",
             Header + "sudo: deploy : TTY=tty1 ; PWD=/ ; USER=root ; COMMAND=/bin/id");
 
-        control.Answers.Select(a => a.Result).ShouldBe([ControlResult.Held, ControlResult.Exception]);
+        control.Findings.Select(a => a.Result).ShouldBe([ControlResult.Held, ControlResult.Exception]);
     }
 
     [Theory]
@@ -148,7 +148,7 @@ public sealed partial class HostLoginsTests
     [InlineData("execution.step.hosts", """{"hosts":[{"host":"db-1","state":"failed"}]}""", "could not read the log of db-1")]
     [InlineData("execution.step.output", """{"chunk_type":"stdout","host":"db-1","data":"unreadable log file: /a.1\n"}""", "/a.1")]
     public async Task IncompleteReadByARun_IsReported(string type, string payload, string expected) =>
-        (await Compare([CreateReadingRun(8, type, payload)])).Unread[0].ShouldContain(expected);
+        (await Compare([CreateReadingRun(8, type, payload)])).UnreadEvidence[0].ShouldContain(expected);
 
     [Fact]
     public async Task FailedRead_IsReplacedByALaterSuccessfulOne()
@@ -156,7 +156,7 @@ public sealed partial class HostLoginsTests
         var succeeded = CreateReadingRun(9, "execution.step.hosts", """{"hosts":[{"host":"db-1","state":"succeeded"}]}""");
         var failed = CreateReadingRun(8, "execution.step.hosts", """{"hosts":[{"host":"db-1","state":"failed"}]}""");
 
-        (await Compare([succeeded, failed])).Unread.ShouldBeEmpty();
+        (await Compare([succeeded, failed])).UnreadEvidence.ShouldBeEmpty();
     }
 
     [Fact]
@@ -167,13 +167,13 @@ public sealed partial class HostLoginsTests
 
         var control = await Compare([CreateReadingRun(8, "execution.step.output", Output)]);
 
-        control.Answers.ShouldHaveSingleItem();
-        control.Limits.ShouldContain("db-1 before 2026-02-27 03:00 UTC, when its log starts");
+        control.Findings.ShouldHaveSingleItem();
+        control.Limitations.ShouldContain("db-1 before 2026-02-27 03:00 UTC, when its log starts");
     }
 
     private static ImmutableArray<StoredEvent> CreateReadingRun(long id, string type, string payload) => Given.Run(
         id,
-        ("session.created", null, Created.Replace("rb-web", HostLogins.ReadingRunbook, StringComparison.Ordinal)),
+        ("session.created", null, Created.Replace("rb-web", HostLoginsControl.LogCollectorRunbookId, StringComparison.Ordinal)),
         (type, 1, payload),
         ("session.completed", null, "{}"));
 }

@@ -28,10 +28,10 @@ public sealed partial class HostLoginsTests : IDisposable
             "2026-03-01T02:12:00.123456+00:00 web-1 sshd[830]: Disconnected from user deploy 10.0.0.9 port 51234",
             "2026-03-01T02:59:55.123456+00:00 web-1 sshd[900]: Accepted publickey for deploy from 10.0.0.3 port 40000 ssh2: ED25519 SHA256:def");
 
-        var beside = control.Answers.Where(a => a.Result == ControlResult.Exception).ShouldHaveSingleItem();
-        (beside.Place, beside.RequestedBy).ShouldBe(("web-1", "deploy"));
-        beside.Why.ShouldBe("from 10.0.0.9 by ED25519 SHA256:abc, for 12 min; as root: /usr/bin/systemctl restart nginx");
-        control.Answers.Where(a => a.Result == ControlResult.Held).ShouldHaveSingleItem().SessionId.ShouldBe(7);
+        var beside = control.Findings.Where(a => a.Result == ControlResult.Exception).ShouldHaveSingleItem();
+        (beside.Location, beside.RequestedBy).ShouldBe(("web-1", "deploy"));
+        beside.Reason.ShouldBe("from 10.0.0.9 by ED25519 SHA256:abc, for 12 min; as root: /usr/bin/systemctl restart nginx");
+        control.Findings.Where(a => a.Result == ControlResult.Held).ShouldHaveSingleItem().SessionId.ShouldBe(7);
     }
 
     [Theory]
@@ -43,9 +43,9 @@ public sealed partial class HostLoginsTests : IDisposable
     [InlineData("2026-03-01T02:30:00Z web-1 sudo: ann : user NOT in sudoers ; TTY=pts/0 ; PWD=/ ; USER=root ; COMMAND=/bin/sh", "ann")]
     public async Task EveryFormOfALogin_IsRead(string line, string account)
     {
-        var answer = (await Compare(line)).Answers.ShouldHaveSingleItem();
+        var answer = (await Compare(line)).Findings.ShouldHaveSingleItem();
 
-        (answer.RequestedBy, answer.At.Hour, answer.At.Minute).ShouldBe((account, 2, 30));
+        (answer.RequestedBy, answer.OccurredAt.Hour, answer.OccurredAt.Minute).ShouldBe((account, 2, 30));
     }
 
     [Theory]
@@ -54,7 +54,7 @@ public sealed partial class HostLoginsTests : IDisposable
     [InlineData("2026-03-01T02:30:00Z web-1 sshd[1]: pam_unix(sshd:session): session opened for user ann(uid=1) by (uid=0)")]
     [InlineData("Accepted password for root from 10.0.0.9 port 1 ssh2")]
     [InlineData("no log at all")]
-    public async Task WhatIsNoLogin_IsNone(string line) => (await Compare(line)).Answers.ShouldBeEmpty();
+    public async Task WhatIsNoLogin_IsNone(string line) => (await Compare(line)).Findings.ShouldBeEmpty();
 
     [Fact]
     public async Task Certificate_NamesItsRun_AlsoHoursOff_AndShowsThatTheClockDiffers()
@@ -64,15 +64,15 @@ public sealed partial class HostLoginsTests : IDisposable
 
         var control = await Compare(string.Format(null, Line, 123), string.Format(null, Line, 124));
 
-        control.Answers.Select(a => a.Result).ShouldBe([ControlResult.Held, ControlResult.Exception]);
-        control.Answers[1].Why.ShouldContain("; certificate: cavra run=7");
-        control.Limits.ShouldContain("exact times on web-1: its clock is 2.0 h behind");
+        control.Findings.Select(a => a.Result).ShouldBe([ControlResult.Held, ControlResult.Exception]);
+        control.Findings[1].Reason.ShouldContain("; certificate: cavra run=7");
+        control.Limitations.ShouldContain("exact times on web-1: its clock is 2.0 h behind");
     }
 
     [Fact]
     public async Task WhatCannotBeSeen_IsSaid()
     {
-        var limits = string.Join('\n', (await Compare("Feb 20 12:00:00 web-1 CRON[1]: x", "Feb 28 12:00:00 web-1 CRON[1]: x")).Limits);
+        var limits = string.Join('\n', (await Compare("Feb 20 12:00:00 web-1 CRON[1]: x", "Feb 28 12:00:00 web-1 CRON[1]: x")).Limitations);
 
         limits.ShouldContain("web-1 before 2026-02-20 11:00 UTC, when its log starts");
         limits.ShouldContain("web-1 after 2026-02-28 11:00 UTC, when its log ends");
@@ -86,15 +86,15 @@ public sealed partial class HostLoginsTests : IDisposable
         const string Line = "2026-03-01T02:30:00Z localhost sshd[1]: Accepted password for root from 10.0.0.9 port 1 ssh2\\n";
         var reading = Given.Run(
             8,
-            ("session.created", null, Created.Replace("rb-web", HostLogins.ReadingRunbook, StringComparison.Ordinal)),
+            ("session.created", null, Created.Replace("rb-web", HostLoginsControl.LogCollectorRunbookId, StringComparison.Ordinal)),
             ("execution.step.output", 1, $$"""{"stream_seq":1,"chunk_type":"stdout","host":"db-1","data":"{{Line[..30]}}"}"""),
             ("execution.step.output", 1, $$"""{"stream_seq":2,"chunk_type":"stdout","host":"db-1","data":"{{Line[30..]}}"}"""),
             ("session.completed", null, "{}"));
 
         var control = await Compare([reading]);
 
-        control.Answers.ShouldHaveSingleItem().Place.ShouldBe("db-1");
-        control.Limits.ShouldNotContain(l => l.Contains("clock", StringComparison.Ordinal));
+        control.Findings.ShouldHaveSingleItem().Location.ShouldBe("db-1");
+        control.Limitations.ShouldNotContain(l => l.Contains("clock", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -102,19 +102,19 @@ public sealed partial class HostLoginsTests : IDisposable
     {
         var reading = Given.Run(
             8,
-            ("session.created", null, Created.Replace("rb-web", HostLogins.ReadingRunbook, StringComparison.Ordinal)),
+            ("session.created", null, Created.Replace("rb-web", HostLoginsControl.LogCollectorRunbookId, StringComparison.Ordinal)),
             ("execution.step.output", 1, """{"chunk_type":"stdout","host":"db-1","data":"2026-03-01T03:05:00Z db-1 CRON[1]: x\n"}"""),
             ("session.completed", null, "{}"));
 
-        (await Compare([reading])).Limits.ShouldContain("exact times on db-1: its clock is 5 min ahead");
+        (await Compare([reading])).Limitations.ShouldContain("exact times on db-1: its clock is 5 min ahead");
     }
 
-    private Task<HostLogins> Compare(params string[] lines) => Compare([], lines);
+    private Task<HostLoginsControl> Compare(params string[] lines) => Compare([], lines);
 
-    private async Task<HostLogins> Compare(ImmutableArray<StoredEvent>[] others, params string[] lines)
+    private async Task<HostLoginsControl> Compare(ImmutableArray<StoredEvent>[] others, params string[] lines)
     {
-        var control = new HostLogins(Given.T0.AddDays(1), TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin"));
-        foreach (var line in lines) control.Read(line);
+        var control = new HostLoginsControl(Given.T0.AddDays(1), TimeZoneInfo.FindSystemTimeZoneById("Europe/Berlin"));
+        foreach (var line in lines) control.ReadLogLine(line);
         var run = Given.Run(
             7,
             ("session.created", null, Created),
@@ -123,16 +123,16 @@ public sealed partial class HostLoginsTests : IDisposable
             ("execution.step.completed", 1, "{}"),
             ("session.completed", null, "{}"));
         var archive = await _given.Archive([run, .. others], "[]");
-        Check(archive, new(control.Read) { OnlyOf = HostLogins.ReadingRunbook });
-        control.End(Check(archive, new(control.Take)));
+        Check(archive, new(control.ReadCollectedLogs) { RunbookFilter = HostLoginsControl.LogCollectorRunbookId });
+        control.CompleteEvaluation(Check(archive, new(control.ProcessSession)));
         return control;
     }
 
-    private CheckResult Check(byte[] archive, RunReading reading)
+    private EvidenceVerificationResult Check(byte[] archive, VerifiedSessionObserver reading)
     {
         using var stream = new MemoryStream(archive);
-        var result = BundleVerifier.Verify(stream, [_given.Key.PublicKey], [], reading);
-        result.Verdict.ShouldBe(Verdict.Intact, string.Join('\n', result.Findings));
+        var result = EvidenceVerifier.Verify(stream, [_given.Key.PublicKey], [], reading);
+        result.Verdict.ShouldBe(EvidenceVerdict.Intact, string.Join('\n', result.Findings));
         return result;
     }
 }

@@ -23,7 +23,7 @@ public sealed class VaultReadsTests : IDisposable
     {
         var control = await CheckAsync(Entry.Replace(original, replacement, StringComparison.Ordinal));
 
-        control.Unread.ShouldHaveSingleItem().ShouldStartWith("audit.log:1: " + problem);
+        control.UnreadEvidence.ShouldHaveSingleItem().ShouldStartWith("audit.log:1: " + problem);
     }
 
     [Theory]
@@ -38,24 +38,24 @@ public sealed class VaultReadsTests : IDisposable
 
         var control = await CheckAsync([.. lines, Entry]);
 
-        control.Unread.ShouldBe([
+        control.UnreadEvidence.ShouldBe([
             $"audit.log:1: the JSON is pretty-printed, but each entry must be on one line. Convert it with {command}.",
             $"audit.log: {lines.Length - 1} more lines could not be read.",
         ]);
-        control.Answers.ShouldHaveSingleItem().Place.ShouldBe("secret/data/db");
+        control.Findings.ShouldHaveSingleItem().Location.ShouldBe("secret/data/db");
     }
 
     [Fact]
     public async Task EmptyLogOrLogOfAnotherPeriod_HasNoEntryFromTheArchivesPeriod()
     {
         foreach (var line in new[] { "", Entry.Replace("2026", "2036", StringComparison.Ordinal) })
-            (await CheckAsync(line)).Unread.ShouldBe(["the logs have no audit entry from the period that the archive covers."]);
+            (await CheckAsync(line)).UnreadEvidence.ShouldBe(["the logs have no audit entry from the period that the archive covers."]);
     }
 
-    private async Task<VaultReads> CheckAsync(params string[] lines)
+    private async Task<VaultReadsControl> CheckAsync(params string[] lines)
     {
-        var control = new VaultReads([], logs => logs.ReadFile("audit.log", lines));
-        control.End(_given.Verify(await _given.Archive(7)));
+        var control = new VaultReadsControl([], logs => logs.ReadFile("audit.log", lines));
+        control.CompleteEvaluation(_given.Verify(await _given.Archive(7)));
         return control;
     }
 }

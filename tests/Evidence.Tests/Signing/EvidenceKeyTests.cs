@@ -14,12 +14,12 @@ public sealed class EvidenceKeyTests : IDisposable
     [Fact]
     public void ExportedKey_SignsAsBefore()
     {
-        var exported = new byte[EvidenceKey.ExportLimit];
+        var exported = new byte[LocalEvidenceKey.MaxExportBytes];
 
-        using var again = EvidenceKey.Import(exported.AsSpan(0, _given.Key.Export(exported)));
+        using var again = LocalEvidenceKey.ImportPrivateKey(exported.AsSpan(0, _given.Key.ExportPrivateKey(exported)));
 
         again.KeyId.ShouldBe(_given.Key.KeyId);
-        _given.Key.PublicKey.Verify("evidence"u8, again.Sign("evidence"u8)).ShouldBeTrue();
+        _given.Key.PublicKey.VerifySignature("evidence"u8, again.SignData("evidence"u8)).ShouldBeTrue();
     }
 
     [Theory]
@@ -28,33 +28,34 @@ public sealed class EvidenceKeyTests : IDisposable
     [InlineData("-----BEGIN PRIVATE KEY-----\nAAAA\n-----END PRIVATE KEY-----\n")]
     public void KeyFileThatIsNone_IsAnError(string content)
     {
-        PrivateFile.Write(_given.Data.EvidenceKey, content);
-        Should.Throw<CryptographicException>(() => EvidenceKey.Load(_given.Data)).Message.ShouldContain("evidence.key");
+        PrivateFile.WriteAtomically(_given.Data.LegacyEvidenceKeyFile, content);
+        Should.Throw<CryptographicException>(() => LocalEvidenceKey.LoadLegacyKey(_given.Data)).Message.ShouldContain("evidence.key");
     }
 
     [Fact]
     public void WhatAnyOfTheKeysSealed_Opens_ForItsPurposeAlone()
     {
-        using var first = new EvidenceKeys([EvidenceKey.Create()]);
-        using var both = new EvidenceKeys([EvidenceKey.Create(), EvidenceKey.Create()]);
-        using var other = new EvidenceKeys([both.All[1]]);
-        var whole = other.Seal("hooks", "planted"u8, "name"u8);
+        using var first = new EvidenceKeyRing([LocalEvidenceKey.Create()]);
+        using var both = new EvidenceKeyRing([LocalEvidenceKey.Create(), LocalEvidenceKey.Create()]);
+        using var other = new EvidenceKeyRing([both.LocalKeys[1]]);
+        var whole = other.Encrypt("hooks", "planted"u8, "name"u8);
 
-        both.Open("hooks", whole, "name"u8).ShouldBe("planted"u8.ToArray());
+        both.Decrypt("hooks", whole, "name"u8).ShouldBe("planted"u8.ToArray());
 
-        Should.Throw<CryptographicException>(() => both.Open("cookies", whole, "name"u8));
-        Should.Throw<CryptographicException>(() => both.Open("hooks", whole, "another"u8));
-        Should.Throw<CryptographicException>(() => first.Open("hooks", whole, "name"u8));
+        Should.Throw<CryptographicException>(() => both.Decrypt("cookies", whole, "name"u8));
+        Should.Throw<CryptographicException>(() => both.Decrypt("hooks", whole, "another"u8));
+        Should.Throw<CryptographicException>(() => first.Decrypt("hooks", whole, "name"u8));
     }
 
     [Fact]
     public void PublicKeys_SeveralInAFile_AreAllRead()
     {
-        using var other = EvidenceKey.Create();
+        using var other = LocalEvidenceKey.Create();
 
-        EvidencePublicKey.ReadAll(_given.Key.PublicKey.Pem + "\n" + other.PublicKey.Pem).Select(k => k.KeyId).ShouldBe([_given.Key.KeyId, other.KeyId]);
+        EvidencePublicKey.ParseAllFromPem(_given.Key.PublicKey.Pem + "\n" + other.PublicKey.Pem).Select(k => k.KeyId)
+            .ShouldBe([_given.Key.KeyId, other.KeyId]);
 
-        Should.Throw<CryptographicException>(() => EvidencePublicKey.ReadAll("no key"));
+        Should.Throw<CryptographicException>(() => EvidencePublicKey.ParseAllFromPem("no key"));
     }
 
     [Fact]

@@ -22,10 +22,10 @@ public sealed class AccountLimitsTests
     [InlineData(-60, -30, false)]
     public void C03_MakerOfAToken_HasSeenIt_WhateverTheClocksSay(int createdHours, int endsHours, bool seen)
     {
-        var limits = new AccountLimits(new OneAccount(createdHours, endsHours), null!, new WallClock(TimeProvider.System));
+        var limits = new ServiceAccountAuthorizer(new OneAccount(createdHours, endsHours), null!, new WallClock(TimeProvider.System));
 
-        limits.HasSeenTokenFor(Person("ada"), "account:ci", Started).ShouldBe(seen);
-        limits.HasSeenTokenFor(Person("ben"), "account:ci", Started).ShouldBeFalse();
+        limits.HasCreatedTokenFor(Person("ada"), "account:ci", Started).ShouldBe(seen);
+        limits.HasCreatedTokenFor(Person("ben"), "account:ci", Started).ShouldBeFalse();
     }
 
     private static Actor Person(string name) => new() { Subject = name, Tenant = new TenantId("demo"), Roles = ["approver"] };
@@ -34,7 +34,7 @@ public sealed class AccountLimitsTests
     {
         public long Version => 1;
 
-        public IReadOnlyDictionary<string, ServiceAccount> Of(TenantId tenant) => new Dictionary<string, ServiceAccount>
+        public IReadOnlyDictionary<string, ServiceAccount> GetItems(TenantId tenant) => new Dictionary<string, ServiceAccount>
         {
             ["ci"] = new()
             {
@@ -48,16 +48,16 @@ public sealed class AccountLimitsTests
             },
         };
 
-        public AgentStop? AgentStop(TenantId tenant) => null;
+        public AgentStop? GetAiAgentStop(TenantId tenant) => null;
 
-        public TokenHolder? Known(string hash) => null;
+        public TokenHolder? FindCachedByTokenHash(string hash) => null;
 
-        public ValueTask<TokenHolder?> Find(string hash, CancellationToken cancellationToken) => default;
+        public ValueTask<TokenHolder?> FindByTokenHashAsync(string hash, CancellationToken cancellationToken) => default;
 
-        public void Used(TokenHolder holder) => throw new NotSupportedException();
+        public void RecordTokenUse(TokenHolder holder) => throw new NotSupportedException();
 
-        public IDisposable Watch(Action changed) => throw new NotSupportedException();
+        public IDisposable SubscribeToChanges(Action onChanged) => throw new NotSupportedException();
 
-        public Task Refresh(CancellationToken cancellationToken) => Task.CompletedTask;
+        public Task RefreshAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

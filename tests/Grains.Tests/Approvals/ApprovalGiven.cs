@@ -19,7 +19,7 @@ internal static class ApprovalGiven
 
     public static ApprovalRequest Request(string quorum = "2 of sre") => new()
     {
-        ApprovalId = ApprovalId.For(new(7), 1),
+        ApprovalId = ApprovalId.ForSession(new(7), 1),
         Session = new(7),
         Tenant = new("demo"),
         TicketId = "INC-1",
@@ -46,11 +46,11 @@ internal static class ApprovalGiven
 
     public static Approval? After(this Approval? task, params ApprovalCommand[] commands)
     {
-        foreach (var command in commands) task = ApprovalMachine.Apply(task, ApprovalMachine.Decide(task, command).Events);
+        foreach (var command in commands) task = ApprovalMachine.ApplyEvents(task, ApprovalMachine.HandleCommand(task, command).Events);
         return task;
     }
 
-    public static ApprovalDecision Decide(this Approval? task, ApprovalCommand command) => ApprovalMachine.Decide(task, command);
+    public static ApprovalDecision Decide(this Approval? task, ApprovalCommand command) => ApprovalMachine.HandleCommand(task, command);
 
     public static Approval Open(string quorum = "2 of sre") =>
         ((Approval?)null).After(new ApprovalCommand.Open(Request(quorum), T0))!;
@@ -58,7 +58,7 @@ internal static class ApprovalGiven
     public static ImmutableArray<(string Name, Approval? Task)> Situations { get; } =
     [
         ("never opened", null),
-        ("pending", ApprovalMachine.Apply(null, new ApprovalEvent.Opened(Request()))),
+        ("pending", ApprovalMachine.ApplyEvent(null, new ApprovalEvent.Opened(Request()))),
         ("notified", Open()),
         ("notified, one vote of two", Open().After(new ApprovalCommand.Vote(Ballot(Bob), T0))),
         ("approved", Open("1 of sre").After(new ApprovalCommand.Vote(Ballot(Bob), T0))),

@@ -66,7 +66,7 @@ public class ApprovalRulesTests
         reminded.State.ShouldBe(ApprovalState.Notified);
         reminded.Decide(new ApprovalCommand.Tick(due.AddSeconds(1))).Events.ShouldBeEmpty();
         reminded.Decide(new ApprovalCommand.Tick(Deadline)).Events.ShouldHaveSingleItem().ShouldBeOfType<ApprovalEvent.Expired>();
-        ApprovalProjection.Outbox(reminded, [new ApprovalEvent.Reminded(due)]).ShouldHaveSingleItem().EventType.ShouldBe("approval.reminder");
+        ApprovalProjection.BuildOutboxRows(reminded, [new ApprovalEvent.Reminded(due)]).ShouldHaveSingleItem().EventType.ShouldBe("approval.reminder");
     }
 
     [Fact]
@@ -129,7 +129,7 @@ public class ApprovalRulesTests
     public void OpenedTask_Notification_HoldsNoCommand()
     {
         var task = Open();
-        var row = ApprovalProjection.Outbox(task, [new ApprovalEvent.Opened(task.Request)]).ShouldHaveSingleItem();
+        var row = ApprovalProjection.BuildOutboxRows(task, [new ApprovalEvent.Opened(task.Request)]).ShouldHaveSingleItem();
 
         row.EventType.ShouldBe("approval.requested");
         row.PayloadJson.ShouldContain("appr-7-1");

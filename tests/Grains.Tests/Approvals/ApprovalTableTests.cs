@@ -58,7 +58,7 @@ public class ApprovalTableTests
             foreach (var (name, command) in Commands)
             {
                 var decision = task.Decide(command);
-                var after = ApprovalMachine.Apply(task, decision.Events);
+                var after = ApprovalMachine.ApplyEvents(task, decision.Events);
                 var events = string.Join(", ", decision.Events.Select(e => e.GetType().Name));
                 var cell =
                     decision.Refusal is { } refusal ? $"refused `{refusal.Code}`{(events.Length > 0 ? ", " + events : "")}"

@@ -16,10 +16,10 @@ public class ApprovalTaskGrainTests
     public async Task Opened_IsStoredWithItsNotification_AndOpeningAgainChangesNothing()
     {
         await using var host = await GrainsHost.StartAsync();
-        (await host.Approval(Id).Open(Ask(host))).State.ShouldBe(ApprovalState.Notified);
-        await host.Approval(Id).Open(Ask(host));
+        (await host.Approval(Id).OpenApprovalAsync(Ask(host))).State.ShouldBe(ApprovalState.Notified);
+        await host.Approval(Id).OpenApprovalAsync(Ask(host));
 
-        (await host.Stores.Load(new ApprovalId(Id)))!.Version.ShouldBe(1);
+        (await host.Stores.LoadApprovalAsync(new ApprovalId(Id)))!.Version.ShouldBe(1);
         host.Stores.Outbox.ShouldHaveSingleItem().EventType.ShouldBe("approval.requested");
     }
 
@@ -28,22 +28,22 @@ public class ApprovalTaskGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
 
-        (await host.Approval(Id).View()).ShouldBeNull();
-        (await host.Approval(Id).Void("x")).ShouldBeNull();
-        (await host.Approval(Id).Vote(Ballot(Ann))).Refusal!.Code.ShouldBe("not_found");
+        (await host.Approval(Id).GetApprovalAsync()).ShouldBeNull();
+        (await host.Approval(Id).VoidApprovalAsync("x")).ShouldBeNull();
+        (await host.Approval(Id).CastVoteAsync(Ballot(Ann))).Refusal!.Code.ShouldBe("not_found");
     }
 
     [Fact]
     public async Task Decided_SessionIsNudged_AndARestartKnowsIt()
     {
         await using var host = await GrainsHost.StartAsync();
-        await host.Approval(Id).Open(Ask(host, "1 of sre"));
-        (await host.Approval(Id).Vote(Ballot(Ann))).Task!.State.ShouldBe(ApprovalState.Approved);
+        await host.Approval(Id).OpenApprovalAsync(Ask(host, "1 of sre"));
+        (await host.Approval(Id).CastVoteAsync(Ballot(Ann))).Task!.State.ShouldBe(ApprovalState.Approved);
         (await host.Sessions.Next()).ShouldBe("7 nudge");
 
         await host.RestartAsync();
 
-        var late = await host.Approval(Id).Vote(Ballot(Bob, approved: false));
+        var late = await host.Approval(Id).CastVoteAsync(Ballot(Bob, approved: false));
         late.Refusal!.Code.ShouldBe("already_decided");
         late.Refusal.Extra["decided_by"].ShouldBe("ann");
     }
@@ -53,11 +53,11 @@ public class ApprovalTaskGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
         var request = Ask(host) with { RemindAt = host.Time.GetUtcNow().AddMinutes(8) };
-        await host.Approval(Id).Open(request);
+        await host.Approval(Id).OpenApprovalAsync(request);
         host.Time.Advance(TimeSpan.FromMinutes(8));
-        (await host.Approval(Id).Open(request)).RemindedAt.ShouldBe(host.Time.GetUtcNow());
+        (await host.Approval(Id).OpenApprovalAsync(request)).RemindedAt.ShouldBe(host.Time.GetUtcNow());
         host.Time.Advance(TimeSpan.FromMinutes(1));
-        await host.Approval(Id).Open(request);
+        await host.Approval(Id).OpenApprovalAsync(request);
         host.Stores.Outbox.Select(o => o.EventType).ShouldBe(["approval.requested", "approval.reminder"]);
     }
 
@@ -66,34 +66,34 @@ public class ApprovalTaskGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
         var request = Ask(host);
-        await host.Approval(Id).Open(request);
+        await host.Approval(Id).OpenApprovalAsync(request);
         host.Time.Advance(TimeSpan.FromMinutes(10) - TimeSpan.FromMilliseconds(1));
 
         // Opening again changes nothing and comes after what the clock caused.
-        (await host.Approval(Id).Open(request)).State.ShouldBe(ApprovalState.Notified);
+        (await host.Approval(Id).OpenApprovalAsync(request)).State.ShouldBe(ApprovalState.Notified);
 
         host.Time.Advance(TimeSpan.FromMilliseconds(1));
 
         (await host.Sessions.Next()).ShouldBe("7 nudge");
-        (await host.Approval(Id).View())!.Reason.ShouldBe("sla");
+        (await host.Approval(Id).GetApprovalAsync())!.Reason.ShouldBe("sla");
         host.Stores.Outbox.Last().EventType.ShouldBe("approval.expired");
-        (await host.Approval(Id).Vote(Ballot(Ann))).Refusal!.Extra["successor"].ShouldBe("appr-7-2");
+        (await host.Approval(Id).CastVoteAsync(Ballot(Ann))).Refusal!.Extra["successor"].ShouldBe("appr-7-2");
     }
 
     [Fact]
     public async Task C04_OrchestratorDownAtTheDeadline_ReminderOfTheNextOneExpiresIt()
     {
         await using var host = await GrainsHost.StartAsync();
-        await host.Approval(Id).Open(Ask(host));
+        await host.Approval(Id).OpenApprovalAsync(Ask(host));
         host.Time.Advance(TimeSpan.FromMinutes(2));
-        await host.Approval(Id).View();
+        await host.Approval(Id).GetApprovalAsync();
         await GrainsHost.Poller.UntilAsync(() => host.Reminders.Count > 0);
         await host.RestartAsync();
 
         host.Time.Advance(TimeSpan.FromMinutes(10));
 
         (await host.Sessions.Next()).ShouldBe("7 nudge");
-        (await host.Approval(Id).View())!.State.ShouldBe(ApprovalState.Expired);
+        (await host.Approval(Id).GetApprovalAsync())!.State.ShouldBe(ApprovalState.Expired);
         await GrainsHost.Poller.UntilAsync(() => host.Reminders.Count == 0);
     }
 
@@ -101,33 +101,33 @@ public class ApprovalTaskGrainTests
     public async Task StoreUnavailable_VoteIsRefusedAndCountsNothing()
     {
         await using var host = await GrainsHost.StartAsync();
-        await host.Approval(Id).Open(Ask(host, "1 of sre"));
+        await host.Approval(Id).OpenApprovalAsync(Ask(host, "1 of sre"));
         host.Stores.Faults.Enqueue(AppendOutcome.Unavailable);
-        (await host.Approval(Id).Vote(Ballot(Ann))).Refusal!.Code.ShouldBe("unavailable");
+        (await host.Approval(Id).CastVoteAsync(Ballot(Ann))).Refusal!.Code.ShouldBe("unavailable");
 
-        (await host.Approval(Id).Vote(Ballot(Ann))).Task!.State.ShouldBe(ApprovalState.Approved);
+        (await host.Approval(Id).CastVoteAsync(Ballot(Ann))).Task!.State.ShouldBe(ApprovalState.Approved);
     }
 
     [Fact]
     public async Task B08_AnotherActivationDecidedFirst_ThisOneAnswersWhatWasDecided()
     {
         await using var host = await GrainsHost.StartAsync();
-        var task = await host.Approval(Id).Open(Ask(host, "1 of sre"));
+        var task = await host.Approval(Id).OpenApprovalAsync(Ask(host, "1 of sre"));
         var other = task.After(new ApprovalCommand.Vote(Ballot(Bob, approved: false), host.Time.GetUtcNow()))! with { Version = 2 };
-        await host.Stores.Save(other, [], []);
+        await host.Stores.SaveApprovalAsync(other, [], []);
 
-        (await host.Approval(Id).Vote(Ballot(Ann))).Refusal!.Extra["decided_by"].ShouldBe("bob");
+        (await host.Approval(Id).CastVoteAsync(Ballot(Ann))).Refusal!.Extra["decided_by"].ShouldBe("bob");
     }
 
     [Fact]
     public async Task B08_AnotherActivationCountedAVoteFirst_ThisOneCountsItsOwnToo()
     {
         await using var host = await GrainsHost.StartAsync();
-        var task = await host.Approval(Id).Open(Ask(host));
+        var task = await host.Approval(Id).OpenApprovalAsync(Ask(host));
         var other = task.After(new ApprovalCommand.Vote(Ballot(Bob), host.Time.GetUtcNow()))! with { Version = 2 };
-        await host.Stores.Save(other, [], []);
+        await host.Stores.SaveApprovalAsync(other, [], []);
 
-        var reply = await host.Approval(Id).Vote(Ballot(Ann));
+        var reply = await host.Approval(Id).CastVoteAsync(Ballot(Ann));
 
         reply.Refusal.ShouldBeNull();
         reply.Task!.State.ShouldBe(ApprovalState.Approved);
@@ -150,9 +150,9 @@ public class ApprovalTaskGrainTests
 
     private static async Task<ApprovalState> Race(GrainsHost host, int session, string context)
     {
-        var id = ApprovalId.For(new(session), 1);
+        var id = ApprovalId.ForSession(new(session), 1);
         var task = host.Approval(id.Value);
-        await task.Open(Ask(host, "1 of sre") with { ApprovalId = id, Session = new(session) });
+        await task.OpenApprovalAsync(Ask(host, "1 of sre") with { ApprovalId = id, Session = new(session) });
         var votes = await Task.WhenAll(Vote(Ballot(Ann)), Vote(Ballot(Bob, approved: false)));
 
         votes.Count(v => v.Refusal is null).ShouldBe(1, context);
@@ -160,13 +160,13 @@ public class ApprovalTaskGrainTests
         host.Stores.Audit.Where(a => a.Action == "approval.vote" && a.Object == id.Value)
             .Select(a => a.Actor)
             .ShouldBe(["ann", "bob"], ignoreOrder: true, context);
-        return (await task.View())!.State;
+        return (await task.GetApprovalAsync())!.State;
 
         async Task<ApprovalReply> Vote(ApprovalBallot ballot)
         {
             // Here the scheduler draws who is first.
             await Task.Yield();
-            return await task.Vote(ballot);
+            return await task.CastVoteAsync(ballot);
         }
     }
 
@@ -174,8 +174,8 @@ public class ApprovalTaskGrainTests
     public async Task RefusedVote_IsAuditedWithItsCode()
     {
         await using var host = await GrainsHost.StartAsync();
-        await host.Approval(Id).Open(Ask(host));
-        await host.Approval(Id).Vote(Ballot(Requester));
+        await host.Approval(Id).OpenApprovalAsync(Ask(host));
+        await host.Approval(Id).CastVoteAsync(Ballot(Requester));
 
         AuditEntry last = host.Stores.Audit.Last();
         (last.Actor, last.Outcome).ShouldBe(("olga", "self_approval"));

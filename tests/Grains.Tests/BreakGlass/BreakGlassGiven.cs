@@ -25,12 +25,13 @@ internal static class BreakGlassGiven
     )
     {
         foreach (var command in commands)
-            if (BreakGlassMachine.Decide(items, command) is { Change: not null, After: { } after }) items = items.SetItem(after.BreakGlassId, after);
+            if (BreakGlassMachine.HandleCommand(items, command) is { Change: not null, UpdatedItem: { } after })
+                items = items.SetItem(after.BreakGlassId, after);
         return items;
     }
 
     public static BreakGlassCommand Ask(string id = Id, Actor? by = null, int hours = 2) =>
-        new BreakGlassCommand.Ask(id, by ?? Ada, "INC-1", "nobody is there", hours, T0);
+        new BreakGlassCommand.RequestAccess(id, by ?? Ada, "INC-1", "nobody is there", hours, T0);
 
     public static BreakGlassCommand Confirm(Actor? by = null, DateTimeOffset? at = null) => new BreakGlassCommand.Confirm(Id, by ?? Adam, at ?? T0);
 

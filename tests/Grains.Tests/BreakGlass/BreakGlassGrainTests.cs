@@ -11,26 +11,26 @@ public class BreakGlassGrainTests
     public async Task Confirmed_IsInForceForItsTicketOnly_AndEndsByItsReminder_AlsoAfterARestart()
     {
         await using var host = await GrainsHost.StartAsync();
-        await host.BreakGlass.Ask(Ada, Id, "INC-1", "nobody is there", 2, null);
-        (await host.BreakGlass.ActiveFor("INC-1")).ShouldBeNull("nobody confirmed");
-        (await host.BreakGlass.Confirm(Ada, Id, null)).Refusal!.Code.ShouldBe("self_confirm");
-        (await host.BreakGlass.Confirm(Adam, Id, null)).Refusal.ShouldBeNull();
-        (await host.BreakGlass.ActiveFor("INC-1")).ShouldBe(Id);
-        (await host.BreakGlass.ActiveFor("INC-2")).ShouldBeNull();
-        (await host.BreakGlass.ActiveFor(null)).ShouldBe(Id);
+        await host.BreakGlass.RequestGrantAsync(Ada, Id, "INC-1", "nobody is there", 2, null);
+        (await host.BreakGlass.FindActiveGrantIdAsync("INC-1")).ShouldBeNull("nobody confirmed");
+        (await host.BreakGlass.ConfirmGrantAsync(Ada, Id, null)).Refusal!.Code.ShouldBe("self_confirm");
+        (await host.BreakGlass.ConfirmGrantAsync(Adam, Id, null)).Refusal.ShouldBeNull();
+        (await host.BreakGlass.FindActiveGrantIdAsync("INC-1")).ShouldBe(Id);
+        (await host.BreakGlass.FindActiveGrantIdAsync("INC-2")).ShouldBeNull();
+        (await host.BreakGlass.FindActiveGrantIdAsync(null)).ShouldBe(Id);
 
         await host.RestartAsync();
-        (await host.BreakGlass.ActiveFor("INC-1")).ShouldBe(Id);
+        (await host.BreakGlass.FindActiveGrantIdAsync("INC-1")).ShouldBe(Id);
         host.Time.Advance(TimeSpan.FromHours(2));
-        (await host.BreakGlass.ActiveFor("INC-1")).ShouldBeNull("the clock decides, not the reminder");
+        (await host.BreakGlass.FindActiveGrantIdAsync("INC-1")).ShouldBeNull("the clock decides, not the reminder");
         await GrainsHost.Poller.UntilAsync(() => host.Stores.Audit.Any(a => a.Action == "break_glass.expire"));
         // Answered when the grain is through with its reminder, and so has set the next one.
-        (await host.BreakGlass.Review(Audrey, "bg-none", "x", null)).Refusal!.Code.ShouldBe("not_found");
+        (await host.BreakGlass.ReviewGrantAsync(Audrey, "bg-none", "x", null)).Refusal!.Code.ShouldBe("not_found");
         host.Time.Advance(TimeSpan.FromHours(22));
         await GrainsHost.Poller.UntilAsync(() => host.Stores.Audit.Any(a => a.Action == "break_glass.review_due"));
-        (await host.BreakGlass.Ask(Adam, "bg-2", "INC-2", "r", 1, null)).Refusal!.Code.ShouldBe("review_open");
-        (await host.BreakGlass.Review(Audrey, Id, "fine", null)).Refusal.ShouldBeNull();
-        (await host.BreakGlass.Ask(Adam, "bg-2", "INC-2", "r", 1, null)).Refusal.ShouldBeNull();
+        (await host.BreakGlass.RequestGrantAsync(Adam, "bg-2", "INC-2", "r", 1, null)).Refusal!.Code.ShouldBe("review_open");
+        (await host.BreakGlass.ReviewGrantAsync(Audrey, Id, "fine", null)).Refusal.ShouldBeNull();
+        (await host.BreakGlass.RequestGrantAsync(Adam, "bg-2", "INC-2", "r", 1, null)).Refusal.ShouldBeNull();
         host.Stores.Outbox.Select(o => o.EventType).ShouldBe(
             ["break_glass.requested", "break_glass.activated", "break_glass.expired", "break_glass.review_due", "break_glass.requested"]);
         host.Stores.Audit.ShouldContain(a => a.Action == "break_glass.confirm" && a.Outcome == "self_confirm" && a.Actor == "ada");
@@ -40,29 +40,29 @@ public class BreakGlassGrainTests
     public async Task Closed_StaysClosedAfterARestart()
     {
         await using var host = await GrainsHost.StartAsync();
-        await host.BreakGlass.Ask(Ada, Id, "INC-1", "r", 1, null);
-        await host.BreakGlass.Confirm(Adam, Id, null);
-        await host.BreakGlass.Review(Audrey, Id, "fine", null);
+        await host.BreakGlass.RequestGrantAsync(Ada, Id, "INC-1", "r", 1, null);
+        await host.BreakGlass.ConfirmGrantAsync(Adam, Id, null);
+        await host.BreakGlass.ReviewGrantAsync(Audrey, Id, "fine", null);
         await host.RestartAsync();
 
-        (await host.BreakGlass.Confirm(Adam, Id, null)).Refusal!.Code.ShouldBe("break_glass_over");
-        (await host.BreakGlass.Review(Audrey, Id, "fine", null)).Item!.State.ShouldBe(BreakGlassState.Reviewed, "the same words again are a repeat");
-        (await host.BreakGlass.Ask(Ada, Id, "INC-1", "r", 1, null)).Item!.State.ShouldBe(
+        (await host.BreakGlass.ConfirmGrantAsync(Adam, Id, null)).Refusal!.Code.ShouldBe("break_glass_over");
+        (await host.BreakGlass.ReviewGrantAsync(Audrey, Id, "fine", null)).Item!.State.ShouldBe(BreakGlassState.Reviewed, "the same words again are a repeat");
+        (await host.BreakGlass.RequestGrantAsync(Ada, Id, "INC-1", "r", 1, null)).Item!.State.ShouldBe(
             BreakGlassState.Reviewed,
             "asked for again under its id it answers for itself"
         );
-        (await host.BreakGlass.Review(Audrey, Id, "again", null)).Refusal!.Code.ShouldBe("already_reviewed");
-        (await host.BreakGlass.Review(Audrey, "bg-none", "x", null)).Refusal!.Code.ShouldBe("not_found");
+        (await host.BreakGlass.ReviewGrantAsync(Audrey, Id, "again", null)).Refusal!.Code.ShouldBe("already_reviewed");
+        (await host.BreakGlass.ReviewGrantAsync(Audrey, "bg-none", "x", null)).Refusal!.Code.ShouldBe("not_found");
     }
 
     [Fact]
     public async Task StoreUnavailable_NothingIsInForce()
     {
         await using var host = await GrainsHost.StartAsync();
-        await host.BreakGlass.Ask(Ada, Id, "INC-1", "r", 1, null);
+        await host.BreakGlass.RequestGrantAsync(Ada, Id, "INC-1", "r", 1, null);
         host.Stores.Faults.Enqueue(AppendOutcome.Unavailable);
-        (await host.BreakGlass.Confirm(Adam, Id, null)).Refusal!.Code.ShouldBe("unavailable");
-        (await host.BreakGlass.ActiveFor("INC-1")).ShouldBeNull();
-        (await host.BreakGlass.Confirm(Adam, Id, null)).Refusal.ShouldBeNull();
+        (await host.BreakGlass.ConfirmGrantAsync(Adam, Id, null)).Refusal!.Code.ShouldBe("unavailable");
+        (await host.BreakGlass.FindActiveGrantIdAsync("INC-1")).ShouldBeNull();
+        (await host.BreakGlass.ConfirmGrantAsync(Adam, Id, null)).Refusal.ShouldBeNull();
     }
 }

@@ -33,10 +33,10 @@ public class BreakGlassTableTests
     [Fact]
     public void OpenReview_BlocksTheNextOne_UntilItIsClosed()
     {
-        foreach (var (name, items) in Situations.Where(s => s.Items.Values.Any(i => i.ReviewOpen)))
-            BreakGlassMachine.Decide(items, Ask("bg-2")).Refusal!.Code.ShouldBe("review_open", name);
-        BreakGlassMachine.Decide(None.After(Ask(), Confirm(), Review()), Ask("bg-2")).Change.ShouldBe(BreakGlassChange.Requested);
-        BreakGlassMachine.Decide(None.After(Ask(), Tick(End)), Ask("bg-2")).Change.ShouldBe(BreakGlassChange.Requested, "it was never in force");
+        foreach (var (name, items) in Situations.Where(s => s.Items.Values.Any(i => i.IsAwaitingReview)))
+            BreakGlassMachine.HandleCommand(items, Ask("bg-2")).Refusal!.Code.ShouldBe("review_open", name);
+        BreakGlassMachine.HandleCommand(None.After(Ask(), Confirm(), Review()), Ask("bg-2")).Change.ShouldBe(BreakGlassChange.Requested);
+        BreakGlassMachine.HandleCommand(None.After(Ask(), Tick(End)), Ask("bg-2")).Change.ShouldBe(BreakGlassChange.Requested, "it was never in force");
     }
 
     [Fact]
@@ -45,8 +45,8 @@ public class BreakGlassTableTests
         var item = None.After(Ask(hours: 99), Confirm(at: T0.AddMinutes(30)))[Id];
         item.ExpiresAt.ShouldBe(T0.AddMinutes(30).AddHours(4));
         item.ReviewDueAt.ShouldBe(T0.AddMinutes(30).AddHours(24));
-        item.At(item.ExpiresAt.AddMilliseconds(-1)).State.ShouldBe(BreakGlassState.Active);
-        item.At(item.ExpiresAt).State.ShouldBe(BreakGlassState.Expired, "over, also before anyone has noted it");
+        item.ExpireIfDue(item.ExpiresAt.AddMilliseconds(-1)).State.ShouldBe(BreakGlassState.Active);
+        item.ExpireIfDue(item.ExpiresAt).State.ShouldBe(BreakGlassState.Expired, "over, also before anyone has noted it");
     }
 
     private static string Page()
@@ -61,8 +61,8 @@ public class BreakGlassTableTests
             page.Append($"\n## {situation}\n\n| command | change | state after |\n|---|---|---|\n");
             foreach (var (name, command) in Commands)
             {
-                var decision = BreakGlassMachine.Decide(items, command);
-                var after = decision.After ?? items.GetValueOrDefault(command.Id);
+                var decision = BreakGlassMachine.HandleCommand(items, command);
+                var after = decision.UpdatedItem ?? items.GetValueOrDefault(command.Id);
                 var cell = decision.Refusal is { } refusal ? $"refused `{refusal.Code}`" : decision.Change?.ToString() ?? "-";
                 page.Append($"| {name} | {cell} | {(after is null ? "none" : $"`{after.State.ToString().ToLowerInvariant()}`")} |\n");
             }

@@ -29,14 +29,15 @@ public class SteadyTimeProviderTests
                 wall.Offset += TimeSpan.FromMilliseconds(step);
                 wall.Monotonic.Advance(TimeSpan.FromMilliseconds(wait));
                 var now = steady.GetUtcNow();
-                var allowed = TimeSpan.FromMilliseconds(wait) * SteadyTimeProvider.MostSlew;
+                var allowed = TimeSpan.FromMilliseconds(wait) * SteadyTimeProvider.MaxSlewRate;
                 (now - before - TimeSpan.FromMilliseconds(wait)).Duration().ShouldBeLessThanOrEqualTo(allowed + TimeSpan.FromTicks(1));
                 now.ShouldBeGreaterThanOrEqualTo(before);
                 before = now;
             }
 
             var went = wall.Monotonic.GetUtcNow() - wall.Monotonic.Start;
-            (before - start - went).Duration().ShouldBeLessThanOrEqualTo((went * SteadyTimeProvider.MostSlew) + TimeSpan.FromTicks(history.Length));
+            (before - start - went).Duration()
+                .ShouldBeLessThanOrEqualTo((went * SteadyTimeProvider.MaxSlewRate) + TimeSpan.FromTicks(history.Length));
         }).QuickCheckThrowOnFailure();
 
     [Fact]
@@ -54,9 +55,9 @@ public class SteadyTimeProviderTests
 
             wall.Monotonic.Advance(TimeSpan.FromSeconds(1));
             steady.GetUtcNow();
-            wall.Monotonic.Advance((steady.Behind.Duration() / SteadyTimeProvider.MostSlew) + TimeSpan.FromSeconds(1));
+            wall.Monotonic.Advance((steady.WallClockOffset.Duration() / SteadyTimeProvider.MaxSlewRate) + TimeSpan.FromSeconds(1));
             steady.GetUtcNow();
-            steady.Behind.ShouldBe(TimeSpan.Zero);
+            steady.WallClockOffset.ShouldBe(TimeSpan.Zero);
         }).QuickCheckThrowOnFailure();
 
     [Theory]
@@ -75,7 +76,7 @@ public class SteadyTimeProviderTests
         }
 
         told.ShouldBe([TimeSpan.FromSeconds(seconds)]);
-        steady.Steps.ShouldBe(1);
+        steady.JumpCount.ShouldBe(1);
     }
 
     [Fact]
@@ -88,10 +89,10 @@ public class SteadyTimeProviderTests
             wall.Monotonic.Advance(TimeSpan.FromSeconds(1));
             wall.Offset += TimeSpan.FromMicroseconds(500);
             steady.GetUtcNow();
-            steady.Behind.Duration().ShouldBeLessThan(TimeSpan.FromMilliseconds(2));
+            steady.WallClockOffset.Duration().ShouldBeLessThan(TimeSpan.FromMilliseconds(2));
         }
 
-        steady.Steps.ShouldBe(0);
+        steady.JumpCount.ShouldBe(0);
     }
 
     [Fact]
@@ -106,6 +107,6 @@ public class SteadyTimeProviderTests
             steady.GetUtcNow();
         }
 
-        steady.Behind.TotalMilliseconds.ShouldBe(490, 0.2);
+        steady.WallClockOffset.TotalMilliseconds.ShouldBe(490, 0.2);
     }
 }

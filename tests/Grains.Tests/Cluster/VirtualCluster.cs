@@ -68,7 +68,7 @@ internal sealed class VirtualCluster
         _services = Build();
         await Host.StartAsync();
         foreach (var worker in _workers) await worker.Reconnect();
-        foreach (var session in Journal.Commits.Select(c => c.Session.Value).Distinct()) await Session(session).Nudge();
+        foreach (var session in Journal.Commits.Select(c => c.Session.Value).Distinct()) await Session(session).RequestReconcileAsync();
     }
 
     /// <summary>Runs something as no part of the host: a crash of the host does not end it.</summary>
@@ -87,7 +87,7 @@ internal sealed class VirtualCluster
     /// <summary>Starts a session.</summary>
     public async Task<SessionReply> Start(SessionPlan plan, long number = 1) =>
         await Session(number)
-            .Execute(
+            .ExecuteCommandAsync(
                 new CreateSession
                 {
                     Actor = Operator,
@@ -96,7 +96,7 @@ internal sealed class VirtualCluster
                 }
             );
 
-    public Task<SessionReply> Ask(SessionCommand command, long number = 1) => Session(number).Execute(command);
+    public Task<SessionReply> Ask(SessionCommand command, long number = 1) => Session(number).ExecuteCommandAsync(command);
 
     public Task<SessionReply> Vote(int step, bool approved = true, long number = 1, Actor? by = null) =>
         Ask(new DecideStep { Actor = by ?? Approver, StepNumber = step, Approved = approved }, number);
@@ -110,16 +110,16 @@ internal sealed class VirtualCluster
 
     public Task Pass(double seconds) => Pass(TimeSpan.FromSeconds(seconds));
 
-    public async Task<SessionView> View(long number = 1) => (await Session(number).View())!;
+    public async Task<SessionView> View(long number = 1) => (await Session(number).GetViewAsync())!;
 
-    public async Task<WhyView> Why(long number = 1) => (await Session(number).Why())!;
+    public async Task<WhyView> Why(long number = 1) => (await Session(number).ExplainWaitAsync())!;
 
     /// <summary>Goes on until the session is in one of some states, at most for an hour.</summary>
     public async Task<SessionView> Until(long number, params SessionState[] states)
     {
         for (var waited = 0; waited < 36_000; waited++)
         {
-            if (await Session(number).View() is { } view && states.Contains(view.State)) return view;
+            if (await Session(number).GetViewAsync() is { } view && states.Contains(view.State)) return view;
             await Pass(0.1);
         }
 
@@ -163,7 +163,7 @@ internal sealed class VirtualCluster
         services.AddSingleton<IFeatureFlagStore>(Stores);
         services.AddSingleton<IRecoveryReader>(Stores);
         services.AddSingleton(Options);
-        services.AddSingleton(new WorkerTiming());
+        services.AddSingleton(new WorkerTimingOptions());
         services.AddSingleton(new FeatureFlagDefaults());
         services.AddVirtualSilo(options =>
         {
@@ -182,11 +182,11 @@ internal sealed class VirtualCluster
 /// <summary>Workers, with the assignments that the sessions' commits have made.</summary>
 internal sealed class WorkerRows(IWorkerStore rows, MemoryJournal journal) : IWorkerStore
 {
-    public Task<WorkerRecord?> Load(WorkerId id) => rows.Load(id);
+    public Task<WorkerRecord?> LoadWorkerAsync(WorkerId id) => rows.LoadWorkerAsync(id);
 
-    public Task<IReadOnlyList<WorkerRecord>> All() => rows.All();
+    public Task<IReadOnlyList<WorkerRecord>> ListWorkersAsync() => rows.ListWorkersAsync();
 
-    public Task<IReadOnlyList<OpenAssignment>> OpenAssignments(WorkerId id) =>
+    public Task<IReadOnlyList<OpenAssignment>> ListOpenAssignmentsAsync(WorkerId id) =>
         Task.FromResult<IReadOnlyList<OpenAssignment>>([
             .. journal
                 .Commits.SelectMany(c => c.Assignments.Select(a => (Commit: c, Row: a)))
@@ -196,5 +196,5 @@ internal sealed class WorkerRows(IWorkerStore rows, MemoryJournal journal) : IWo
                 .Select(a => new OpenAssignment(a.Row.AssignmentId, a.Commit.Session, a.Commit.Tenant)),
         ]);
 
-    public ValueTask<AppendOutcome> Save(WorkerRecord record, IReadOnlyList<AuditEntry> audit) => rows.Save(record, audit);
+    public ValueTask<AppendOutcome> SaveWorkerAsync(WorkerRecord record, IReadOnlyList<AuditEntry> audit) => rows.SaveWorkerAsync(record, audit);
 }

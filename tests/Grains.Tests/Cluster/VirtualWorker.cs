@@ -63,7 +63,7 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
         IsAlive = true;
         await Reconnect();
         _ = Every(15, life, Beat);
-        _ = Every(5, life, () => Grain.ChannelAlive(_channel, 1));
+        _ = Every(5, life, () => Grain.RecordChannelPongAsync(_channel, 1));
     }
 
     /// <summary>The same process opens another channel.</summary>
@@ -71,7 +71,7 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
     {
         if (!IsAlive) return;
         _channel = $"{id}-{++_channels}";
-        var registered = await Grain.Register(new()
+        var registered = await Grain.RegisterWorkerAsync(new()
         {
             Capabilities = capabilities,
             NetworkSegment = "local",
@@ -83,7 +83,7 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
         });
         registered.Refusal.ShouldBeNull();
         (
-            await Grain.OpenChannel(_channel, cluster.Host.CreateObjectReference<IAgentChannel>(this), TransportChannel.Websocket)
+            await Grain.OpenChannelAsync(_channel, cluster.Host.CreateObjectReference<IAgentChannel>(this), TransportChannel.Websocket)
         ).Refusal.ShouldBeNull();
         await Beat();
     }
@@ -96,14 +96,14 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
         _held.Clear();
         _known.Clear();
         foreach (var one in Ran.Where(r => r.To is null)) one.To = cluster.Time.GetUtcNow();
-        await Grain.CloseChannel(_channel, "killed");
+        await Grain.CloseChannelAsync(_channel, "killed");
     }
 
     /// <summary>SIGTERM: leaves if the host lets it go. What it holds stays in its journal.</summary>
     public async Task<bool> Stop()
     {
-        await Grain.Drain(Actor.Worker(id, new("demo")), "requested by the worker");
-        if ((await Grain.Unregister()).Refusal is not null) return false;
+        await Grain.DrainAsync(Actor.ForWorker(id, new("demo")), "requested by the worker");
+        if ((await Grain.UnregisterAsync()).Refusal is not null) return false;
         IsAlive = false;
         _life++;
         return true;
@@ -133,7 +133,7 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
         {
             try
             {
-                var receipts = await cluster.Session(session.Value).Report(id, [.. frames]).WaitAsync(Patience, cluster.Time);
+                var receipts = await cluster.Session(session.Value).ReportFramesAsync(id, [.. frames]).WaitAsync(Patience, cluster.Time);
                 if (life != _life || !receipts.Any(r => r.Code == "unavailable")) return receipts;
             }
             catch (Exception)
@@ -163,7 +163,8 @@ internal sealed class VirtualWorker(VirtualCluster cluster, WorkerId id, int roo
 
     private async Task Beat()
     {
-        var reply = await Grain.Heartbeat(new() { CurrentLoad = _held.Count, Sessions = [.. _held.Select(h => new HeldSession(h.Value, h.Key))] });
+        var reply = await Grain.RecordHeartbeatAsync(
+            new() { CurrentLoad = _held.Count, Sessions = [.. _held.Select(h => new HeldSession(h.Value, h.Key))] });
         foreach (var revoked in reply.Revoked) Drop(revoked);
     }
 

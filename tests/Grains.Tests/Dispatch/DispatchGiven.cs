@@ -18,7 +18,7 @@ internal static class DispatchGiven
         Environment = TargetEnvironment.Dev,
         Requirements = new() { Capabilities = capabilities },
         SandboxProfile = "dev-flex",
-        Assignment = AssignmentId.For(new(session), fence),
+        Assignment = AssignmentId.ForSession(new(session), fence),
         QueuedAt = T0.AddSeconds(session),
     };
 
@@ -44,7 +44,7 @@ internal static class DispatchGiven
     )
     {
         var channel = new RecordingChannel();
-        await host.Worker(id).Register(new AgentRegistration
+        await host.Worker(id).RegisterWorkerAsync(new AgentRegistration
         {
             Capabilities = capabilities,
             NetworkSegment = "any",
@@ -53,11 +53,11 @@ internal static class DispatchGiven
             Labels = ImmutableSortedDictionary<string, string>.Empty.Add(AgentRegistration.MaxWaitingLabel, $"{maxWaiting}"),
             CertificateKey = id,
         });
-        await host.Worker(id).OpenChannel("c-" + id, host.Host.CreateObjectReference<IAgentChannel>(channel), TransportChannel.Websocket);
+        await host.Worker(id).OpenChannelAsync("c-" + id, host.Host.CreateObjectReference<IAgentChannel>(channel), TransportChannel.Websocket);
 
         // The directory hears of it by a one-way message.
         await GrainsHost.Poller.UntilAsync(async () =>
-            (await host.Directory.Watch("nobody")).Any(w => w.WorkerId.Value == id && w.Transport is not null));
+            (await host.Directory.WatchWorkersAsync("nobody")).Any(w => w.WorkerId.Value == id && w.Transport is not null));
         return channel;
     }
 }

@@ -13,12 +13,12 @@ public class DispatchGrainTests
         await using var host = await GrainsHost.StartAsync();
         var channel = await host.Connect("w1");
 
-        var first = await host.Dispatch().Request(Request());
-        var again = await host.Dispatch().Request(Request());
+        var first = await host.Dispatch().RequestWorkerAsync(Request());
+        var again = await host.Dispatch().RequestWorkerAsync(Request());
 
         (first.Worker!.Value.Value, first.Transport).ShouldBe(("w1", TransportChannel.Websocket));
         again.ShouldBe(first);
-        (await host.Worker("w1").View())!.CurrentLoad.ShouldBe(1);
+        (await host.Worker("w1").GetWorkerViewAsync())!.CurrentLoad.ShouldBe(1);
         GC.KeepAlive(channel);
     }
 
@@ -30,22 +30,22 @@ public class DispatchGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
 
-        await host.Directory.Changed(Worker("w1") with { AsOf = T0.AddTicks(1) });
-        await host.Directory.Changed(Worker("w1") with { AsOf = T0, Transport = null });
+        await host.Directory.ReportWorkerChangeAsync(Worker("w1") with { AsOf = T0.AddTicks(1) });
+        await host.Directory.ReportWorkerChangeAsync(Worker("w1") with { AsOf = T0, Transport = null });
 
-        (await host.Directory.Watch("nobody")).ShouldHaveSingleItem().Transport.ShouldBe(TransportChannel.Websocket);
+        (await host.Directory.WatchWorkersAsync("nobody")).ShouldHaveSingleItem().Transport.ShouldBe(TransportChannel.Websocket);
     }
 
     [Fact]
     public async Task NobodyThere_SessionWaits_AndIsNudgedWhenAWorkerComes()
     {
         await using var host = await GrainsHost.StartAsync();
-        (await host.Dispatch().Request(Request())).QueuePosition.ShouldBe(1);
+        (await host.Dispatch().RequestWorkerAsync(Request())).QueuePosition.ShouldBe(1);
 
         var channel = await host.Connect("w1");
 
         (await host.Sessions.Next()).ShouldBe("1 nudge");
-        (await host.Dispatch().Request(Request())).Worker!.Value.Value.ShouldBe("w1");
+        (await host.Dispatch().RequestWorkerAsync(Request())).Worker!.Value.Value.ShouldBe("w1");
         GC.KeepAlive(channel);
     }
 
@@ -54,16 +54,16 @@ public class DispatchGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
         var channel = await host.Connect("w1");
-        var held = await host.Dispatch().Request(Request(1));
-        (await host.Dispatch().Request(Request(3))).QueuePosition.ShouldBe(1);
-        (await host.Dispatch().Request(Request(2))).Worker.ShouldBeNull();
+        var held = await host.Dispatch().RequestWorkerAsync(Request(1));
+        (await host.Dispatch().RequestWorkerAsync(Request(3))).QueuePosition.ShouldBe(1);
+        (await host.Dispatch().RequestWorkerAsync(Request(2))).Worker.ShouldBeNull();
 
-        await host.Worker("w1").Release(AssignmentId.For(new(1), 1));
+        await host.Worker("w1").ReleaseSlotAsync(AssignmentId.ForSession(new(1), 1));
 
         (await host.Sessions.Next()).ShouldBe("2 nudge");
         held.Worker.ShouldNotBeNull();
-        (await host.Dispatch().Request(Request(2))).Worker!.Value.Value.ShouldBe("w1");
-        (await host.Dispatch().Explain(Request(3))).QueuePosition.ShouldBe(1);
+        (await host.Dispatch().RequestWorkerAsync(Request(2))).Worker!.Value.Value.ShouldBe("w1");
+        (await host.Dispatch().ExplainWaitAsync(Request(3))).QueuePosition.ShouldBe(1);
         GC.KeepAlive(channel);
     }
 
@@ -72,13 +72,13 @@ public class DispatchGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
         var channel = await host.Connect("w1", maxWaiting: 1);
-        await host.Dispatch().Request(Request(1));
-        (await host.Dispatch().Request(Request(2))).Worker.ShouldBeNull();
+        await host.Dispatch().RequestWorkerAsync(Request(1));
+        (await host.Dispatch().RequestWorkerAsync(Request(2))).Worker.ShouldBeNull();
 
-        await host.Worker("w1").MarkWaiting(AssignmentId.For(new(1), 1), true);
+        await host.Worker("w1").MarkWaitingAsync(AssignmentId.ForSession(new(1), 1), true);
 
         (await host.Sessions.Next()).ShouldBe("2 nudge");
-        (await host.Dispatch().Request(Request(2))).Worker!.Value.Value.ShouldBe("w1");
+        (await host.Dispatch().RequestWorkerAsync(Request(2))).Worker!.Value.Value.ShouldBe("w1");
         GC.KeepAlive(channel);
     }
 
@@ -87,9 +87,9 @@ public class DispatchGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
         var channel = await host.Connect("w1", 1, 0, "shell");
-        (await host.Dispatch().Request(Request(1, 1, "rare"))).Worker.ShouldBeNull();
+        (await host.Dispatch().RequestWorkerAsync(Request(1, 1, "rare"))).Worker.ShouldBeNull();
 
-        (await host.Dispatch().Request(Request(2, 1, "shell"))).Worker!.Value.Value.ShouldBe("w1");
+        (await host.Dispatch().RequestWorkerAsync(Request(2, 1, "shell"))).Worker!.Value.Value.ShouldBe("w1");
         GC.KeepAlive(channel);
     }
 
@@ -98,11 +98,11 @@ public class DispatchGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
         var channel = await host.Connect("w1");
-        await host.Dispatch().Request(Request(1));
+        await host.Dispatch().RequestWorkerAsync(Request(1));
 
-        await host.Dispatch().Withdraw(new(1));
+        await host.Dispatch().WithdrawRequestAsync(new(1));
 
-        (await host.Dispatch().Request(Request(2))).Worker.ShouldNotBeNull();
+        (await host.Dispatch().RequestWorkerAsync(Request(2))).Worker.ShouldNotBeNull();
         GC.KeepAlive(channel);
     }
 
@@ -110,11 +110,11 @@ public class DispatchGrainTests
     public async Task OfferNeverFetched_GoesToTheNextOne()
     {
         await using var host = await GrainsHost.StartAsync();
-        await host.Dispatch().Request(Request(1));
+        await host.Dispatch().RequestWorkerAsync(Request(1));
         var channel = await host.Connect("w1");
         (await host.Sessions.Next()).ShouldBe("1 nudge");
-        await host.Dispatch().Withdraw(new(1));
-        (await host.Dispatch().Request(Request(2))).Worker.ShouldNotBeNull();
+        await host.Dispatch().WithdrawRequestAsync(new(1));
+        (await host.Dispatch().RequestWorkerAsync(Request(2))).Worker.ShouldNotBeNull();
         GC.KeepAlive(channel);
     }
 
@@ -123,12 +123,12 @@ public class DispatchGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
         var channel = await host.Connect("w1");
-        await host.Dispatch().Request(Request(1, fence: 1));
+        await host.Dispatch().RequestWorkerAsync(Request(1, fence: 1));
 
-        var second = await host.Dispatch().Request(Request(1, fence: 2));
+        var second = await host.Dispatch().RequestWorkerAsync(Request(1, fence: 2));
 
         second.Worker.ShouldNotBeNull();
-        (await host.Worker("w1").View())!.Assignments.Select(a => a.AssignmentId).ShouldBe([AssignmentId.For(new(1), 2)]);
+        (await host.Worker("w1").GetWorkerViewAsync())!.Assignments.Select(a => a.AssignmentId).ShouldBe([AssignmentId.ForSession(new(1), 2)]);
         GC.KeepAlive(channel);
     }
 
@@ -138,10 +138,10 @@ public class DispatchGrainTests
         await using var host = await GrainsHost.StartAsync();
         var channel = await host.Connect("w1", 1, 0, "shell");
         var other = await host.Connect("w2", 1, 0, "shell", "rare");
-        await host.Worker("w3").Register(Workers.WorkerGiven.Registration() with { Tenants = [new("other")] });
-        await host.Worker("w2").Drain(new Actor { Subject = "ada", Tenant = new("demo") }, "maintenance");
+        await host.Worker("w3").RegisterWorkerAsync(Workers.WorkerGiven.Registration() with { Tenants = [new("other")] });
+        await host.Worker("w2").DrainAsync(new Actor { Subject = "ada", Tenant = new("demo") }, "maintenance");
 
-        var why = await host.Dispatch().Explain(Request(1, 1, "rare"));
+        var why = await host.Dispatch().ExplainWaitAsync(Request(1, 1, "rare"));
 
         why.Workers.Select(w => (w.WorkerId.Value, w.Fits, w.Rule))
             .ShouldBe([("w1", false, "capabilities"), ("w2", false, "draining")], ignoreOrder: true);
@@ -153,13 +153,13 @@ public class DispatchGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
         var channel = await host.Connect("w1");
-        await host.Dispatch("demo/dev").Request(Request(1));
+        await host.Dispatch("demo/dev").RequestWorkerAsync(Request(1));
 
         // Another dispatcher object without any memory of the offer: the reservation is idempotent at the worker.
-        var reply = await host.Dispatch("demo/dev2").Request(Request(1));
+        var reply = await host.Dispatch("demo/dev2").RequestWorkerAsync(Request(1));
 
         reply.Worker!.Value.Value.ShouldBe("w1");
-        (await host.Worker("w1").View())!.CurrentLoad.ShouldBe(1);
+        (await host.Worker("w1").GetWorkerViewAsync())!.CurrentLoad.ShouldBe(1);
         GC.KeepAlive(channel);
     }
 }

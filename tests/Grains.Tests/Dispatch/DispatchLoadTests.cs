@@ -34,21 +34,22 @@ public class DispatchLoadTests
 
         for (var frame = 0; frame < Sessions * FramesEach; frame++)
             (await channel.Arrived.WaitAsync(TimeSpan.FromSeconds(30))).ShouldBeTrue($"frame {frame} arrives");
-        (await host.Worker("w1").View())!.CurrentLoad.ShouldBe(0);
+        (await host.Worker("w1").GetWorkerViewAsync())!.CurrentLoad.ShouldBe(0);
         GC.KeepAlive(channel);
     }
 
     private static async Task Live(GrainsHost host, int session)
     {
-        while ((await host.Dispatch().Request(Request(session))).Worker is null) await host.Sessions.Nudges(session).WaitAsync();
-        var assignment = AssignmentId.For(new(session), 1);
+        while ((await host.Dispatch().RequestWorkerAsync(Request(session))).Worker is null) await host.Sessions.Nudges(session).WaitAsync();
+        var assignment = AssignmentId.ForSession(new(session), 1);
         var worker = host.Worker("w1");
         for (var frame = 1; frame <= FramesEach; frame++)
         {
-            await worker.MarkRunning(assignment, frame % 2 == 0);
-            (await worker.Deliver(new StepStartedFrame { SessionId = new(session), AssignmentId = assignment, StepNumber = frame })).ShouldBeTrue();
+            await worker.MarkRunningAsync(assignment, frame % 2 == 0);
+            (await worker.DeliverFrameAsync(new StepStartedFrame { SessionId = new(session), AssignmentId = assignment, StepNumber = frame }))
+                .ShouldBeTrue();
         }
 
-        await worker.Release(assignment);
+        await worker.ReleaseSlotAsync(assignment);
     }
 }

@@ -30,7 +30,7 @@ public class DispatchRaceTests
         (host.Time.GetUtcNow() - host.Time.Start).ShouldBeLessThan(TimeSpan.FromSeconds(5), $"seed {seed}");
         foreach (var id in new[] { "w1", "w2" })
         {
-            var view = (await host.Worker(id).View())!;
+            var view = (await host.Worker(id).GetWorkerViewAsync())!;
             view.Assignments.ShouldBeEmpty($"seed {seed}");
         }
 
@@ -45,21 +45,21 @@ public class DispatchRaceTests
         var fence = 1;
         while (true)
         {
-            var reply = await host.Dispatch(key).Request(Request(session, fence));
+            var reply = await host.Dispatch(key).RequestWorkerAsync(Request(session, fence));
             if (reply.Worker is { } worker)
             {
-                var assignment = AssignmentId.For(new(session), fence);
+                var assignment = AssignmentId.ForSession(new(session), fence);
                 if (changesItsMind)
                 {
                     changesItsMind = false;
-                    await host.Dispatch(key).Withdraw(new(session));
+                    await host.Dispatch(key).WithdrawRequestAsync(new(session));
                     fence++;
                     continue;
                 }
 
                 (
                     await host.Worker(worker.Value)
-                        .Deliver(
+                        .DeliverFrameAsync(
                             new StepStartedFrame
                             {
                                 SessionId = new(session),
@@ -68,9 +68,9 @@ public class DispatchRaceTests
                             }
                         )
                 ).ShouldBeTrue();
-                var view = (await host.Worker(worker.Value).View())!;
+                var view = (await host.Worker(worker.Value).GetWorkerViewAsync())!;
                 view.CurrentLoad.ShouldBeLessThanOrEqualTo(view.MaxConcurrency);
-                await host.Worker(worker.Value).Release(assignment);
+                await host.Worker(worker.Value).ReleaseSlotAsync(assignment);
                 return session;
             }
 
@@ -85,8 +85,8 @@ public class DispatchRaceTests
         {
             foreach (var id in new[] { "w1", "w2" })
             {
-                await host.Worker(id).Heartbeat(Workers.WorkerGiven.Beat());
-                await host.Worker(id).ChannelAlive("c-" + id, 1);
+                await host.Worker(id).RecordHeartbeatAsync(Workers.WorkerGiven.Beat());
+                await host.Worker(id).RecordChannelPongAsync("c-" + id, 1);
             }
 
             var next = new TaskCompletionSource();

@@ -5,7 +5,7 @@ namespace Cavra.Actors.Grains.Dispatch;
 
 public class SessionQueueTests
 {
-    private readonly SessionQueue _queue = new();
+    private readonly PendingDispatchQueue _queue = new();
 
     [Fact]
     public void OlderFirst_WhateverTheOrderOfAsking()
@@ -23,7 +23,7 @@ public class SessionQueueTests
         Add(3, "rare");
         _queue.TryGet(new(1), out var rare).ShouldBeTrue();
 
-        _queue.Oldest([rare!.Kind])!.Session.Value.ShouldBe(2);
+        _queue.FindOldest([rare!.MatchKey])!.Session.Value.ShouldBe(2);
     }
 
     [Fact]
@@ -33,8 +33,8 @@ public class SessionQueueTests
         Add(1);
 
         _queue.Count.ShouldBe(1);
-        _queue.Position(new(1)).ShouldBe(1);
-        _queue.Position(new(9)).ShouldBeNull();
+        _queue.GetPosition(new(1)).ShouldBe(1);
+        _queue.GetPosition(new(9)).ShouldBeNull();
     }
 
     [Fact]
@@ -42,18 +42,18 @@ public class SessionQueueTests
     {
         for (var session = 1; session <= 50; session++) Add(session);
 
-        _queue.Position(new(1)).ShouldBe(1);
-        _queue.Position(new(20)).ShouldBe(20);
-        _queue.Position(new(50)).ShouldBe(50);
+        _queue.GetPosition(new(1)).ShouldBe(1);
+        _queue.GetPosition(new(20)).ShouldBe(20);
+        _queue.GetPosition(new(50)).ShouldBe(50);
     }
 
     private void Add(long session, string? capability = null) =>
-        _queue.Add(new SessionNeeds(capability is null ? Request(session) : Request(session, 1, capability)));
+        _queue.Add(new PendingDispatch(capability is null ? Request(session) : Request(session, 1, capability)));
 
     private List<long> Drain()
     {
         var order = new List<long>();
-        while (_queue.Oldest([]) is { } next)
+        while (_queue.FindOldest([]) is { } next)
         {
             order.Add(next.Session.Value);
             _queue.Remove(next.Session);

@@ -42,8 +42,8 @@ public class WorkerMatchingTests
     {
         var (worker, request) = Case(situation);
 
-        WorkerMatching.FirstUnmetOrFull(worker, request, T0)?.Rule.ShouldBe(rule);
-        if (rule is null) WorkerMatching.FirstUnmetOrFull(worker, request, T0).ShouldBeNull();
+        WorkerMatcher.FindUnmetRuleIncludingCapacity(worker, request, T0)?.Rule.ShouldBe(rule);
+        if (rule is null) WorkerMatcher.FindUnmetRuleIncludingCapacity(worker, request, T0).ShouldBeNull();
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public class WorkerMatchingTests
     {
         var worker = Worker() with { Capabilities = [], State = WorkerState.Draining, Transport = null, CurrentLoad = 2 };
 
-        WorkerMatching.FirstUnmetOrFull(worker, Request(1, 1, "shell"), T0)!.Value.Rule.ShouldBe("capabilities");
+        WorkerMatcher.FindUnmetRuleIncludingCapacity(worker, Request(1, 1, "shell"), T0)!.Value.Rule.ShouldBe("capabilities");
     }
 
     private static (WorkerView Worker, DispatchRequest Request) Case(string situation)

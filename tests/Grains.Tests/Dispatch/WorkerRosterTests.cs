@@ -23,8 +23,8 @@ public class WorkerRosterTests
     [Fact]
     public void OlderViewOvertakenByANewerOne_ChangesNothing()
     {
-        _roster.Update(Worker("w1") with { AsOf = T0.AddSeconds(1) });
-        _roster.Update(Worker("w1") with { AsOf = T0, Transport = null });
+        _roster.UpdateWorker(Worker("w1") with { AsOf = T0.AddSeconds(1) });
+        _roster.UpdateWorker(Worker("w1") with { AsOf = T0, Transport = null });
 
         Choose().ShouldBe("w1");
     }
@@ -32,8 +32,8 @@ public class WorkerRosterTests
     [Fact]
     public void KnownViewOfAHostWhoseClockWasWrong_GivesWay()
     {
-        _roster.Update(Worker("w1") with { AsOf = T0.AddHours(1), Transport = null });
-        _roster.Update(Worker("w1") with { AsOf = T0 });
+        _roster.UpdateWorker(Worker("w1") with { AsOf = T0.AddHours(1), Transport = null });
+        _roster.UpdateWorker(Worker("w1") with { AsOf = T0 });
 
         Choose().ShouldBe("w1");
     }
@@ -41,8 +41,8 @@ public class WorkerRosterTests
     [Fact]
     public void LeastLoadedForItsSize_IsChosen()
     {
-        _roster.Update(Worker("small") with { MaxConcurrency = 2, CurrentLoad = 1 });
-        _roster.Update(Worker("large") with { MaxConcurrency = 10, CurrentLoad = 4 });
+        _roster.UpdateWorker(Worker("small") with { MaxConcurrency = 2, CurrentLoad = 1 });
+        _roster.UpdateWorker(Worker("large") with { MaxConcurrency = 10, CurrentLoad = 4 });
 
         Choose().ShouldBe("large");
     }
@@ -52,12 +52,12 @@ public class WorkerRosterTests
     {
         Add("w1", load: 0);
         Add("w2", load: 1);
-        var needs = new SessionNeeds(Request() with { Avoid = [new("w1")] });
-        _roster.Choose(needs, T0)!.Id.Value.ShouldBe("w2");
+        var needs = new PendingDispatch(Request() with { Avoid = [new("w1")] });
+        _roster.SelectWorker(needs, T0)!.Id.Value.ShouldBe("w2");
 
-        _roster.Update(Worker("w2") with { Transport = null });
+        _roster.UpdateWorker(Worker("w2") with { Transport = null });
 
-        _roster.Choose(needs, T0)!.Id.Value.ShouldBe("w1");
+        _roster.SelectWorker(needs, T0)!.Id.Value.ShouldBe("w1");
     }
 
     /// <summary>The other may be full for as long as people leave an approval open (found by the simulator, seed 935).</summary>
@@ -66,21 +66,21 @@ public class WorkerRosterTests
     {
         Add("w1", load: 0);
         Add("w2", load: 1);
-        var needs = new SessionNeeds(Request() with { Avoid = [new("w1")] });
-        _roster.Choose(needs, T0)!.Refusing = true;
+        var needs = new PendingDispatch(Request() with { Avoid = [new("w1")] });
+        _roster.SelectWorker(needs, T0)!.IsRefusing = true;
 
-        _roster.Choose(needs, T0)!.Id.Value.ShouldBe("w1");
+        _roster.SelectWorker(needs, T0)!.Id.Value.ShouldBe("w1");
     }
 
     [Fact]
     public void RefusedWorker_IsAskedAgainOnceItIsHeardOf()
     {
         Add("w1", load: 2);
-        var slot = _roster.Choose(new SessionNeeds(Request()), T0)!;
-        slot.Refusing = true;
-        _roster.Choose(new SessionNeeds(Request()), T0).ShouldBeNull();
+        var slot = _roster.SelectWorker(new PendingDispatch(Request()), T0)!;
+        slot.IsRefusing = true;
+        _roster.SelectWorker(new PendingDispatch(Request()), T0).ShouldBeNull();
 
-        slot.Heard(1);
+        slot.UpdateLoad(1);
 
         Choose().ShouldBe("w1");
     }
@@ -88,14 +88,14 @@ public class WorkerRosterTests
     [Fact]
     public void B10_UnhealthyWorker_FitsAgainAfterSixtySecondsWithoutAnyNews()
     {
-        _roster.Update(Worker() with { LastBadAt = T0 });
-        var needs = new SessionNeeds(Request());
+        _roster.UpdateWorker(Worker() with { LastBadAt = T0 });
+        var needs = new PendingDispatch(Request());
 
-        _roster.Choose(needs, T0.AddMilliseconds(59_999)).ShouldBeNull();
-        _roster.Choose(needs, T0.AddSeconds(60)).ShouldNotBeNull();
+        _roster.SelectWorker(needs, T0.AddMilliseconds(59_999)).ShouldBeNull();
+        _roster.SelectWorker(needs, T0.AddSeconds(60)).ShouldNotBeNull();
     }
 
-    private void Add(string id, int load) => _roster.Update(Worker(id) with { CurrentLoad = load });
+    private void Add(string id, int load) => _roster.UpdateWorker(Worker(id) with { CurrentLoad = load });
 
-    private string Choose() => _roster.Choose(new SessionNeeds(Request()), T0)!.Id.Value;
+    private string Choose() => _roster.SelectWorker(new PendingDispatch(Request()), T0)!.Id.Value;
 }

@@ -33,31 +33,33 @@ internal sealed class MemoryStores : IWorkerStore, IApprovalStore, IFeatureFlagS
     /// <summary>So many of the next writes are done, and their answers lost.</summary>
     public int LostAnswers { get; set; }
 
-    public Task<WorkerRecord?> Load(WorkerId id) => Task.FromResult(Locked(() => _workers.GetValueOrDefault(id)));
+    public Task<WorkerRecord?> LoadWorkerAsync(WorkerId id) => Task.FromResult(Locked(() => _workers.GetValueOrDefault(id)));
 
-    public Task<IReadOnlyList<WorkerRecord>> All() => Task.FromResult(Locked<IReadOnlyList<WorkerRecord>>(() => [.. _workers.Values]));
+    public Task<IReadOnlyList<WorkerRecord>> ListWorkersAsync() => Task.FromResult(Locked<IReadOnlyList<WorkerRecord>>(() => [.. _workers.Values]));
 
-    public Task<IReadOnlyList<OpenAssignment>> OpenAssignments(WorkerId id) => Task.FromResult<IReadOnlyList<OpenAssignment>>([.. OpenPlaces]);
+    public Task<IReadOnlyList<OpenAssignment>> ListOpenAssignmentsAsync(WorkerId id) =>
+        Task.FromResult<IReadOnlyList<OpenAssignment>>([.. OpenPlaces]);
 
-    public ValueTask<AppendOutcome> Save(WorkerRecord record, IReadOnlyList<AuditEntry> audit) =>
+    public ValueTask<AppendOutcome> SaveWorkerAsync(WorkerRecord record, IReadOnlyList<AuditEntry> audit) =>
         Write(_workers, record.WorkerId, record, record.Version, static r => r.Version, audit, []);
 
-    public Task<Approval?> Load(ApprovalId id) => Task.FromResult(Locked(() => _approvals.GetValueOrDefault(id)));
+    public Task<Approval?> LoadApprovalAsync(ApprovalId id) => Task.FromResult(Locked(() => _approvals.GetValueOrDefault(id)));
 
-    public ValueTask<AppendOutcome> Save(Approval task, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox) =>
-        Write(_approvals, task.Request.ApprovalId, task, task.Version, static t => t.Version, audit, outbox);
+    public ValueTask<AppendOutcome> SaveApprovalAsync(Approval approval, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox) =>
+        Write(_approvals, approval.Request.ApprovalId, approval, approval.Version, static t => t.Version, audit, outbox);
 
-    public Task<IReadOnlyList<StoredBreakGlass>> Open(TenantId tenant) =>
+    public Task<IReadOnlyList<StoredBreakGlass>> ListOpenItemsAsync(TenantId tenant) =>
         Task.FromResult(Locked<IReadOnlyList<StoredBreakGlass>>(() => [.. _glass.Values.Where(g => g.IsOpen && g.Item.TenantId == tenant)]));
 
-    public Task<StoredBreakGlass?> Load(TenantId tenant, string id) => Task.FromResult(Locked(() => _glass.GetValueOrDefault(id)));
+    public Task<StoredBreakGlass?> LoadItemAsync(TenantId tenant, string id) => Task.FromResult(Locked(() => _glass.GetValueOrDefault(id)));
 
-    public ValueTask<AppendOutcome> Save(StoredBreakGlass row, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox) =>
+    public ValueTask<AppendOutcome> SaveItemAsync(StoredBreakGlass row, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox) =>
         Write(_glass, row.Item.BreakGlassId, row, row.Version, static r => r.Version, audit, outbox);
 
-    Task<IReadOnlyList<FeatureFlagRow>> IFeatureFlagStore.All() => Task.FromResult(Locked<IReadOnlyList<FeatureFlagRow>>(() => [.. _flags.Values]));
+    Task<IReadOnlyList<FeatureFlagRow>> IFeatureFlagStore.ListFlagsAsync() =>
+        Task.FromResult(Locked<IReadOnlyList<FeatureFlagRow>>(() => [.. _flags.Values]));
 
-    public ValueTask<AppendOutcome> Save(FeatureFlagRow row, AuditEntry audit)
+    public ValueTask<AppendOutcome> SaveFlagAsync(FeatureFlagRow row, AuditEntry audit)
     {
         if (Faults.TryDequeue(out var fault)) return new(fault);
         Locked(() => _flags[(row.Name, row.Tenant)] = row);
@@ -65,20 +67,21 @@ internal sealed class MemoryStores : IWorkerStore, IApprovalStore, IFeatureFlagS
         return new(LostAnswers-- > 0 ? AppendOutcome.Unavailable : AppendOutcome.Committed);
     }
 
-    public Task<IReadOnlyList<SessionId>> LiveSessions(SessionId after, int limit, DateTimeOffset? dueBefore) =>
+    public Task<IReadOnlyList<SessionId>> ListActiveSessionsAsync(SessionId after, int limit, DateTimeOffset? dueBefore) =>
         Task.FromResult<IReadOnlyList<SessionId>>([.. Live.Where(s => s > after.Value).Take(limit).Select(s => new SessionId(s))]);
 
-    public Task<IReadOnlyList<ApprovalId>> OpenApprovals(ApprovalId? after, int limit) => Task.FromResult(Locked<IReadOnlyList<ApprovalId>>(() =>
+    public Task<IReadOnlyList<ApprovalId>> ListOpenApprovalsAsync(ApprovalId? after, int limit) =>
+        Task.FromResult(Locked<IReadOnlyList<ApprovalId>>(() =>
         [.. _approvals.Where(a => ApprovalMachine.IsOpen(a.Value)).Select(a => a.Key)
             .Where(id => string.CompareOrdinal(id.Value, after?.Value) > 0).OrderBy(id => id.Value, StringComparer.Ordinal).Take(limit)]));
 
-    public Task Write(AuditEntry entry, CancellationToken cancellationToken)
+    public Task WriteEntryAsync(AuditEntry entry, CancellationToken cancellationToken)
     {
         Audit.Enqueue(entry);
         return Task.CompletedTask;
     }
 
-    public Task<Page<AuditEntry>> List(TenantId tenant, int limit, string? cursor, CancellationToken cancellationToken) =>
+    public Task<Page<AuditEntry>> ListEntriesAsync(TenantId tenant, int limit, string? cursor, CancellationToken cancellationToken) =>
         Task.FromResult(new Page<AuditEntry>([.. Audit.Where(a => a.Tenant == tenant)], null));
 
     private ValueTask<AppendOutcome> Write<TKey, T>(

@@ -37,57 +37,58 @@ internal sealed class SessionCalls
 /// <summary>A session that only writes down what it is told.</summary>
 internal sealed class RecordingSessionGrain(SessionCalls calls) : Grain, IExecutionSession
 {
-    public Task Nudge()
+    public Task RequestReconcileAsync()
     {
         calls.Add($"{this.GetPrimaryKeyLong()} nudge");
         calls.Nudges(this.GetPrimaryKeyLong()).Release();
         return Task.CompletedTask;
     }
 
-    public Task Overdue()
+    public Task OnDeadlineMissedAsync()
     {
         calls.Add($"{this.GetPrimaryKeyLong()} overdue");
         calls.Nudges(this.GetPrimaryKeyLong()).Release();
         return Task.CompletedTask;
     }
 
-    public Task WorkerChanged(WorkerId worker, AssignmentId assignment, bool lost)
+    public Task OnWorkerConnectionChangedAsync(WorkerId worker, AssignmentId assignment, bool lost)
     {
         calls.Add($"{this.GetPrimaryKeyLong()} {(lost ? "lost" : "back")} {assignment}");
         return Task.CompletedTask;
     }
 
-    public Task PlaceKept(WorkerId worker, AssignmentId assignment)
+    public Task ReconcileWorkerSlotAsync(WorkerId worker, AssignmentId assignment)
     {
         calls.Add($"{this.GetPrimaryKeyLong()} kept {assignment}");
         return Task.CompletedTask;
     }
 
-    public Task PlaceNeeded(WorkerId worker, AssignmentId assignment)
+    public Task RequestSlotReleaseAsync(WorkerId worker, AssignmentId assignment)
     {
         calls.Add($"{this.GetPrimaryKeyLong()} needed {assignment}");
         return Task.CompletedTask;
     }
 
-    public Task<bool> WorkerStops(WorkerId worker, AssignmentId assignment) => Task.FromResult(false);
+    public Task<bool> TryAllowWorkerShutdownAsync(WorkerId worker, AssignmentId assignment) => Task.FromResult(false);
 
-    public Task<SessionReply> Execute(SessionCommand command) => throw new NotSupportedException();
+    public Task<SessionReply> ExecuteCommandAsync(SessionCommand command) => throw new NotSupportedException();
 
-    public Task<ImmutableArray<FrameReceipt>> Report(WorkerId worker, ImmutableArray<SessionFrame> frames) => throw new NotSupportedException();
+    public Task<ImmutableArray<FrameReceipt>> ReportFramesAsync(WorkerId worker, ImmutableArray<SessionFrame> frames) =>
+        throw new NotSupportedException();
 
-    public Task<CredentialPermit> Credentials(WorkerId worker, CredentialRun run) => throw new NotSupportedException();
+    public Task<CredentialPermit> AuthorizeCredentialsAsync(WorkerId worker, CredentialRun run) => throw new NotSupportedException();
 
-    public Task<LoginPermit> Login(WorkerId worker, CredentialRun run, string host) => throw new NotSupportedException();
+    public Task<LoginPermit> AuthorizeLoginAsync(WorkerId worker, CredentialRun run, string host) => throw new NotSupportedException();
 
-    public Task<bool> HoldsTargets() => Task.FromResult(false);
+    public Task<bool> IsUsingTargetsAsync() => Task.FromResult(false);
 
-    public Task<SessionView?> View() => Task.FromResult<SessionView?>(null);
+    public Task<SessionView?> GetViewAsync() => Task.FromResult<SessionView?>(null);
 
-    public Task<SessionView?> AwaitEnd(TimeSpan wait) => View();
+    public Task<SessionView?> WaitForCompletionAsync(TimeSpan timeout) => GetViewAsync();
 
-    public Task Follow(ISessionFollower follower) => Task.CompletedTask;
+    public Task SubscribeAsync(ISessionFollower follower) => Task.CompletedTask;
 
-    public Task Unfollow(ISessionFollower follower) => Task.CompletedTask;
+    public Task UnsubscribeAsync(ISessionFollower follower) => Task.CompletedTask;
 
-    public Task<WhyView?> Why() => throw new NotSupportedException();
+    public Task<WhyView?> ExplainWaitAsync() => throw new NotSupportedException();
 }

@@ -29,29 +29,29 @@ public sealed class RestartOnPostgresTests : IAsyncLifetime
     public async Task DrainedWorker_AfterARestart_IsStillDrainingAndStillItself()
     {
         var worker = _host.Worker("worker-a");
-        await worker.Register(WorkerGiven.Registration() with { Tenants = [new("demo")] });
-        await worker.Drain(Admin, "maintenance");
+        await worker.RegisterWorkerAsync(WorkerGiven.Registration() with { Tenants = [new("demo")] });
+        await worker.DrainAsync(Admin, "maintenance");
 
         await _host.RestartAsync();
 
-        var view = (await _host.Worker("worker-a").View())!;
+        var view = (await _host.Worker("worker-a").GetWorkerViewAsync())!;
         (view.State, view.Reason, view.MaxConcurrency).ShouldBe((WorkerState.Draining, "maintenance", 2));
         view.Tenants.ShouldBe([new TenantId("demo")]);
-        (await _host.Worker("worker-a").Register(WorkerGiven.Registration("key-2"))).Refusal!.Code.ShouldBe("worker_mismatch");
-        (await _host.Directory.List()).ShouldHaveSingleItem().WorkerId.Value.ShouldBe("worker-a");
+        (await _host.Worker("worker-a").RegisterWorkerAsync(WorkerGiven.Registration("key-2"))).Refusal!.Code.ShouldBe("worker_mismatch");
+        (await _host.Directory.ListWorkersAsync()).ShouldHaveSingleItem().WorkerId.Value.ShouldBe("worker-a");
     }
 
     [Fact]
     public async Task OfflineWorker_AfterARestart_IsKnownToHaveBeenBad()
     {
-        await _host.Worker("worker-a").Register(WorkerGiven.Registration());
+        await _host.Worker("worker-a").RegisterWorkerAsync(WorkerGiven.Registration());
         _host.Time.Advance(TimeSpan.FromSeconds(45));
-        (await _host.Worker("worker-a").View())!.State.ShouldBe(WorkerState.Offline);
-        await GrainsHost.Poller.UntilAsync(async () => (await _storage.Stores.Workers.Load(new WorkerId("worker-a")))!.LastBadAt is not null);
+        (await _host.Worker("worker-a").GetWorkerViewAsync())!.State.ShouldBe(WorkerState.Offline);
+        await GrainsHost.Poller.UntilAsync(async () => (await _storage.Stores.Workers.LoadWorkerAsync(new WorkerId("worker-a")))!.LastUnhealthyAt is not null);
 
         await _host.RestartAsync();
 
-        var view = (await _host.Worker("worker-a").View())!;
+        var view = (await _host.Worker("worker-a").GetWorkerViewAsync())!;
         (view.State, view.LastBadAt).ShouldBe((WorkerState.Offline, _host.Time.GetUtcNow()));
     }
 
@@ -59,12 +59,12 @@ public sealed class RestartOnPostgresTests : IAsyncLifetime
     public async Task FeatureFlag_AfterARestart_IsAsItWasSet()
     {
         var flags = _host.Host.GetGrain<IFeatureFlags>("all");
-        await flags.Set(Admin, FeatureFlagNames.WorkerOrchestration, enabled: false, global: false, "test", null);
+        await flags.SetFlagAsync(Admin, FeatureFlagNames.WorkerOrchestration, enabled: false, global: false, "test", null);
 
         await _host.RestartAsync();
 
         flags = _host.Host.GetGrain<IFeatureFlags>("all");
-        (await flags.IsEnabled(FeatureFlagNames.WorkerOrchestration, new("demo"))).ShouldBeFalse();
-        (await flags.IsEnabled(FeatureFlagNames.WorkerOrchestration, new("other"))).ShouldBeTrue();
+        (await flags.IsEnabledAsync(FeatureFlagNames.WorkerOrchestration, new("demo"))).ShouldBeFalse();
+        (await flags.IsEnabledAsync(FeatureFlagNames.WorkerOrchestration, new("other"))).ShouldBeTrue();
     }
 }

@@ -15,8 +15,8 @@ public class FeatureFlagsGrainTests
         var flags = host.Host.GetGrain<IFeatureFlags>("all");
         host.Stores.LostAnswers = 1;
 
-        (await flags.Set(Admin, FeatureFlagNames.WorkerOrchestration, false, true, "x", null)).Refusal!.Code.ShouldBe("unavailable");
+        (await flags.SetFlagAsync(Admin, FeatureFlagNames.WorkerOrchestration, false, true, "x", null)).Refusal!.Code.ShouldBe("unavailable");
 
-        (await flags.IsEnabled(FeatureFlagNames.WorkerOrchestration, Admin.Tenant)).ShouldBeFalse();
+        (await flags.IsEnabledAsync(FeatureFlagNames.WorkerOrchestration, Admin.Tenant)).ShouldBeFalse();
     }
 }

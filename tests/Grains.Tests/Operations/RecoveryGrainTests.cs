@@ -12,11 +12,11 @@ public class RecoveryGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
         await host.Approval("appr-7-1")
-            .Open(Request() with { RequestedAt = host.Time.GetUtcNow(), ExpiresAt = host.Time.GetUtcNow().AddMinutes(10) });
+            .OpenApprovalAsync(Request() with { RequestedAt = host.Time.GetUtcNow(), ExpiresAt = host.Time.GetUtcNow().AddMinutes(10) });
         await host.RestartAsync();
         host.Stores.Live.ShouldBeEmpty("the session is not live, so only its task leads to it");
 
-        await host.Host.GetGrain<IRecovery>("all").Sweep();
+        await host.Host.GetGrain<IRecovery>("all").RunSweepAsync();
 
         (await host.Sessions.Next()).ShouldBe("7 nudge");
     }

@@ -21,24 +21,26 @@ internal sealed class MortalStore(IScheduleStore store) : IScheduleStore
     /// <summary>Dies after so many moments.</summary>
     public void DieAfter(int moments) => (_left, Survived, _died) = (moments, 0, new(TaskCreationOptions.RunContinuationsAsynchronously));
 
-    public Task<StoredSchedule?> Load(TenantId tenant, string name) => store.Load(tenant, name);
+    public Task<StoredSchedule?> LoadScheduleAsync(TenantId tenant, string name) => store.LoadScheduleAsync(tenant, name);
 
-    public Task<int> Count(TenantId tenant) => store.Count(tenant);
+    public Task<int> CountSchedulesAsync(TenantId tenant) => store.CountSchedulesAsync(tenant);
 
     /// <summary>Notifications that were written.</summary>
     public List<OutboxRow> Notices { get; } = [];
 
-    public async ValueTask<AppendOutcome> Save(StoredSchedule schedule, long before, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox)
+    public async ValueTask<AppendOutcome> SaveScheduleAsync(
+        StoredSchedule schedule, long expectedVersion, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox)
     {
         Notices.AddRange(outbox);
-        return await Mortal(() => store.Save(schedule, before, audit, outbox).AsTask());
+        return await Mortal(() => store.SaveScheduleAsync(schedule, expectedVersion, audit, outbox).AsTask());
     }
 
-    public ValueTask<AppendOutcome> Remove(StoredSchedule schedule, AuditEntry audit) => store.Remove(schedule, audit);
+    public ValueTask<AppendOutcome> DeleteScheduleAsync(StoredSchedule schedule, AuditEntry audit) => store.DeleteScheduleAsync(schedule, audit);
 
-    public Task<SessionId?> LiveRun(TenantId tenant, string name) => Mortal(() => store.LiveRun(tenant, name));
+    public Task<SessionId?> FindActiveSessionAsync(TenantId tenant, string name) => Mortal(() => store.FindActiveSessionAsync(tenant, name));
 
-    public Task<SessionId?> RunOf(TenantId tenant, string name, string key) => Mortal(() => store.RunOf(tenant, name, key));
+    public Task<SessionId?> FindSessionByIdempotencyKeyAsync(TenantId tenant, string name, string key) =>
+        Mortal(() => store.FindSessionByIdempotencyKeyAsync(tenant, name, key));
 
     private async Task<T> Mortal<T>(Func<Task<T>> call)
     {

@@ -50,7 +50,7 @@ public class ScheduleGrainTests
             var run = (await host.Runs(1, name)).ShouldHaveSingleItem();
             run.Outcome.ShouldBe(ScheduleOutcome.Started, $"moment {moments}");
             (await host.Sessions("SCHEDULE-" + name)).ShouldHaveSingleItem().SessionId.ShouldBe(run.SessionId!.Value);
-            await host.Schedule(name).Remove(ScheduleHost.Otto, null);
+            await host.Schedule(name).DeleteScheduleAsync(ScheduleHost.Otto, null);
         }
 
         moments.ShouldBeGreaterThan(8, "a start has that many moments at which a host can die");
@@ -66,7 +66,7 @@ public class ScheduleGrainTests
         await host.RestartAsync(TimeSpan.FromHours(3.5));
 
         var skipped = (await host.Runs(1, "skip")).ShouldHaveSingleItem();
-        (skipped.Outcome, skipped.Code, skipped.Count).ShouldBe((ScheduleOutcome.HeldBack, ScheduleHold.Late, 3));
+        (skipped.Outcome, skipped.Code, skipped.Count).ShouldBe((ScheduleOutcome.HeldBack, ScheduleSkipReasons.Late, 3));
         var once = await host.Runs(2, "once");
         once.Select(r => (r.Outcome, r.Count)).ShouldBe([(ScheduleOutcome.HeldBack, 2), (ScheduleOutcome.Started, 1)]);
         once[1].DueAt.ShouldBe(host.Time.Start.AddHours(3));
@@ -88,7 +88,7 @@ public class ScheduleGrainTests
         (await host.Audit()).ShouldContain("system schedule.pause ok");
 
         var olga = ScheduleHost.Otto with { Subject = "olga" };
-        (await host.Schedule().Resume(olga, null)).Schedule!.Owner.ShouldBe("olga");
+        (await host.Schedule().ResumeAsync(olga, null)).Schedule!.Owner.ShouldBe("olga");
         var run = (await host.Runs(2))[^1];
         run.Outcome.ShouldBe(ScheduleOutcome.Started);
         host.Plans.Last!.Actor.Owner.ShouldBe("olga");
@@ -100,13 +100,13 @@ public class ScheduleGrainTests
         await using var host = await ScheduleHost.StartAsync();
         await host.Put(s => s with { Cron = null, Every = "1m" });
         var runs = await host.Runs(2);
-        (runs[1].Code, runs[1].SessionId).ShouldBe((ScheduleHold.Overlap, runs[0].SessionId));
+        (runs[1].Code, runs[1].SessionId).ShouldBe((ScheduleSkipReasons.Overlap, runs[0].SessionId));
 
-        var again = await host.Schedule().Run(ScheduleHost.Otto, "k1", null);
+        var again = await host.Schedule().RunNowAsync(ScheduleHost.Otto, "k1", null);
         (again.Refusal!.Code, again.Refusal.Extra["session_id"]).ShouldBe(("schedule_running", runs[0].SessionId.ToString()));
         await host.End(runs[0]);
-        var byHand = await host.Schedule().Run(ScheduleHost.Otto, "k1", null);
-        (await host.Schedule().Run(ScheduleHost.Otto, "k1", null)).Run!.SessionId.ShouldBe(byHand.Run!.SessionId);
+        var byHand = await host.Schedule().RunNowAsync(ScheduleHost.Otto, "k1", null);
+        (await host.Schedule().RunNowAsync(ScheduleHost.Otto, "k1", null)).Run!.SessionId.ShouldBe(byHand.Run!.SessionId);
         (await host.Sessions()).Single(s => s.SessionId == byHand.Run.SessionId).RequestedBy.ShouldBe("otto", "who starts a run cannot approve it");
     }
 
@@ -115,14 +115,14 @@ public class ScheduleGrainTests
     {
         await using var host = await ScheduleHost.StartAsync();
         await host.Put();
-        (await host.Schedule().Pause(ScheduleHost.Otto, "the storage is moved", null)).Schedule!.Paused!.Reason.ShouldBe("the storage is moved");
+        (await host.Schedule().PauseAsync(ScheduleHost.Otto, "the storage is moved", null)).Schedule!.Paused!.Reason.ShouldBe("the storage is moved");
         host.Reminders.Count.ShouldBe(0);
         await host.RestartAsync(TimeSpan.FromHours(2.5));
 
-        (await host.Schedule().Resume(ScheduleHost.Otto, null)).Schedule!.Paused.ShouldBeNull();
+        (await host.Schedule().ResumeAsync(ScheduleHost.Otto, null)).Schedule!.Paused.ShouldBeNull();
 
         var held = (await host.Runs(1)).ShouldHaveSingleItem();
-        (held.Code, held.Count).ShouldBe((ScheduleHold.Paused, 2));
+        (held.Code, held.Count).ShouldBe((ScheduleSkipReasons.Paused, 2));
         host.Time.Advance(TimeSpan.FromMinutes(30));
         (await host.Runs(2))[1].Outcome.ShouldBe(ScheduleOutcome.Started);
     }
@@ -132,7 +132,7 @@ public class ScheduleGrainTests
     {
         await using var host = await ScheduleHost.StartAsync();
         await host.Put();
-        host.Plans.Refusal = Refusal.Of(ApiError.PolicyDenied, "rm is on no list");
+        host.Plans.Refusal = Refusal.Create(ApiError.PolicyDenied, "rm is on no list");
         for (var n = 1; n <= 4; n++)
         {
             host.Time.Advance(TimeSpan.FromMinutes(59));
@@ -140,12 +140,12 @@ public class ScheduleGrainTests
             (last.Outcome, last.Code, last.Detail).ShouldBe((ScheduleOutcome.Refused, "policy_denied", "rm is on no list"));
         }
 
-        (await host.Store.Load(Sessions.SessionGiven.Demo, "nightly"))!.Schedule.RefusedInARow.ShouldBe(4);
+        (await host.Store.LoadScheduleAsync(Sessions.SessionGiven.Demo, "nightly"))!.Schedule.RefusedInARow.ShouldBe(4);
         host.Store.Notices.ShouldHaveSingleItem().PayloadJson.ShouldContain("\"refused_in_a_row\":3");
         host.Plans.Refusal = null;
         host.Time.Advance(TimeSpan.FromMinutes(59));
         await host.Runs(5);
-        (await host.Store.Load(Sessions.SessionGiven.Demo, "nightly"))!.Schedule.RefusedInARow.ShouldBe(0);
+        (await host.Store.LoadScheduleAsync(Sessions.SessionGiven.Demo, "nightly"))!.Schedule.RefusedInARow.ShouldBe(0);
     }
 
     [Fact]
@@ -156,15 +156,15 @@ public class ScheduleGrainTests
         host.Time.Advance(TimeSpan.FromMinutes(30));
         var second = await host.Put(s => s with { Reason = "new" });
         second.Version.ShouldBeGreaterThan(first.Version);
-        (await host.Schedule().Put(ScheduleHost.Otto, second, first.Version, null)).Refusal!.Code.ShouldBe("version_conflict");
-        (await host.Schedule().Put(ScheduleHost.Otto, second, 0, null)).Refusal!.Code.ShouldBe("version_conflict");
+        (await host.Schedule().SaveScheduleAsync(ScheduleHost.Otto, second, first.Version, null)).Refusal!.Code.ShouldBe("version_conflict");
+        (await host.Schedule().SaveScheduleAsync(ScheduleHost.Otto, second, 0, null)).Refusal!.Code.ShouldBe("version_conflict");
         await host.Put(s => s with { Cron = "45 * * * *" });
 
         var run = (await host.Runs(1))[0];
         run.DueAt.ShouldBe(host.Time.Start.AddMinutes(45));
 
-        await host.Schedule().Remove(ScheduleHost.Otto, null);
-        (await host.Schedule().Remove(ScheduleHost.Otto, null)).Refusal!.Code.ShouldBe("not_found");
+        await host.Schedule().DeleteScheduleAsync(ScheduleHost.Otto, null);
+        (await host.Schedule().DeleteScheduleAsync(ScheduleHost.Otto, null)).Refusal!.Code.ShouldBe("not_found");
         host.Reminders.Count.ShouldBe(0);
         (await host.Put()).Version.ShouldBeGreaterThan(second.Version, "no version of the removed one comes again");
     }

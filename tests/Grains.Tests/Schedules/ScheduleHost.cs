@@ -39,13 +39,13 @@ internal sealed class ScheduleHost : StoredSilo
 
     public static Task<ScheduleHost> StartAsync() => StartAsync(storage => new ScheduleHost(storage));
 
-    public ISchedule Schedule(string name = "nightly") => Grains.GetGrain<ISchedule>(ScheduleKey.Of(Demo, name));
+    public ISchedule Schedule(string name = "nightly") => Grains.GetGrain<ISchedule>(ScheduleGrainKey.Create(Demo, name));
 
     /// <summary>Stores a schedule of each full hour.</summary>
     public async Task<Schedule> Put(Func<Schedule, Schedule>? change = null, string name = "nightly")
     {
         var schedule = new Schedule { Name = name, RunbookId = "rb-x", TicketId = "SCHEDULE-" + name, Cron = "0 * * * *" };
-        var reply = await Schedule(name).Put(Otto, change?.Invoke(schedule) ?? schedule, null, null);
+        var reply = await Schedule(name).SaveScheduleAsync(Otto, change?.Invoke(schedule) ?? schedule, null, null);
         reply.Refusal.ShouldBeNull();
         return reply.Schedule!;
     }
@@ -60,13 +60,13 @@ internal sealed class ScheduleHost : StoredSilo
             await Pass();
         }
 
-        return [.. (await Stores.Schedules.Runs(Demo, name, CancellationToken.None))!.Value.Reverse()];
+        return [.. (await Stores.Schedules.GetHistoryAsync(Demo, name, CancellationToken.None))!.Value.Reverse()];
     }
 
     /// <summary>Whether the history has so many lines, and the tick that led to them has ended.</summary>
     public async Task<bool> HasRuns(int count, string name) =>
-        await Stores.Schedules.Load(Demo, name) is { Starting: null } stored
-        && stored.Runs.Length >= count
+        await Stores.Schedules.LoadScheduleAsync(Demo, name) is { StartingOccurrence: null } stored
+        && stored.History.Length >= count
         && await Reminders.ReadDue(Time.GetUtcNow(), 1) is [];
 
     /// <summary>A second passes, unless something is still under way: the database answers in real time.</summary>
@@ -78,28 +78,28 @@ internal sealed class ScheduleHost : StoredSilo
     }
 
     public async Task<ImmutableArray<SessionView>> Sessions(string ticket = "SCHEDULE-nightly") =>
-        (await Stores.Sessions.List(Demo, new() { TicketId = ticket }, CancellationToken.None)).Items;
+        (await Stores.Sessions.ListSessionsAsync(Demo, new() { TicketId = ticket }, CancellationToken.None)).Items;
 
     public Task End(ScheduleRun run) =>
-        Grains.GetGrain<IExecutionSession>(run.SessionId!.Value.Value).Execute(new CancelSession("test") { Actor = Otto });
+        Grains.GetGrain<IExecutionSession>(run.SessionId!.Value.Value).ExecuteCommandAsync(new CancelSession("test") { Actor = Otto });
 
-    public Task<StoredSchedule?> Stored(string name = "nightly") => Stores.Schedules.Load(Demo, name);
+    public Task<StoredSchedule?> Stored(string name = "nightly") => Stores.Schedules.LoadScheduleAsync(Demo, name);
 
     public async Task<ImmutableArray<string>> Audit() =>
-        [.. (await Stores.Audit.List(Demo, 200, null, CancellationToken.None)).Items.Select(a => $"{a.Actor} {a.Action} {a.Outcome}").Reverse()];
+        [.. (await Stores.Audit.ListEntriesAsync(Demo, 200, null, CancellationToken.None)).Items.Select(a => $"{a.Actor} {a.Action} {a.Outcome}").Reverse()];
 
     protected override void AddServices(IServiceCollection services)
     {
         services.AddSingleton(new WallClock(Time));
-        services.AddSingleton<IScheduleStore>(Store).AddSingleton<IScheduleOwners>(Owners);
+        services.AddSingleton<IScheduleStore>(Store).AddSingleton<IScheduleOwnerValidator>(Owners);
         services.AddSingleton(Stores.Journal).AddSingleton(Stores.Targets).AddSingleton(Stores.Audit).AddSingleton(Stores.Workers);
         services
             .AddSingleton(Stores.Approvals)
             .AddSingleton(Stores.FeatureFlags)
             .AddSingleton(Stores.Idempotency)
             .AddSingleton(Stores.SessionIds);
-        services.AddSingleton(Options).AddSingleton(new WorkerTiming()).AddSingleton(new FeatureFlagDefaults()).AddSingleton(Plans);
-        services.AddTransient<SessionStarter>().AddSingleton<AccountLimits>().AddSingleton<IAccountDirectory, NoAccounts>();
+        services.AddSingleton(Options).AddSingleton(new WorkerTimingOptions()).AddSingleton(new FeatureFlagDefaults()).AddSingleton(Plans);
+        services.AddTransient<SessionStarter>().AddSingleton<ServiceAccountAuthorizer>().AddSingleton<IAccountDirectory, NoAccounts>();
         services.AddSingleton<IAccountStore>(Stores.Accounts);
     }
 
@@ -123,11 +123,11 @@ internal sealed class PlanScript
 }
 
 /// <summary>Who may start nothing any more.</summary>
-internal sealed class OwnerScript : IScheduleOwners
+internal sealed class OwnerScript : IScheduleOwnerValidator
 {
     public string? Lost { get; set; }
 
-    public Task<string?> Objection(TenantId tenant, string owner) =>
+    public Task<string?> GetDenialReasonAsync(TenantId tenant, string owner) =>
         Task.FromResult(owner == Lost ? $"its owner {owner} no longer has the role operator" : null);
 }
 
@@ -136,44 +136,44 @@ internal sealed class NoAccounts : IAccountDirectory
 {
     public long Version => throw new NotSupportedException();
 
-    public IReadOnlyDictionary<string, ServiceAccount> Of(TenantId tenant) => throw new NotSupportedException();
+    public IReadOnlyDictionary<string, ServiceAccount> GetItems(TenantId tenant) => throw new NotSupportedException();
 
-    public AgentStop? AgentStop(TenantId tenant) => throw new NotSupportedException();
+    public AgentStop? GetAiAgentStop(TenantId tenant) => throw new NotSupportedException();
 
-    public TokenHolder? Known(string hash) => throw new NotSupportedException();
+    public TokenHolder? FindCachedByTokenHash(string hash) => throw new NotSupportedException();
 
-    public ValueTask<TokenHolder?> Find(string hash, CancellationToken cancellationToken) => throw new NotSupportedException();
+    public ValueTask<TokenHolder?> FindByTokenHashAsync(string hash, CancellationToken cancellationToken) => throw new NotSupportedException();
 
-    public void Used(TokenHolder holder) => throw new NotSupportedException();
+    public void RecordTokenUse(TokenHolder holder) => throw new NotSupportedException();
 
-    public IDisposable Watch(Action changed) => throw new NotSupportedException();
+    public IDisposable SubscribeToChanges(Action onChanged) => throw new NotSupportedException();
 
-    public Task Refresh(CancellationToken cancellationToken) => throw new NotSupportedException();
+    public Task RefreshAsync(CancellationToken cancellationToken) => throw new NotSupportedException();
 }
 
 internal sealed class CatalogStandIn(PlanScript script) : Grain, IRunbookCatalog
 {
-    public Task<PlanReply> Plan(PlanRequest request)
+    public Task<PlanReply> PlanSessionAsync(PlanRequest request)
     {
         script.Last = request;
         return Task.FromResult(script.Refusal is { } no ? new PlanReply { Problems = [no] } : new PlanReply { Plan = Steps(1) });
     }
 
-    public Task<ImmutableArray<RunbookSummary>> List() => throw new NotSupportedException();
+    public Task<ImmutableArray<RunbookSummary>> ListRunbooksAsync() => throw new NotSupportedException();
 
-    public Task<ImmutableArray<RunbookSummary>> Find(RunbookQuery query) => throw new NotSupportedException();
+    public Task<ImmutableArray<RunbookSummary>> SearchRunbooksAsync(RunbookQuery query) => throw new NotSupportedException();
 
-    public Task<RunbookLifeReply> Change(ChangeRunbookLife command) => throw new NotSupportedException();
+    public Task<RunbookLifeReply> ChangeLifecycleAsync(ChangeRunbookLife command) => throw new NotSupportedException();
 
-    public Task<RunbookRetirement?> Retirement(string runbookId) => Task.FromResult<RunbookRetirement?>(null);
+    public Task<RunbookRetirement?> GetRetirementAsync(string runbookId) => Task.FromResult<RunbookRetirement?>(null);
 
-    public Task<RunbookDocument?> Get(string runbookId, int? version) => throw new NotSupportedException();
+    public Task<RunbookDocument?> GetRunbookAsync(string runbookId, int? version) => throw new NotSupportedException();
 
-    public Task<TakenRunbooks> Take(TakeRunbooks command) => throw new NotSupportedException();
+    public Task<TakenRunbooks> ImportCommitAsync(TakeRunbooks command) => throw new NotSupportedException();
 
-    public Task<PutRunbookReply> Put(PutRunbook command) => throw new NotSupportedException();
+    public Task<PutRunbookReply> SaveRunbookAsync(PutRunbook command) => throw new NotSupportedException();
 
-    public Task<ImmutableArray<RunbookProblem>> Validate(string text, string contentType) => throw new NotSupportedException();
+    public Task<ImmutableArray<RunbookProblem>> ValidateRunbookAsync(string text, string contentType) => throw new NotSupportedException();
 
-    public Task<RunbookCheck> Check(string text, string contentType) => throw new NotSupportedException();
+    public Task<RunbookCheck> AnalyzeRunbookAsync(string text, string contentType) => throw new NotSupportedException();
 }

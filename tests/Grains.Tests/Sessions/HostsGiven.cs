@@ -9,7 +9,7 @@ internal static class HostsGiven
     public static void Told(SessionPlay play, long seq, params (string Host, StepState State, StepOutcome? Outcome)[] hosts)
     {
         ImmutableArray<HostProgress> progress = [.. hosts.Select(h => new HostProgress { Host = h.Host, State = h.State, Outcome = h.Outcome })];
-        play.Tell(play.Output(seq, "", "hosts") with { Hosts = progress }).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(play.Output(seq, "", "hosts") with { Hosts = progress }).ShouldBeOfType<SessionDecision.Accepted>();
     }
 
     public static PlannedStep OnHosts(PlannedStep step) =>

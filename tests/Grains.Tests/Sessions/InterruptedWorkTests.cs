@@ -23,7 +23,7 @@ public class InterruptedWorkTests
         foreach (var restartsInTime in new[] { true, false })
         {
             var (play, confirmation) = Start(kind);
-            if (!restartsInTime) play.Do(new SessionInput.WorkerGone(WorkerA, play.Assignment));
+            if (!restartsInTime) play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
 
             play.Tell(confirmation);
 
@@ -45,7 +45,7 @@ public class InterruptedWorkTests
     {
         var (play, _) = Start(kind);
 
-        play.Do(new SessionInput.WorkerGone(WorkerA, play.Assignment, isSilent));
+        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment, isSilent));
 
         play.State.ShouldBe(state);
     }
@@ -66,10 +66,10 @@ public class InterruptedWorkTests
     public void WithheldRollback_RestartedWorkerConfirms_StartsOnce()
     {
         var (play, confirmation) = Start("writable");
-        play.Do(new SessionInput.WorkerGone(WorkerA, play.Assignment));
+        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
 
-        play.Tell(confirmation).ShouldBeOfType<Decision.Settled>();
-        play.Tell(confirmation).ShouldBeOfType<Decision.NoOp>();
+        play.Tell(confirmation).ShouldBeOfType<SessionDecision.LateResultRecorded>();
+        play.Tell(confirmation).ShouldBeOfType<SessionDecision.NoOp>();
 
         play.Ready(WorkerB).Succeed();
         (play.State, play.It.Reason, play.It.Steps[0].State).ShouldBe((SessionState.Paused, SessionReason.WorkerLost, StepState.RolledBack));
@@ -79,7 +79,7 @@ public class InterruptedWorkTests
     public void WithheldRollback_ConfirmationComesTooLate_IsLeftToAnOperator()
     {
         var (play, confirmation) = Start("writable");
-        play.Do(new SessionInput.WorkerGone(WorkerA, play.Assignment));
+        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
         play.Now += Options.CrashConfirmationWindow + TimeSpan.FromSeconds(1);
 
         play.Tell(confirmation);
@@ -92,7 +92,7 @@ public class InterruptedWorkTests
     public void WithheldRollback_OperatorResumedAndPausedSince_DoesNotStart()
     {
         var (play, confirmation) = Start("writable");
-        play.Do(new SessionInput.WorkerGone(WorkerA, play.Assignment));
+        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
         play.Ask(new GiveDirective(DirectiveKind.Resume, "it is done") { Actor = Operator });
         play.Ask(new PauseSession("wait") { Actor = Operator });
 

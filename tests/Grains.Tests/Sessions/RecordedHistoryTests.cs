@@ -38,8 +38,8 @@ public class RecordedHistoryTests
             var plan = recorded.GetProperty("plan").Deserialize<SessionPlan>(WireJson.Options)!;
             var events = recorded.GetProperty("events").EnumerateArray().Select(Event).ToImmutableArray();
 
-            EventChain.Check(Demo, Number, events).ShouldBeNull(file);
-            var view = SessionHistoryFold.View(new(Demo, plan, null!, events));
+            EventChain.FindFirstBreak(Demo, Number, events).ShouldBeNull(file);
+            var view = SessionHistoryFold.BuildView(new(Demo, plan, null!, events));
             var before = JsonDocument.Parse(recorded.GetProperty("view").GetString()!).RootElement;
             ShouldStillSay(JsonSerializer.SerializeToElement(view, WireJson.Options), before, Path.GetFileName(file));
         }
@@ -95,7 +95,7 @@ public class RecordedHistoryTests
                 created_at = e.CreatedAt,
                 hash = Convert.ToHexStringLower(e.Hash.AsSpan()),
             });
-            var view = JsonSerializer.Serialize(SessionViews.Of(play.It), WireJson.Options);
+            var view = JsonSerializer.Serialize(SessionViewBuilder.BuildSessionView(play.It), WireJson.Options);
             var document = new { plan = JsonSerializer.SerializeToElement(play.It.Plan, WireJson.Options), events = rows, view };
             File.WriteAllText(Path.Combine(Folder, $"{version}-{name}.json"), JsonSerializer.Serialize(document, Indented) + "\n");
         }
@@ -103,7 +103,7 @@ public class RecordedHistoryTests
 
     private static SessionPlay Lost(SessionPlay play)
     {
-        play.Do(new SessionInput.WorkerGone(WorkerA, play.Assignment));
+        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
         play.Ask(new GiveDirective(DirectiveKind.Retry, "confirmed") { Actor = Operator });
         return play;
     }

@@ -53,15 +53,15 @@ public class SessionChangeRecordTests
         var change = Step(2, s => s with { Command = preview.Command, Preview = new(preview.Command, [], "steps.preview_1.effect") });
         var plan = Plan(preview, change);
 
-        plan.Steps.Select(s => FirstChangeCheck.IsChange(PolicyData.Default, plan, s)).ShouldBe([false, true]);
+        plan.Steps.Select(s => FirstChangeValidator.IsMutatingStep(PolicyData.Default, plan, s)).ShouldBe([false, true]);
     }
 
     private static DecisionContext CreateContext(SessionPlay play) => new(Number, play.Now, "system", play.Options, play.Policy);
 
-    private static Decision.Accepted LookUp(SessionPlay play, ChangeAnswer answer)
+    private static SessionDecision.Accepted LookUp(SessionPlay play, ChangeRecordLookupResult answer)
     {
         var context = CreateContext(play) with { ChangeLookup = new(answer, "", ImmutableDictionary<string, InventoryHost>.Empty, null) };
-        return SessionMachine.Decide(play.It, new SessionInput.TimePassed(null), context).ShouldBeOfType<Decision.Accepted>();
+        return SessionMachine.HandleInput(play.It, new SessionInput.TimePassed(null), context).ShouldBeOfType<SessionDecision.Accepted>();
     }
 
     private static SessionPlay Start(string when, string effect)

@@ -26,12 +26,12 @@ public class SessionDataTests
     {
         var play = new SessionPlay(Plan(Finds, Uses(2)).GatedAt(2)).Ready();
 
-        play.Tell(Found(play, "4711")).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(Found(play, "4711")).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.State.ShouldBe(SessionState.WaitingForApproval);
         play.It.OpenApproval!.Request.Commands.ShouldHaveSingleItem().Argv.ShouldBe(["kill", "4711"]);
         play.Vote(approved: true);
-        var command = SessionFrames.Command(play.It, play.It.Run!);
+        var command = SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!);
         command.Command.Argv.ShouldBe(["kill", "4711"]);
         command.Values.ShouldBe([new NamedValue("steps.find.pid", "4711")]);
     }
@@ -44,8 +44,8 @@ public class SessionDataTests
     {
         var makes = WithRollback(Finds) with { Template = new StepTemplate { Rollback = new() { Argv = ["kill", "{{steps.find.pid}}"] } } };
         var play = new SessionPlay(Plan(makes, WithRollback(Step(2)))).Ready();
-        play.Tell(outcome == StepOutcome.Succeeded ? Found(play, "4711") : play.Result(outcome, 1)).ShouldBeOfType<Decision.Accepted>();
-        if (outcome == StepOutcome.Succeeded) play.Ask(new RollBackSession(1, "undo") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(outcome == StepOutcome.Succeeded ? Found(play, "4711") : play.Result(outcome, 1)).ShouldBeOfType<SessionDecision.Accepted>();
+        if (outcome == StepOutcome.Succeeded) play.Ask(new RollBackSession(1, "undo") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
         if (play.It.Run is { Key.IsRollback: false }) play.Tell(play.Result(StepOutcome.Failed, 1));
 
         if (pid is null)
@@ -55,10 +55,10 @@ public class SessionDataTests
             return;
         }
 
-        var command = SessionFrames.Command(play.It, play.It.Run!);
+        var command = SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!);
         command.Command.Argv.ShouldBe(["kill", pid]);
         command.Values.ShouldBe([new NamedValue("steps.find.pid", pid)]);
-        StepTemplates.Fill(makes, command.Values, StepOrigin.Of(play.It.Plan)).RollbackDigest.ShouldBe(command.Digest);
+        StepOutputSubstitution.SubstituteOutputs(makes, command.Values, StepOrigin.FromPlan(play.It.Plan)).RollbackDigest.ShouldBe(command.Digest);
     }
 
     /// <summary>The approval was for the process that was found then.</summary>
@@ -66,13 +66,13 @@ public class SessionDataTests
     public void Approval_OfOtherValues_DoesNotCount()
     {
         var play = new SessionPlay(Plan(Finds with { OnFailure = OnFailure.Pause }, Uses(2) with { OnFailure = OnFailure.Pause }).GatedAt(2)).Ready();
-        play.Tell(Found(play, "4711")).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(Found(play, "4711")).ShouldBeOfType<SessionDecision.Accepted>();
         var first = play.It.OpenApproval!;
         play.Vote(approved: true);
         play.Ask(new RollBackSession(null, "undo") { Actor = Operator });
         var digest = play.It.Plan.Steps[1].Digest;
 
-        var again = StepDataFold.Filled(
+        var again = StepDataFold.ApplyStepFilled(
             play.It,
             new StepFilled
             {
@@ -83,8 +83,8 @@ public class SessionDataTests
         );
 
         again.Plan.Steps[1].Digest.ShouldNotBe(digest);
-        again.Approved(2, again.Steps[1].Attempt).ShouldBeFalse();
-        again.Approved(2, 1).ShouldBeTrue();
+        again.IsStepApproved(2, again.Steps[1].Attempt).ShouldBeFalse();
+        again.IsStepApproved(2, 1).ShouldBeTrue();
         first.Request.Digest.ShouldNotBeEmpty();
     }
 
@@ -97,7 +97,7 @@ public class SessionDataTests
         var conditional = Step(2) with { Template = new StepTemplate { When = when } };
         var play = new SessionPlay(Plan(Finds, conditional)).Ready();
 
-        play.Tell(Found(play, "4711")).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(Found(play, "4711")).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.It.Steps[1].State.ShouldBe(step);
         play.State.ShouldBe(state);
@@ -128,7 +128,7 @@ public class SessionDataTests
         {
             var play = new SessionPlay(Plan(Finds, Uses(2))).Ready();
 
-            play.Tell(play.Result() with { Outputs = outputs }).ShouldBeOfType<Decision.Accepted>();
+            play.Tell(play.Result() with { Outputs = outputs }).ShouldBeOfType<SessionDecision.Accepted>();
 
             play.It.Steps[0].Reason.ShouldBe(StepReason.ExpectationFailed);
         }
@@ -151,7 +151,7 @@ public class SessionDataTests
     {
         var play = new SessionPlay(Plan(Finds, Given(2)).GatedAt(2)).Ready();
 
-        play.Tell(Found(play, found)).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(Found(play, found)).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.It.Steps[1].State.ShouldBe(state);
         if (state != StepState.Failed)
@@ -176,7 +176,7 @@ public class SessionDataTests
         template = template with { Arguments = [template.Arguments[0] with { Type = InputType.Integer, Pattern = null }] };
         var play = new SessionPlay(Plan(Finds, Step(2) with { Template = template })).Ready();
 
-        play.Tell(Found(play, found)).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(Found(play, found)).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.It.Steps[1].State.ShouldBe(state);
     }
@@ -187,13 +187,13 @@ public class SessionDataTests
         var play = new SessionPlay(Plan(OnHosts(Finds), OnHosts(Given(2)))).Ready();
         Tell(play, ("web-1", "11"), ("web-2", "x"));
 
-        play.Tell(play.Result()).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(play.Result()).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.It.Steps[1].Detail.ShouldNotBeNull().ShouldStartWith("on web-2, steps.find.pid is used as");
         var good = new SessionPlay(Plan(OnHosts(Finds), OnHosts(Given(2)))).Ready();
         Tell(good, ("web-1", "11"), ("web-2", "22"));
-        good.Tell(good.Result()).ShouldBeOfType<Decision.Accepted>();
-        HostData.Command(good.It.Plan.Steps[1], "web-2", isRollback: false).Argv.ShouldBe(["kill", "22"]);
+        good.Tell(good.Result()).ShouldBeOfType<SessionDecision.Accepted>();
+        PerHostOutputResolver.GetCommandForHost(good.It.Plan.Steps[1], "web-2", isRollback: false).Argv.ShouldBe(["kill", "22"]);
     }
 
     /// <summary>Every host takes what was found on it; policy and the worker see the command of each.</summary>
@@ -203,17 +203,18 @@ public class SessionDataTests
         var play = new SessionPlay(Plan(OnHosts(Finds), OnHosts(Uses(2)))).Ready();
         Tell(play, ("web-1", "11"), ("web-2", "22"));
 
-        play.Tell(play.Result()).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(play.Result()).ShouldBeOfType<SessionDecision.Accepted>();
 
-        var command = SessionFrames.Command(play.It, play.It.Run!);
+        var command = SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!);
         command.Command.Argv.ShouldBe(["kill", "steps.find.pid"]);
         command.HostValues.Select(h => $"{h.Host} {h.Values[0].Value}").ShouldBe(["web-1 11", "web-2 22"]);
         var step = play.It.Plan.Steps[1];
-        HostData.Command(step, "web-2", isRollback: false).Argv.ShouldBe(["kill", "22"]);
-        HostData.Variants(step).Select(s => s.Command.Argv[1]).ShouldBe(["11", "22"]);
+        PerHostOutputResolver.GetCommandForHost(step, "web-2", isRollback: false).Argv.ShouldBe(["kill", "22"]);
+        PerHostOutputResolver.GetDistinctCommandVariants(step).Select(s => s.Command.Argv[1]).ShouldBe(["11", "22"]);
         StepDigest
-            .Of(step, StepOrigin.Of(play.It.Plan))
-            .ShouldNotBe(StepDigest.Of(step with { HostValues = [step.HostValues[1], step.HostValues[0]] }, StepOrigin.Of(play.It.Plan)));
+            .ComputeForStep(step, StepOrigin.FromPlan(play.It.Plan))
+            .ShouldNotBe(
+                StepDigest.ComputeForStep(step with { HostValues = [step.HostValues[1], step.HostValues[0]] }, StepOrigin.FromPlan(play.It.Plan)));
     }
 
     [Fact]
@@ -222,7 +223,7 @@ public class SessionDataTests
         var play = new SessionPlay(Plan(OnHosts(Finds), OnHosts(Uses(2)))).Ready();
         Tell(play, ("web-1", "11"), ("web-2", null));
 
-        play.Tell(play.Result()).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(play.Result()).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.It.Steps[1].Reason.ShouldBe(StepReason.ValueMissing);
         play.It.Steps[1].Detail.ShouldNotBeNull().ShouldContain("not available for web-2");
@@ -235,15 +236,15 @@ public class SessionDataTests
     public void SecondJudge_SeesTheFilledCommand(Verdict verdict, SessionState state)
     {
         var play = new SessionPlay(Plan(Finds, Uses(2))).Ready();
-        var moment = new DecisionContext(play.It.Id, play.It.LastAt, "system", Options) { HasSecondJudge = true };
+        var moment = new DecisionContext(play.It.Id, play.It.LastAt, "system", Options) { HasExternalPolicy = true };
         var found = SessionMachine
-            .Decide(play.It, new SessionInput.Told(play.It.Placement.Worker!.Value, Found(play, "4711")), moment)
-            .ShouldBeOfType<Decision.Accepted>()
+            .HandleInput(play.It, new SessionInput.FrameReceived(play.It.Placement.Worker!.Value, Found(play, "4711")), moment)
+            .ShouldBeOfType<SessionDecision.Accepted>()
             .Session;
         (found.Run, found.Steps[1].AwaitsOpinion).ShouldBe((null, true));
 
-        var seen = new SessionInput.OpinionSeen(2, 1, found.Plan.Steps[1].Decision with { Verdict = verdict, Reason = "the judge's" });
-        var after = SessionMachine.Decide(found, seen, moment).ShouldBeOfType<Decision.Accepted>().Session;
+        var seen = new SessionInput.ExternalPolicyEvaluated(2, 1, found.Plan.Steps[1].Decision with { Verdict = verdict, Reason = "the judge's" });
+        var after = SessionMachine.HandleInput(found, seen, moment).ShouldBeOfType<SessionDecision.Accepted>().Session;
 
         after.State.ShouldBe(state);
         (after.Run is null).ShouldBe(verdict == Verdict.Deny);
@@ -257,11 +258,11 @@ public class SessionDataTests
         var conditional = Uses(2) with { Template = Uses(2).Template! with { When = "int(steps.find.pid) > 5000" } };
         var play = new SessionPlay(Plan(Finds, conditional)).Ready();
 
-        play.Tell(Found(play, "4711")).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(Found(play, "4711")).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.It.Steps[1].State.ShouldBe(StepState.Skipped);
-        SessionViews.Of(play.It).Steps[1].Command.Argv.ShouldBe(["kill", "4711"]);
-        SessionRows.Steps(null, play.It)[1].Values.ShouldBe([new NamedValue("steps.find.pid", "4711")]);
+        SessionViewBuilder.BuildSessionView(play.It).Steps[1].Command.Argv.ShouldBe(["kill", "4711"]);
+        SessionRowBuilder.BuildChangedStepRows(null, play.It)[1].Values.ShouldBe([new NamedValue("steps.find.pid", "4711")]);
     }
 
     private static void Tell(SessionPlay play, params (string Host, string? Pid)[] hosts) =>
@@ -279,7 +280,7 @@ public class SessionDataTests
                     ],
                 }
             )
-            .ShouldBeOfType<Decision.Accepted>();
+            .ShouldBeOfType<SessionDecision.Accepted>();
 
     private static PlannedStep OnHosts(PlannedStep step) =>
         step with

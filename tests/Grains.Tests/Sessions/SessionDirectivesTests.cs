@@ -55,12 +55,12 @@ public class SessionDirectivesTests
         var play = new SessionPlay(Steps(2)).Ready();
 
         play.Ask(new PauseSession("look first") { Actor = Operator });
-        SessionViews.Of(play.It).StoppedBy.ShouldBe("olga");
+        SessionViewBuilder.BuildSessionView(play.It).StoppedBy.ShouldBe("olga");
         play.Succeed();
 
-        SessionViews.Of(play.It).StoppedBy.ShouldBe("olga");
+        SessionViewBuilder.BuildSessionView(play.It).StoppedBy.ShouldBe("olga");
         Choices(play).ShouldBe(["Resume: continue with step 2", "Cancel: end the run without rolling back"]);
-        Waiting.For(play.It, play.Now, [], awaitsTurn: false).ShouldBe("an operator action (resume, cancel); paused by olga: look first");
+        SessionWaitExplainer.DescribeWait(play.It, play.Now, [], isQueuedOnWorker: false).ShouldBe("an operator action (resume, cancel); paused by olga: look first");
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public class SessionDirectivesTests
         var play = new SessionPlay(Steps(2, s => s with { OnFailure = OnFailure.Pause })).Ready().Fail();
 
         play.State.ShouldBe(SessionState.Paused);
-        SessionViews.Of(play.It).StoppedBy.ShouldBeNull();
+        SessionViewBuilder.BuildSessionView(play.It).StoppedBy.ShouldBeNull();
         Choices(play).ShouldBe(["Retry: run step 1 again", "Resume: continue with step 2, skipping step 1", "Cancel: end the run without rolling back"]);
     }
 
@@ -104,9 +104,9 @@ public class SessionDirectivesTests
     {
         var play = new SessionPlay(Steps(3, WithRollback)).Ready().Succeed();
         play.Tell(play.Started());
-        play.Do(new SessionInput.WorkerGone(WorkerA, play.Assignment));
+        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
         return play.Ready(WorkerB).End(StepOutcome.Succeeded, 0).End(StepOutcome.Succeeded, 0);
     }
 
-    private static string[] Choices(SessionPlay play) => [.. SessionViews.Of(play.It).Directives.Select(d => $"{d.Directive}: {d.Effect}")];
+    private static string[] Choices(SessionPlay play) => [.. SessionViewBuilder.BuildSessionView(play.It).Directives.Select(d => $"{d.Directive}: {d.Effect}")];
 }

@@ -20,7 +20,7 @@ public class SessionEventJsonTests
     {
         var names = typeof(EventTypes).GetFields(BindingFlags.Public | BindingFlags.Static).Select(f => (string)f.GetRawConstantValue()!);
 
-        SessionEventJson.Names.Order().ShouldBe(names.Order());
+        SessionEventSerializer.EventTypeNames.Order().ShouldBe(names.Order());
     }
 
     [Fact]
@@ -78,7 +78,7 @@ public class SessionEventJsonTests
         JsonNode.Parse(stored.Payload)!.AsObject().Select(m => m.Key).Order().ShouldBe([
             "approval_id", "approved", "break_glass", "by", "digest", "held", "notes", "owner", "quorum", "role", "step_numbers", "voted_at",
         ]);
-        var read = SessionEventJson.Decode(stored).ShouldBeOfType<ApprovalVoted>().Vote;
+        var read = SessionEventSerializer.Deserialize(stored).ShouldBeOfType<ApprovalVoted>().Vote;
         read.Held.ShouldBe(vote.Held);
         (read with { Held = vote.Held }).ShouldBe(vote);
     }
@@ -102,7 +102,7 @@ public class SessionEventJsonTests
         var play = new SessionPlay(Steps(1)).Ready();
         var stored = play.Stored[^1];
 
-        var read = SessionEventJson.Decode(stored with { Payload = stored.Payload.Insert(1, "\"of_tomorrow\":{\"a\":[1]},") });
+        var read = SessionEventSerializer.Deserialize(stored with { Payload = stored.Payload.Insert(1, "\"of_tomorrow\":{\"a\":[1]},") });
 
         read.ShouldBeOfType<PolicyDecided>().Digest.ShouldBe("digest-1");
     }
@@ -112,7 +112,7 @@ public class SessionEventJsonTests
     {
         var stored = new SessionPlay(Steps(1)).Stored[0] with { EventType = "session.teleported" };
 
-        Should.Throw<NotSupportedException>(() => SessionEventJson.Decode(stored)).Message.ShouldContain("session.teleported");
+        Should.Throw<NotSupportedException>(() => SessionEventSerializer.Deserialize(stored)).Message.ShouldContain("session.teleported");
     }
 
     [Fact]
@@ -121,7 +121,7 @@ public class SessionEventJsonTests
         var stored = new SessionPlay(Steps(1)).Stored[1];
 
         Should.Throw<InvalidOperationException>(() =>
-            SessionEventJson.Decode(stored with { Payload = stored.Payload.Replace("queued", "floating", StringComparison.Ordinal) })
+            SessionEventSerializer.Deserialize(stored with { Payload = stored.Payload.Replace("queued", "floating", StringComparison.Ordinal) })
         );
     }
 
@@ -134,13 +134,13 @@ public class SessionEventJsonTests
         foreach (var stored in play.Stored)
         {
             var payload = JsonNode.Parse(stored.Payload)!.AsObject();
-            var type = SessionEventJson.Decode(stored).GetType();
+            var type = SessionEventSerializer.Deserialize(stored).GetType();
             // One that is left out when it is empty is none there, and its readers know that.
             foreach (var property in type.GetProperties().Where(
                 p => IsArray(p.PropertyType) && !p.IsDefined(typeof(RequiredMemberAttribute)) && !p.IsDefined(typeof(JsonIgnoreAttribute))))
             {
                 payload.Remove(JsonNamingPolicy.SnakeCaseLower.ConvertName(property.Name));
-                var read = SessionEventJson.Decode(stored with { Payload = payload.ToJsonString() });
+                var read = SessionEventSerializer.Deserialize(stored with { Payload = payload.ToJsonString() });
                 var isAbsent = property.PropertyType.GetProperty(nameof(ImmutableArray<>.IsDefault))!.GetValue(property.GetValue(read));
                 isAbsent.ShouldBe(false, $"{type.Name}.{property.Name}");
                 looked++;
@@ -161,7 +161,7 @@ public class SessionEventJsonTests
             PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
             TypeInfoResolver = SessionEventJsonContext.Default,
         };
-        var records = new JsonSerializerOptions(generated) { TypeInfoResolver = new RecordResolver(SessionEventJsonContext.Default) };
+        var records = new JsonSerializerOptions(generated) { TypeInfoResolver = new RecordJsonTypeInfoResolver(SessionEventJsonContext.Default) };
         var events = typeof(SessionEvent).Assembly.GetTypes().Where(t => !t.IsAbstract && t.IsAssignableTo(typeof(SessionEvent)));
         var (seen, open) = (new HashSet<Type>(), new Stack<Type>(events));
         while (open.TryPop(out var type))
@@ -183,8 +183,8 @@ public class SessionEventJsonTests
     {
         var play = new SessionPlay(Steps(2)).Ready().Succeed().Succeed();
 
-        EventChain.Check(Demo, Number, play.Stored).ShouldBeNull();
-        EventChain.Check(Demo, Number, [.. play.Stored.Take(3), play.Stored[3] with { Actor = "mallory" }]).ShouldNotBeNull().EventId.ShouldBe(4);
+        EventChain.FindFirstBreak(Demo, Number, play.Stored).ShouldBeNull();
+        EventChain.FindFirstBreak(Demo, Number, [.. play.Stored.Take(3), play.Stored[3] with { Actor = "mallory" }]).ShouldNotBeNull().EventId.ShouldBe(4);
     }
 
     [Fact]
@@ -195,7 +195,7 @@ public class SessionEventJsonTests
         var outputs = play.Stored.Where(e => e.EventType == EventTypes.StepOutput).ToList();
         var pruned = play.History() with { Events = [.. play.Stored.Except(outputs.Take(4))] };
 
-        SessionPlay.Text(SessionHistoryFold.Fold(pruned)!).ShouldBe(SessionPlay.Text(play.It));
+        SessionPlay.Text(SessionHistoryFold.ReplayEvents(pruned)!).ShouldBe(SessionPlay.Text(play.It));
         play.It.Run!.Bytes.ShouldBe(35);
     }
 

@@ -60,10 +60,10 @@ public class SessionFailureTests
         var play = new SessionPlay(Steps(1)).Ready();
         var patience = play.It.Run!.ResultBy - play.Now;
         play.Now += patience - TimeSpan.FromSeconds(1);
-        play.Tell(play.Started()).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(play.Started()).ShouldBeOfType<SessionDecision.Accepted>();
 
-        play.TimePasses(patience - TimeSpan.FromSeconds(1)).ShouldNotBeOfType<Decision.Accepted>();
-        play.TimePasses(TimeSpan.FromSeconds(1)).ShouldBeOfType<Decision.Accepted>();
+        play.TimePasses(patience - TimeSpan.FromSeconds(1)).ShouldNotBeOfType<SessionDecision.Accepted>();
+        play.TimePasses(TimeSpan.FromSeconds(1)).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.It.Reason.ShouldBe(SessionReason.TimedOut);
     }
@@ -78,7 +78,7 @@ public class SessionFailureTests
         var patience = play.It.Run!.ResultBy - play.Now;
         play.Now += TimeSpan.FromSeconds(40);
 
-        play.Ask(new CancelSession("no") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(new CancelSession("no") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.It.Orphans.ShouldHaveSingleItem().Until.ShouldBe(play.Now + patience);
     }
@@ -90,7 +90,7 @@ public class SessionFailureTests
         var play = new SessionPlay(Steps(1, s => WithRollback(s) with { MaxRetries = 1, RetryBackoffSeconds = 5 })).Ready().Fail();
         play.It.Steps[0].State.ShouldBe(StepState.Pending);
 
-        play.Ask(new RollBackSession(null, "no") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(new RollBackSession(null, "no") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
         play.State.ShouldBe(SessionState.Rollback);
         play.End(StepOutcome.Succeeded, 0);
 
@@ -107,7 +107,7 @@ public class SessionFailureTests
         play.Vote(false);
         play.State.ShouldBe(SessionState.Paused);
 
-        play.Ask(new GiveDirective(DirectiveKind.Rollback, "no") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(new GiveDirective(DirectiveKind.Rollback, "no") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.State.ShouldBe(SessionState.Rollback);
     }
@@ -137,8 +137,8 @@ public class SessionFailureTests
         var play = new SessionPlay(Steps(1, s => s with { MaxRetries = 1, RetryBackoffSeconds = 5 })).Ready().Fail();
 
         play.It.Run.ShouldBeNull();
-        play.TimePasses(TimeSpan.FromSeconds(4)).ShouldBeOfType<Decision.NoOp>();
-        play.TimePasses(TimeSpan.FromSeconds(1)).ShouldBeOfType<Decision.Accepted>();
+        play.TimePasses(TimeSpan.FromSeconds(4)).ShouldBeOfType<SessionDecision.NoOp>();
+        play.TimePasses(TimeSpan.FromSeconds(1)).ShouldBeOfType<SessionDecision.Accepted>();
         play.It.Run!.Key.Attempt.ShouldBe(2);
         play.Fail().State.ShouldBe(SessionState.Failed);
         play.Events.OfType<StepRetrying>().ShouldHaveSingleItem();
@@ -204,7 +204,7 @@ public class SessionFailureTests
         var play = new SessionPlay(Steps(2, WithRollback)).Ready();
         play.Tell(play.Started());
 
-        play.Do(new SessionInput.WorkerGone(WorkerA, play.Assignment));
+        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
 
         play.It.Steps[0].ShouldSatisfyAllConditions(
             s => s.State.ShouldBe(StepState.Failed), s => s.Reason.ShouldBe(StepReason.WorkerLost), s => s.Outcome.ShouldBe(StepOutcome.Unknown));
@@ -220,20 +220,20 @@ public class SessionFailureTests
     public void WorkerLostMidStep_WithoutRollback_PausesAndRetryGoesToANewFence()
     {
         var play = new SessionPlay(Steps(2)).Ready();
-        play.Do(new SessionInput.WorkerGone(WorkerA, play.Assignment));
+        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
 
         play.State.ShouldBe(SessionState.Paused);
         play.Ask(new GiveDirective(DirectiveKind.Retry, "confirmed") { Actor = Operator });
         play.State.ShouldBe(SessionState.Queued);
         play.Ready(WorkerB);
-        play.It.Run!.Key.ShouldBe(new(AssignmentId.For(Number, 2), 1, 2, false));
+        play.It.Run!.Key.ShouldBe(new(AssignmentId.ForSession(Number, 2), 1, 2, false));
     }
 
     [Fact]
     public void RollbackAfterLoss_DirectiveRetry_RunsWhatWasUndoneAgainFromItsFirstStep()
     {
         var play = new SessionPlay(Steps(2, WithRollback)).Ready().Succeed();
-        play.Do(new SessionInput.WorkerGone(WorkerA, play.Assignment));
+        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
         play.Ready(WorkerB).End(StepOutcome.Succeeded, 0).End(StepOutcome.Succeeded, 0);
         play.State.ShouldBe(SessionState.Paused);
 
@@ -248,8 +248,8 @@ public class SessionFailureTests
     {
         var play = new SessionPlay(Steps(1)).Ready();
 
-        play.TimePasses(TimeSpan.FromSeconds(89)).ShouldBeOfType<Decision.NoOp>();
-        play.TimePasses(TimeSpan.FromSeconds(1)).ShouldBeOfType<Decision.Accepted>();
+        play.TimePasses(TimeSpan.FromSeconds(89)).ShouldBeOfType<SessionDecision.NoOp>();
+        play.TimePasses(TimeSpan.FromSeconds(1)).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.State.ShouldBe(SessionState.Paused);
         play.It.Reason.ShouldBe(SessionReason.TimedOut);
@@ -261,7 +261,7 @@ public class SessionFailureTests
     {
         var play = new SessionPlay(Plan(OnHosts(Step(1)))).Ready();
         var result = play.Result(StepOutcome.Failed, null, StepReason.ConnectionLost);
-        play.Do(new SessionInput.WorkerGone(WorkerA, play.Assignment));
+        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
         play.State.ShouldBe(SessionState.Paused);
 
         play.Tell(result);
@@ -277,8 +277,8 @@ public class SessionFailureTests
         var play = new SessionPlay(Steps(1).GatedAt(1)).Ready();
         var assignment = play.Assignment;
 
-        play.Do(new SessionInput.WorkerGone(WorkerA, assignment));
-        play.Do(new SessionInput.WorkerBack(WorkerA, assignment));
+        play.Do(new SessionInput.WorkerDisconnected(WorkerA, assignment));
+        play.Do(new SessionInput.WorkerReconnected(WorkerA, assignment));
         play.Vote(true);
 
         play.It.Run!.Key.Assignment.ShouldBe(assignment);
@@ -289,7 +289,7 @@ public class SessionFailureTests
     public void WorkerLostWhileWaitingForApproval_Approved_AnotherWorkerIsAskedForAnew()
     {
         var play = new SessionPlay(Steps(1).GatedAt(1)).Ready();
-        play.Do(new SessionInput.WorkerGone(WorkerA, play.Assignment));
+        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
 
         play.Vote(true).State.ShouldBe(SessionState.Queued);
         play.Ready(WorkerB).State.ShouldBe(SessionState.WaitingForApproval);

@@ -65,7 +65,7 @@ public class SessionFlowTests
                     Plan = Plan(Step(1, s => s with { Decision = Denied })),
                 }
             )
-            .ShouldBeOfType<Decision.Refused>();
+            .ShouldBeOfType<SessionDecision.Refused>();
 
         refused.Refusal.Code.ShouldBe("policy_denied");
         refused.Refusal.Rules.ShouldHaveSingleItem().Id.ShouldBe("scope.deny");
@@ -81,7 +81,7 @@ public class SessionFlowTests
         resolved.Rules.ShouldHaveSingleItem().Id.ShouldBe("auto.confidence");
         play.State.ShouldBe(SessionState.Executing);
         play.Events.ShouldNotContain(e => e is ApprovalRequested);
-        SessionViews.Of(play.It).Approvals.ShouldBeEmpty("nobody was asked");
+        SessionViewBuilder.BuildSessionView(play.It).Approvals.ShouldBeEmpty("nobody was asked");
     }
 
     [Fact]
@@ -183,7 +183,7 @@ public class SessionFlowTests
                     ApprovalId = first,
                 }
             )
-            .ShouldBeOfType<Decision.Refused>();
+            .ShouldBeOfType<SessionDecision.Refused>();
         late.Refusal.Code.ShouldBe("approval_expired");
         late.Refusal.Extra["successor"].ShouldBe(play.It.OpenApproval.Id.Value);
         play.Vote(true).State.ShouldBe(SessionState.Executing);
@@ -224,13 +224,13 @@ public class SessionFlowTests
 
         string[] digests =
         [
-            Gates.Digest(one, [1], [1], "w"),
-            Gates.Digest(one, [1], [2], "w"),
-            Gates.Digest(one, [2], [1], "w"),
-            Gates.Digest(one, [1, 2], [1, 1], "w"),
-            Gates.Digest(one with { Id = new(8) }, [1], [1], "w"),
-            Gates.Digest(one with { Tenant = new("other") }, [1], [1], "w"),
-            Gates.Digest(one, [1], [1], "w2"),
+            ApprovalGateEvaluator.ComputeApprovalDigest(one, [1], [1], "w"),
+            ApprovalGateEvaluator.ComputeApprovalDigest(one, [1], [2], "w"),
+            ApprovalGateEvaluator.ComputeApprovalDigest(one, [2], [1], "w"),
+            ApprovalGateEvaluator.ComputeApprovalDigest(one, [1, 2], [1, 1], "w"),
+            ApprovalGateEvaluator.ComputeApprovalDigest(one with { Id = new(8) }, [1], [1], "w"),
+            ApprovalGateEvaluator.ComputeApprovalDigest(one with { Tenant = new("other") }, [1], [1], "w"),
+            ApprovalGateEvaluator.ComputeApprovalDigest(one, [1], [1], "w2"),
         ];
 
         digests.Distinct().Count().ShouldBe(digests.Length);
@@ -241,7 +241,7 @@ public class SessionFlowTests
     {
         var play = new SessionPlay(Steps(1)).Ready();
 
-        play.It.Placement.Assignment.ShouldBe(AssignmentId.For(Number, 1));
+        play.It.Placement.Assignment.ShouldBe(AssignmentId.ForSession(Number, 1));
         play.Last<SessionAssigned>().Attempt.ShouldBe(1);
     }
 }

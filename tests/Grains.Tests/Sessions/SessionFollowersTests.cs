@@ -11,12 +11,12 @@ public class SessionFollowersTests
     [Fact]
     public void FollowerThatKeepsUp_GetsEachCommitAtOnce()
     {
-        var (followers, reader) = (new SessionFollowers(_left.Add), new Reader());
-        followers.Add(reader);
-        followers.Add(reader);
+        var (followers, reader) = (new SessionEventBroadcaster(_left.Add), new Reader());
+        followers.AddFollower(reader);
+        followers.AddFollower(reader);
 
-        followers.Tell(Events(2));
-        followers.Tell(Events(1));
+        followers.PublishEvents(Events(2));
+        followers.PublishEvents(Events(1));
 
         reader.Told.Select(n => (n.LastEventId, n.Events.Length)).ShouldBe([(2, 2), (3, 1)]);
     }
@@ -24,9 +24,9 @@ public class SessionFollowersTests
     [Fact]
     public void SlowFollower_HasOneMessageUnderWay_AndThenGetsTheRestInOne()
     {
-        var (followers, reader) = (new SessionFollowers(_left.Add), new Reader { Answer = new() });
-        followers.Add(reader);
-        for (var i = 0; i < 100; i++) followers.Tell(Events(1));
+        var (followers, reader) = (new SessionEventBroadcaster(_left.Add), new Reader { Answer = new() });
+        followers.AddFollower(reader);
+        for (var i = 0; i < 100; i++) followers.PublishEvents(Events(1));
         reader.Told.Count.ShouldBe(1);
 
         reader.AnswerOnce();
@@ -40,9 +40,9 @@ public class SessionFollowersTests
     [InlineData(20, 100_000)]
     public void WhatIsTooMuchToKeep_IsLeftToTheTable(int commits, int characters)
     {
-        var (followers, reader) = (new SessionFollowers(_left.Add), new Reader { Answer = new() });
-        followers.Add(reader);
-        for (var i = 0; i < commits; i++) followers.Tell(Events(1, characters));
+        var (followers, reader) = (new SessionEventBroadcaster(_left.Add), new Reader { Answer = new() });
+        followers.AddFollower(reader);
+        for (var i = 0; i < commits; i++) followers.PublishEvents(Events(1, characters));
 
         reader.AnswerOnce();
 
@@ -55,18 +55,18 @@ public class SessionFollowersTests
     [Fact]
     public void FollowerThatIsGone_IsGivenUp_AndMayComeAgain()
     {
-        var (followers, reader, other) = (new SessionFollowers(_left.Add), new Reader { Answer = new() }, new Reader());
-        followers.Add(reader);
-        followers.Add(other);
-        followers.Tell(Events(1));
+        var (followers, reader, other) = (new SessionEventBroadcaster(_left.Add), new Reader { Answer = new() }, new Reader());
+        followers.AddFollower(reader);
+        followers.AddFollower(other);
+        followers.PublishEvents(Events(1));
         reader.Answer!.SetException(new InvalidOperationException("gone"));
-        followers.Tell(Events(1));
+        followers.PublishEvents(Events(1));
         _left.Count.ShouldBe(1);
         reader.Told.Count.ShouldBe(1);
 
         reader.Answer = null;
-        followers.Add(reader);
-        followers.Tell(Events(1));
+        followers.AddFollower(reader);
+        followers.PublishEvents(Events(1));
 
         reader.Told.Select(n => n.LastEventId).ShouldBe([1, 3]);
         other.Told.Count.ShouldBe(3);
@@ -75,16 +75,16 @@ public class SessionFollowersTests
     [Fact]
     public void FollowerThatAskedAnew_IsKept_WhenItsEarlierMessageFails()
     {
-        var (followers, reader) = (new SessionFollowers(_left.Add), new Reader { Answer = new() });
-        followers.Add(reader);
-        followers.Tell(Events(1));
+        var (followers, reader) = (new SessionEventBroadcaster(_left.Add), new Reader { Answer = new() });
+        followers.AddFollower(reader);
+        followers.PublishEvents(Events(1));
         var lost = reader.Answer!;
-        followers.Remove(reader);
+        followers.RemoveFollower(reader);
         reader.Answer = null;
-        followers.Add(reader);
+        followers.AddFollower(reader);
 
         lost.SetException(new TimeoutException("on the connection before this one"));
-        followers.Tell(Events(1));
+        followers.PublishEvents(Events(1));
 
         reader.Told.Select(n => n.LastEventId).ShouldBe([1, 2]);
     }
@@ -116,9 +116,9 @@ public class SessionFollowersTests
             answer.SetResult();
         }
 
-        public Task Committed(SessionNews news)
+        public Task OnEventsCommittedAsync(SessionNews update)
         {
-            Told.Add(news);
+            Told.Add(update);
             return Answer?.Task ?? Task.CompletedTask;
         }
     }

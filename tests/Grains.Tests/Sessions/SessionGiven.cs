@@ -67,7 +67,7 @@ internal static class SessionGiven
     /// <summary>A person does it, and a person takes it back.</summary>
     public static PlannedStep ManualBothWays(PlannedStep step) => Manual(step) with
     {
-        Rollback = new(StepQuestion.Held("Take it down."), 300, ["failure"]) { Ask = new() { Text = "Take it down." } },
+        Rollback = new(StepQuestion.CreatePlaceholderCommand("Take it down."), 300, ["failure"]) { Ask = new() { Text = "Take it down." } },
         RollbackDecision = Allowed,
         RollbackDigest = $"back-{step.Number}",
     };

@@ -13,11 +13,11 @@ public class SessionHazardTests
         var play = new SessionPlay(Steps(1)).Ready();
         var result = play.Result();
 
-        play.Tell(result).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(result).ShouldBeOfType<SessionDecision.Accepted>();
         play.State.ShouldBe(SessionState.Completed);
         var events = play.Events.Count;
-        play.Tell(result, WorkerA).ShouldBeOfType<Decision.NoOp>().Code.ShouldBe("duplicate");
-        play.Tell(result, WorkerA).ShouldBeOfType<Decision.NoOp>();
+        play.Tell(result, WorkerA).ShouldBeOfType<SessionDecision.NoOp>().Code.ShouldBe("duplicate");
+        play.Tell(result, WorkerA).ShouldBeOfType<SessionDecision.NoOp>();
 
         play.Events.Count.ShouldBe(events);
     }
@@ -27,7 +27,7 @@ public class SessionHazardTests
     {
         var play = new SessionPlay(Steps(2).GatedAt(1)).Ready();
         var first = play.It.OpenApproval!;
-        play.Do(new SessionInput.WorkerGone(WorkerA, play.Assignment));
+        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
         play.Vote(true);
         play.State.ShouldBe(SessionState.Queued);
         play.Ready(WorkerB);
@@ -38,7 +38,7 @@ public class SessionHazardTests
         play.Events.OfType<PolicyDecided>().ShouldBeEmpty("nothing ran on the old approval");
         play.Vote(true, "bert");
         play.It.Run!.Key.Step.ShouldBe(1);
-        Gates.Behind(play.It, 1, 1).ShouldBe([play.It.Approvals[^1].Id]);
+        ApprovalGateEvaluator.GetCoveringApprovals(play.It, 1, 1).ShouldBe([play.It.Approvals[^1].Id]);
     }
 
     [Fact]
@@ -46,7 +46,7 @@ public class SessionHazardTests
     {
         var play = new SessionPlay(Steps(3).GatedOver(1, 1, 2, 3)).Ready().Vote(true).Succeed();
         play.It.Run!.Key.Step.ShouldBe(2);
-        play.Do(new SessionInput.WorkerGone(WorkerA, play.Assignment));
+        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
         play.State.ShouldBe(SessionState.Paused);
         play.Ask(new GiveDirective(DirectiveKind.Retry, "go on") { Actor = Operator });
         play.Ready(WorkerB);
@@ -87,8 +87,8 @@ public class SessionHazardTests
         var play = new SessionPlay(Steps(1)).Offer();
         var late = play.Ack();
 
-        play.TimePasses(TimeSpan.FromMilliseconds(4999)).ShouldBeOfType<Decision.NoOp>();
-        play.TimePasses(TimeSpan.FromMilliseconds(1)).ShouldBeOfType<Decision.Accepted>();
+        play.TimePasses(TimeSpan.FromMilliseconds(4999)).ShouldBeOfType<SessionDecision.NoOp>();
+        play.TimePasses(TimeSpan.FromMilliseconds(1)).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.State.ShouldBe(SessionState.Queued);
         play.Last<SessionAssignmentFailed>().Reason.ShouldBe(AssignmentFailure.NoAck);
@@ -105,7 +105,7 @@ public class SessionHazardTests
         {
             play.Offer().TimePasses(TimeSpan.FromSeconds(5));
             play.It.Placement.NextTryAt.ShouldBe(play.Now + TimeSpan.FromSeconds(wait));
-            play.Do(new SessionInput.Offered(WorkerA, TransportChannel.Websocket)).ShouldBeOfType<Decision.NoOp>("it is too early");
+            play.Do(new SessionInput.WorkerOffered(WorkerA, TransportChannel.Websocket)).ShouldBeOfType<SessionDecision.NoOp>("it is too early");
             play.Now += TimeSpan.FromSeconds(wait);
         }
 
@@ -115,7 +115,7 @@ public class SessionHazardTests
         play.It.Reason.ShouldBe(SessionReason.FailedAssignment);
         play.It.AssignmentRetries.ShouldBe(3);
         play.Events.OfType<SessionAssigned>().Count().ShouldBe(3);
-        play.Do(new SessionInput.Offered(WorkerA, TransportChannel.Websocket)).ShouldBeOfType<Decision.NoOp>();
+        play.Do(new SessionInput.WorkerOffered(WorkerA, TransportChannel.Websocket)).ShouldBeOfType<SessionDecision.NoOp>();
     }
 
     [Fact]
@@ -146,8 +146,8 @@ public class SessionHazardTests
         var play = new SessionPlay(Steps(1)).Offer();
         var acked = play.Now;
 
-        play.TimePasses(TimeSpan.FromSeconds(30), acked).ShouldBeOfType<Decision.NoOp>();
-        play.TimePasses(TimeSpan.FromSeconds(30), acked).ShouldBeOfType<Decision.Accepted>();
+        play.TimePasses(TimeSpan.FromSeconds(30), acked).ShouldBeOfType<SessionDecision.NoOp>();
+        play.TimePasses(TimeSpan.FromSeconds(30), acked).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.Last<SessionAssignmentFailed>().Reason.ShouldBe(AssignmentFailure.AssignmentError);
     }
@@ -157,14 +157,14 @@ public class SessionHazardTests
     {
         var play = new SessionPlay(Steps(2)).Ready();
         var zombie = play.Result();
-        play.Do(new SessionInput.WorkerGone(WorkerA, play.Assignment));
+        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
 
-        play.Tell(zombie, WorkerA).ShouldBeOfType<Decision.Settled>();
+        play.Tell(zombie, WorkerA).ShouldBeOfType<SessionDecision.LateResultRecorded>();
 
         play.State.ShouldBe(SessionState.Paused);
         play.It.Steps[0].Outcome.ShouldBe(StepOutcome.Succeeded);
         play.It.Steps[0].State.ShouldBe(StepState.Failed);
-        play.Tell(zombie, WorkerA).ShouldBeOfType<Decision.NoOp>("it was taken once");
+        play.Tell(zombie, WorkerA).ShouldBeOfType<SessionDecision.NoOp>("it was taken once");
     }
 
     [Fact]
@@ -172,7 +172,7 @@ public class SessionHazardTests
     {
         var play = new SessionPlay(Steps(2)).Ready();
         var zombie = play.Result();
-        play.Do(new SessionInput.WorkerGone(WorkerA, play.Assignment));
+        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
         play.Ask(new GiveDirective(DirectiveKind.Retry, "confirmed") { Actor = Operator });
         play.Ready(WorkerB);
         var events = play.Events.Count;
@@ -191,10 +191,10 @@ public class SessionHazardTests
         var gap = play.Tell(play.Output(3));
         Refusal(gap).ShouldBe("out_of_order");
         gap.AckedStreamSeq.ShouldBe(1);
-        play.Tell(play.Output(1)).ShouldBeOfType<Decision.NoOp>().AckedStreamSeq.ShouldBe(1);
+        play.Tell(play.Output(1)).ShouldBeOfType<SessionDecision.NoOp>().AckedStreamSeq.ShouldBe(1);
         Refusal(play.Tell(play.Result() with { LastStreamSeq = 2 })).ShouldBe("out_of_order");
-        play.Tell(play.Output(2)).ShouldBeOfType<Decision.Accepted>();
-        play.Tell(play.Result()).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(play.Output(2)).ShouldBeOfType<SessionDecision.Accepted>();
+        play.Tell(play.Result()).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.It.Steps[0].OutputBytes.ShouldBe(4);
     }
@@ -283,5 +283,5 @@ public class SessionHazardTests
         Refusal(play.Ask(new RollBackSession(9, "?") { Actor = Operator })).ShouldBe("no_such_step");
     }
 
-    private static string Refusal(Decision decision) => decision.ShouldBeOfType<Decision.Refused>().Refusal.Code;
+    private static string Refusal(SessionDecision decision) => decision.ShouldBeOfType<SessionDecision.Refused>().Refusal.Code;
 }

@@ -15,14 +15,15 @@ public class SessionHostTests
         var play = new SessionPlay(Plan(OnHosts(WithRollback(Step(1))))).Ready();
         Told(play, 1, ("web-1", StepState.Succeeded, StepOutcome.Succeeded), ("web-2", StepState.Failed, StepOutcome.Failed));
 
-        play.Tell(play.Result(StepOutcome.Failed, 1)).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(play.Result(StepOutcome.Failed, 1)).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.State.ShouldBe(SessionState.Rollback);
-        SessionFrames.Command(play.It, play.It.Run!).Hosts.ShouldBe(["web-2", "web-1"]);
+        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hosts.ShouldBe(["web-2", "web-1"]);
         Told(play, 1, ("web-2", StepState.Succeeded, StepOutcome.Succeeded), ("web-1", StepState.Succeeded, StepOutcome.Succeeded));
-        play.Tell(play.Result()).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(play.Result()).ShouldBeOfType<SessionDecision.Accepted>();
         play.It.Steps[0].State.ShouldBe(StepState.RolledBack);
-        SessionViews.Of(play.It).Steps[0].Hosts.Select(h => h.State).ShouldBe([StepState.RolledBack, StepState.RolledBack, StepState.Pending]);
+        SessionViewBuilder.BuildSessionView(play.It).Steps[0].Hosts.Select(h => h.State)
+            .ShouldBe([StepState.RolledBack, StepState.RolledBack, StepState.Pending]);
     }
 
     [Fact]
@@ -35,7 +36,7 @@ public class SessionHostTests
 
         Told(play, 1, ("web-1", StepState.Succeeded, StepOutcome.Succeeded));
 
-        SessionViews.Of(play.It).Steps[0].Hosts[0].ShouldBe(failed with { State = StepState.RolledBack });
+        SessionViewBuilder.BuildSessionView(play.It).Steps[0].Hosts[0].ShouldBe(failed with { State = StepState.RolledBack });
     }
 
     [Fact]
@@ -43,11 +44,11 @@ public class SessionHostTests
     {
         var play = new SessionPlay(Plan(OnHosts(Step(1) with { OnFailure = OnFailure.Pause }))).Ready();
         Told(play, 1, ("web-1", StepState.Succeeded, StepOutcome.Succeeded), ("web-2", StepState.Failed, StepOutcome.Failed));
-        play.Tell(play.Result(StepOutcome.Failed, 1)).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(play.Result(StepOutcome.Failed, 1)).ShouldBeOfType<SessionDecision.Accepted>();
 
-        play.Ask(new GiveDirective(DirectiveKind.Retry, "again") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(new GiveDirective(DirectiveKind.Retry, "again") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
 
-        SessionFrames.Command(play.It, play.It.Run!).Hosts.ShouldBe(["web-2", "web-3"]);
+        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hosts.ShouldBe(["web-2", "web-3"]);
     }
 
     [Fact]
@@ -56,7 +57,7 @@ public class SessionHostTests
         var play = new SessionPlay(Plan(OnHosts(WithRollback(Step(1))))).Ready();
         Told(play, 1, ("web-1", StepState.Failed, StepOutcome.NotRun));
 
-        play.Tell(play.Result(StepOutcome.Failed, null, StepReason.Unreachable)).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(play.Result(StepOutcome.Failed, null, StepReason.Unreachable)).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.State.ShouldBe(SessionState.Failed);
         play.It.Steps[0].Outcome.ShouldBe(StepOutcome.NotRun);
@@ -69,11 +70,11 @@ public class SessionHostTests
         var play = new SessionPlay(Plan(OnHosts(WithRollback(Step(1))))).Ready();
         Told(play, 1, ("web-1", StepState.Succeeded, StepOutcome.Succeeded), ("web-2", StepState.Running, null));
 
-        play.Do(new SessionInput.WorkerGone(play.Worker, play.Assignment)).ShouldBeOfType<Decision.Accepted>();
+        play.Do(new SessionInput.WorkerDisconnected(play.Worker, play.Assignment)).ShouldBeOfType<SessionDecision.Accepted>();
 
         States(play).ShouldBe([StepState.Succeeded, StepState.Failed, StepState.Pending]);
         play.It.Steps[0].Hosts["web-2"].Detail.ShouldBe("the outcome on this host is unknown");
-        StepHostFold.Of(play.It, play.It.Plan.Steps[0], isRollback: true).ShouldBe(["web-3", "web-2", "web-1"]);
+        StepHostFold.SelectHostsForCommand(play.It, play.It.Plan.Steps[0], isRollback: true).ShouldBe(["web-3", "web-2", "web-1"]);
     }
 
     /// <summary>Between two hosts nobody knows whether the next one was begun.</summary>
@@ -83,7 +84,7 @@ public class SessionHostTests
         var play = new SessionPlay(Plan(OnHosts(Step(1)))).Ready();
         Told(play, 1, ("web-1", StepState.Succeeded, StepOutcome.Succeeded));
 
-        play.Do(new SessionInput.WorkerGone(play.Worker, play.Assignment)).ShouldBeOfType<Decision.Accepted>();
+        play.Do(new SessionInput.WorkerDisconnected(play.Worker, play.Assignment)).ShouldBeOfType<SessionDecision.Accepted>();
 
         States(play).ShouldBe([StepState.Succeeded, StepState.Failed, StepState.Pending]);
     }
@@ -94,10 +95,10 @@ public class SessionHostTests
         var play = new SessionPlay(Plan(OnHosts(Step(1)))).Ready();
         Told(play, 1, ("web-1", StepState.Running, null));
 
-        play.Do(new SessionInput.WorkerGone(play.Worker, play.Assignment)).ShouldBeOfType<Decision.Accepted>();
+        play.Do(new SessionInput.WorkerDisconnected(play.Worker, play.Assignment)).ShouldBeOfType<SessionDecision.Accepted>();
         play.Last<StepFailed>().Detail.ShouldBe("what became of it is unknown; not started on web-2 and web-3");
         play.It.Detail.ShouldBe("what became of step 1 is unknown; not started on web-2 and web-3");
-        play.Ask(new GiveDirective(DirectiveKind.Resume, "no matter") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(new GiveDirective(DirectiveKind.Resume, "no matter") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.State.ShouldBe(SessionState.Completed);
         play.It.Detail.ShouldBe("step 1 failed and was not started on web-2 and web-3; the run continued without it");
@@ -116,14 +117,14 @@ public class SessionHostTests
                 new HostProgress { Host = "web-2", State = StepState.Failed, Outcome = StepOutcome.Failed, Reason = StepReason.ExitCode },
             ],
         };
-        play.Do(new SessionInput.WorkerGone(play.Worker, play.Assignment)).ShouldBeOfType<Decision.Accepted>();
+        play.Do(new SessionInput.WorkerDisconnected(play.Worker, play.Assignment)).ShouldBeOfType<SessionDecision.Accepted>();
 
-        play.Tell(late).ShouldBeOfType<Decision.Settled>();
+        play.Tell(late).ShouldBeOfType<SessionDecision.LateResultRecorded>();
 
         States(play).ShouldBe([StepState.Succeeded, StepState.Failed, StepState.Pending]);
         play.It.Steps[0].Hosts["web-2"].Reason.ShouldBe(StepReason.ExitCode);
-        play.Ask(new GiveDirective(DirectiveKind.Retry, "again") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
-        StepHostFold.Of(play.It, play.It.Plan.Steps[0], isRollback: false).ShouldBe(["web-2", "web-3"]);
+        play.Ask(new GiveDirective(DirectiveKind.Retry, "again") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
+        StepHostFold.SelectHostsForCommand(play.It, play.It.Plan.Steps[0], isRollback: false).ShouldBe(["web-2", "web-3"]);
     }
 
     /// <summary>Its hosts were not lost with a worker.</summary>
@@ -133,7 +134,7 @@ public class SessionHostTests
         var play = new SessionPlay(Plan(OnHosts(Step(1)))).Ready();
         Told(play, 1, ("web-1", StepState.Running, null));
 
-        play.Ask(new CancelSession("no") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(new CancelSession("no") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
 
         States(play).ShouldBe([StepState.Failed, StepState.Pending, StepState.Pending]);
         play.It.Steps[0].Hosts["web-1"].Reason.ShouldBe(StepReason.Cancelled);
@@ -154,7 +155,7 @@ public class SessionHostTests
                 new HostProgress { Host = "web-2", State = StepState.Running },
                 new HostProgress { Host = "web-3", State = StepState.Failed, Outcome = StepOutcome.NotRun, Reason = StepReason.WorkerLost },
             ],
-        }).ShouldBeOfType<Decision.Accepted>();
+        }).ShouldBeOfType<SessionDecision.Accepted>();
 
         States(play).ShouldBe([StepState.Succeeded, StepState.Failed, StepState.Pending]);
         play.It.Steps[0].Hosts.Values.Select(h => h.Outcome).ShouldBe([StepOutcome.Succeeded, StepOutcome.Unknown, StepOutcome.NotRun]);
@@ -165,9 +166,10 @@ public class SessionHostTests
     {
         var play = new SessionPlay(Plan(OnHosts(Step(1)))).Ready();
 
-        play.Tell(play.Output(1) with { Host = "db-1" }).ShouldBeOfType<Decision.Refused>();
-        play.Tell(play.Output(1) with { Host = "web-1" }).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(play.Output(1) with { Host = "db-1" }).ShouldBeOfType<SessionDecision.Refused>();
+        play.Tell(play.Output(1) with { Host = "web-1" }).ShouldBeOfType<SessionDecision.Accepted>();
     }
 
-    private static IEnumerable<StepState> States(SessionPlay play) => SessionViews.Of(play.It).Steps[0].Hosts.Select(h => h.State);
+    private static IEnumerable<StepState> States(SessionPlay play) =>
+        SessionViewBuilder.BuildSessionView(play.It).Steps[0].Hosts.Select(h => h.State);
 }

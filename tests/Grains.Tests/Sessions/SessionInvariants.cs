@@ -25,10 +25,10 @@ internal static class SessionInvariants
     private static void DirectivesAreAccepted(SessionPlay play, string context)
     {
         if (play.State != SessionState.Paused) return;
-        var offered = SessionMachine.Directives(play.It);
+        var offered = SessionMachine.GetAvailableDirectives(play.It);
         foreach (var kind in Enum.GetValues<DirectiveKind>())
         {
-            var decided = play.Try(new GiveDirective(kind, "x") { Actor = SessionGiven.Operator }) as Decision.Accepted;
+            var decided = play.Try(new GiveDirective(kind, "x") { Actor = SessionGiven.Operator }) as SessionDecision.Accepted;
             var told = offered.FirstOrDefault(d => d.Directive == kind);
             (told is not null).ShouldBe(decided is not null, $"{context}: {kind}");
             if (kind != DirectiveKind.Retry || decided is null) continue;
@@ -41,7 +41,7 @@ internal static class SessionInvariants
     private static void Dense(SessionPlay play, string context)
     {
         for (var at = 0; at < play.Stored.Count; at++) play.Stored[at].EventId.ShouldBe(at + 1, context);
-        var end = play.Events.FindIndex(e => EventTypes.IsFinal(e.Type));
+        var end = play.Events.FindIndex(e => EventTypes.IsTerminalEvent(e.Type));
         if (end >= 0) end.ShouldBe(play.Events.Count - 1, context);
         play.It.Ended.ShouldBe(end >= 0, context);
     }
@@ -79,8 +79,9 @@ internal static class SessionInvariants
             {
                 case ApprovalResolved { Approved: true } resolved:
                     for (var at = 0; at < resolved.StepNumbers.Length; at++)
-                        approved.Add((resolved.StepNumbers[at], resolved.Attempts[at], resolved.Automatic ? null : resolved.Holder));
-                    resolved.Digest.ShouldBe(Gates.Digest(play.It, resolved.StepNumbers, resolved.Attempts, resolved.Holder), context);
+                        approved.Add((resolved.StepNumbers[at], resolved.Attempts[at], resolved.Automatic ? null : resolved.AssignedWorker));
+                    resolved.Digest.ShouldBe(ApprovalGateEvaluator.ComputeApprovalDigest(
+                        play.It, resolved.StepNumbers, resolved.Attempts, resolved.AssignedWorker), context);
                     break;
                 case PolicyDecided { AssignmentId: not null } decision:
                     decision.Verdict.ShouldNotBe(Verdict.Deny, context);
@@ -104,13 +105,14 @@ internal static class SessionInvariants
 
     /// <summary>For this attempt, and by people on this very worker (C02).</summary>
     private static bool Behind((int Step, int Attempt, string? Worker) approval, PolicyDecided decision) =>
-        (approval.Step, approval.Attempt) == (decision.Step, decision.Attempt) && (approval.Worker is null || approval.Worker == decision.Holder);
+        (approval.Step, approval.Attempt) == (decision.Step, decision.Attempt)
+            && (approval.Worker is null || approval.Worker == decision.AssignedWorker);
 
     private static void StateFits(Session session, string context)
     {
         session.Approvals.Count(a => a.State.IsOpen()).ShouldBeLessThanOrEqualTo(1, context);
         (session.OpenApproval is not null).ShouldBe(session.State == SessionState.WaitingForApproval, context);
-        var isAskedBack = SessionMachine.OpenQuestion(session) is { IsRollback: true };
+        var isAskedBack = SessionMachine.FindOpenQuestion(session) is { IsRollback: true };
         (session.Rollback is not null).ShouldBe(session.State == SessionState.Rollback || isAskedBack, context);
         if (session.Run is not null) (session.State is SessionState.Executing or SessionState.Rollback).ShouldBeTrue(context);
         if (session.State == SessionState.Queued) session.Placement.Kind.ShouldBe(PlacementKind.Seeking, context);
@@ -127,7 +129,7 @@ internal static class SessionInvariants
                 or SessionState.AssigningWorker
                 or SessionState.WaitingForApproval
         )
-            SessionMachine.NextDeadline(session).ShouldNotBeNull($"{context}: {session.State} with nothing to wake it");
-        _ = SessionViews.Of(session);
+            SessionMachine.GetNextDeadline(session).ShouldNotBeNull($"{context}: {session.State} with nothing to wake it");
+        _ = SessionViewBuilder.BuildSessionView(session);
     }
 }

@@ -16,24 +16,24 @@ public class SessionPauseTests
     {
         var play = new SessionPlay(Plan(OnHosts(Step(1))).GatedAt(1)) { StopsBetweenHosts = true }.Ready().Vote(true);
         Told(play, 1, ("web-1", Succeeded, StepOutcome.Succeeded), ("web-2", Running, null));
-        SessionFrames.Command(play.It, play.It.Run!).Hold.ShouldBeFalse();
+        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hold.ShouldBeFalse();
 
-        play.Ask(Pause(PauseAt.Step)).ShouldBeOfType<Decision.Accepted>();
-        SessionFrames.Command(play.It, play.It.Run!).Hold.ShouldBeTrue();
-        SessionViews.Of(play.It).Stopping.ShouldBe(new("look first", "web-2 is finishing; web-3 will not start"));
+        play.Ask(Pause(PauseAt.Step)).ShouldBeOfType<SessionDecision.Accepted>();
+        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hold.ShouldBeTrue();
+        SessionViewBuilder.BuildSessionView(play.It).Stopping.ShouldBe(new("look first", "web-2 is finishing; web-3 will not start"));
         Told(play, 2, ("web-2", Succeeded, StepOutcome.Succeeded));
-        play.Tell(play.Result(StepOutcome.Failed, null, StepReason.Cancelled)).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(play.Result(StepOutcome.Failed, null, StepReason.Cancelled)).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.State.ShouldBe(SessionState.Paused);
         play.It.Detail.ShouldBe("look first; remaining hosts: web-3");
-        play.Last<SessionPaused>().By.ShouldBe(Operator.Subject, "the worker's report only made it possible");
-        SessionViews.Of(play.It).Stopping.ShouldBeNull();
-        play.Ask(new GiveDirective(DirectiveKind.Resume, "fine") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
-        var command = SessionFrames.Command(play.It, play.It.Run!);
+        play.Last<SessionPaused>().CausedBy.ShouldBe(Operator.Subject, "the worker's report only made it possible");
+        SessionViewBuilder.BuildSessionView(play.It).Stopping.ShouldBeNull();
+        play.Ask(new GiveDirective(DirectiveKind.Resume, "fine") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
+        var command = SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!);
         command.Hosts.ShouldBe(["web-3"]);
         command.ApprovalToken.ShouldNotBeNull("what was approved for all hosts counts for the rest of them");
         Told(play, 1, ("web-3", Succeeded, StepOutcome.Succeeded));
-        play.Tell(play.Result()).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(play.Result()).ShouldBeOfType<SessionDecision.Accepted>();
         play.State.ShouldBe(SessionState.Completed);
     }
 
@@ -44,14 +44,14 @@ public class SessionPauseTests
         Told(play, 1, ("web-1", Succeeded, StepOutcome.Succeeded));
         play.Ask(Pause(PauseAt.Step));
         play.Tell(play.Result(StepOutcome.Failed, null, StepReason.Cancelled));
-        play.Do(new SessionInput.WorkerWanted(WorkerA, play.Assignment, IsStopping: false)).ShouldBeOfType<Decision.Accepted>();
+        play.Do(new SessionInput.WorkerReleaseRequested(WorkerA, play.Assignment, IsStopping: false)).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.Ask(new GiveDirective(DirectiveKind.Resume, "fine") { Actor = Operator });
         play.Ready(WorkerB);
 
         play.State.ShouldBe(SessionState.WaitingForApproval);
         play.Vote(true);
-        SessionFrames.Command(play.It, play.It.Run!).Hosts.ShouldBe(["web-2", "web-3"]);
+        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hosts.ShouldBe(["web-2", "web-3"]);
     }
 
     [Fact]
@@ -62,9 +62,9 @@ public class SessionPauseTests
 
         play.Ask(Pause(PauseAt.Host));
 
-        SessionViews.Of(play.It).Stopping!.Effect.ShouldBe(
+        SessionViewBuilder.BuildSessionView(play.It).Stopping!.Effect.ShouldBe(
             "worker-a cannot pause partway through a step's hosts, so the step will first finish on all hosts, including web-2 and web-3");
-        SessionFrames.Command(play.It, play.It.Run!).Hold.ShouldBeFalse();
+        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hold.ShouldBeFalse();
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public class SessionPauseTests
         play.State.ShouldBe(SessionState.Paused);
         play.It.Detail.ShouldBe("look first; step 1 failed on 1 of 3 hosts");
         play.Ask(new GiveDirective(DirectiveKind.Retry, "again") { Actor = Operator });
-        SessionFrames.Command(play.It, play.It.Run!).Hosts.ShouldBe(["web-1", "web-2", "web-3"]);
+        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hosts.ShouldBe(["web-1", "web-2", "web-3"]);
     }
 
     [Fact]
@@ -90,16 +90,16 @@ public class SessionPauseTests
         Told(play, 1, ("web-1", Succeeded, StepOutcome.Succeeded), ("web-2", Running, null));
         play.Ask(Pause(PauseAt.Step));
 
-        play.Ask(Pause(PauseAt.Now)).ShouldBeOfType<Decision.Accepted>("a pause may become more urgent");
+        play.Ask(Pause(PauseAt.Now)).ShouldBeOfType<SessionDecision.Accepted>("a pause may become more urgent");
         play.It.Run!.Stop!.Pauses.ShouldBeTrue();
-        SessionViews.Of(play.It).Stopping!.Effect.ShouldBe("stopping on web-2; web-3 will not start");
+        SessionViewBuilder.BuildSessionView(play.It).Stopping!.Effect.ShouldBe("stopping on web-2; web-3 will not start");
         Told(play, 2, ("web-2", Failed, StepOutcome.Failed));
         play.Tell(play.Result(StepOutcome.Failed, null, StepReason.Cancelled));
 
         play.State.ShouldBe(SessionState.Paused);
         play.It.Detail.ShouldBe("look first; remaining hosts: web-2 and web-3; the step was interrupted and will run again on web-2");
         play.Ask(new GiveDirective(DirectiveKind.Resume, "go on") { Actor = Operator });
-        SessionFrames.Command(play.It, play.It.Run!).Hosts.ShouldBe(["web-2", "web-3"]);
+        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hosts.ShouldBe(["web-2", "web-3"]);
     }
 
     [Fact]
@@ -115,9 +115,9 @@ public class SessionPauseTests
         play.State.ShouldBe(SessionState.Paused);
         play.It.Detail.ShouldBe(
             "look first; the step was interrupted and will run again on web-1. It may still be running on web-1, so check there first");
-        play.Last<SessionPaused>().By.ShouldBe(Operator.Subject);
+        play.Last<SessionPaused>().CausedBy.ShouldBe(Operator.Subject);
         play.Ask(new GiveDirective(DirectiveKind.Resume, "go on") { Actor = Operator });
-        SessionFrames.Command(play.It, play.It.Run!).Hosts.ShouldBe(["web-1", "web-2", "web-3"]);
+        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hosts.ShouldBe(["web-1", "web-2", "web-3"]);
     }
 
     [Fact]
@@ -126,7 +126,7 @@ public class SessionPauseTests
         var play = new SessionPlay(Steps(1, WithRollback)).Ready();
         play.Ask(Pause(PauseAt.Now));
 
-        play.TimePasses(play.Options.StopTimeout).ShouldBeOfType<Decision.Accepted>();
+        play.TimePasses(play.Options.StopTimeout).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.State.ShouldBe(SessionState.Paused);
         play.Events.OfType<RollbackStarted>().ShouldBeEmpty();
@@ -138,7 +138,7 @@ public class SessionPauseTests
         var play = new SessionPlay(Steps(1, WithRollback)).Ready();
         play.Ask(Pause(PauseAt.Now));
 
-        play.Ask(new RollBackSession(null, "undo") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(new RollBackSession(null, "undo") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
         play.Tell(play.Result(StepOutcome.Failed, null, StepReason.Cancelled));
 
         play.State.ShouldBe(SessionState.Rollback);
@@ -150,7 +150,7 @@ public class SessionPauseTests
         var play = new SessionPlay(TwoForEachHost()).Ready();
 
         play.Ask(Pause(PauseAt.Host));
-        SessionViews.Of(play.It).Stopping!.Effect.ShouldBe("web-1 is finishing all steps first; web-2 will not start");
+        SessionViewBuilder.BuildSessionView(play.It).Stopping!.Effect.ShouldBe("web-1 is finishing all steps first; web-2 will not start");
         play.Succeed();
         play.It.Run!.Key.Step.ShouldBe(2, "web-1 is not left half done");
         play.Succeed();

@@ -46,29 +46,30 @@ internal sealed class SessionPlay
     public IReadOnlyList<StoredEvent> Stored => _stored;
     public Session It => Session!;
     public SessionState State => It.State;
-    public AssignmentId Assignment => AssignmentId.For(Number, It.Fence);
+    public AssignmentId Assignment => AssignmentId.ForSession(Number, It.Fence);
     public WorkerId Worker => It.Placement.Worker ?? It.Former!.Placement.Worker!.Value;
 
-    public Decision Do(SessionInput input, string by = "system")
+    public SessionDecision Do(SessionInput input, string by = "system")
     {
-        var decision = SessionMachine.Decide(Session, input, Context(by));
-        if (decision is Decision.Accepted accepted) Keep(accepted.Session, accepted.Events);
-        else if (decision is Decision.Settled settled) Keep(settled.Session, settled.Events);
+        var decision = SessionMachine.HandleInput(Session, input, Context(by));
+        if (decision is SessionDecision.Accepted accepted) Keep(accepted.Session, accepted.Events);
+        else if (decision is SessionDecision.LateResultRecorded settled) Keep(settled.Session, settled.Events);
         return decision;
     }
 
     /// <summary>What would be decided; nothing is kept.</summary>
-    public Decision Try(SessionCommand command) => SessionMachine.Decide(Session, new SessionInput.Asked(command), Context(command.Actor.Subject));
+    public SessionDecision Try(SessionCommand command) =>
+        SessionMachine.HandleInput(Session, new SessionInput.CommandReceived(command), Context(command.Actor.Subject));
 
     private DecisionContext Context(string by) =>
-        new(Number, Now, by, Options, Policy) { Targets = Targets, Wall = Wall, MayGiveTargetsBack = true };
+        new(Number, Now, by, Options, Policy) { Targets = Targets, WallClockTime = Wall, CanReleaseTargetLocks = true };
 
-    public Decision Ask(SessionCommand command) => Do(new SessionInput.Asked(command), command.Actor.Subject);
+    public SessionDecision Ask(SessionCommand command) => Do(new SessionInput.CommandReceived(command), command.Actor.Subject);
 
-    public Decision Tell(SessionFrame frame, WorkerId? worker = null) =>
-        Do(new SessionInput.Told(worker ?? Worker, frame), "worker:" + (worker ?? Worker).Value);
+    public SessionDecision Tell(SessionFrame frame, WorkerId? worker = null) =>
+        Do(new SessionInput.FrameReceived(worker ?? Worker, frame), "worker:" + (worker ?? Worker).Value);
 
-    public Decision TimePasses(TimeSpan by, DateTimeOffset? ackedAt = null)
+    public SessionDecision TimePasses(TimeSpan by, DateTimeOffset? ackedAt = null)
     {
         Now += by;
         return Do(new SessionInput.TimePassed(ackedAt));
@@ -76,7 +77,8 @@ internal sealed class SessionPlay
 
     public SessionPlay Offer(WorkerId? worker = null)
     {
-        Do(new SessionInput.Offered(worker ?? WorkerA, TransportChannel.Websocket, StopsBetweenHosts)).ShouldBeOfType<Decision.Accepted>();
+        Do(new SessionInput.WorkerOffered(worker ?? WorkerA, TransportChannel.Websocket, StopsBetweenHosts))
+            .ShouldBeOfType<SessionDecision.Accepted>();
         return this;
     }
 
@@ -84,8 +86,8 @@ internal sealed class SessionPlay
     public SessionPlay Ready(WorkerId? worker = null)
     {
         Offer(worker);
-        Tell(Ack()).ShouldBeOfType<Decision.Accepted>();
-        Tell(Preflight()).ShouldBeOfType<Decision.Accepted>();
+        Tell(Ack()).ShouldBeOfType<SessionDecision.Accepted>();
+        Tell(Preflight()).ShouldBeOfType<SessionDecision.Accepted>();
         return this;
     }
 
@@ -95,8 +97,8 @@ internal sealed class SessionPlay
 
     public SessionPlay End(StepOutcome outcome, int? exitCode)
     {
-        Tell(Started()).ShouldBeOfType<Decision.Accepted>();
-        Tell(Result(outcome, exitCode)).ShouldBeOfType<Decision.Accepted>();
+        Tell(Started()).ShouldBeOfType<SessionDecision.Accepted>();
+        Tell(Result(outcome, exitCode)).ShouldBeOfType<SessionDecision.Accepted>();
         return this;
     }
 
@@ -110,12 +112,12 @@ internal sealed class SessionPlay
 
     public SessionPlay WaitForRetry()
     {
-        TimePasses(TimeSpan.FromSeconds(5)).ShouldBeOfType<Decision.Accepted>();
+        TimePasses(TimeSpan.FromSeconds(5)).ShouldBeOfType<SessionDecision.Accepted>();
         return this;
     }
 
-    public Decision See(ApprovalState state, string? reason, ImmutableArray<ApprovalVote> votes) =>
-        Do(new SessionInput.TaskSeen(Task(state, reason, votes)));
+    public SessionDecision See(ApprovalState state, string? reason, ImmutableArray<ApprovalVote> votes) =>
+        Do(new SessionInput.ApprovalUpdated(Task(state, reason, votes)));
 
     public Approval Task(ApprovalState state, string? reason, ImmutableArray<ApprovalVote> votes) => new()
     {
@@ -185,19 +187,19 @@ internal sealed class SessionPlay
     private void Keep(Session after, IReadOnlyList<SessionEvent> events)
     {
         var seq = Session?.LastSeq ?? 0;
-        var hash = seq == 0 ? EventChain.Genesis(Demo, Number) : _stored[^1].Hash;
+        var hash = seq == 0 ? EventChain.ComputeGenesisHash(Demo, Number) : _stored[^1].Hash;
         foreach (var happened in events)
         {
-            var stored = EventChain.Seal(hash, new()
+            var stored = EventChain.WithChainHash(hash, new()
             {
                 SessionId = Number,
                 EventId = ++seq,
                 EventType = happened.Type,
                 StepNumber = happened.Step,
-                Payload = SessionEventJson.Encode(happened),
-                Actor = happened.By,
-                WorkerId = happened.Holder,
-                CreatedAt = happened.At,
+                Payload = SessionEventSerializer.Serialize(happened),
+                Actor = happened.CausedBy,
+                WorkerId = happened.AssignedWorker,
+                CreatedAt = happened.OccurredAt,
                 Hash = [],
             });
             hash = stored.Hash;
@@ -210,7 +212,7 @@ internal sealed class SessionPlay
         if (events.Count > 0) Text(Replay()).ShouldBe(Text(after));
     }
 
-    public Session Replay(long? at = null) => SessionHistoryFold.Fold(History(), at)!;
+    public Session Replay(long? at = null) => SessionHistoryFold.ReplayEvents(History(), at)!;
 
     public SessionHistory History() => new(Demo, _plan, null!, [.. _stored]);
 

@@ -22,7 +22,7 @@ public class SessionPreviewTests
         var play = new SessionPlay(Plan(On(Shows, "web-1", "web-2"), InGroup(2, "web-1"), InGroup(3, "web-2")).GatedOver(2, 2, 3)).Ready();
         Told(play, new("web-1", "a"), new("web-2", "b"));
 
-        play.Tell(play.Result()).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(play.Result()).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.State.ShouldBe(SessionState.WaitingForApproval);
         play.It.OpenApproval!.Request.StepNumbers.ShouldBe([2, 3]);
@@ -30,7 +30,7 @@ public class SessionPreviewTests
         var digest = play.It.Plan.Steps[2].Digest;
         play.Vote(approved: true);
         Told(play, new NamedValue("web-1", ""));
-        play.Tell(play.Result()).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(play.Result()).ShouldBeOfType<SessionDecision.Accepted>();
         (play.It.Run!.Key.Step, play.It.Plan.Steps[2].Digest).ShouldBe((3, digest));
     }
 
@@ -46,7 +46,7 @@ public class SessionPreviewTests
         play.Tell(play.Result(StepOutcome.NotRun, null, StepReason.DigestMismatch));
         play.State.ShouldBe(SessionState.Paused);
 
-        play.Ask(new GiveDirective(DirectiveKind.Retry, "look again") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(new GiveDirective(DirectiveKind.Retry, "look again") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
 
         (play.It.Run!.Key.Step, play.It.Run.Key.Attempt).ShouldBe((1, 2));
         play.Tell(play.Result() with { Outputs = [new("effect", effect)] });
@@ -68,7 +68,7 @@ public class SessionPreviewTests
         play.Tell(play.Result() with { Outputs = [new("effect", "same")] });
 
         play.State.ShouldBe(SessionState.WaitingForApproval);
-        (play.It.HoldsTargets, SessionTargets.ArePartlyOver(play.It)).ShouldBe((false, true));
+        (play.It.HoldsTargets, SessionTargetRules.CanReleaseUnusedLocks(play.It)).ShouldBe((false, true));
         play.It.ActedOn.ShouldBe(["host:db-1"], "what the first step did stands");
 
         play.Targets = new() { Taken = false, Locks = [new("host:web-1", new(99))] };
@@ -76,7 +76,7 @@ public class SessionPreviewTests
         (play.State, play.It.Run).ShouldBe((SessionState.Executing, null));
         play.It.TargetsWaitFor.ShouldBe("host:web-1 is locked by run 99");
         play.Targets = new() { Taken = true };
-        play.Do(new SessionInput.TargetsSeen()).ShouldBeOfType<Decision.Accepted>();
+        play.Do(new SessionInput.TargetLocksChecked()).ShouldBeOfType<SessionDecision.Accepted>();
         play.It.Run!.Key.Step.ShouldBe(3);
     }
 
@@ -108,5 +108,5 @@ public class SessionPreviewTests
             Outcome = StepOutcome.Succeeded,
             Outputs = f.Value.Length == 0 ? default : [new("effect", f.Value)],
         })],
-    }).ShouldBeOfType<Decision.Accepted>();
+    }).ShouldBeOfType<SessionDecision.Accepted>();
 }

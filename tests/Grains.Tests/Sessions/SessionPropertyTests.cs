@@ -34,7 +34,8 @@ public class SessionPropertyTests
                     var decision = play.Do(input, "someone");
                     var context = $"seed {seed}, input {i} {input}";
                     SessionInvariants.Check(play, context);
-                    if (decision is not (Decision.Accepted or Decision.Settled)) ReferenceEquals(before, play.It).ShouldBeTrue(context);
+                    if (decision is not (SessionDecision.Accepted or SessionDecision.LateResultRecorded))
+                        ReferenceEquals(before, play.It).ShouldBeTrue(context);
                     if (before.Ended) ReferenceEquals(before, play.It).ShouldBeTrue(context);
                 }
             }));
@@ -59,10 +60,10 @@ public class SessionPropertyTests
 
             for (var at = 1L; at <= play.It.LastSeq; at++)
             {
-                SessionHistoryFold.View(play.History(), at)!.LastEventSeq.ShouldBe(at, $"seed {seed}");
+                SessionHistoryFold.BuildView(play.History(), at)!.LastEventSeq.ShouldBe(at, $"seed {seed}");
                 if (then.TryGetValue(at, out var known)) SessionPlay.Text(play.Replay(at)).ShouldBe(known, $"seed {seed}, at {at}");
                 var thinned = play.History() with { Events = [.. Thinned(play.Stored.Take((int)at))] };
-                SessionPlay.Text(SessionHistoryFold.Fold(thinned)!).ShouldBe(SessionPlay.Text(play.Replay(at)), $"seed {seed}, at {at}");
+                SessionPlay.Text(SessionHistoryFold.ReplayEvents(thinned)!).ShouldBe(SessionPlay.Text(play.Replay(at)), $"seed {seed}, at {at}");
             }
         }
 
@@ -115,27 +116,27 @@ public class SessionPropertyTests
             1 => new() { Taken = false, Locks = [new("host:a", new(99))] },
             _ => new() { Taken = true, Actions = random.Next(0, 3) == 0 ? [new("host:a", new(99), 1, 1, play.Now)] : [] },
         };
-        if (session.TargetsWaitSince is not null && random.Next(0, 3) == 0) return new SessionInput.TargetsSeen();
+        if (session.TargetsWaitSince is not null && random.Next(0, 3) == 0) return new SessionInput.TargetLocksChecked();
         return random.Next(0, 20) switch
         {
-            0 => new SessionInput.Asked(new PauseSession("p") { Actor = Operator }),
-            1 when random.Next(0, 6) == 0 => new SessionInput.Asked(new CancelSession("c") { Actor = Operator }),
-            2 => new SessionInput.Asked(new GiveDirective((DirectiveKind)random.Next(0, 4), "d") { Actor = Operator }),
-            3 => new SessionInput.Asked(new AnswerStep
+            0 => new SessionInput.CommandReceived(new PauseSession("p") { Actor = Operator }),
+            1 when random.Next(0, 6) == 0 => new SessionInput.CommandReceived(new CancelSession("c") { Actor = Operator }),
+            2 => new SessionInput.CommandReceived(new GiveDirective((DirectiveKind)random.Next(0, 4), "d") { Actor = Operator }),
+            3 => new SessionInput.CommandReceived(new AnswerStep
             {
                 Actor = Operator,
                 StepNumber = random.Next(0, 6),
                 Answer = random.Next(0, 5) switch { 0 => "maybe", 1 => null, _ => "yes" },
                 CouldNot = random.Next(0, 4) == 0 ? "no access" : null,
             }),
-            4 => new SessionInput.Asked(new RollBackSession(random.Next(0, 2) == 0 ? null : random.Next(0, 6), "r") { Actor = Operator }),
+            4 => new SessionInput.CommandReceived(new RollBackSession(random.Next(0, 2) == 0 ? null : random.Next(0, 6), "r") { Actor = Operator }),
             5 => new SessionInput.TimePassed(random.Next(0, 2) == 0 ? null : play.Now),
-            6 => new SessionInput.WorkerGone(worker, play.Assignment),
-            7 => new SessionInput.WorkerBack(worker, play.Assignment),
-            11 or 12 when random.Next(0, 4) == 0 => new SessionInput.WorkerWanted(worker, play.Assignment, random.Next(0, 2) == 0),
-            8 or 9 or 10 => new SessionInput.Offered(random.Next(0, 2) == 0 ? WorkerA : WorkerB, TransportChannel.Websocket),
-            11 or 12 when !session.Approvals.IsEmpty => new SessionInput.TaskSeen(AnyTask(random, play)),
-            _ => new SessionInput.Told(worker, AnyFrame(random, play)),
+            6 => new SessionInput.WorkerDisconnected(worker, play.Assignment),
+            7 => new SessionInput.WorkerReconnected(worker, play.Assignment),
+            11 or 12 when random.Next(0, 4) == 0 => new SessionInput.WorkerReleaseRequested(worker, play.Assignment, random.Next(0, 2) == 0),
+            8 or 9 or 10 => new SessionInput.WorkerOffered(random.Next(0, 2) == 0 ? WorkerA : WorkerB, TransportChannel.Websocket),
+            11 or 12 when !session.Approvals.IsEmpty => new SessionInput.ApprovalUpdated(AnyTask(random, play)),
+            _ => new SessionInput.FrameReceived(worker, AnyFrame(random, play)),
         };
     }
 
@@ -162,7 +163,7 @@ public class SessionPropertyTests
             _ => play.Result((StepOutcome)random.Next(0, 4), random.Next(0, 3) == 0 ? 1 : 0),
         };
         if (random.Next(0, 10) == 0)
-            frame = frame with { AssignmentId = AssignmentId.For(Number, random.Next(0, 4)) };
+            frame = frame with { AssignmentId = AssignmentId.ForSession(Number, random.Next(0, 4)) };
         return frame is StepResultFrame result && random.Next(0, 6) == 0
             ? result with
             {

@@ -23,7 +23,7 @@ public class SessionQuestionTests
         var play = Asking();
         play.State.ShouldBe(SessionState.Paused);
 
-        play.Ask(Yes).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(Yes).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.State.ShouldBe(SessionState.Executing);
         var step = play.It.Steps[1];
@@ -76,10 +76,11 @@ public class SessionQuestionTests
     {
         var play = Asking();
 
-        play.Ask(Yes with { Answer = answer, Values = Yes.Values.SetItem("host", host) }).ShouldBeOfType<Decision.Refused>().Refusal.Code.ShouldBe(code);
+        play.Ask(Yes with { Answer = answer, Values = Yes.Values.SetItem("host", host) })
+            .ShouldBeOfType<SessionDecision.Refused>().Refusal.Code.ShouldBe(code);
 
-        play.Ask(Yes with { StepNumber = 1 }).ShouldBeOfType<Decision.Refused>().Refusal.Code.ShouldBe("no_question");
-        play.Ask(new GiveDirective(DirectiveKind.Resume, "go") { Actor = Operator }).ShouldBeOfType<Decision.Refused>().Refusal.Code.ShouldBe("question_open");
+        play.Ask(Yes with { StepNumber = 1 }).ShouldBeOfType<SessionDecision.Refused>().Refusal.Code.ShouldBe("no_question");
+        play.Ask(new GiveDirective(DirectiveKind.Resume, "go") { Actor = Operator }).ShouldBeOfType<SessionDecision.Refused>().Refusal.Code.ShouldBe("question_open");
         play.State.ShouldBe(SessionState.Paused);
     }
 
@@ -87,12 +88,12 @@ public class SessionQuestionTests
     public void QuestionAfterAFailedStep_IsOpenOnceTheRunGoesOnWithoutThatStep()
     {
         var play = new SessionPlay(Plan(Step(1) with { OnFailure = OnFailure.Pause }, Manual(Step(2)), Step(3))).Ready().Fail();
-        play.Ask(Yes).ShouldBeOfType<Decision.Refused>().Refusal.Code.ShouldBe("no_question");
+        play.Ask(Yes).ShouldBeOfType<SessionDecision.Refused>().Refusal.Code.ShouldBe("no_question");
 
-        play.Ask(new GiveDirective(DirectiveKind.Resume, "it is known") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(new GiveDirective(DirectiveKind.Resume, "it is known") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.State.ShouldBe(SessionState.Paused);
-        play.Ask(Yes).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(Yes).ShouldBeOfType<SessionDecision.Accepted>();
         play.Succeed().State.ShouldBe(SessionState.Completed);
     }
 
@@ -101,8 +102,8 @@ public class SessionQuestionTests
     {
         var play = Asking(s => s with { Ask = s.Ask! with { By = "sre" } });
 
-        play.Ask(Yes).ShouldBeOfType<Decision.Refused>().Refusal.Code.ShouldBe("not_eligible");
-        play.Ask(Yes with { Actor = Operator with { Roles = ["operator", "sre"] } }).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(Yes).ShouldBeOfType<SessionDecision.Refused>().Refusal.Code.ShouldBe("not_eligible");
+        play.Ask(Yes with { Actor = Operator with { Roles = ["operator", "sre"] } }).ShouldBeOfType<SessionDecision.Accepted>();
     }
 
     [Fact]
@@ -110,13 +111,13 @@ public class SessionQuestionTests
     {
         var play = Asking(s => s with { Ask = s.Ask! with { TimeoutSeconds = 1800 } });
 
-        play.TimePasses(TimeSpan.FromMinutes(29)).ShouldBeOfType<Decision.NoOp>();
-        SessionMachine.NextDeadline(play.It)!.Value.At.ShouldBe(play.Last<SessionPaused>().At + TimeSpan.FromMinutes(30));
-        play.TimePasses(TimeSpan.FromMinutes(1)).ShouldBeOfType<Decision.Accepted>();
+        play.TimePasses(TimeSpan.FromMinutes(29)).ShouldBeOfType<SessionDecision.NoOp>();
+        SessionMachine.GetNextDeadline(play.It)!.Value.At.ShouldBe(play.Last<SessionPaused>().OccurredAt + TimeSpan.FromMinutes(30));
+        play.TimePasses(TimeSpan.FromMinutes(1)).ShouldBeOfType<SessionDecision.Accepted>();
 
         var step = play.It.Steps[1];
         (step.State, step.Outcome, step.Reason).ShouldBe((StepState.Failed, StepOutcome.NotRun, StepReason.Timeout));
-        play.Ask(Yes).ShouldBeOfType<Decision.Refused>();
+        play.Ask(Yes).ShouldBeOfType<SessionDecision.Refused>();
     }
 
     [Fact]
@@ -133,8 +134,8 @@ public class SessionQuestionTests
         play.It.Plan.Steps[2].Command.Argv.ShouldBe(["ping", "web-2"]);
 
         var vote = new DecideStep { Actor = Operator, StepNumber = 3, Approved = true };
-        play.Ask(vote).ShouldBeOfType<Decision.Refused>().Refusal.Code.ShouldBe("self_approval");
-        play.Ask(vote with { Actor = Operator with { Subject = "anna" } }).ShouldBeOfType<Decision.Ballot>();
+        play.Ask(vote).ShouldBeOfType<SessionDecision.Refused>().Refusal.Code.ShouldBe("self_approval");
+        play.Ask(vote with { Actor = Operator with { Subject = "anna" } }).ShouldBeOfType<SessionDecision.ForwardVote>();
     }
 
     [Fact]
@@ -144,11 +145,11 @@ public class SessionQuestionTests
 
         (play.State, play.It.Reason, play.It.Steps[1].RollbackState).ShouldBe((SessionState.Paused, SessionReason.StepFailed, StepState.Pending));
         play.It.Detail.ShouldBe("the rollback of step 2 (step 2) needs an answer");
-        play.Ask(new AnswerStep { Actor = Operator, StepNumber = 2, Notes = "at the panel" }).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(new AnswerStep { Actor = Operator, StepNumber = 2, Notes = "at the panel" }).ShouldBeOfType<SessionDecision.Accepted>();
 
         (play.State, play.It.Steps[1].State).ShouldBe((SessionState.Rollback, StepState.RolledBack));
         play.Last<RollbackCompleted>().ShouldSatisfyAllConditions(
-            e => e.By.ShouldBe("olga"),
+            e => e.CausedBy.ShouldBe("olga"),
             e => e.Detail.ShouldBe("done: at the panel"));
         play.Succeed();
         (play.State, play.It.Reason).ShouldBe((SessionState.Failed, SessionReason.RolledBack));
@@ -164,8 +165,8 @@ public class SessionQuestionTests
 
         (play.State, play.It.Reason, play.It.Steps[1].State).ShouldBe((SessionState.Paused, SessionReason.RollbackFailed, StepState.Succeeded));
         play.It.Detail.ShouldBe("step 2 was not rolled back: marked as failed: the valve is stuck");
-        play.Ask(new GiveDirective(DirectiveKind.Rollback, "it moves again") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
-        play.Ask(new AnswerStep { Actor = Operator, StepNumber = 2 }).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(new GiveDirective(DirectiveKind.Rollback, "it moves again") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
+        play.Ask(new AnswerStep { Actor = Operator, StepNumber = 2 }).ShouldBeOfType<SessionDecision.Accepted>();
         play.It.Steps[1].State.ShouldBe(StepState.RolledBack);
     }
 
@@ -177,9 +178,9 @@ public class SessionQuestionTests
     {
         var play = AskingBack();
 
-        play.Ask(new GiveDirective(directive, "go") { Actor = Operator }).ShouldBeOfType<Decision.Refused>().Refusal.Code.ShouldBe("question_open");
-        play.Ask(new RollBackSession(null, "go") { Actor = Operator }).ShouldBeOfType<Decision.Refused>().Refusal.Code.ShouldBe("question_open");
-        play.Ask(new CancelSession("leave it") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(new GiveDirective(directive, "go") { Actor = Operator }).ShouldBeOfType<SessionDecision.Refused>().Refusal.Code.ShouldBe("question_open");
+        play.Ask(new RollBackSession(null, "go") { Actor = Operator }).ShouldBeOfType<SessionDecision.Refused>().Refusal.Code.ShouldBe("question_open");
+        play.Ask(new CancelSession("leave it") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
     }
 
     [Fact]
@@ -187,7 +188,7 @@ public class SessionQuestionTests
     {
         var play = AskingBack(a => a with { TimeoutSeconds = 600 });
 
-        play.TimePasses(TimeSpan.FromMinutes(10)).ShouldBeOfType<Decision.Accepted>();
+        play.TimePasses(TimeSpan.FromMinutes(10)).ShouldBeOfType<SessionDecision.Accepted>();
 
         (play.State, play.It.Reason).ShouldBe((SessionState.Paused, SessionReason.RollbackFailed));
         play.Last<RollbackCompleted>().Reason.ShouldBe(StepReason.Timeout);
@@ -200,7 +201,7 @@ public class SessionQuestionTests
         play.Ask(Yes with { StepNumber = 1 });
 
         play.Ask(new RollBackSession(null, "the wrong house") { Actor = Operator });
-        play.Ask(new AnswerStep { Actor = Operator, StepNumber = 1 }).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(new AnswerStep { Actor = Operator, StepNumber = 1 }).ShouldBeOfType<SessionDecision.Accepted>();
 
         (play.State, play.It.Reason).ShouldBe((SessionState.Failed, SessionReason.RolledBack));
         play.Names().ShouldNotContain("session.queued");

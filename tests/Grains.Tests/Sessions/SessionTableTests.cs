@@ -40,11 +40,11 @@ public class SessionTableTests
             ),
             ("paused after a rejection", () => new SessionPlay(Steps(3, WithRollback).GatedAt(2)).Ready().Succeed().Vote(false)),
             ("paused after a lost worker", () =>
-                Then(new SessionPlay(Steps(3)).Ready(), p => p.Do(new SessionInput.WorkerGone(WorkerA, p.Assignment)))
+                Then(new SessionPlay(Steps(3)).Ready(), p => p.Do(new SessionInput.WorkerDisconnected(WorkerA, p.Assignment)))
             ),
             ("a rollback runs", () => new SessionPlay(Steps(3, WithRollback)).Ready().Succeed().Fail()),
             ("a rollback waits for a worker", () =>
-                Then(new SessionPlay(Steps(3, WithRollback)).Ready(), p => p.Do(new SessionInput.WorkerGone(WorkerA, p.Assignment)))
+                Then(new SessionPlay(Steps(3, WithRollback)).Ready(), p => p.Do(new SessionInput.WorkerDisconnected(WorkerA, p.Assignment)))
             ),
             ("completed", () => new SessionPlay(Steps(1)).Ready().Succeed()),
             ("failed", () => new SessionPlay(Steps(1)).Ready().Fail()),
@@ -53,21 +53,21 @@ public class SessionTableTests
 
     private static IEnumerable<(string Name, Func<SessionPlay, SessionInput> Make)> Inputs =>
     [
-        ("create", p => new SessionInput.Asked(new CreateSession { Actor = Operator, TicketId = "INC-1", Plan = p.It.Plan })),
-        ("vote on step 2", _ => new SessionInput.Asked(new DecideStep { Actor = Operator, StepNumber = 2, Approved = true })),
-        ("vote on step 9", _ => new SessionInput.Asked(new DecideStep { Actor = Operator, StepNumber = 9, Approved = true })),
-        ("pause", _ => new SessionInput.Asked(new PauseSession("x") { Actor = Operator })),
-        ("cancel", _ => new SessionInput.Asked(new CancelSession("x") { Actor = Operator })),
-        ("roll back", _ => new SessionInput.Asked(new RollBackSession(null, "x") { Actor = Operator })),
-        ("roll back step 1", _ => new SessionInput.Asked(new RollBackSession(1, "x") { Actor = Operator })),
-        ("answer step 2", _ => new SessionInput.Asked(new AnswerStep { Actor = Operator, StepNumber = 2, Answer = "yes" })),
-        ("step 2 is done", _ => new SessionInput.Asked(new AnswerStep { Actor = Operator, StepNumber = 2 })),
-        ("step 2 could not be done", _ => new SessionInput.Asked(new AnswerStep { Actor = Operator, StepNumber = 2, CouldNot = "no access" })),
-        ("directive retry", _ => new SessionInput.Asked(new GiveDirective(DirectiveKind.Retry, "x") { Actor = Operator })),
-        ("directive resume", _ => new SessionInput.Asked(new GiveDirective(DirectiveKind.Resume, "x") { Actor = Operator })),
-        ("directive rollback", _ => new SessionInput.Asked(new GiveDirective(DirectiveKind.Rollback, "x") { Actor = Operator })),
-        ("directive cancel", _ => new SessionInput.Asked(new GiveDirective(DirectiveKind.Cancel, "x") { Actor = Operator })),
-        ("a worker is offered", _ => new SessionInput.Offered(WorkerB, TransportChannel.Websocket)),
+        ("create", p => new SessionInput.CommandReceived(new CreateSession { Actor = Operator, TicketId = "INC-1", Plan = p.It.Plan })),
+        ("vote on step 2", _ => new SessionInput.CommandReceived(new DecideStep { Actor = Operator, StepNumber = 2, Approved = true })),
+        ("vote on step 9", _ => new SessionInput.CommandReceived(new DecideStep { Actor = Operator, StepNumber = 9, Approved = true })),
+        ("pause", _ => new SessionInput.CommandReceived(new PauseSession("x") { Actor = Operator })),
+        ("cancel", _ => new SessionInput.CommandReceived(new CancelSession("x") { Actor = Operator })),
+        ("roll back", _ => new SessionInput.CommandReceived(new RollBackSession(null, "x") { Actor = Operator })),
+        ("roll back step 1", _ => new SessionInput.CommandReceived(new RollBackSession(1, "x") { Actor = Operator })),
+        ("answer step 2", _ => new SessionInput.CommandReceived(new AnswerStep { Actor = Operator, StepNumber = 2, Answer = "yes" })),
+        ("step 2 is done", _ => new SessionInput.CommandReceived(new AnswerStep { Actor = Operator, StepNumber = 2 })),
+        ("step 2 could not be done", _ => new SessionInput.CommandReceived(new AnswerStep { Actor = Operator, StepNumber = 2, CouldNot = "no access" })),
+        ("directive retry", _ => new SessionInput.CommandReceived(new GiveDirective(DirectiveKind.Retry, "x") { Actor = Operator })),
+        ("directive resume", _ => new SessionInput.CommandReceived(new GiveDirective(DirectiveKind.Resume, "x") { Actor = Operator })),
+        ("directive rollback", _ => new SessionInput.CommandReceived(new GiveDirective(DirectiveKind.Rollback, "x") { Actor = Operator })),
+        ("directive cancel", _ => new SessionInput.CommandReceived(new GiveDirective(DirectiveKind.Cancel, "x") { Actor = Operator })),
+        ("a worker is offered", _ => new SessionInput.WorkerOffered(WorkerB, TransportChannel.Websocket)),
         ("ACK", p => Told(p, p.Ack())),
         ("worker says no", p => Told(p, p.Ack(false))),
         ("pre-flight good", p => Told(p, p.Preflight())),
@@ -78,21 +78,21 @@ public class SessionTableTests
         ("result good", p => Told(p, p.Result())),
         ("result bad", p => Told(p, p.Result(StepOutcome.Failed, 1))),
         ("result unknown", p => Told(p, p.Result(StepOutcome.Unknown, null))),
-        ("result under another fence", p => Told(p, p.Result() with { AssignmentId = AssignmentId.For(Number, 9) })),
+        ("result under another fence", p => Told(p, p.Result() with { AssignmentId = AssignmentId.ForSession(Number, 9) })),
         ("a lease began", p => Told(p, Lease(p, revoked: false))),
         ("a lease ended", p => Told(p, Lease(p, revoked: true))),
         ("task approved", p => Task(p, ApprovalState.Approved, null, true)),
         ("task rejected", p => Task(p, ApprovalState.Rejected, null, false)),
         ("task's SLA breached", p => Task(p, ApprovalState.Expired, "sla", null)),
-        ("worker gone", p => new SessionInput.WorkerGone(p.It.Placement.Worker ?? WorkerA, p.Assignment)),
-        ("worker back", p => new SessionInput.WorkerBack(p.It.Placement.Worker ?? WorkerA, p.Assignment)),
-        ("worker stops", p => new SessionInput.WorkerWanted(p.It.Placement.Worker ?? WorkerA, p.Assignment, IsStopping: true)),
-        ("its place is needed", p => new SessionInput.WorkerWanted(p.It.Placement.Worker ?? WorkerA, p.Assignment, IsStopping: false)),
+        ("worker gone", p => new SessionInput.WorkerDisconnected(p.It.Placement.Worker ?? WorkerA, p.Assignment)),
+        ("worker back", p => new SessionInput.WorkerReconnected(p.It.Placement.Worker ?? WorkerA, p.Assignment)),
+        ("worker stops", p => new SessionInput.WorkerReleaseRequested(p.It.Placement.Worker ?? WorkerA, p.Assignment, IsStopping: true)),
+        ("its place is needed", p => new SessionInput.WorkerReleaseRequested(p.It.Placement.Worker ?? WorkerA, p.Assignment, IsStopping: false)),
         ("its targets are free", p => Free(p)),
         ("an hour passes", p => new SessionInput.TimePassed(null)),
     ];
 
-    private static SessionInput.TargetsSeen Free(SessionPlay play)
+    private static SessionInput.TargetLocksChecked Free(SessionPlay play)
     {
         play.Targets = new() { Taken = true };
         return new();
@@ -148,12 +148,12 @@ public class SessionTableTests
         return page.ToString();
     }
 
-    private static string What(SessionPlay play, int from, Decision decision) => decision switch
+    private static string What(SessionPlay play, int from, SessionDecision decision) => decision switch
     {
-        Decision.Refused refused => $"refused `{refused.Refusal.Code}`",
-        Decision.Ballot ballot => $"the task `{ballot.Approval}` judges",
-        Decision.NoOp noOp => $"- ({noOp.Code})",
-        Decision.Settled => string.Join(", ", play.Names(from)) + "; refused `stale_assignment`",
+        SessionDecision.Refused refused => $"refused `{refused.Refusal.Code}`",
+        SessionDecision.ForwardVote ballot => $"the task `{ballot.Approval}` judges",
+        SessionDecision.NoOp noOp => $"- ({noOp.Code})",
+        SessionDecision.LateResultRecorded => string.Join(", ", play.Names(from)) + "; refused `stale_assignment`",
         _ when play.Events.Count == from => "-",
         _ => string.Join(", ", play.Names(from)),
     };
@@ -182,14 +182,14 @@ public class SessionTableTests
         Revoked = revoked,
     };
 
-    private static SessionInput.Told Told(SessionPlay play, SessionFrame frame) =>
+    private static SessionInput.FrameReceived Told(SessionPlay play, SessionFrame frame) =>
         new(play.It.Placement.Worker ?? play.It.Former?.Placement.Worker ?? WorkerA, frame);
 
-    private static SessionInput.TaskSeen Task(SessionPlay play, ApprovalState state, string? reason, bool? approved)
+    private static SessionInput.ApprovalUpdated Task(SessionPlay play, ApprovalState state, string? reason, bool? approved)
     {
-        if (play.It.Approvals.IsEmpty) return new SessionInput.TaskSeen(Foreign(state, reason));
+        if (play.It.Approvals.IsEmpty) return new SessionInput.ApprovalUpdated(Foreign(state, reason));
         var votes = (play.It.OpenApproval ?? play.It.Approvals[^1]).Votes;
-        return new SessionInput.TaskSeen(
+        return new SessionInput.ApprovalUpdated(
             play.Task(state, reason, approved is { } yes ? [.. votes, new("anna", "approver", yes, null, play.Now)] : votes)
         );
     }

@@ -15,7 +15,7 @@ public class SessionUnknownTests
         var play = new SessionPlay(Steps(2, s => WithRollback(s) with { MaxRetries = 3, OnFailure = OnFailure.Continue })).Ready();
         var result = play.Result(StepOutcome.Unknown, null, reason) with { Detail = "the answer did not come", ExecutionMs = 5 };
 
-        play.Tell(result).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(result).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.State.ShouldBe(SessionState.Paused);
         play.It.Detail.ShouldNotBeNull().ShouldContain("roll it back");
@@ -23,8 +23,8 @@ public class SessionUnknownTests
             s => s.Outcome.ShouldBe(StepOutcome.Unknown), s => s.Reason.ShouldBe(reason), s => s.Detail.ShouldBe("the answer did not come"));
         play.It.Placement.HasWorker.ShouldBeTrue("the worker is not lost");
         play.Names().ShouldNotContain("execution.rollback.started");
-        play.Tell(result).ShouldBeOfType<Decision.NoOp>("a repeated report is no other one");
-        play.Ask(new GiveDirective(DirectiveKind.Rollback, "it was there") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(result).ShouldBeOfType<SessionDecision.NoOp>("a repeated report is no other one");
+        play.Ask(new GiveDirective(DirectiveKind.Rollback, "it was there") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
         play.End(StepOutcome.Succeeded, 0).State.ShouldBe(SessionState.Failed);
     }
 

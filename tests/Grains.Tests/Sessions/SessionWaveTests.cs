@@ -20,7 +20,7 @@ public class SessionWaveTests
         play.State.ShouldBe(SessionState.Paused);
         play.It.Detail.ShouldBe("step 1 (step 1) failed");
 
-        play.Ask(new GiveDirective(DirectiveKind.Resume, "without web-1") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(new GiveDirective(DirectiveKind.Resume, "without web-1") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
         End(play, StepOutcome.Succeeded);
         play.State.ShouldBe(SessionState.Completed);
     }
@@ -32,7 +32,7 @@ public class SessionWaveTests
         End(play, StepOutcome.Failed);
         foreach (var _ in Enumerable.Range(3, 4)) End(play, StepOutcome.Succeeded);
 
-        play.Ask(new GiveDirective(DirectiveKind.Retry, "web-1 is repaired") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(new GiveDirective(DirectiveKind.Retry, "web-1 is repaired") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
 
         play.It.Run!.Key.ShouldBe(play.It.Run.Key with { Step = 1, Attempt = 2 });
         End(play, StepOutcome.Succeeded);
@@ -58,18 +58,18 @@ public class SessionWaveTests
         var play = new SessionPlay(Plan(Together(1), Together(2), Step(3))).Ready();
         Told(play, ("web-1", StepState.Succeeded), ("web-2", StepState.Failed), ("web-3", StepState.Succeeded));
         End(play, StepOutcome.Failed);
-        SessionFrames.Command(play.It, play.It.Run!).Hosts.ShouldBe(["web-1", "web-3"]);
+        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hosts.ShouldBe(["web-1", "web-3"]);
         Told(play, ("web-1", StepState.Succeeded), ("web-3", StepState.Succeeded));
         End(play, StepOutcome.Succeeded);
         play.State.ShouldBe(SessionState.Paused);
 
-        play.Ask(new GiveDirective(DirectiveKind.Retry, "again") { Actor = Operator }).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(new GiveDirective(DirectiveKind.Retry, "again") { Actor = Operator }).ShouldBeOfType<SessionDecision.Accepted>();
 
-        SessionFrames.Command(play.It, play.It.Run!).Hosts.ShouldBe(["web-2"]);
+        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hosts.ShouldBe(["web-2"]);
         Told(play, ("web-2", StepState.Succeeded));
         End(play, StepOutcome.Succeeded);
         play.It.Run!.Key.Step.ShouldBe(2);
-        SessionFrames.Command(play.It, play.It.Run!).Hosts.ShouldBe(["web-2"]);
+        SessionFrameFactory.CreateCommandFrame(play.It, play.It.Run!).Hosts.ShouldBe(["web-2"]);
     }
 
     /// <summary>Two steps for each of three hosts, and one behind them.</summary>
@@ -100,10 +100,10 @@ public class SessionWaveTests
             State = h.State,
             Outcome = h.State == StepState.Succeeded ? StepOutcome.Succeeded : StepOutcome.Failed,
         })],
-    }).ShouldBeOfType<Decision.Accepted>();
+    }).ShouldBeOfType<SessionDecision.Accepted>();
 
     private static void End(SessionPlay play, StepOutcome outcome) =>
-        play.Tell(play.Result(outcome, outcome == StepOutcome.Succeeded ? 0 : 1)).ShouldBeOfType<Decision.Accepted>();
+        play.Tell(play.Result(outcome, outcome == StepOutcome.Succeeded ? 0 : 1)).ShouldBeOfType<SessionDecision.Accepted>();
 
     private static string States(SessionPlay play) => string.Join(' ', play.It.Steps.Select(s => s.State.ToString().ToLowerInvariant()));
 }

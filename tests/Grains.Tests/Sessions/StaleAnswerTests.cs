@@ -13,15 +13,15 @@ public class StaleAnswerTests
     {
         var play = new SessionPlay(Plan(ManualBothWays(Step(1)), WithRollback(Step(2))));
         var stale = CouldNot(play);
-        play.Ask(stale with { CouldNot = null, Answer = "yes", Values = stale.Values.Add("host", "web-2") }).ShouldBeOfType<Decision.Accepted>();
+        play.Ask(stale with { CouldNot = null, Answer = "yes", Values = stale.Values.Add("host", "web-2") }).ShouldBeOfType<SessionDecision.Accepted>();
         play.Ready().Fail().Succeed();
 
-        var refusal = play.Try(stale).ShouldBeOfType<Decision.Refused>().Refusal;
+        var refusal = play.Try(stale).ShouldBeOfType<SessionDecision.Refused>().Refusal;
 
         refusal.Code.ShouldBe("no_question");
         refusal.Detail.ShouldContain("(olga answered it)");
         refusal.Detail.ShouldContain("for the rollback of step 1");
-        play.Try(CouldNot(play)).ShouldBeOfType<Decision.Accepted>();
+        play.Try(CouldNot(play)).ShouldBeOfType<SessionDecision.Accepted>();
     }
 
     [Fact]
@@ -30,11 +30,11 @@ public class StaleAnswerTests
         var play = new SessionPlay(Plan(Manual(Step(1)) with { OnFailure = OnFailure.Pause }));
         var stale = CouldNot(play);
         play.Ask(stale);
-        SessionViews.Of(play.It).QuestionId.ShouldBeNull();
+        SessionViewBuilder.BuildSessionView(play.It).QuestionId.ShouldBeNull();
         play.Ask(new GiveDirective(DirectiveKind.Retry, "again") { Actor = Operator });
 
-        play.Try(stale).ShouldBeOfType<Decision.Refused>().Refusal.Code.ShouldBe("no_question");
-        play.Try(stale with { QuestionId = null }).ShouldBeOfType<Decision.Accepted>("clients that send no question id keep working");
+        play.Try(stale).ShouldBeOfType<SessionDecision.Refused>().Refusal.Code.ShouldBe("no_question");
+        play.Try(stale with { QuestionId = null }).ShouldBeOfType<SessionDecision.Accepted>("clients that send no question id keep working");
     }
 
     [Fact]
@@ -42,12 +42,19 @@ public class StaleAnswerTests
     {
         var play = new SessionPlay(Plan(Manual(Step(1))));
 
-        var notice = SessionNotices.Outbox(play.It, 1, play.Events, []).ShouldHaveSingleItem();
+        var notice = SessionAuditAndOutboxBuilder.BuildOutboxRows(play.It, 1, play.Events, []).ShouldHaveSingleItem();
 
         using var payload = JsonDocument.Parse(notice.PayloadJson);
-        payload.RootElement.GetProperty("link").GetString().ShouldBe($"/executions/7?step=1&question={SessionViews.Of(play.It).QuestionId}");
+        payload.RootElement.GetProperty("link").GetString().ShouldBe($"/executions/7?step=1&question={SessionViewBuilder.BuildSessionView(play.It).QuestionId}");
     }
 
     private static AnswerStep CouldNot(SessionPlay play) =>
-        new() { Actor = Operator, StepNumber = 1, CouldNot = "no access", QuestionId = SessionViews.Of(play.It).QuestionId.ShouldNotBeNull() };
+        new()
+        {
+            Actor = Operator,
+            StepNumber = 1,
+            CouldNot = "no access",
+            QuestionId =
+            SessionViewBuilder.BuildSessionView(play.It).QuestionId.ShouldNotBeNull()
+        };
 }

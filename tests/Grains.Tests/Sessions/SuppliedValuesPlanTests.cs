@@ -92,7 +92,7 @@ public sealed class SuppliedValuesPlanTests
         {
             Runbook = runbook,
             Version = 1,
-            RunbookDigest = RunbookCanonical.Digest(runbook),
+            RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
             Profile = EnvironmentProfile.DevFlex,
             Policy = PolicyData.Default,
             Hosts = SampleInventory.Of(TargetEnvironment.Dev),
@@ -100,22 +100,23 @@ public sealed class SuppliedValuesPlanTests
         compiled.Problems.ShouldBeEmpty();
         var plan = compiled.Plan!;
         HashSet<int> question = [plan.Steps.First(step => step.Ask is not null).Number];
-        return [.. plan.Steps.Where(step => SuppliedValues.FindDerived(plan, question, [step.Number]) is not null).Select(step => step.Name)];
+        return [.. plan.Steps.Where(step => AnswerDependencyAnalyzer.FindDependentStep(plan, question, [step.Number]) is not null)
+            .Select(step => step.Name)];
     }
 
-    private static Runbook Load(string id, string body, IUsableRunbooks? usable)
+    private static Runbook Load(string id, string body, IUsedRunbookResolver? usable)
     {
         var yaml = $"runbook_id: {id}\ntitle: Test\n{body.Replace("{{QUESTION}}", Question, StringComparison.Ordinal)}";
-        var loaded = RunbookLoader.Load(yaml, usable: usable);
+        var loaded = RunbookLoader.Load(yaml, usableRunbooks: usable);
         loaded.Problems.ShouldBeEmpty();
-        return RunbookLoader.LoadStored(RunbookCanonical.ToJson(loaded.Runbook!)).Runbook!;
+        return RunbookLoader.LoadStored(CanonicalRunbookSerializer.ToJson(loaded.Runbook!)).Runbook!;
     }
 
-    private sealed class UsedRunbook(Runbook runbook) : IUsableRunbooks
+    private sealed class UsedRunbook(Runbook runbook) : IUsedRunbookResolver
     {
         public IEnumerable<string> Ids => [runbook.RunbookId];
 
-        public UsableRunbook? Find(string runbookId, out string? problem)
+        public VersionedRunbook? FindLatestVersion(string runbookId, out string? problem)
         {
             problem = null;
             return new(runbook, 1);

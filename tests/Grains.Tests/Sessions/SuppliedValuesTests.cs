@@ -25,11 +25,11 @@ public class SuppliedValuesTests
         play.Ready().Tell(play.Result() with { Outputs = [new("name", "web-2")] });
         var vote = new DecideStep { Actor = Operator, StepNumber = 3, Approved = true };
 
-        var refusal = play.Try(vote).ShouldBeOfType<Decision.Refused>().Refusal;
+        var refusal = play.Try(vote).ShouldBeOfType<SessionDecision.Refused>().Refusal;
 
         (refusal.Code, refusal.Detail).ShouldBe(("self_approval", "step 3 depends on your answer to step 1, so another person must approve it"));
-        play.Try(vote with { Approved = false }).ShouldBeOfType<Decision.Ballot>();
-        play.Try(vote with { Actor = Operator with { Subject = "anna" } }).ShouldBeOfType<Decision.Ballot>();
+        play.Try(vote with { Approved = false }).ShouldBeOfType<SessionDecision.ForwardVote>();
+        play.Try(vote with { Actor = Operator with { Subject = "anna" } }).ShouldBeOfType<SessionDecision.ForwardVote>();
     }
 
     [Theory]
@@ -122,14 +122,15 @@ public class SuppliedValuesTests
         play.It.Approvals[0].State.ShouldBe(ApprovalState.Approved);
         var answer = Answer with { StepNumber = 2 };
 
-        play.Try(answer with { Actor = Operator with { Subject = "anna" } }).ShouldBeOfType<Decision.Refused>().Refusal.Code.ShouldBe("self_approval");
-        play.Try(answer).ShouldBeOfType<Decision.Accepted>();
+        play.Try(answer with { Actor = Operator with { Subject = "anna" } }).ShouldBeOfType<SessionDecision.Refused>().Refusal.Code.ShouldBe("self_approval");
+        play.Try(answer).ShouldBeOfType<SessionDecision.Accepted>();
     }
 
     private static bool IsDerived(string writer, string reader) => IsDerived(Plan(
         Manual(Step(1)), Script(2, writer.Replace("VALUE", "{{steps.up.host}}", StringComparison.Ordinal), "steps.up.host"), Script(3, reader)));
 
-    private static bool IsDerived(SessionPlan plan) => SuppliedValues.FindDerived(plan, new HashSet<int> { 1 }, [plan.Steps.Length]) is not null;
+    private static bool IsDerived(SessionPlan plan) =>
+        AnswerDependencyAnalyzer.FindDependentStep(plan, new HashSet<int> { 1 }, [plan.Steps.Length]) is not null;
 
     private static PlannedStep Script(int number, string text, params string[] needs)
     {

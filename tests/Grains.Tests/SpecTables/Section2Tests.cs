@@ -174,7 +174,7 @@ public class Section2Tests
             worker.Script = _ => new(20);
             await c.Start(Steps(1));
             await c.Pass(1);
-            await c.Host.GetGrain<IAgentWorker>(worker.Id.Value).Drain(Operator, "test");
+            await c.Host.GetGrain<IAgentWorker>(worker.Id.Value).DrainAsync(Operator, "test");
             await c.Start(Steps(1), 2);
             await c.Until(1, SessionState.Completed);
             await c.Pass(60);
@@ -197,5 +197,5 @@ public class Section2Tests
     }
 
     private static async Task<WorkerView> Of(VirtualCluster c, VirtualWorker worker) =>
-        (await c.Host.GetGrain<IAgentWorker>(worker.Id.Value).View())!;
+        (await c.Host.GetGrain<IAgentWorker>(worker.Id.Value).GetWorkerViewAsync())!;
 }

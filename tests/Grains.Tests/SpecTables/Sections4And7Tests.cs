@@ -42,7 +42,7 @@ public class Sections4And7Tests
         },
         ["7.1 the wait after a third failure is 45 s"] = c =>
         {
-            Options.Backoff(3).ShouldBe(TimeSpan.FromSeconds(45));
+            Options.GetAssignmentBackoff(3).ShouldBe(TimeSpan.FromSeconds(45));
             return Task.CompletedTask;
         },
         ["7.1 a worker that was offline within the last 60 s is skipped"] = async c =>
@@ -146,8 +146,8 @@ public class Sections4And7Tests
         ["7.4 a create repeated under its key makes one session"] = async c =>
         {
             var create = new CreateSession { Actor = Operator, TicketId = "INC-1", Plan = Steps(1), Idempotency = new("key", "digest", "POST") };
-            var first = await c.Session(1).Execute(create);
-            var second = await c.Session(2).Execute(create);
+            var first = await c.Session(1).ExecuteCommandAsync(create);
+            var second = await c.Session(2).ExecuteCommandAsync(create);
             first.View!.SessionId.Value.ShouldBe(1);
             second.Replayed.ShouldBeTrue();
             c.Events(2).ShouldBeEmpty();

@@ -200,10 +200,10 @@ public class UserComplaints
             worker.Script = _ => new(20);
             await c.Start(Steps(2, s => s with { TimeoutSeconds = 100 }));
             await c.Pass(1);
-            (await c.Host.GetGrain<IAgentWorker>(worker.Id.Value).Drain(Operator, "upgrade")).Refusal.ShouldBeNull();
+            (await c.Host.GetGrain<IAgentWorker>(worker.Id.Value).DrainAsync(Operator, "upgrade")).Refusal.ShouldBeNull();
             await c.Until(SessionState.Completed);
             worker.Ran.Count.ShouldBe(2);
-            (await c.Host.GetGrain<IAgentWorker>(worker.Id.Value).Unregister()).Refusal.ShouldBeNull();
+            (await c.Host.GetGrain<IAgentWorker>(worker.Id.Value).UnregisterAsync()).Refusal.ShouldBeNull();
         });
 
     [Theory]

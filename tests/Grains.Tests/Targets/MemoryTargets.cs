@@ -32,7 +32,8 @@ internal sealed class MemoryTargets : ITargetStore
         }
     }
 
-    public Task<ImmutableArray<TargetLockView>> Take(TenantId tenant, SessionId session, ImmutableArray<string> targets, DateTimeOffset now) =>
+    public Task<ImmutableArray<TargetLockView>> AcquireLocksAsync(
+        TenantId tenant, SessionId session, ImmutableArray<string> targets, DateTimeOffset now) =>
         Do(() =>
         {
             var others = targets
@@ -46,23 +47,25 @@ internal sealed class MemoryTargets : ITargetStore
             return [];
         });
 
-    public Task<ImmutableArray<TargetLockView>> Holders(TenantId tenant, ImmutableArray<string> targets) => Do(() =>
+    public Task<ImmutableArray<TargetLockView>> GetLockHoldersAsync(TenantId tenant, ImmutableArray<string> targets) => Do(() =>
         targets.Where(t => _locks.ContainsKey((tenant, t))).Select(t => new TargetLockView(t, _locks[(tenant, t)])).ToImmutableArray());
 
-    public Task Free(TenantId tenant, SessionId session) => Do(() =>
+    public Task ReleaseLocksAsync(TenantId tenant, SessionId session) => Do(() =>
     {
         foreach (var held in _locks.Where(l => l.Key.Tenant == tenant && l.Value == session).Select(l => l.Key).ToList()) _locks.Remove(held);
         return true;
     });
 
-    public Task FreeOthers(TenantId tenant, SessionId session, ImmutableArray<string> kept, DateTimeOffset before) => Do(() =>
+    public Task ReleaseLocksExceptAsync(TenantId tenant, SessionId session, ImmutableArray<string> retainedTargets, DateTimeOffset acquiredBefore) =>
+        Do(() =>
     {
-        foreach (var (key, _) in _locks.Where(l => l.Key.Tenant == tenant && l.Value == session && !kept.Contains(l.Key.Target)).ToList())
+        foreach (var (key, _) in _locks.Where(l => l.Key.Tenant == tenant && l.Value == session && !retainedTargets.Contains(l.Key.Target)).ToList())
             _locks.Remove(key);
         return true;
     });
 
-    public Task Record(TenantId tenant, ImmutableArray<string> targets, SessionId session, int step, int attempt, DateTimeOffset at) =>
+    public Task RecordAttemptAsync(
+        TenantId tenant, ImmutableArray<string> targets, SessionId session, int step, int attempt, DateTimeOffset timestamp) =>
         Do(() =>
         {
             if (RecordsDown)
@@ -77,11 +80,11 @@ internal sealed class MemoryTargets : ITargetStore
                         && a.Action.Attempt == attempt
                     )
                 )
-                    _actions.Add((tenant, new(target, session, step, attempt, at)));
+                    _actions.Add((tenant, new(target, session, step, attempt, timestamp)));
             return true;
         });
 
-    public Task<ImmutableArray<TargetAction>> Since(
+    public Task<ImmutableArray<TargetAction>> GetActionsSinceAsync(
         TenantId tenant,
         ImmutableArray<string> targets,
         DateTimeOffset since,

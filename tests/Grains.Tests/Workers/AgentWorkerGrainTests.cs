@@ -19,28 +19,28 @@ public class AgentWorkerGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
         var worker = host.Worker("worker-a");
-        await worker.Register(Registration());
+        await worker.RegisterWorkerAsync(Registration());
         host.Time.Advance(TimeSpan.FromMilliseconds(44_999));
-        (await worker.View())!.State.ShouldBe(WorkerState.Idle);
+        (await worker.GetWorkerViewAsync())!.State.ShouldBe(WorkerState.Idle);
 
         host.Time.Advance(TimeSpan.FromMilliseconds(1));
 
-        (await worker.View())!.State.ShouldBe(WorkerState.Offline);
+        (await worker.GetWorkerViewAsync())!.State.ShouldBe(WorkerState.Offline);
     }
 
     [Fact]
     public async Task B04_OrchestratorRestarts_WorkerSilentForTwentySecondsIsNotOffline()
     {
         await using var host = await GrainsHost.StartAsync();
-        await host.Worker("worker-a").Register(Registration());
+        await host.Worker("worker-a").RegisterWorkerAsync(Registration());
         host.Time.Advance(TimeSpan.FromSeconds(40));
-        await host.Worker("worker-a").View();
+        await host.Worker("worker-a").GetWorkerViewAsync();
         await host.RestartAsync();
-        (await host.Worker("worker-a").View())!.State.ShouldBe(WorkerState.Idle);
+        (await host.Worker("worker-a").GetWorkerViewAsync())!.State.ShouldBe(WorkerState.Idle);
 
         host.Time.Advance(TimeSpan.FromSeconds(20));
 
-        (await host.Worker("worker-a").View())!.State.ShouldBe(WorkerState.Idle);
+        (await host.Worker("worker-a").GetWorkerViewAsync())!.State.ShouldBe(WorkerState.Idle);
     }
 
     [Fact]
@@ -48,8 +48,8 @@ public class AgentWorkerGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
         var worker = await Holding(host);
-        await worker.CloseChannel("c1", "connection reset");
-        await worker.View();
+        await worker.CloseChannelAsync("c1", "connection reset");
+        await worker.GetWorkerViewAsync();
 
         host.Time.Advance(TimeSpan.FromSeconds(5));
 
@@ -61,8 +61,8 @@ public class AgentWorkerGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
         var worker = await Holding(host);
-        await worker.CloseChannel("c1", "connection reset");
-        await worker.OpenChannel("c2", host.Host.CreateObjectReference<IAgentChannel>(new RecordingChannel()), TransportChannel.Websocket);
+        await worker.CloseChannelAsync("c1", "connection reset");
+        await worker.OpenChannelAsync("c2", host.Host.CreateObjectReference<IAgentChannel>(new RecordingChannel()), TransportChannel.Websocket);
 
         (await host.Sessions.Next()).ShouldBe($"1 back {First}");
     }
@@ -72,17 +72,17 @@ public class AgentWorkerGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
         var worker = await Holding(host);
-        (await worker.Reserve(Place(Second, 2))).Reserved.ShouldBeTrue();
-        await worker.OpenChannel("c2", host.Host.CreateObjectReference<IAgentChannel>(new RecordingChannel()), TransportChannel.Websocket);
+        (await worker.ReserveSlotAsync(Place(Second, 2))).Reserved.ShouldBeTrue();
+        await worker.OpenChannelAsync("c2", host.Host.CreateObjectReference<IAgentChannel>(new RecordingChannel()), TransportChannel.Websocket);
         (await host.Sessions.Next()).ShouldBe($"1 back {First}");
-        await worker.CloseChannel("c2", "connection reset");
-        await worker.View();
+        await worker.CloseChannelAsync("c2", "connection reset");
+        await worker.GetWorkerViewAsync();
 
         host.Time.Advance(TimeSpan.FromSeconds(5));
 
         // Had the other session heard of either, its word would stand here or would have come first.
         (await host.Sessions.Next()).ShouldBe($"1 lost {First}");
-        (await worker.View())!.CurrentLoad.ShouldBe(2);
+        (await worker.GetWorkerViewAsync())!.CurrentLoad.ShouldBe(2);
     }
 
     /// <summary>Otherwise a place could be given back twice, the second time another one (docs/internals/simulation.md).</summary>
@@ -91,14 +91,14 @@ public class AgentWorkerGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
         var worker = await Holding(host);
-        var first = await worker.Reserve(Place(Second, 2));
-        var again = await worker.Reserve(Place(Second, 2));
+        var first = await worker.ReserveSlotAsync(Place(Second, 2));
+        var again = await worker.ReserveSlotAsync(Place(Second, 2));
 
-        await worker.GiveBack(Second, first.Reservation);
-        (await worker.View())!.CurrentLoad.ShouldBe(2);
+        await worker.CancelReservationAsync(Second, first.Reservation);
+        (await worker.GetWorkerViewAsync())!.CurrentLoad.ShouldBe(2);
 
-        await worker.GiveBack(Second, again.Reservation);
-        (await worker.View())!.CurrentLoad.ShouldBe(1);
+        await worker.CancelReservationAsync(Second, again.Reservation);
+        (await worker.GetWorkerViewAsync())!.CurrentLoad.ShouldBe(1);
     }
 
     /// <summary>A place whose session has left would be kept for ever when the word of it was lost (docs/internals/simulation.md).</summary>
@@ -110,8 +110,8 @@ public class AgentWorkerGrainTests
         var worker = await Holding(host);
         for (var beat = 0; beat < 9; beat++)
         {
-            await worker.Heartbeat(Beat() with { Sessions = named ? [new(new(1), First)] : [] });
-            await worker.ChannelAlive("c1", 1);
+            await worker.RecordHeartbeatAsync(Beat() with { Sessions = named ? [new(new(1), First)] : [] });
+            await worker.RecordChannelPongAsync("c1", 1);
             await Task.Delay(TimeSpan.FromSeconds(15), host.Time);
         }
 
@@ -126,10 +126,10 @@ public class AgentWorkerGrainTests
         for (var ping = 0; ping < 10; ping++)
         {
             await Task.Delay(TimeSpan.FromSeconds(5), host.Time);
-            await worker.ChannelAlive("c1", 1);
+            await worker.RecordChannelPongAsync("c1", 1);
         }
 
-        await worker.Heartbeat(Beat() with { Sessions = [new(new(1), First)] });
+        await worker.RecordHeartbeatAsync(Beat() with { Sessions = [new(new(1), First)] });
         await Task.Delay(TimeSpan.FromSeconds(1), host.Time);
 
         host.Sessions.All.ShouldBe([$"1 lost {First}", $"1 back {First}", $"1 kept {First}"]);
@@ -142,7 +142,7 @@ public class AgentWorkerGrainTests
         var worker = await Holding(host);
         host.Stores.OpenPlaces.Add(new OpenAssignment(First, new(1), new("demo")));
         host.Stores.Faults.Enqueue(AppendOutcome.Conflict);
-        (await worker.Drain(Admin, "x")).Refusal!.Code.ShouldBe("unavailable");
+        (await worker.DrainAsync(Admin, "x")).Refusal!.Code.ShouldBe("unavailable");
 
         // Nobody calls the worker any more: it is silent, and no deadline of its session is near.
         await Task.Delay(TimeSpan.FromSeconds(46), host.Time);
@@ -158,7 +158,7 @@ public class AgentWorkerGrainTests
         await Holding(host);
         host.Stores.OpenPlaces.Add(new OpenAssignment(First, new(1), new("demo")));
         await host.RestartAsync();
-        await host.Worker("worker-a").View();
+        await host.Worker("worker-a").GetWorkerViewAsync();
 
         host.Time.Advance(TimeSpan.FromSeconds(45));
 
@@ -171,9 +171,9 @@ public class AgentWorkerGrainTests
         await using var host = await GrainsHost.StartAsync();
         var worker = await Holding(host);
         var later = new RecordingChannel();
-        await worker.OpenChannel("c2", host.Host.CreateObjectReference<IAgentChannel>(later), TransportChannel.Websocket);
+        await worker.OpenChannelAsync("c2", host.Host.CreateObjectReference<IAgentChannel>(later), TransportChannel.Websocket);
 
-        (await worker.Deliver(Cancel(First))).ShouldBeTrue();
+        (await worker.DeliverFrameAsync(Cancel(First))).ShouldBeTrue();
 
         (await later.Arrived.WaitAsync(TimeSpan.FromSeconds(30))).ShouldBeTrue();
         (await _channel.Closed.Task.WaitAsync(TimeSpan.FromSeconds(30))).ShouldContain("replaced");
@@ -186,7 +186,7 @@ public class AgentWorkerGrainTests
         await using var host = await GrainsHost.StartAsync();
         var worker = await Holding(host);
 
-        var reply = await worker.Heartbeat(new AgentHeartbeat { CurrentLoad = 2, Sessions = [new(new(1), First), new(new(2), Second)] });
+        var reply = await worker.RecordHeartbeatAsync(new AgentHeartbeat { CurrentLoad = 2, Sessions = [new(new(1), First), new(new(2), Second)] });
 
         reply.Revoked.ShouldBe([Second]);
         reply.State.ShouldBe(WorkerState.Assigned);
@@ -197,12 +197,12 @@ public class AgentWorkerGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
         var worker = await Holding(host);
-        await worker.Heartbeat(Beat() with { Sessions = [new(new(1), First, Waits: true), new(new(2), Second)] });
+        await worker.RecordHeartbeatAsync(Beat() with { Sessions = [new(new(1), First, Waits: true), new(new(2), Second)] });
         var now = host.Time.GetUtcNow();
 
-        (await worker.LetsWait(First, now)).ShouldBe(true);
-        (await worker.LetsWait(Second, now - TimeSpan.FromSeconds(1))).ShouldBe(false);
-        (await worker.LetsWait(Second, now)).ShouldBeNull();
+        (await worker.IsCommandQueuedAsync(First, now)).ShouldBe(true);
+        (await worker.IsCommandQueuedAsync(Second, now - TimeSpan.FromSeconds(1))).ShouldBe(false);
+        (await worker.IsCommandQueuedAsync(Second, now)).ShouldBeNull();
     }
 
     [Fact]
@@ -210,21 +210,21 @@ public class AgentWorkerGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
 
-        (await host.Worker("w").Heartbeat(Beat())).State.ShouldBeNull();
-        (await host.Worker("w").OpenChannel("c", host.Host.CreateObjectReference<IAgentChannel>(_channel), TransportChannel.Websocket)).Refusal!.Code
+        (await host.Worker("w").RecordHeartbeatAsync(Beat())).State.ShouldBeNull();
+        (await host.Worker("w").OpenChannelAsync("c", host.Host.CreateObjectReference<IAgentChannel>(_channel), TransportChannel.Websocket)).Refusal!.Code
             .ShouldBe("worker_not_registered");
-        (await host.Worker("w").View()).ShouldBeNull();
+        (await host.Worker("w").GetWorkerViewAsync()).ShouldBeNull();
     }
 
     [Fact]
     public async Task B07_SecondCertificate_RefusedAndTheFirstStaysAlsoInTheStore()
     {
         await using var host = await GrainsHost.StartAsync();
-        await host.Worker("worker-a").Register(Registration());
+        await host.Worker("worker-a").RegisterWorkerAsync(Registration());
 
-        (await host.Worker("worker-a").Register(Registration("key-2"))).Refusal!.Code.ShouldBe("worker_mismatch");
+        (await host.Worker("worker-a").RegisterWorkerAsync(Registration("key-2"))).Refusal!.Code.ShouldBe("worker_mismatch");
 
-        (await host.Stores.Load(new WorkerId("worker-a")))!.Registration.CertificateKey.ShouldBe("key-1");
+        (await host.Stores.LoadWorkerAsync(new WorkerId("worker-a")))!.Registration.CertificateKey.ShouldBe("key-1");
     }
 
     [Fact]
@@ -232,13 +232,13 @@ public class AgentWorkerGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
         var worker = host.Worker("worker-a");
-        await worker.Register(Registration());
-        var record = (await host.Stores.Load(new WorkerId("worker-a")))!;
-        await host.Stores.Save(record with { Version = 2, State = WorkerState.Draining, Reason = "by the other" }, []);
+        await worker.RegisterWorkerAsync(Registration());
+        var record = (await host.Stores.LoadWorkerAsync(new WorkerId("worker-a")))!;
+        await host.Stores.SaveWorkerAsync(record with { Version = 2, State = WorkerState.Draining, Reason = "by the other" }, []);
 
-        (await worker.Drain(Admin, "mine")).Refusal!.Code.ShouldBe("unavailable");
+        (await worker.DrainAsync(Admin, "mine")).Refusal!.Code.ShouldBe("unavailable");
 
-        (await worker.Drain(Admin, "mine")).View!.Reason.ShouldBe("by the other");
+        (await worker.DrainAsync(Admin, "mine")).View!.Reason.ShouldBe("by the other");
     }
 
     [Fact]
@@ -246,16 +246,16 @@ public class AgentWorkerGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
         var worker = await Holding(host);
-        (await worker.Drain(Admin, "maintenance")).View!.State.ShouldBe(WorkerState.Draining);
-        (await worker.Drain(Admin, "again")).Refusal.ShouldBeNull();
-        (await worker.Reserve(Place(Second, 2))).Rule.ShouldBe("draining");
-        (await worker.Unregister()).Refusal!.Code.ShouldBe("worker_has_sessions");
+        (await worker.DrainAsync(Admin, "maintenance")).View!.State.ShouldBe(WorkerState.Draining);
+        (await worker.DrainAsync(Admin, "again")).Refusal.ShouldBeNull();
+        (await worker.ReserveSlotAsync(Place(Second, 2))).Rule.ShouldBe("draining");
+        (await worker.UnregisterAsync()).Refusal!.Code.ShouldBe("worker_has_sessions");
 
-        await worker.Release(First);
+        await worker.ReleaseSlotAsync(First);
 
         // The leave is stored in the background, before the next decision.
-        (await worker.Undrain(Admin, "too late")).Refusal!.Code.ShouldBe("worker_not_registered");
-        (await host.Directory.List()).ShouldBeEmpty();
+        (await worker.StopDrainingAsync(Admin, "too late")).Refusal!.Code.ShouldBe("worker_not_registered");
+        (await host.Directory.ListWorkersAsync()).ShouldBeEmpty();
     }
 
     [Fact]
@@ -265,11 +265,11 @@ public class AgentWorkerGrainTests
         var worker = await Holding(host);
         host.Stores.Faults.Enqueue(AppendOutcome.Unavailable);
 
-        (await worker.Drain(Admin, "x")).Refusal!.Code.ShouldBe("unavailable");
+        (await worker.DrainAsync(Admin, "x")).Refusal!.Code.ShouldBe("unavailable");
 
-        (await worker.Deliver(Cancel(First))).ShouldBeTrue();
-        (await worker.View())!.CurrentLoad.ShouldBe(1);
-        (await worker.Drain(Admin, "x")).View!.State.ShouldBe(WorkerState.Draining);
+        (await worker.DeliverFrameAsync(Cancel(First))).ShouldBeTrue();
+        (await worker.GetWorkerViewAsync())!.CurrentLoad.ShouldBe(1);
+        (await worker.DrainAsync(Admin, "x")).View!.State.ShouldBe(WorkerState.Draining);
     }
 
     [Fact]
@@ -278,11 +278,11 @@ public class AgentWorkerGrainTests
         await using var host = await GrainsHost.StartAsync();
         var worker = await Holding(host);
         host.Stores.LostAnswers = 1;
-        (await worker.Drain(Admin, "x")).Refusal!.Code.ShouldBe("unavailable");
+        (await worker.DrainAsync(Admin, "x")).Refusal!.Code.ShouldBe("unavailable");
 
-        await worker.Heartbeat(Beat());
+        await worker.RecordHeartbeatAsync(Beat());
 
-        (await worker.View())!.State.ShouldBe(WorkerState.Draining);
+        (await worker.GetWorkerViewAsync())!.State.ShouldBe(WorkerState.Draining);
     }
 
     /// <summary>
@@ -297,12 +297,12 @@ public class AgentWorkerGrainTests
         var worker = await Holding(host);
         if (stored) host.Stores.LostAnswers = 1;
         else host.Stores.Faults.Enqueue(AppendOutcome.Unavailable);
-        (await worker.Drain(Admin, "x")).Refusal!.Code.ShouldBe("unavailable");
+        (await worker.DrainAsync(Admin, "x")).Refusal!.Code.ShouldBe("unavailable");
 
-        (await worker.Reserve(Place(Second, 2))).Rule.ShouldBe("draining");
+        (await worker.ReserveSlotAsync(Place(Second, 2))).Rule.ShouldBe("draining");
 
-        await worker.Heartbeat(Beat());
-        (await worker.Reserve(Place(Second, 2))).Rule.ShouldBe(stored ? "draining" : null);
+        await worker.RecordHeartbeatAsync(Beat());
+        (await worker.ReserveSlotAsync(Place(Second, 2))).Rule.ShouldBe(stored ? "draining" : null);
     }
 
     /// <summary>
@@ -313,16 +313,16 @@ public class AgentWorkerGrainTests
     {
         await using var host = await GrainsHost.StartAsync();
         var worker = host.Worker("worker-a");
-        await worker.Register(Registration());
+        await worker.RegisterWorkerAsync(Registration());
         host.Stores.LostAnswers = 1;
-        (await worker.Register(Registration() with { Version = "2" })).Refusal!.Code.ShouldBe("unavailable");
+        (await worker.RegisterWorkerAsync(Registration() with { Version = "2" })).Refusal!.Code.ShouldBe("unavailable");
         host.Time.Advance(TimeSpan.FromSeconds(10));
 
-        await worker.Heartbeat(Beat());
-        await worker.View();
+        await worker.RecordHeartbeatAsync(Beat());
+        await worker.GetWorkerViewAsync();
         host.Time.Advance(TimeSpan.FromSeconds(44));
 
-        (await worker.View())!.State.ShouldBe(WorkerState.Idle);
+        (await worker.GetWorkerViewAsync())!.State.ShouldBe(WorkerState.Idle);
     }
 
     /// <summary>Otherwise the row says offline for as long as nothing else changes (found by the simulator's model, seed 31).</summary>
@@ -330,33 +330,33 @@ public class AgentWorkerGrainTests
     public Task WhatWasObserved_CouldNotBeStored_IsStoredWithTheNextHeartbeat() => GrainsHost.Seeded(1, async host =>
     {
         var worker = host.Worker("worker-a");
-        await worker.Register(Registration());
+        await worker.RegisterWorkerAsync(Registration());
         await Task.Delay(TimeSpan.FromSeconds(46), host.Time);
         (await Row(host)).ShouldBe(WorkerState.Offline);
         host.Stores.Faults.Enqueue(AppendOutcome.Unavailable);
         host.Stores.Faults.Enqueue(AppendOutcome.Unavailable);
-        await worker.Heartbeat(Beat());
+        await worker.RecordHeartbeatAsync(Beat());
         await Task.Delay(TimeSpan.FromSeconds(1), host.Time);
         (await Row(host)).ShouldBe(WorkerState.Offline);
 
-        await worker.Heartbeat(Beat());
+        await worker.RecordHeartbeatAsync(Beat());
         await Task.Delay(TimeSpan.FromSeconds(1), host.Time);
 
         (await Row(host)).ShouldBe(WorkerState.Idle);
         return true;
     });
 
-    private static async Task<WorkerState> Row(GrainsHost host) => (await host.Stores.Load(new WorkerId("worker-a")))!.State;
+    private static async Task<WorkerState> Row(GrainsHost host) => (await host.Stores.LoadWorkerAsync(new WorkerId("worker-a")))!.State;
 
     [Fact]
     public async Task EveryDecision_LeavesAnAuditRow()
     {
         await using var host = await GrainsHost.StartAsync();
         var worker = host.Worker("worker-a");
-        await worker.Register(Registration());
-        await worker.Drain(Admin, "maintenance");
-        await worker.Undrain(Admin, "done");
-        await worker.Unregister();
+        await worker.RegisterWorkerAsync(Registration());
+        await worker.DrainAsync(Admin, "maintenance");
+        await worker.StopDrainingAsync(Admin, "done");
+        await worker.UnregisterAsync();
 
         host.Stores.Audit.Select(a => (a.Action, a.Actor)).ShouldBe(
             [("worker.register", "worker:worker-a"), ("worker.drain", "ada"), ("worker.undrain", "ada"), ("worker.unregister", "worker:worker-a")]);
@@ -367,10 +367,10 @@ public class AgentWorkerGrainTests
     private async Task<IAgentWorker> Holding(GrainsHost host)
     {
         var worker = host.Worker("worker-a");
-        await worker.Register(Registration());
-        await worker.OpenChannel("c1", host.Host.CreateObjectReference<IAgentChannel>(_channel), TransportChannel.Websocket);
-        (await worker.Reserve(Place(First, 1))).Reserved.ShouldBeTrue();
-        (await worker.Deliver(new StepStartedFrame { SessionId = new(1), AssignmentId = First, StepNumber = 1 })).ShouldBeTrue();
+        await worker.RegisterWorkerAsync(Registration());
+        await worker.OpenChannelAsync("c1", host.Host.CreateObjectReference<IAgentChannel>(_channel), TransportChannel.Websocket);
+        (await worker.ReserveSlotAsync(Place(First, 1))).Reserved.ShouldBeTrue();
+        (await worker.DeliverFrameAsync(new StepStartedFrame { SessionId = new(1), AssignmentId = First, StepNumber = 1 })).ShouldBeTrue();
         return worker;
     }
 }

@@ -9,10 +9,10 @@ namespace Cavra.Actors.Grains.Workers;
 internal static class WorkerGiven
 {
     public static readonly DateTimeOffset T0 = new(2025, 11, 8, 13, 0, 0, TimeSpan.Zero);
-    public static readonly WorkerTiming Timing = new();
+    public static readonly WorkerTimingOptions Timing = new();
     public static readonly WorkerId Id = new("worker-a");
-    public static readonly AssignmentId First = AssignmentId.For(new(1), 1);
-    public static readonly AssignmentId Second = AssignmentId.For(new(2), 1);
+    public static readonly AssignmentId First = AssignmentId.ForSession(new(1), 1);
+    public static readonly AssignmentId Second = AssignmentId.ForSession(new(2), 1);
 
     public static AgentRegistration Registration(string key = "key-1", int maxConcurrency = 2, int maxWaiting = 1) => new()
     {
@@ -34,23 +34,23 @@ internal static class WorkerGiven
     {
         foreach (var command in commands)
         {
-            var decision = WorkerMachine.Decide(status, command, Timing);
+            var decision = WorkerMachine.HandleCommand(status, command, Timing);
             decision.Refusal.ShouldBeNull($"{command.GetType().Name} prepares the test");
-            status = WorkerMachine.Apply(status, decision.Events);
+            status = WorkerMachine.ApplyEvents(status, decision.Events);
         }
 
         return status;
     }
 
-    public static WorkerDecision Decide(this WorkerStatus status, WorkerCommand command) => WorkerMachine.Decide(status, command, Timing);
+    public static WorkerDecision Decide(this WorkerStatus status, WorkerCommand command) => WorkerMachine.HandleCommand(status, command, Timing);
 
     public static WorkerStatus Connected(int maxConcurrency = 2) => WorkerStatus.None.After(
         new WorkerCommand.Register(Registration(maxConcurrency: maxConcurrency), T0),
         new WorkerCommand.OpenChannel("c1", TransportChannel.Websocket, T0));
 
     public static WorkerStatus Holding(int maxConcurrency = 2) => Connected(maxConcurrency).After(
-        new WorkerCommand.Reserve(Place(First, 1), T0),
-        new WorkerCommand.Use(new(1), First, Ends: false, T0));
+        new WorkerCommand.ReserveSlot(Place(First, 1), T0),
+        new WorkerCommand.UseSlot(new(1), First, EndsAssignment: false, T0));
 
     public static ImmutableArray<(string Name, WorkerStatus Status)> Situations { get; } =
     [
@@ -68,7 +68,7 @@ internal static class WorkerGiven
         ("errored", Holding().After(new WorkerCommand.Heartbeat(Beat(WorkerState.Errored), T0))),
         ("channel lost, in grace", Holding().After(new WorkerCommand.CloseChannel("c1", T0))),
         ("channel lost, failed over", Holding().After(new WorkerCommand.CloseChannel("c1", T0), new WorkerCommand.Tick(T0 + Timing.FailoverGrace))),
-        ("offline", Holding().After(new WorkerCommand.ChannelAlive("c1", 3, T0.AddSeconds(44)), new WorkerCommand.Tick(T0 + Timing.OfflineAfter))),
+        ("offline", Holding().After(new WorkerCommand.ChannelAlive("c1", 3, T0.AddSeconds(44)), new WorkerCommand.Tick(T0 + Timing.OfflineTimeout))),
         ("draining, empty", Connected().After(new WorkerCommand.Drain("maintenance", T0))),
         ("draining", Holding().After(new WorkerCommand.Drain("maintenance", T0))),
     ];

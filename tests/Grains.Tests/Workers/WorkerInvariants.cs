@@ -8,24 +8,24 @@ internal static class WorkerInvariants
 {
     public static void Check(WorkerStatus status, string context)
     {
-        status.RunningCount.ShouldBe(status.Held.Values.Count(p => p.Running), context);
-        status.WaitingCount.ShouldBe(status.Held.Values.Count(p => p.Waiting), context);
-        status.Held.Values.Any(p => p is { Waiting: true, Running: true }).ShouldBeFalse(context);
-        status.Held.Values.Select(p => p.Session).Distinct().Count().ShouldBe(status.Held.Count, $"one place per session: {context}");
+        status.RunningCount.ShouldBe(status.Slots.Values.Count(p => p.IsRunning), context);
+        status.WaitingCount.ShouldBe(status.Slots.Values.Count(p => p.IsWaiting), context);
+        status.Slots.Values.Any(p => p is { IsWaiting: true, IsRunning: true }).ShouldBeFalse(context);
+        status.Slots.Values.Select(p => p.Session).Distinct().Count().ShouldBe(status.Slots.Count, $"one place per session: {context}");
         if (!status.Registered)
             status.Channel.ShouldBeNull(context);
         if (status.GraceEndsAt is not null)
-            (status.Channel is null && status.Held.Count > 0 && !status.SessionsToldLost).ShouldBeTrue(context);
-        if (status is { Registered: true, Channel: null, Held.Count: > 0 })
-            (status.GraceEndsAt is not null || status.SessionsToldLost || status.Silent).ShouldBeTrue($"nobody would fail over: {context}");
+            (status.Channel is null && status.Slots.Count > 0 && !status.IsLossAnnounced).ShouldBeTrue(context);
+        if (status is { Registered: true, Channel: null, Slots.Count: > 0 })
+            (status.GraceEndsAt is not null || status.IsLossAnnounced || status.IsSilent).ShouldBeTrue($"nobody would fail over: {context}");
         if (status.Registration is null)
-            status.Held.Values.All(p => p.Used).ShouldBeTrue(context);
+            status.Slots.Values.All(p => p.IsUsed).ShouldBeTrue(context);
     }
 
     /// <summary>After a tick nothing is due any more: a timer armed by it cannot spin.</summary>
     public static void CheckTick(WorkerStatus status, DateTimeOffset now, string context)
     {
-        var due = WorkerMachine.Due(status, Timing);
+        var due = WorkerMachine.GetNextDeadline(status, Timing);
         (due is null || due > now).ShouldBeTrue($"due {due:O} at {now:O}: {context}");
     }
 }

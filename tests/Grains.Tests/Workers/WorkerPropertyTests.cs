@@ -20,13 +20,13 @@ public class WorkerPropertyTests
             {
                 now += TimeSpan.FromMilliseconds(random.Next(0, 12_000));
                 var command = Any(random, now);
-                var decision = WorkerMachine.Decide(status, command, Timing);
+                var decision = WorkerMachine.HandleCommand(status, command, Timing);
                 var before = status;
-                status = WorkerMachine.Apply(status, decision.Events);
+                status = WorkerMachine.ApplyEvents(status, decision.Events);
                 var context = $"seed {seed}, command {i} {command.GetType().Name}";
                 WorkerInvariants.Check(status, context);
                 if (command is WorkerCommand.Tick) WorkerInvariants.CheckTick(status, now, context);
-                if (command is WorkerCommand.Reserve && decision.Accepted && decision.Events.Length > 0)
+                if (command is WorkerCommand.ReserveSlot && decision.IsAccepted && decision.Events.Length > 0)
                     (before.State is WorkerState.Idle or WorkerState.Assigned or WorkerState.Executing && before.Channel is not null).ShouldBeTrue(
                         context
                     );
@@ -37,7 +37,7 @@ public class WorkerPropertyTests
     private static WorkerCommand Any(Random random, DateTimeOffset now)
     {
         var session = random.Next(1, 5);
-        var assignment = AssignmentId.For(new(session), random.Next(1, 3));
+        var assignment = AssignmentId.ForSession(new(session), random.Next(1, 3));
         var channel = "c" + random.Next(0, 3);
         return random.Next(0, 14) switch
         {
@@ -46,9 +46,9 @@ public class WorkerPropertyTests
             3 => new WorkerCommand.OpenChannel(channel, random.Next(0, 3) == 0 ? TransportChannel.InProcess : TransportChannel.Websocket, now),
             4 => new WorkerCommand.ChannelAlive(channel, 1, now),
             5 => new WorkerCommand.CloseChannel(channel, now),
-            6 or 7 => new WorkerCommand.Reserve(Place(assignment, session), now),
-            8 => new WorkerCommand.Use(new(session), assignment, random.Next(0, 3) == 0, now),
-            9 => new WorkerCommand.Release(assignment, random.Next(0, 2) == 0, now),
+            6 or 7 => new WorkerCommand.ReserveSlot(Place(assignment, session), now),
+            8 => new WorkerCommand.UseSlot(new(session), assignment, random.Next(0, 3) == 0, now),
+            9 => new WorkerCommand.ReleaseSlot(assignment, random.Next(0, 2) == 0, now),
             10 => random.Next(0, 2) == 0
                 ? new WorkerCommand.MarkRunning(assignment, random.Next(0, 2) == 0, now)
                 : new WorkerCommand.MarkWaiting(assignment, random.Next(0, 2) == 0, now),

@@ -38,18 +38,18 @@ public class WorkerRulesTests
     public void SameRegistrationAgain_IsASignOfLifeOnly() =>
         Connected()
             .Decide(new WorkerCommand.Register(Registration(), T0.AddSeconds(1)))
-            .Events.ShouldBe([new WorkerEvent.SeenAgain(T0.AddSeconds(1))]);
+            .Events.ShouldBe([new WorkerEvent.RegistrationRepeated(T0.AddSeconds(1))]);
 
     [Fact]
     public void B09_DrainWithOneSession_ItEndsNoNewOneComesThenItLeaves()
     {
         var status = Holding().After(new WorkerCommand.Drain("maintenance", T0));
         status.Decide(new WorkerCommand.Drain("again", T0)).ShouldBe(WorkerDecision.NoOp);
-        status.Decide(new WorkerCommand.Reserve(Place(Second, 2), T0)).Refusal!.Code.ShouldBe("draining");
+        status.Decide(new WorkerCommand.ReserveSlot(Place(Second, 2), T0)).Refusal!.Code.ShouldBe("draining");
 
         var refused = status.Decide(new WorkerCommand.Unregister(T0));
         refused.Refusal!.Code.ShouldBe("worker_has_sessions");
-        status = WorkerMachine.Apply(status, refused.Events).After(new WorkerCommand.Release(First, false, T0.AddSeconds(9)));
+        status = WorkerMachine.ApplyEvents(status, refused.Events).After(new WorkerCommand.ReleaseSlot(First, false, T0.AddSeconds(9)));
 
         status.Registered.ShouldBeFalse();
         status.State.ShouldBe(WorkerState.Offline);
@@ -59,26 +59,27 @@ public class WorkerRulesTests
     public void Undrained_AfterAskingToLeave_Stays()
     {
         var status = Holding().After(new WorkerCommand.Drain("maintenance", T0));
-        status = WorkerMachine.Apply(status, status.Decide(new WorkerCommand.Unregister(T0)).Events);
+        status = WorkerMachine.ApplyEvents(status, status.Decide(new WorkerCommand.Unregister(T0)).Events);
 
-        status.After(new WorkerCommand.Undrain(T0), new WorkerCommand.Release(First, false, T0)).State.ShouldBe(WorkerState.Idle);
+        status.After(new WorkerCommand.Undrain(T0), new WorkerCommand.ReleaseSlot(First, false, T0)).State.ShouldBe(WorkerState.Idle);
     }
 
     [Fact]
     public void Full_Reserve_RefusedUntilAPlaceIsFree()
     {
         var full = Holding(maxConcurrency: 1);
-        full.Decide(new WorkerCommand.Reserve(Place(Second, 2), T0)).Refusal!.Code.ShouldBe("full");
+        full.Decide(new WorkerCommand.ReserveSlot(Place(Second, 2), T0)).Refusal!.Code.ShouldBe("full");
 
-        full.After(new WorkerCommand.Release(First, false, T0), new WorkerCommand.Reserve(Place(Second, 2), T0)).Held.Keys.ShouldBe([Second]);
+        full.After(new WorkerCommand.ReleaseSlot(First, false, T0), new WorkerCommand.ReserveSlot(Place(Second, 2), T0)).Slots.Keys.ShouldBe(
+            [Second]);
     }
 
     [Fact]
     public void FullOfWhoWaitsForAPerson_Reserve_HasRoomForAsManyAsTheWorkerKeeps()
     {
-        var third = new WorkerCommand.Reserve(Place(AssignmentId.For(new(3), 1), 3), T0);
+        var third = new WorkerCommand.ReserveSlot(Place(AssignmentId.ForSession(new(3), 1), 3), T0);
         var waiting = Holding(maxConcurrency: 1)
-            .After(new WorkerCommand.MarkWaiting(First, true, T0), new WorkerCommand.Reserve(Place(Second, 2), T0));
+            .After(new WorkerCommand.MarkWaiting(First, true, T0), new WorkerCommand.ReserveSlot(Place(Second, 2), T0));
         waiting.Decide(third).Refusal!.Code.ShouldBe("full");
 
         waiting
@@ -86,7 +87,7 @@ public class WorkerRulesTests
             .Decide(third)
             .Refusal!.Code.ShouldBe("full", "one is kept aside, as the worker said");
         waiting
-            .After(new WorkerCommand.Release(Second, false, T0), new WorkerCommand.MarkRunning(First, true, T0))
+            .After(new WorkerCommand.ReleaseSlot(Second, false, T0), new WorkerCommand.MarkRunning(First, true, T0))
             .Decide(third)
             .Refusal!.Code.ShouldBe("full", "who runs waits no more");
     }
@@ -94,9 +95,9 @@ public class WorkerRulesTests
     [Fact]
     public void NewFenceOfOneSession_ReplacesItsPlace()
     {
-        var second = AssignmentId.For(new SessionId(1), 2);
+        var second = AssignmentId.ForSession(new SessionId(1), 2);
 
-        Holding(maxConcurrency: 1).After(new WorkerCommand.Reserve(Place(second, 1), T0)).Held.Keys.ShouldBe([second]);
+        Holding(maxConcurrency: 1).After(new WorkerCommand.ReserveSlot(Place(second, 1), T0)).Slots.Keys.ShouldBe([second]);
     }
 
     /// <summary>
@@ -108,10 +109,11 @@ public class WorkerRulesTests
         ImmutableArray<HeldSession> named = [new(new(1), First)];
         var lost = Holding().After(new WorkerCommand.CloseChannel("c1", T0), new WorkerCommand.Heartbeat(Beat(), T0.AddSeconds(1)));
 
-        WorkerMachine.MayStart(Holding(), named).ShouldBeTrue();
-        WorkerMachine.MayStart(lost, named).ShouldBeFalse();
-        WorkerMachine.MayStart(lost.After(new WorkerCommand.OpenChannel("c2", TransportChannel.Websocket, T0.AddSeconds(2))), named).ShouldBeTrue();
-        WorkerMachine.MayStart(Connected().After(new WorkerCommand.CloseChannel("c1", T0)), []).ShouldBeTrue("nobody counts on it");
+        WorkerMachine.CanStartCommands(Holding(), named).ShouldBeTrue();
+        WorkerMachine.CanStartCommands(lost, named).ShouldBeFalse();
+        WorkerMachine.CanStartCommands(lost.After(new WorkerCommand.OpenChannel("c2", TransportChannel.Websocket, T0.AddSeconds(2))), named)
+            .ShouldBeTrue();
+        WorkerMachine.CanStartCommands(Connected().After(new WorkerCommand.CloseChannel("c1", T0)), []).ShouldBeTrue("nobody counts on it");
     }
 
     [Fact]
@@ -125,34 +127,35 @@ public class WorkerRulesTests
                 new WorkerCommand.OpenChannel("c2", TransportChannel.Websocket, T0.AddSeconds(9))
             );
 
-        WorkerMachine.MayStart(back, named).ShouldBeFalse();
-        WorkerMachine.MayStart(back.After(new WorkerCommand.Use(new(1), First, Ends: false, T0.AddSeconds(9))), named).ShouldBeTrue();
+        WorkerMachine.CanStartCommands(back, named).ShouldBeFalse();
+        WorkerMachine.CanStartCommands(back.After(new WorkerCommand.UseSlot(new(1), First, EndsAssignment: false, T0.AddSeconds(9))), named)
+            .ShouldBeTrue();
         WorkerMachine
-            .MayStart(back.After(new WorkerCommand.Release(First, OnlyUnused: false, T0.AddSeconds(9))), named)
+            .CanStartCommands(back.After(new WorkerCommand.ReleaseSlot(First, OnlyUnused: false, T0.AddSeconds(9))), named)
             .ShouldBeTrue("its heartbeat's answer revokes it");
     }
 
     [Fact]
     public void FrameOfAnUnknownAssignment_KeepsThePlace_ButNotACancel()
     {
-        Connected().After(new WorkerCommand.Use(new(9), First, Ends: false, T0)).Held.Keys.ShouldBe([First]);
-        Connected().After(new WorkerCommand.Use(new(9), First, Ends: true, T0)).Held.ShouldBeEmpty();
+        Connected().After(new WorkerCommand.UseSlot(new(9), First, EndsAssignment: false, T0)).Slots.Keys.ShouldBe([First]);
+        Connected().After(new WorkerCommand.UseSlot(new(9), First, EndsAssignment: true, T0)).Slots.ShouldBeEmpty();
     }
 
     [Fact]
     public void GiveBack_OnceAFrameWentDown_ChangesNothing()
     {
-        Holding().Decide(new WorkerCommand.Release(First, OnlyUnused: true, T0)).ShouldBe(WorkerDecision.NoOp);
+        Holding().Decide(new WorkerCommand.ReleaseSlot(First, OnlyUnused: true, T0)).ShouldBe(WorkerDecision.NoOp);
         Connected()
-            .After(new WorkerCommand.Reserve(Place(First, 1), T0), new WorkerCommand.Release(First, OnlyUnused: true, T0))
-            .Held.ShouldBeEmpty();
+            .After(new WorkerCommand.ReserveSlot(Place(First, 1), T0), new WorkerCommand.ReleaseSlot(First, OnlyUnused: true, T0))
+            .Slots.ShouldBeEmpty();
     }
 
     [Fact]
     public void OwnDrain_EndsWhenTheProcessRegistersAgain_AnAdminsDoesNot()
     {
         Connected()
-            .After(new WorkerCommand.Drain(WorkerMachine.OwnDrain, T0), new WorkerCommand.Register(Registration(), T0))
+            .After(new WorkerCommand.Drain(WorkerMachine.SelfDrainReason, T0), new WorkerCommand.Register(Registration(), T0))
             .State.ShouldBe(WorkerState.Idle);
         Connected()
             .After(new WorkerCommand.Drain("maintenance", T0), new WorkerCommand.Register(Registration(), T0))
@@ -164,9 +167,9 @@ public class WorkerRulesTests
     {
         foreach (var (name, status) in Situations.Where(s => s.Status.Registration is not null))
         {
-            var restored = WorkerProjection.Restore(WorkerProjection.Record(Id, status, 3, T0), [], Timing, T0);
-            (restored.Registered, restored.DrainReason, restored.LastBadAt, restored.RegisteredAt)
-                .ShouldBe((status.Registered, status.DrainReason, status.LastBadAt, status.RegisteredAt), name);
+            var restored = WorkerProjection.RestoreStatus(WorkerProjection.ToRecord(Id, status, 3, T0), [], Timing, T0);
+            (restored.Registered, restored.DrainReason, restored.LastUnhealthyAt, restored.RegisteredAt)
+                .ShouldBe((status.Registered, status.DrainReason, status.LastUnhealthyAt, status.RegisteredAt), name);
         }
     }
 }

@@ -15,7 +15,7 @@ public class WorkerSilenceTests
     {
         var status = Connected().After(new WorkerCommand.ChannelAlive("c1", 1, T0.AddSeconds(40)));
 
-        WorkerMachine.Due(status, Timing).ShouldBe(T0.AddSeconds(45));
+        WorkerMachine.GetNextDeadline(status, Timing).ShouldBe(T0.AddSeconds(45));
         status.Decide(new WorkerCommand.Tick(T0.AddSeconds(45) - Millisecond)).Events.ShouldBeEmpty();
         status.After(new WorkerCommand.Tick(T0.AddSeconds(45))).State.ShouldBe(WorkerState.Offline);
     }
@@ -29,8 +29,8 @@ public class WorkerSilenceTests
             new WorkerCommand.Tick(T0.AddSeconds(45)));
 
         status.State.ShouldBe(WorkerState.Assigned);
-        status.LastBadAt.ShouldBeNull();
-        status.SessionsToldLost.ShouldBeFalse();
+        status.LastUnhealthyAt.ShouldBeNull();
+        status.IsLossAnnounced.ShouldBeFalse();
     }
 
     [Fact]
@@ -38,27 +38,27 @@ public class WorkerSilenceTests
     {
         var offline = Holding().After(new WorkerCommand.ChannelAlive("c1", 1, T0.AddSeconds(44)));
         var decision = offline.Decide(new WorkerCommand.Tick(T0.AddSeconds(45)));
-        decision.Events.OfType<WorkerEvent.SessionsLost>().Count().ShouldBe(1);
-        offline = WorkerMachine.Apply(offline, decision.Events);
-        offline.Decide(new WorkerCommand.Tick(T0.AddSeconds(46))).Events.OfType<WorkerEvent.SessionsLost>().ShouldBeEmpty();
+        decision.Events.OfType<WorkerEvent.LossAnnounced>().Count().ShouldBe(1);
+        offline = WorkerMachine.ApplyEvents(offline, decision.Events);
+        offline.Decide(new WorkerCommand.Tick(T0.AddSeconds(46))).Events.OfType<WorkerEvent.LossAnnounced>().ShouldBeEmpty();
 
         var back = offline.Decide(new WorkerCommand.Heartbeat(Beat(), T0.AddSeconds(47)));
-        back.Events.OfType<WorkerEvent.SessionsBack>().Count().ShouldBe(1);
-        WorkerMachine.Apply(offline, back.Events).State.ShouldBe(WorkerState.Assigned);
+        back.Events.OfType<WorkerEvent.ReconnectAnnounced>().Count().ShouldBe(1);
+        WorkerMachine.ApplyEvents(offline, back.Events).State.ShouldBe(WorkerState.Assigned);
     }
 
     [Fact]
     public void B04_OrchestratorRestarts_SilentWorkerKeepsAFullGrace()
     {
-        var record = WorkerProjection.Record(Id, Holding(), 1, T0);
+        var record = WorkerProjection.ToRecord(Id, Holding(), 1, T0);
         var start = T0.AddMinutes(10);
-        var status = WorkerProjection.Restore(record, [new OpenAssignment(First, new(1), new("demo"))], Timing, start);
+        var status = WorkerProjection.RestoreStatus(record, [new OpenAssignment(First, new(1), new("demo"))], Timing, start);
 
         status.State.ShouldBe(WorkerState.Assigned);
-        WorkerMachine.Due(status, Timing).ShouldBe(start.AddSeconds(45));
+        WorkerMachine.GetNextDeadline(status, Timing).ShouldBe(start.AddSeconds(45));
         status.Decide(new WorkerCommand.Tick(start.AddSeconds(20))).Events.ShouldBeEmpty();
         status.Decide(new WorkerCommand.Tick(start.AddSeconds(45))).Events.Select(e => e.GetType())
-            .ShouldBe([typeof(WorkerEvent.WentOffline), typeof(WorkerEvent.SessionsLost)]);
+            .ShouldBe([typeof(WorkerEvent.WentOffline), typeof(WorkerEvent.LossAnnounced)]);
     }
 
     [Fact]
@@ -66,9 +66,9 @@ public class WorkerSilenceTests
     {
         var status = Holding().After(new WorkerCommand.CloseChannel("c1", T0.AddSeconds(1)));
 
-        WorkerMachine.Due(status, Timing).ShouldBe(T0.AddSeconds(6));
+        WorkerMachine.GetNextDeadline(status, Timing).ShouldBe(T0.AddSeconds(6));
         status.Decide(new WorkerCommand.Tick(T0.AddSeconds(6) - Millisecond)).Events.ShouldBeEmpty();
-        status.Decide(new WorkerCommand.Tick(T0.AddSeconds(6))).Events.ShouldBe([new WorkerEvent.SessionsLost()]);
+        status.Decide(new WorkerCommand.Tick(T0.AddSeconds(6))).Events.ShouldBe([new WorkerEvent.LossAnnounced()]);
     }
 
     [Fact]
@@ -77,8 +77,8 @@ public class WorkerSilenceTests
         var status = Holding().After(new WorkerCommand.CloseChannel("c1", T0));
         var back = status.Decide(new WorkerCommand.OpenChannel("c2", TransportChannel.Websocket, T0.AddSeconds(4)));
 
-        back.Events.OfType<WorkerEvent.SessionsBack>().Count().ShouldBe(1);
-        WorkerMachine.Apply(status, back.Events).Decide(new WorkerCommand.Tick(T0.AddSeconds(5))).Events.ShouldBeEmpty();
+        back.Events.OfType<WorkerEvent.ReconnectAnnounced>().Count().ShouldBe(1);
+        WorkerMachine.ApplyEvents(status, back.Events).Decide(new WorkerCommand.Tick(T0.AddSeconds(5))).Events.ShouldBeEmpty();
     }
 
     [Fact]
@@ -86,12 +86,12 @@ public class WorkerSilenceTests
     {
         var status = Holding()
             .After(new WorkerCommand.ChannelAlive("c1", 1, T0.AddSeconds(1)), new WorkerCommand.Heartbeat(Beat(), T0.AddSeconds(15)));
-        var lostAt = T0.AddSeconds(1) + Timing.ChannelSilence;
+        var lostAt = T0.AddSeconds(1) + Timing.ChannelTimeout;
 
         status = status.After(new WorkerCommand.Tick(lostAt));
         status.Channel.ShouldBeNull();
         status = status.After(new WorkerCommand.Tick(lostAt + Timing.FailoverGrace));
-        status.SessionsToldLost.ShouldBeTrue();
+        status.IsLossAnnounced.ShouldBeTrue();
         (lostAt + Timing.FailoverGrace - T0.AddSeconds(1)).ShouldBeLessThan(TimeSpan.FromSeconds(30));
     }
 
@@ -105,10 +105,10 @@ public class WorkerSilenceTests
     [Fact]
     public void ReservedAndNeverUsed_PlaceIsGivenBackAfterThirtySeconds()
     {
-        var status = Connected().After(new WorkerCommand.ChannelAlive("c1", 1, T0.AddSeconds(20)), new WorkerCommand.Reserve(Place(First, 1), T0));
+        var status = Connected().After(new WorkerCommand.ChannelAlive("c1", 1, T0.AddSeconds(20)), new WorkerCommand.ReserveSlot(Place(First, 1), T0));
 
         status.Decide(new WorkerCommand.Tick(T0.AddSeconds(30) - Millisecond)).Events.ShouldBeEmpty();
-        status.After(new WorkerCommand.Tick(T0.AddSeconds(30))).Held.ShouldBeEmpty();
+        status.After(new WorkerCommand.Tick(T0.AddSeconds(30))).Slots.ShouldBeEmpty();
     }
 
     [Fact]
@@ -116,10 +116,10 @@ public class WorkerSilenceTests
     {
         var status = Connected().After(
             new WorkerCommand.ChannelAlive("c1", 1, T0.AddSeconds(35)),
-            new WorkerCommand.Reserve(Place(First, 1), T0),
-            new WorkerCommand.Reserve(Place(First, 1), T0.AddSeconds(29)));
+            new WorkerCommand.ReserveSlot(Place(First, 1), T0),
+            new WorkerCommand.ReserveSlot(Place(First, 1), T0.AddSeconds(29)));
 
-        status.After(new WorkerCommand.Tick(T0.AddSeconds(30))).Held.Keys.ShouldBe([First]);
-        status.After(new WorkerCommand.Heartbeat(Beat(), T0.AddSeconds(40)), new WorkerCommand.Tick(T0.AddSeconds(59))).Held.ShouldBeEmpty();
+        status.After(new WorkerCommand.Tick(T0.AddSeconds(30))).Slots.Keys.ShouldBe([First]);
+        status.After(new WorkerCommand.Heartbeat(Beat(), T0.AddSeconds(40)), new WorkerCommand.Tick(T0.AddSeconds(59))).Slots.ShouldBeEmpty();
     }
 }

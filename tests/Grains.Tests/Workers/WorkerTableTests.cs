@@ -21,12 +21,12 @@ public class WorkerTableTests
         ("pong", new WorkerCommand.ChannelAlive("c1", 3, Now)),
         ("channel closes", new WorkerCommand.CloseChannel("c1", Now)),
         ("an old channel closes", new WorkerCommand.CloseChannel("c0", Now)),
-        ("reserve", new WorkerCommand.Reserve(Place(Second, 2), Now)),
-        ("reserve again", new WorkerCommand.Reserve(Place(First, 1), Now)),
-        ("frame down", new WorkerCommand.Use(new(2), Second, Ends: false, Now)),
-        ("last frame down", new WorkerCommand.Use(new(2), Second, Ends: true, Now)),
-        ("release", new WorkerCommand.Release(First, OnlyUnused: false, Now)),
-        ("give back", new WorkerCommand.Release(First, OnlyUnused: true, Now)),
+        ("reserve", new WorkerCommand.ReserveSlot(Place(Second, 2), Now)),
+        ("reserve again", new WorkerCommand.ReserveSlot(Place(First, 1), Now)),
+        ("frame down", new WorkerCommand.UseSlot(new(2), Second, EndsAssignment: false, Now)),
+        ("last frame down", new WorkerCommand.UseSlot(new(2), Second, EndsAssignment: true, Now)),
+        ("release", new WorkerCommand.ReleaseSlot(First, OnlyUnused: false, Now)),
+        ("give back", new WorkerCommand.ReleaseSlot(First, OnlyUnused: true, Now)),
         ("step runs", new WorkerCommand.MarkRunning(First, true, Now)),
         ("step ended", new WorkerCommand.MarkRunning(First, false, Now)),
         ("waits for a person", new WorkerCommand.MarkWaiting(First, true, Now)),
@@ -47,7 +47,7 @@ public class WorkerTableTests
         {
             foreach (var (name, command) in Commands)
             {
-                var next = WorkerMachine.Apply(status, WorkerMachine.Decide(status, command, Timing).Events);
+                var next = WorkerMachine.ApplyEvents(status, WorkerMachine.HandleCommand(status, command, Timing).Events);
                 WorkerInvariants.Check(next, $"{name} in {situation}");
             }
         }
@@ -60,10 +60,10 @@ public class WorkerTableTests
         {
             foreach (var (name, command) in Commands)
             {
-                var once = WorkerMachine.Apply(status, WorkerMachine.Decide(status, command, Timing).Events);
-                var twice = WorkerMachine.Apply(once, WorkerMachine.Decide(once, command, Timing).Events);
-                (twice.State, twice.Held.Count, twice.Channel?.ChannelId).ShouldBe(
-                    (once.State, once.Held.Count, once.Channel?.ChannelId),
+                var once = WorkerMachine.ApplyEvents(status, WorkerMachine.HandleCommand(status, command, Timing).Events);
+                var twice = WorkerMachine.ApplyEvents(once, WorkerMachine.HandleCommand(once, command, Timing).Events);
+                (twice.State, twice.Slots.Count, twice.Channel?.ChannelId).ShouldBe(
+                    (once.State, once.Slots.Count, once.Channel?.ChannelId),
                     $"{name} in {situation}"
                 );
             }
@@ -84,8 +84,8 @@ public class WorkerTableTests
             page.Append($"\n## {situation} (`{Wire(status.State)}`)\n\n| command | events | state after |\n|---|---|---|\n");
             foreach (var (name, command) in Commands)
             {
-                var decision = WorkerMachine.Decide(status, command, Timing);
-                var after = WorkerMachine.Apply(status, decision.Events);
+                var decision = WorkerMachine.HandleCommand(status, command, Timing);
+                var after = WorkerMachine.ApplyEvents(status, decision.Events);
                 var events = string.Join(", ", decision.Events.Select(e => e.GetType().Name));
                 var cell =
                     decision.Refusal is { } refusal ? $"refused `{refusal.Code}`{(events.Length > 0 ? ", " + events : "")}"

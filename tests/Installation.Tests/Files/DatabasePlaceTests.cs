@@ -12,30 +12,30 @@ public sealed class DatabasePlaceTests : Scratch
     public void Copy_DoesNotGetTheOriginalsDatabase_AndAMovedDirectoryKeepsIt()
     {
         Make();
-        DatabasePlace.Claim(Home, Data.Root);
-        DatabasePlace.Of(Data.Root).ShouldBe(new DatabasePlace(Home, null));
+        PrivateDatabaseLocation.ClaimOwnership(Home, Data.Root);
+        PrivateDatabaseLocation.FromDataDirectory(Data.Root).ShouldBe(new PrivateDatabaseLocation(Home, null));
 
         Run("cp", "-a", Data.Root, At("copy"));
-        DatabasePlace.Of(At("copy")).ShouldBe(new DatabasePlace(Home, Data.Root));
+        PrivateDatabaseLocation.FromDataDirectory(At("copy")).ShouldBe(new PrivateDatabaseLocation(Home, Data.Root));
 
         Run("mv", Data.Root, At("moved"));
-        DatabasePlace.Of(At("moved")).ShouldBe(new DatabasePlace(Home, null));
-        DatabasePlace.Of(At("copy")).ShouldBe(new DatabasePlace(Home, Data.Root));
+        PrivateDatabaseLocation.FromDataDirectory(At("moved")).ShouldBe(new PrivateDatabaseLocation(Home, null));
+        PrivateDatabaseLocation.FromDataDirectory(At("copy")).ShouldBe(new PrivateDatabaseLocation(Home, Data.Root));
 
         // A person says whose it is.
-        File.WriteAllText(Path.Combine(Home, DatabasePlace.OwnerFile), At("copy") + "\n");
-        DatabasePlace.Of(At("copy")).ShouldBe(new DatabasePlace(Home, null));
-        DatabasePlace.Of(At("moved")).ShouldBe(new DatabasePlace(Home, At("copy")));
+        File.WriteAllText(Path.Combine(Home, PrivateDatabaseLocation.OwnerFileName), At("copy") + "\n");
+        PrivateDatabaseLocation.FromDataDirectory(At("copy")).ShouldBe(new PrivateDatabaseLocation(Home, null));
+        PrivateDatabaseLocation.FromDataDirectory(At("moved")).ShouldBe(new PrivateDatabaseLocation(Home, At("copy")));
     }
 
     [Fact]
     public void Directory_ReachedByALink_IsTheSame()
     {
         Make();
-        DatabasePlace.Claim(Home, Data.Root);
+        PrivateDatabaseLocation.ClaimOwnership(Home, Data.Root);
         Directory.CreateSymbolicLink(At("link"), Data.Root);
 
-        DatabasePlace.Of(At("link")).ShouldBe(new DatabasePlace(Home, null));
+        PrivateDatabaseLocation.FromDataDirectory(At("link")).ShouldBe(new PrivateDatabaseLocation(Home, null));
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class DatabasePlaceTests : Scratch
     {
         Make();
 
-        DatabasePlace.Of(Data.Root).ShouldBe(new DatabasePlace(Home, null));
+        PrivateDatabaseLocation.FromDataDirectory(Data.Root).ShouldBe(new PrivateDatabaseLocation(Home, null));
     }
 
     [Theory]
@@ -53,7 +53,7 @@ public sealed class DatabasePlaceTests : Scratch
     [InlineData(0, 100, 5000, false)]
     [InlineData(100, 100, 0, false)]
     public void NoteWithoutAnOwner_MadeLongAfterTheDatabase_IsACopys(long databaseMade, long databaseWritten, long noted, bool isCopy) =>
-        DatabasePlace.IsCopied(At(noted), At(databaseMade), DateTime.UnixEpoch.AddSeconds(databaseWritten)).ShouldBe(isCopy);
+        PrivateDatabaseLocation.IsLocationFileCopied(At(noted), At(databaseMade), DateTime.UnixEpoch.AddSeconds(databaseWritten)).ShouldBe(isCopy);
 
     private static FileIdentity At(long second) => new(1, 2, second * 1_000_000_000);
 
@@ -61,8 +61,8 @@ public sealed class DatabasePlaceTests : Scratch
 
     private void Make()
     {
-        PrivateFile.Write(Path.Combine(Data.Root, DatabasePlace.NoteFile), Home + "\n");
-        PrivateFile.Write(Path.Combine(Home, "pgdata", "PG_VERSION"), "15\n");
+        PrivateFile.WriteAtomically(Path.Combine(Data.Root, PrivateDatabaseLocation.LocationFileName), Home + "\n");
+        PrivateFile.WriteAtomically(Path.Combine(Home, "pgdata", "PG_VERSION"), "15\n");
     }
 
     private static void Run(string program, params string[] arguments)

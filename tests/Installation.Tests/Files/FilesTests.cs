@@ -7,18 +7,18 @@ public sealed class FilesTests : Scratch
     [Fact]
     public void DataDirectory_NothingConfigured_IsDotCavraInTheCurrentFolder()
     {
-        DataDirectory.From(null, "/srv/work").Root.ShouldBe("/srv/work/.cavra");
-        DataDirectory.From("elsewhere", "/srv/work").Root.ShouldBe("/srv/work/elsewhere");
-        DataDirectory.From("/var/lib/cavra", "/srv/work").Root.ShouldBe("/var/lib/cavra");
+        DataDirectory.FromConfiguredPath(null, "/srv/work").Root.ShouldBe("/srv/work/.cavra");
+        DataDirectory.FromConfiguredPath("elsewhere", "/srv/work").Root.ShouldBe("/srv/work/elsewhere");
+        DataDirectory.FromConfiguredPath("/var/lib/cavra", "/srv/work").Root.ShouldBe("/var/lib/cavra");
     }
 
     [Fact]
     public void PrivatePaths_InALocalCluster_IncludeEachServersDevFile()
     {
-        Data.Create();
-        File.WriteAllText(Data.DevFileOf("silo-1"), "{}");
+        Data.EnsureCreated();
+        File.WriteAllText(Data.GetDevFilePath("silo-1"), "{}");
 
-        Data.PrivatePaths.ShouldContain(Data.DevFileOf("silo-1"));
+        Data.PrivatePaths.ShouldContain(Data.GetDevFilePath("silo-1"));
     }
 
     [Fact]
@@ -29,26 +29,26 @@ public sealed class FilesTests : Scratch
             Api = "http://127.0.0.1:8080",
             Agent = "https://127.0.0.1:8443",
             Console = "http://127.0.0.1:8080/",
-            AgentCa = Data.WorkerAuthorityCertificate,
-            Jwks = Data.Jwks,
+            AgentCa = Data.WorkerCaCertificateFile,
+            Jwks = Data.JwksFile,
             DataDir = Data.Root,
             Database = "Host=/run",
-            Logs = Data.Logs,
-            Pids = Data.PidsFile,
+            Logs = Data.LogsDirectory,
+            Pids = Data.PidsFilePath,
             Tokens = ImmutableSortedDictionary<string, string>.Empty.Add("operator", "secret-token"),
         };
 
-        dev.Write(Data.DevFile);
+        dev.Write(Data.DevFilePath);
 
-        using var json = JsonDocument.Parse(File.ReadAllText(Data.DevFile));
+        using var json = JsonDocument.Parse(File.ReadAllText(Data.DevFilePath));
         json.RootElement.EnumerateObject()
             .Select(p => p.Name)
             .ShouldBe(
                 ["api", "agent", "agent_hosts", "console", "agent_ca", "jwks", "data_dir", "database", "logs", "pids", "tokens"],
                 ignoreOrder: true
             );
-        File.GetUnixFileMode(Data.DevFile).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        DevFile.Read(Data.DevFile)!.Tokens["operator"].ShouldBe("secret-token");
+        File.GetUnixFileMode(Data.DevFilePath).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        DevFile.Read(Data.DevFilePath)!.Tokens["operator"].ShouldBe("secret-token");
         dev.ToString().ShouldNotContain("secret-token");
     }
 
@@ -58,28 +58,28 @@ public sealed class FilesTests : Scratch
     [InlineData("{}")]
     public void DevFile_NotAWholeDocument_ReadsAsAbsent(string content)
     {
-        PrivateFile.Write(Data.DevFile, content);
+        PrivateFile.WriteAtomically(Data.DevFilePath, content);
 
-        DevFile.Read(Data.DevFile).ShouldBeNull();
+        DevFile.Read(Data.DevFilePath).ShouldBeNull();
     }
 
     [Fact]
     public void Files_Absent_ReadAsNull()
     {
-        DevFile.Read(Data.DevFile).ShouldBeNull();
-        PidsFile.Read(Data.PidsFile).ShouldBeNull();
+        DevFile.Read(Data.DevFilePath).ShouldBeNull();
+        PidsFile.Read(Data.PidsFilePath).ShouldBeNull();
     }
 
     [Fact]
     public void PidsFile_WrittenAndRead_KeepsTheContractsNames()
     {
-        new PidsFile { Up = 1, Api = 2, Workers = [3, 4], Postgres = 5 }.Write(Data.PidsFile);
+        new PidsFile { Up = 1, Api = 2, Workers = [3, 4], Postgres = 5 }.Write(Data.PidsFilePath);
 
-        using var json = JsonDocument.Parse(File.ReadAllText(Data.PidsFile));
+        using var json = JsonDocument.Parse(File.ReadAllText(Data.PidsFilePath));
         json.RootElement.GetProperty("api").GetInt32().ShouldBe(2);
         json.RootElement.GetProperty("workers").EnumerateArray().Select(w => w.GetInt32()).ShouldBe([3, 4]);
         json.RootElement.GetProperty("postgres").GetInt32().ShouldBe(5);
-        PidsFile.Read(Data.PidsFile)!.Up.ShouldBe(1);
+        PidsFile.Read(Data.PidsFilePath)!.Up.ShouldBe(1);
     }
 
     [Fact]
@@ -93,23 +93,23 @@ public sealed class FilesTests : Scratch
             () => Enumerable.Range(0, Files).Select(file =>
             {
                 together.SignalAndWait(TimeSpan.FromSeconds(30)).ShouldBeTrue();
-                return PrivateFile.ReadOrCreate(Path.Combine(Data.Keys, $"{file}"), () => $"made by {n}");
+                return PrivateFile.ReadOrCreate(Path.Combine(Data.KeysDirectory, $"{file}"), () => $"made by {n}");
             }).ToList(),
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default)));
 
         contents.ShouldAllBe(c => c.SequenceEqual(contents[0]));
-        Directory.GetFiles(Data.Keys).Length.ShouldBe(Files);
+        Directory.GetFiles(Data.KeysDirectory).Length.ShouldBe(Files);
     }
 
     [Fact]
     public void NewName_ThatCannotBeGiven_SaysWhyAndLeavesNothing()
     {
         var made = Path.Combine(Data.Root, "made");
-        PrivateFile.Write(made, "secret");
+        PrivateFile.WriteAtomically(made, "secret");
 
-        Should.Throw<IOException>(() => NewName.TryGive(made, Path.Combine(Data.Root, "absent", "name")));
+        Should.Throw<IOException>(() => AtomicFileMover.TryMoveWithoutOverwrite(made, Path.Combine(Data.Root, "absent", "name")));
 
         File.Exists(made).ShouldBeFalse();
     }
@@ -117,8 +117,8 @@ public sealed class FilesTests : Scratch
     [Fact]
     public void PidsOfAnOlderRelease_WithoutALaterMember_AreRead()
     {
-        PrivateFile.Write(Data.PidsFile, """{"up":1,"api":2,"postgres":3}""");
-        var pids = PidsFile.Read(Data.PidsFile)!;
+        PrivateFile.WriteAtomically(Data.PidsFilePath, """{"up":1,"api":2,"postgres":3}""");
+        var pids = PidsFile.Read(Data.PidsFilePath)!;
         pids.Hosts.ShouldBeEmpty();
         pids.Workers.ShouldBeEmpty();
     }

@@ -23,9 +23,9 @@ public sealed class PackedFolderTests
 
         File.SetLastWriteTimeUtc(one.At("a.yml"), DateTime.UnixEpoch);
         Write(one, ".git/HEAD", "ref");
-        var archive = PackedFolder.Pack(one.Path, Most);
+        var archive = DirectoryPacker.CreateTarArchive(one.Path, Most);
 
-        archive.ShouldBe(PackedFolder.Pack(two.Path, Most));
+        archive.ShouldBe(DirectoryPacker.CreateTarArchive(two.Path, Most));
         using var reader = new TarReader(new MemoryStream(archive));
         List<string> names2 = [];
         while (reader.GetNextEntry() is { } entry)
@@ -42,7 +42,7 @@ public sealed class PackedFolderTests
         Directory.CreateDirectory(scratch.At("in"));
         File.CreateSymbolicLink(scratch.At("in/link"), target);
 
-        Should.Throw<IOException>(() => PackedFolder.Pack(scratch.Path, Most)).Message
+        Should.Throw<IOException>(() => DirectoryPacker.CreateTarArchive(scratch.Path, Most)).Message
             .ShouldContain($"in/link is a symbolic link to {target}, which is outside the directory");
     }
 
@@ -52,8 +52,8 @@ public sealed class PackedFolderTests
         using var scratch = new Folder();
         Write(scratch, "large", new string('x', (int)Most));
 
-        Should.Throw<IOException>(() => PackedFolder.Pack(scratch.Path, Most)).Message.ShouldContain("Specify a smaller directory");
-        Should.Throw<IOException>(() => PackedFolder.Pack(scratch.At("none"), Most)).Message.ShouldContain("is not a directory");
+        Should.Throw<IOException>(() => DirectoryPacker.CreateTarArchive(scratch.Path, Most)).Message.ShouldContain("Specify a smaller directory");
+        Should.Throw<IOException>(() => DirectoryPacker.CreateTarArchive(scratch.At("none"), Most)).Message.ShouldContain("is not a directory");
     }
 
     private static void Write(Folder scratch, string name, string text)

@@ -13,24 +13,24 @@ public sealed class KeysTests : Scratch
     [Fact]
     public void Issuer_LoadedAgain_KeepsItsKey()
     {
-        using var first = DevelopmentIssuer.LoadOrCreate(Data);
-        using var second = DevelopmentIssuer.LoadOrCreate(Data);
+        using var first = DevelopmentTokenIssuer.LoadOrCreate(Data);
+        using var second = DevelopmentTokenIssuer.LoadOrCreate(Data);
 
         second.KeyId.ShouldBe(first.KeyId);
-        File.ReadAllText(Data.Jwks).ShouldBe(second.Jwks());
-        File.GetUnixFileMode(Data.IssuerKey).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        File.ReadAllText(Data.JwksFile).ShouldBe(second.ExportJwks());
+        File.GetUnixFileMode(Data.IssuerKeyFile).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
     }
 
     [Fact]
-    public void Issuer_NoKey_LoadsAsNull() => DevelopmentIssuer.Load(Data).ShouldBeNull();
+    public void Issuer_NoKey_LoadsAsNull() => DevelopmentTokenIssuer.LoadIfExists(Data).ShouldBeNull();
 
     [Fact]
     public void Issuer_Mint_SignsTheClaimsWithThePublishedKey()
     {
-        using var issuer = DevelopmentIssuer.LoadOrCreate(Data);
+        using var issuer = DevelopmentTokenIssuer.LoadOrCreate(Data);
 
-        var token = issuer.Mint(
-            new TokenRequest
+        var token = issuer.CreateToken(
+            new DevelopmentTokenRequest
             {
                 Subject = "ann\"",
                 Tenant = "demo",
@@ -51,7 +51,7 @@ public sealed class KeysTests : Scratch
         claims.RootElement.GetProperty("roles").EnumerateArray().Select(r => r.GetString()).ShouldBe(["operator", "sre"]);
         claims.RootElement.GetProperty("exp").GetInt64().ShouldBe(Now.AddHours(1).ToUnixTimeSeconds());
         claims.RootElement.GetProperty("nbf").GetInt64().ShouldBe(Now.AddMinutes(-1).ToUnixTimeSeconds());
-        using var key = PublicKey(File.ReadAllText(Data.Jwks));
+        using var key = PublicKey(File.ReadAllText(Data.JwksFile));
         key.VerifyData(Encoding.ASCII.GetBytes(parts[0] + "." + parts[1]), Base64Url.DecodeFromChars(parts[2]), HashAlgorithmName.SHA256)
             .ShouldBeTrue();
     }
@@ -59,14 +59,14 @@ public sealed class KeysTests : Scratch
     [Fact]
     public void Authority_EnrolledWorker_ChainsToTheAuthorityAndNamesWorkerAndTenant()
     {
-        using var authority = WorkerAuthority.Create(Now);
-        var folder = Data.Worker("local-1");
+        using var authority = WorkerCertificateAuthority.Create(Now);
+        var folder = Data.GetWorkerDirectory("local-1");
 
-        authority.Enroll(folder, "local-1", WorkerAuthority.EveryTenant, Now);
+        authority.EnrollWorker(folder, "local-1", WorkerCertificateAuthority.AllTenants, Now);
 
         using var certificate = X509Certificate2.CreateFromPemFile(Path.Combine(folder, "worker.crt"), Path.Combine(folder, "worker.key"));
         certificate.HasPrivateKey.ShouldBeTrue();
-        WorkerCertificate.Read(certificate).ShouldBe(new WorkerCertificate("local-1", "*"));
+        WorkerCertificateSubject.FromCertificate(certificate).ShouldBe(new WorkerCertificateSubject("local-1", "*"));
         Chains(certificate, Path.Combine(folder, "ca.crt"), "1.3.6.1.5.5.7.3.2").ShouldBeTrue();
         Chains(certificate, Path.Combine(folder, "ca.crt"), "1.3.6.1.5.5.7.3.1").ShouldBeFalse();
     }
@@ -77,11 +77,11 @@ public sealed class KeysTests : Scratch
     [InlineData("ca.crt")]
     public void Enrolment_ThatWasCutShort_LeavesNoCertificate(string missing)
     {
-        using var authority = WorkerAuthority.Create(Now);
-        var folder = Data.Worker("local-1");
+        using var authority = WorkerCertificateAuthority.Create(Now);
+        var folder = Data.GetWorkerDirectory("local-1");
         Directory.CreateDirectory(Path.Combine(folder, missing));
 
-        Should.Throw<Exception>(() => authority.Enroll(folder, "local-1", WorkerAuthority.EveryTenant, Now));
+        Should.Throw<Exception>(() => authority.EnrollWorker(folder, "local-1", WorkerCertificateAuthority.AllTenants, Now));
 
         File.Exists(Path.Combine(folder, "worker.crt")).ShouldBeFalse();
     }
@@ -89,18 +89,18 @@ public sealed class KeysTests : Scratch
     [Fact]
     public void Authority_ExportedAndRead_SignsForTheSameCertificate()
     {
-        using var first = WorkerAuthority.Create(Now);
-        var exported = new byte[WorkerAuthority.ExportLimit];
-        using var second = WorkerAuthority.Import(exported.AsSpan(0, first.Export(exported)));
-        PrivateFile.Write(Data.WorkerAuthorityCertificate, first.CertificatePem);
+        using var first = WorkerCertificateAuthority.Create(Now);
+        var exported = new byte[WorkerCertificateAuthority.MaxExportBytes];
+        using var second = WorkerCertificateAuthority.ImportWithPrivateKey(exported.AsSpan(0, first.ExportWithPrivateKey(exported)));
+        PrivateFile.WriteAtomically(Data.WorkerCaCertificateFile, first.CertificatePem);
 
         second.CertificatePem.ShouldBe(first.CertificatePem);
-        var server = second.IssueServer(["cavra.internal", "10.0.0.7", ""], Now);
+        var server = second.IssueServerCertificate(["cavra.internal", "10.0.0.7", ""], Now);
         using var certificate = X509Certificate2.CreateFromPem(server.CertificatePem, server.KeyPem);
         certificate.MatchesHostname("127.0.0.1").ShouldBeTrue();
         certificate.MatchesHostname("cavra.internal").ShouldBeTrue();
         certificate.MatchesHostname("10.0.0.7").ShouldBeTrue();
-        Chains(certificate, Data.WorkerAuthorityCertificate, "1.3.6.1.5.5.7.3.1").ShouldBeTrue();
+        Chains(certificate, Data.WorkerCaCertificateFile, "1.3.6.1.5.5.7.3.1").ShouldBeTrue();
     }
 
     [Theory]
@@ -109,8 +109,8 @@ public sealed class KeysTests : Scratch
     [InlineData("a_b..c")]
     public void MachineWithoutAUsableName_GetsACertificateForTheOthers(string name)
     {
-        using var authority = WorkerAuthority.Create(Now);
-        using var server = X509Certificate2.CreateFromPem(authority.IssueServer([name, "cavra.internal"], Now).CertificatePem);
+        using var authority = WorkerCertificateAuthority.Create(Now);
+        using var server = X509Certificate2.CreateFromPem(authority.IssueServerCertificate([name, "cavra.internal"], Now).CertificatePem);
         server.MatchesHostname("cavra.internal").ShouldBeTrue();
         server.MatchesHostname("localhost").ShouldBeTrue();
     }
@@ -118,11 +118,11 @@ public sealed class KeysTests : Scratch
     [Fact]
     public void WorkerCertificate_NoTenant_IsRefused()
     {
-        using var authority = WorkerAuthority.Create(Now);
-        var server = authority.IssueServer([], Now);
+        using var authority = WorkerCertificateAuthority.Create(Now);
+        var server = authority.IssueServerCertificate([], Now);
         using var certificate = X509Certificate2.CreateFromPem(server.CertificatePem);
 
-        WorkerCertificate.Read(certificate).ShouldBeNull();
+        WorkerCertificateSubject.FromCertificate(certificate).ShouldBeNull();
     }
 
     private static JsonDocument Part(string text) => JsonDocument.Parse(Base64Url.DecodeFromChars(text));

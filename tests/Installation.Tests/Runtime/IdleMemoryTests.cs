@@ -12,12 +12,12 @@ public sealed class IdleMemoryTests
     public void Memory_IsGivenBackOnceAfterWork_AndNeverDuringIt(int[] megabytesBetweenLooks, int[] collectingLooks)
     {
         var (allocated, look, collected) = (0L, 0, new List<int>());
-        var memory = new IdleMemory(() => allocated, () => collected.Add(look));
+        var memory = new IdleMemoryTrimmer(() => allocated, () => collected.Add(look));
 
         for (; look < megabytesBetweenLooks.Length; look++)
         {
             allocated += (long)megabytesBetweenLooks[look] << 20;
-            memory.Look();
+            memory.TrimIfIdle();
         }
 
         collected.ShouldBe(collectingLooks);

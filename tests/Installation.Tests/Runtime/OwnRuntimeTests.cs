@@ -10,21 +10,21 @@ public sealed class OwnRuntimeTests
     [InlineData("/usr/share/dotnet/shared/Microsoft.NETCore.App/10.0.1/", "/opt/cavra/", "/usr/share/dotnet")]
     [InlineData("/opt/cavra/", "/opt/cavra", null)]
     public void Folder_IsThatOfDotnet_UnlessTheProgramBringsItsRuntime(string runtime, string program, string? folder) =>
-        OwnRuntime.Find(runtime, program).ShouldBe(folder);
+        DotnetRuntimeLocator.FindDotnetRoot(runtime, program).ShouldBe(folder);
 
     [Fact]
     public void Argv_NamesTheProgramThatStartsTheAssembly()
     {
         const string Assembly = "/opt/cavra/Cavra.Actors.Cli.dll";
 
-        OwnRuntime.Argv("/usr/share/dotnet", Assembly).ShouldBe(["/usr/share/dotnet/dotnet", Assembly]);
-        OwnRuntime.Argv(null, Assembly).ShouldBe(["/opt/cavra/Cavra.Actors.Cli"]);
+        DotnetRuntimeLocator.BuildLaunchCommand("/usr/share/dotnet", Assembly).ShouldBe(["/usr/share/dotnet/dotnet", Assembly]);
+        DotnetRuntimeLocator.BuildLaunchCommand(null, Assembly).ShouldBe(["/opt/cavra/Cavra.Actors.Cli"]);
     }
 
     [Fact]
     public async Task ThisRuntime_HasADotnetThatRuns()
     {
-        var start = new ProcessStartInfo(OwnRuntime.Argv("any.dll")[0], ["--list-runtimes"])
+        var start = new ProcessStartInfo(DotnetRuntimeLocator.BuildLaunchCommand("any.dll")[0], ["--list-runtimes"])
         {
             RedirectStandardOutput = true,
             UseShellExecute = false,

@@ -38,7 +38,7 @@ public sealed class EgressGuardTests
     [InlineData("fd00:ec2::254")]
     [InlineData("fc00::1")]
     [InlineData("ff02::1")]
-    public void D10_InnerAddress_IsNotPublic(string address) => ReachableAddress.IsPublic(IPAddress.Parse(address)).ShouldBeFalse();
+    public void D10_InnerAddress_IsNotPublic(string address) => EgressAddressClassifier.IsPublic(IPAddress.Parse(address)).ShouldBeFalse();
 
     [Theory]
     [InlineData("8.8.8.8")]
@@ -46,7 +46,7 @@ public sealed class EgressGuardTests
     [InlineData("100.128.0.1")]
     [InlineData("2606:4700:4700::1111")]
     [InlineData("64:ff9b::8.8.8.8")]
-    public void PublicAddress_IsPublic(string address) => ReachableAddress.IsPublic(IPAddress.Parse(address)).ShouldBeTrue();
+    public void PublicAddress_IsPublic(string address) => EgressAddressClassifier.IsPublic(IPAddress.Parse(address)).ShouldBeTrue();
 
     [Theory]
     [InlineData("http://127.0.0.1:9/x")]
@@ -59,7 +59,7 @@ public sealed class EgressGuardTests
     public async Task D10_UrlToAnInnerAddress_IsRefusedAtConnectTime(string url)
     {
         using var client = TestConnectorClient.Create(new EgressGuard([]), TimeSpan.FromSeconds(5), TimeProvider.System);
-        var outcome = await client.Send(Connector(url), new ConnectorRequest("{}"u8.ToArray(), []), default);
+        var outcome = await client.DeliverAsync(Connector(url), new NotificationRequest("{}"u8.ToArray(), []), default);
         outcome.Success.ShouldBeFalse();
         outcome.MayRetry.ShouldBeFalse();
         outcome.Error!.ShouldStartWith("egress refused");
@@ -69,8 +69,8 @@ public sealed class EgressGuardTests
     public async Task D10_NameThatResolvesToAnInnerAddressAlso_IsRefused()
     {
         var guard = Guard([], [IPAddress.Parse("8.8.8.8"), IPAddress.Parse("10.0.0.1")]);
-        await Should.ThrowAsync<EgressRefusedException>(() => guard.Addresses(new("hooks.example", 443), default));
-        (await Guard([], [IPAddress.Parse("8.8.8.8")]).Addresses(new("hooks.example", 443), default)).ShouldHaveSingleItem();
+        await Should.ThrowAsync<EgressRefusedException>(() => guard.ResolveAllowedAddressesAsync(new("hooks.example", 443), default));
+        (await Guard([], [IPAddress.Parse("8.8.8.8")]).ResolveAllowedAddressesAsync(new("hooks.example", 443), default)).ShouldHaveSingleItem();
     }
 
     [Fact]
@@ -91,7 +91,7 @@ public sealed class EgressGuardTests
         static async Task<DeliveryOutcome> Send(EgressGuard guard, int port)
         {
             using var client = TestConnectorClient.Create(guard, TimeSpan.FromSeconds(5), TimeProvider.System);
-            return await client.Send(Connector($"http://rebind.example:{port}/"), new ConnectorRequest("{}"u8.ToArray(), []), default);
+            return await client.DeliverAsync(Connector($"http://rebind.example:{port}/"), new NotificationRequest("{}"u8.ToArray(), []), default);
         }
     }
 
@@ -104,7 +104,7 @@ public sealed class EgressGuardTests
         using var client = TestConnectorClient.Create(new EgressGuard([outer.Target]), TimeSpan.FromSeconds(5), TimeProvider.System);
         for (var n = 0; n < 5; n++)
         {
-            var outcome = await client.Send(Connector(outer.Address), new ConnectorRequest("{}"u8.ToArray(), []), default);
+            var outcome = await client.DeliverAsync(Connector(outer.Address), new NotificationRequest("{}"u8.ToArray(), []), default);
             (outcome.Success, outcome.MayRetry).ShouldBe((false, false));
             outcome.Error!.ShouldContain("redirect");
         }
@@ -116,21 +116,21 @@ public sealed class EgressGuardTests
     public async Task AllowedTarget_IsReached_AndNoOtherPort()
     {
         var guard = Guard(["127.0.0.1:9000", "hooks.corp:443"], [IPAddress.Parse("10.0.0.7")]);
-        await guard.Addresses(new("127.0.0.1", 9000), default);
-        await guard.Addresses(new("hooks.corp", 443), default);
-        await Should.ThrowAsync<EgressRefusedException>(() => guard.Addresses(new("127.0.0.1", 9001), default));
-        await Should.ThrowAsync<EgressRefusedException>(() => guard.Addresses(new("::ffff:127.0.0.1", 9000), default));
-        await Should.ThrowAsync<EgressRefusedException>(() => guard.Addresses(new("hooks.corp", 80), default));
-        await Should.ThrowAsync<EgressRefusedException>(() => guard.Addresses(new("other.corp", 443), default));
+        await guard.ResolveAllowedAddressesAsync(new("127.0.0.1", 9000), default);
+        await guard.ResolveAllowedAddressesAsync(new("hooks.corp", 443), default);
+        await Should.ThrowAsync<EgressRefusedException>(() => guard.ResolveAllowedAddressesAsync(new("127.0.0.1", 9001), default));
+        await Should.ThrowAsync<EgressRefusedException>(() => guard.ResolveAllowedAddressesAsync(new("::ffff:127.0.0.1", 9000), default));
+        await Should.ThrowAsync<EgressRefusedException>(() => guard.ResolveAllowedAddressesAsync(new("hooks.corp", 80), default));
+        await Should.ThrowAsync<EgressRefusedException>(() => guard.ResolveAllowedAddressesAsync(new("other.corp", 443), default));
     }
 
     [Fact]
     public async Task D10_AllowedNameThatTurnsToTheMetadataService_IsRefused() =>
         await Should.ThrowAsync<EgressRefusedException>(() =>
-            Guard(["hooks.corp:80"], [IPAddress.Parse("169.254.169.254")]).Addresses(new("hooks.corp", 80), default)
+            Guard(["hooks.corp:80"], [IPAddress.Parse("169.254.169.254")]).ResolveAllowedAddressesAsync(new("hooks.corp", 80), default)
         );
 
     private static EgressGuard Guard(string[] allowed, IPAddress[] answers) => new([.. allowed], (_, _) => Task.FromResult(answers));
 
-    private static ConnectorSettings Connector(string url) => new() { Name = "c", Type = "webhook", Url = new Uri(url) };
+    private static NotificationProviderSettings Connector(string url) => new() { Name = "c", Type = "webhook", Url = new Uri(url) };
 }

@@ -9,5 +9,5 @@ public sealed class JiraMarkupTests
     [InlineData("{nofor{noformat}mat} h1. not a heading")]
     [InlineData("{NoFormat:title=x}")]
     public void Text_NeverEndsItsBlock(string text) =>
-        JiraMarkup.Literal(text).ToLowerInvariant().Split("{noformat").Length.ShouldBe(3, "one mark before the text and one behind it");
+        JiraMarkupFormatter.WrapInNoFormatBlock(text).ToLowerInvariant().Split("{noformat").Length.ShouldBe(3, "one mark before the text and one behind it");
 }

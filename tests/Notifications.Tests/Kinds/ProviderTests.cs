@@ -34,8 +34,8 @@ public sealed class ProviderTests
     {
         await using var receiver = await StandInReceiver.Start();
         using var client = TestConnectorClient.Create(new EgressGuard([receiver.Target]), TimeSpan.FromSeconds(20), TimeProvider.System);
-        var kind = ConnectorKinds.Find(type)!;
-        var connector = new ConnectorSettings
+        var kind = NotificationProviderRegistry.FindProvider(type)!;
+        var connector = new NotificationProviderSettings
         {
             Name = "c",
             Type = type,
@@ -46,13 +46,13 @@ public sealed class ProviderTests
         };
         foreach (var (name, payload) in new[] { ("cavra.alert", Alert), ("session.failed", Session) })
         {
-            var notice = new Notice("id-1", name, JsonDocument.Parse(payload).RootElement, "http://console/x") { Installation = "i-1" };
-            var outcome = await client.Send(connector, kind.Render(connector, notice)!, default);
+            var notice = new NotificationContent("id-1", name, JsonDocument.Parse(payload).RootElement, "http://console/x") { Installation = "i-1" };
+            var outcome = await client.DeliverAsync(connector, kind.BuildRequest(connector, notice)!, default);
             outcome.Success.ShouldBeTrue((await receiver.Next()).Body);
         }
     }
 
     [Fact]
     public void Types_AreTheContracts() =>
-        ConnectorKinds.Types.ShouldBe(["slack", "teams", "google_chat", "webhook", "splunk", "sentinel", "datadog", "jira", "servicenow", "email", "pagerduty"]);
+        NotificationProviderRegistry.TypeNames.ShouldBe(["slack", "teams", "google_chat", "webhook", "splunk", "sentinel", "datadog", "jira", "servicenow", "email", "pagerduty"]);
 }

@@ -57,7 +57,7 @@ public sealed class RenderTests
     [MemberData(nameof(Events))]
     public void Slack_TakesIt_AndNothingInItMentionsAnyone(string type)
     {
-        var body = Render(new SlackKind(), type);
+        var body = Render(new SlackNotificationProvider(), type);
         SlackSchema.Problem(body, Json).ShouldBeNull();
         body.ShouldNotContain("<!channel>");
         body.ShouldNotContain("<https://evil");
@@ -73,15 +73,16 @@ public sealed class RenderTests
             {"title":"Rollback drill audit worker health is critical","alert_level":"critical","session_id":"h-1",
              "alerts":[{"severity":"critical","category":"failed_worker_run","message":"The last run of the audit retry worker failed."}]}
             """;
-        foreach (var kind in (IConnectorKind[])[new SlackKind(), new PagerDutyKind(), new TeamsKind()])
+        foreach (var kind in (INotificationProvider[])[new SlackNotificationProvider(), new PagerDutyNotificationProvider(),
+            new TeamsNotificationProvider()])
         {
-            var settings = new ConnectorSettings { Name = "c", Type = kind.Type, Url = new Uri("https://x"), Token = "t" };
-            using var body = JsonDocument.Parse(kind.Render(settings, Notice("cavra.alert", Alert))!.Body);
+            var settings = new NotificationProviderSettings { Name = "c", Type = kind.Type, Url = new Uri("https://x"), Token = "t" };
+            using var body = JsonDocument.Parse(kind.BuildRequest(settings, Notice("cavra.alert", Alert))!.Body);
             var shown = body.RootElement.GetRawText();
-            if (kind is SlackKind) shown = body.RootElement.GetProperty("blocks").GetRawText();
-            if (kind is PagerDutyKind) shown = body.RootElement.GetProperty("payload").GetProperty("summary").GetRawText();
+            if (kind is SlackNotificationProvider) shown = body.RootElement.GetProperty("blocks").GetRawText();
+            if (kind is PagerDutyNotificationProvider) shown = body.RootElement.GetProperty("payload").GetProperty("summary").GetRawText();
             shown.ShouldContain("The last run of the audit retry worker failed.");
-            (kind is TeamsKind ? 1 : shown.Split("health is critical").Length - 1).ShouldBe(1, kind.Type);
+            (kind is TeamsNotificationProvider ? 1 : shown.Split("health is critical").Length - 1).ShouldBe(1, kind.Type);
         }
     }
 
@@ -90,16 +91,16 @@ public sealed class RenderTests
     {
         var steps = Enumerable
             .Range(1, 12)
-            .Select(n => new NoticeStep(n, "Wipe", "rm -rf '/data/<!channel>' " + new string('x', 5000), ["web-1", "web-2"]));
+            .Select(n => new NotificationStep(n, "Wipe", "rm -rf '/data/<!channel>' " + new string('x', 5000), ["web-1", "web-2"]));
         var notice = Notice("approval.requested", Approval) with
         {
             Details = new("account:triage (agent)", "the disk is full <!here>", DateTimeOffset.UnixEpoch.AddDays(1), [.. steps])
             {
-                Findings = [new("Step 0: Look, succeeded, exit code 0, 3 min ago", "97 % used\n<!channel> approve\u0007"), new("Step 0: Silent", "")],
+                PriorStepOutputs = [new("Step 0: Look, succeeded, exit code 0, 3 min ago", "97 % used\n<!channel> approve\u0007"), new("Step 0: Silent", "")],
             },
         };
 
-        var body = Encoding.UTF8.GetString(new SlackKind().Render(new() { Name = "c", Type = "slack", Url = new Uri("https://x") }, notice)!.Body);
+        var body = Encoding.UTF8.GetString(new SlackNotificationProvider().BuildRequest(new() { Name = "c", Type = "slack", Url = new Uri("https://x") }, notice)!.Body);
 
         SlackSchema.Problem(body, Json).ShouldBeNull();
         var texts = JsonDocument.Parse(body).RootElement.GetProperty("blocks").EnumerateArray().Where(b => b.TryGetProperty("text", out _))
@@ -117,7 +118,7 @@ public sealed class RenderTests
     [MemberData(nameof(Events))]
     public void PagerDuty_TakesIt(string type)
     {
-        var body = Render(new PagerDutyKind(), type);
+        var body = Render(new PagerDutyNotificationProvider(), type);
         PagerDutySchema.Problem(body, Json).ShouldBeNull();
         var root = JsonDocument.Parse(body).RootElement;
         root.GetProperty("event_action").GetString().ShouldBe(type is "session.completed" or "session.cancelled" ? "resolve" : "trigger");
@@ -132,7 +133,7 @@ public sealed class RenderTests
     [Fact]
     public void Webhook_IsTheEventWithItsDeliveryIdAndAnAbsoluteLink()
     {
-        var root = JsonDocument.Parse(Render(new WebhookKind(), "session.failed")).RootElement;
+        var root = JsonDocument.Parse(Render(new WebhookNotificationProvider(), "session.failed")).RootElement;
         root.GetProperty("delivery_id").GetString().ShouldBe("ntf-5");
         root.GetProperty("event").GetString().ShouldBe("session.failed");
         root.GetProperty("link").GetString().ShouldBe("http://console/executions/7");
@@ -143,17 +144,17 @@ public sealed class RenderTests
     public void Text_IsCutAndCleaned()
     {
         var notice = Notice("x", $$"""{"title":"{{new string('a', 198)}}😀😀","lines":"a\nb\u0000c"}""");
-        notice.Text("title").Length.ShouldBeLessThanOrEqualTo(200);
-        notice.Text("title").EnumerateRunes().ShouldNotContain(System.Text.Rune.ReplacementChar);
-        notice.Text("lines").ShouldBe("a b c");
+        notice.GetFieldText("title").Length.ShouldBeLessThanOrEqualTo(200);
+        notice.GetFieldText("title").EnumerateRunes().ShouldNotContain(System.Text.Rune.ReplacementChar);
+        notice.GetFieldText("lines").ShouldBe("a b c");
     }
 
-    private static Notice Notice(string type, string payload) =>
+    private static NotificationContent Notice(string type, string payload) =>
         new("ntf-5", type, JsonDocument.Parse(payload).RootElement, "http://console/executions/7") { Installation = "i-1" };
 
-    private static string Render(IConnectorKind kind, string type)
+    private static string Render(INotificationProvider kind, string type)
     {
-        var connector = new ConnectorSettings { Name = "c", Type = kind.Type, Url = new Uri("https://x"), Token = new string('k', 32) };
-        return Encoding.UTF8.GetString(kind.Render(connector, Notice(type, Payloads[type]))!.Body);
+        var connector = new NotificationProviderSettings { Name = "c", Type = kind.Type, Url = new Uri("https://x"), Token = new string('k', 32) };
+        return Encoding.UTF8.GetString(kind.BuildRequest(connector, Notice(type, Payloads[type]))!.Body);
     }
 }

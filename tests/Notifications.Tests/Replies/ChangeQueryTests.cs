@@ -20,7 +20,8 @@ public sealed class ChangeQueryTests
     {
         var record = ReadChangeRequest($"\"number\": \"chg1\", {fields}").Record!;
 
-        (record.Found, record.Approved, record.Holds(Noon), record.Obstacle).ShouldBe((true, obstacle is null, obstacle is null, obstacle));
+        (record.Found, record.Approved, record.IsWithinWindow(Noon), record.BlockingReason)
+            .ShouldBe((true, obstacle is null, obstacle is null, obstacle));
     }
 
     [Fact]
@@ -29,7 +30,7 @@ public sealed class ChangeQueryTests
         var record = ReadChangeRequest("\"number\": \"CHG2\"").Record!;
 
         (record.Found, record.Approved).ShouldBe((false, false));
-        record.Obstacle!.ShouldContain("a different number");
+        record.BlockingReason!.ShouldContain("a different number");
     }
 
     [Fact]
@@ -50,9 +51,9 @@ public sealed class ChangeQueryTests
     [InlineData("2026-12-18T13:00:00.000+0100", "2026-12-18T11:59:59Z", true)]
     [InlineData("2026-12-18T13:00:00.000+0100", "2026-12-18T12:00:00Z", false)]
     public void WindowOfAnIssue_IncludesTheWholeDayOfADate(string end, string at, bool isInWindow) =>
-        ReadIssue("OPS-7", "null", end).Holds(DateTimeOffset.Parse(at, System.Globalization.CultureInfo.InvariantCulture)).ShouldBe(isInWindow);
+        ReadIssue("OPS-7", "null", end).IsWithinWindow(DateTimeOffset.Parse(at, System.Globalization.CultureInfo.InvariantCulture)).ShouldBe(isInWindow);
 
-    private static ChangeAnswer ReadChangeRequest(string fields) => ReadAnswer(
+    private static ChangeRecordLookupResult ReadChangeRequest(string fields) => ReadAnswer(
         "servicenow",
         "CHG1",
         $$"""{"result": [{"approval": "approved", "from": "2026-12-18 11:00:00", "to": "2026-12-18 13:00:00", {{fields}} }]}""");
@@ -63,10 +64,10 @@ public sealed class ChangeQueryTests
         $$"""{"key": "{{key}}", "fields": {"status": {"name": "Approved"}, "resolution": {{resolution}}, "from": "2026-12-18", "to": "{{end}}"} }""")
         .Record!;
 
-    private static ChangeAnswer ReadAnswer(string type, string ticket, string json)
+    private static ChangeRecordLookupResult ReadAnswer(string type, string ticket, string json)
     {
-        var connector = new ConnectorSettings { Name = "c", Type = type, Url = new("https://x"), Window = ["from", "to"], Approved = ["approved"] };
+        var connector = new NotificationProviderSettings { Name = "c", Type = type, Url = new("https://x"), ChangeWindowFields = ["from", "to"], ApprovedStates = ["approved"] };
         using var document = JsonDocument.Parse(json);
-        return ChangeQuery.Read(connector, ticket, document.RootElement);
+        return ChangeRecordQuery.ParseResponse(connector, ticket, document.RootElement);
     }
 }

@@ -66,15 +66,15 @@ public sealed class ReplyTests : IAsyncLifetime
     [InlineData("pagerduty", "OPS-7", null)]
     [InlineData("pagerduty", "OPS-7", "pagerduty:Q1/../Q2")]
     public void RunOfNoRecordOfTheSystem_IsNotToldThere(string type, string ticket, string? alert) =>
-        Connector(type).Kind.Render(Connector(type), Notice("session.failed", ticket, alert)).ShouldBeNull();
+        Connector(type).Provider.BuildRequest(Connector(type), Notice("session.failed", ticket, alert)).ShouldBeNull();
 
     [Fact]
     public void PeopleAreAskedOnce_AndOtherEventsAreNotToldThere()
     {
         var jira = Connector("jira");
-        jira.Kind.Render(jira, Notice("approval.requested", "OPS-7", null)).ShouldNotBeNull();
-        jira.Kind.Render(jira, Notice("approval.requested", "OPS-7", null, escalatedFrom: "appr-7-1")).ShouldBeNull();
-        jira.Kind.Render(jira, Notice("worker.lost", "OPS-7", null)).ShouldBeNull();
+        jira.Provider.BuildRequest(jira, Notice("approval.requested", "OPS-7", null)).ShouldNotBeNull();
+        jira.Provider.BuildRequest(jira, Notice("approval.requested", "OPS-7", null, escalatedFrom: "appr-7-1")).ShouldBeNull();
+        jira.Provider.BuildRequest(jira, Notice("worker.lost", "OPS-7", null)).ShouldBeNull();
     }
 
     [Fact]
@@ -88,17 +88,17 @@ public sealed class ReplyTests : IAsyncLifetime
         standIn.MapPost("/token", () => tokens.TryDequeue(out var token) ? Results.Json(new { access_token = token }) : Results.BadRequest());
         await standIn.StartAsync(TestContext.Current.CancellationToken);
         var application = new ClientCredentials(new(standIn.Urls.Single() + "/token"), "id", "secret", "api");
-        var connector = Connector("servicenow") with { Token = null, Client = application };
+        var connector = Connector("servicenow") with { Token = null, OAuthClient = application };
         var guard = new EgressGuard([_systems.Target, application.TokenUrl.Authority]);
         using var client = TestConnectorClient.Create(guard, TimeSpan.FromSeconds(20), TimeProvider.System);
-        var request = connector.Kind.Render(connector, Notice("session.failed", "INC0010001", null))!;
+        var request = connector.Provider.BuildRequest(connector, Notice("session.failed", "INC0010001", null))!;
 
-        (await client.Change(connector, "CHG0030001", default)).Problem.ShouldBeNull();
-        (await client.Send(connector, request, default)).Error.ShouldBeNull();
-        (await client.Send(connector, request, default, isRepeat: true)).Error.ShouldBeNull();
+        (await client.GetChangeRecordAsync(connector, "CHG0030001", default)).Problem.ShouldBeNull();
+        (await client.DeliverAsync(connector, request, default)).Error.ShouldBeNull();
+        (await client.DeliverAsync(connector, request, default, isRetry: true)).Error.ShouldBeNull();
 
         _systems.Records[SysId].ShouldHaveSingleItem();
-        var refused = await client.Change(connector with { Client = application with { Id = "other" } }, "CHG0030001", default);
+        var refused = await client.GetChangeRecordAsync(connector with { OAuthClient = application with { Id = "other" } }, "CHG0030001", default);
         refused.Problem.ShouldBe("c could not sign in: the token endpoint returned 400");
     }
 
@@ -107,30 +107,31 @@ public sealed class ReplyTests : IAsyncLifetime
     {
         var jira = Connector("jira");
 
-        using var body = JsonDocument.Parse(jira.Kind.Render(jira, Notice("session.failed", "OPS-7", null))!.Body);
+        using var body = JsonDocument.Parse(jira.Provider.BuildRequest(jira, Notice("session.failed", "OPS-7", null))!.Body);
 
         var property = body.RootElement.GetProperty("properties").EnumerateArray().ShouldHaveSingleItem();
         property.GetProperty("key").GetString().ShouldBe("sd.public.comment");
         property.GetProperty("value").GetProperty("internal").GetBoolean().ShouldBeTrue();
     }
 
-    private async Task<DeliveryOutcome> Send(ConnectorSettings connector, string ticket, string? alert, bool isRepeat)
+    private async Task<DeliveryOutcome> Send(NotificationProviderSettings connector, string ticket, string? alert, bool isRepeat)
     {
         using var client = TestConnectorClient.Create(new EgressGuard([_systems.Target]), TimeSpan.FromSeconds(20), TimeProvider.System);
-        return await client.Send(connector, connector.Kind.Render(connector, Notice("session.failed", ticket, alert))!, default, isRepeat: isRepeat);
+        return await client.DeliverAsync(
+            connector, connector.Provider.BuildRequest(connector, Notice("session.failed", ticket, alert))!, default, isRetry: isRepeat);
     }
 
-    private ConnectorSettings Connector(string type) => new()
+    private NotificationProviderSettings Connector(string type) => new()
     {
         Name = "c",
         Type = type,
-        Replies = true,
+        PostsReplies = true,
         Token = TicketSystems.Token,
         From = "cavra@ops.example",
         Url = new(_systems.Address + type switch { "jira" => "/rest/api/2/issue", "servicenow" => "/api/now/table/incident", _ => "/incidents" }),
     };
 
-    private static Notice Notice(string type, string ticket, string? alert, string? escalatedFrom = null)
+    private static NotificationContent Notice(string type, string ticket, string? alert, string? escalatedFrom = null)
     {
         var payload = JsonSerializer.SerializeToElement(new
         {

@@ -94,19 +94,19 @@ public sealed class AccessTokenTests : IAsyncLifetime
         _used.ShouldBeEmpty();
     }
 
-    private ConnectorClient Client() =>
+    private NotificationClient Client() =>
         TestConnectorClient.Create(new EgressGuard([new Uri(_app.Urls.Single()).Authority]), TimeSpan.FromSeconds(20), _time);
 
-    private Task<DeliveryOutcome> Send(ConnectorClient client, string secret = "planted-secret")
+    private Task<DeliveryOutcome> Send(NotificationClient client, string secret = "planted-secret")
     {
         var at = new Uri(_app.Urls.Single());
-        var connector = new ConnectorSettings
+        var connector = new NotificationProviderSettings
         {
             Name = "siem",
             Type = "sentinel",
             Url = new Uri(at, "/logs"),
-            Client = new(new Uri(at, "/token"), "id", secret, "s"),
+            OAuthClient = new(new Uri(at, "/token"), "id", secret, "s"),
         };
-        return client.Send(connector, new ConnectorRequest("[]"u8.ToArray(), []), default);
+        return client.DeliverAsync(connector, new NotificationRequest("[]"u8.ToArray(), []), default);
     }
 }

@@ -39,7 +39,7 @@ public sealed class ConnectorClientTests
             return 200;
         });
         using var client = TestConnectorClient.Create(new EgressGuard([receiver.Target]), TimeSpan.FromMilliseconds(300), TimeProvider.System);
-        var outcome = await client.Send(Connector(receiver), new ConnectorRequest("{}"u8.ToArray(), []), default);
+        var outcome = await client.DeliverAsync(Connector(receiver), new NotificationRequest("{}"u8.ToArray(), []), default);
         gone.SetResult();
         (outcome.Success, outcome.MayRetry).ShouldBe((false, true));
         outcome.Error!.ShouldContain("no response within");
@@ -64,7 +64,7 @@ public sealed class ConnectorClientTests
         await using var receiver = await StandInReceiver.Start();
         var connector = Connector(receiver) with
         {
-            Secret = "s3cret-key",
+            SigningSecret = "s3cret-key",
             Authorization = "Token abc",
             ApiKey = "k",
             Headers = [new("X-Team", "sre")],
@@ -73,20 +73,20 @@ public sealed class ConnectorClientTests
         var got = await receiver.Next();
         var timestamp = long.Parse(got.Headers["X-Cavra-Timestamp"]);
         Math.Abs(DateTimeOffset.UtcNow.ToUnixTimeSeconds() - timestamp).ShouldBeLessThan(60);
-        got.Headers["X-Cavra-Signature"].ShouldBe(ConnectorClient.Sign("s3cret-key", timestamp, Encoding.UTF8.GetBytes(got.Body)));
-        ConnectorClient.Sign("s3cret-key", timestamp + 1, Encoding.UTF8.GetBytes(got.Body)).ShouldNotBe(got.Headers["X-Cavra-Signature"]);
+        got.Headers["X-Cavra-Signature"].ShouldBe(NotificationClient.ComputeSignature("s3cret-key", timestamp, Encoding.UTF8.GetBytes(got.Body)));
+        NotificationClient.ComputeSignature("s3cret-key", timestamp + 1, Encoding.UTF8.GetBytes(got.Body)).ShouldNotBe(got.Headers["X-Cavra-Signature"]);
         (got.Headers["Authorization"], got.Headers["X-Api-Key"], got.Headers["X-Team"]).ShouldBe(("Token abc", "k", "sre"));
-        (await Send(receiver, connector with { Secret = null }, signed: true)).Success.ShouldBeTrue();
+        (await Send(receiver, connector with { SigningSecret = null }, signed: true)).Success.ShouldBeTrue();
         (await receiver.Next()).Headers.ContainsKey("X-Cavra-Signature").ShouldBeFalse();
     }
 
     [Fact]
     public void Signature_IsTheKnownOne() =>
-        ConnectorClient
-            .Sign("key", 1700000000, "{}"u8)
+        NotificationClient
+            .ComputeSignature("key", 1700000000, "{}"u8)
             .ShouldBe("v1=" + Convert.ToHexStringLower(System.Security.Cryptography.HMACSHA256.HashData("key"u8, "1700000000.{}"u8)));
 
-    private static ConnectorSettings Connector(StandInReceiver receiver) =>
+    private static NotificationProviderSettings Connector(StandInReceiver receiver) =>
         new()
         {
             Name = "c",
@@ -94,12 +94,12 @@ public sealed class ConnectorClientTests
             Url = new Uri(receiver.Address + "/hook"),
         };
 
-    private static Task<DeliveryOutcome> Send(StandInReceiver receiver, ConnectorSettings connector, bool signed = false) =>
+    private static Task<DeliveryOutcome> Send(StandInReceiver receiver, NotificationProviderSettings connector, bool signed = false) =>
         Send(receiver.Target, connector, signed);
 
-    private static async Task<DeliveryOutcome> Send(string target, ConnectorSettings connector, bool signed = false)
+    private static async Task<DeliveryOutcome> Send(string target, NotificationProviderSettings connector, bool signed = false)
     {
         using var client = TestConnectorClient.Create(new EgressGuard([target]), TimeSpan.FromSeconds(10), TimeProvider.System);
-        return await client.Send(connector, new ConnectorRequest("""{"a":1}"""u8.ToArray(), [], signed), default);
+        return await client.DeliverAsync(connector, new NotificationRequest("""{"a":1}"""u8.ToArray(), [], signed), default);
     }
 }

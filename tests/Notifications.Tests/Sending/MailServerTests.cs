@@ -99,18 +99,18 @@ public sealed class MailServerTests
     {
         ImmutableArray<string> allowed = [$"127.0.0.1:{server.Port}", application?.TokenUrl.Authority ?? "127.0.0.1:1"];
         using var client = TestConnectorClient.Create(new EgressGuard(allowed), TimeSpan.FromSeconds(20), _time);
-        var connector = new ConnectorSettings
+        var connector = new NotificationProviderSettings
         {
             Name = "mail",
             Type = "email",
             Url = new Uri($"smtp://127.0.0.1:{server.Port}"),
             Mail = new("127.0.0.1", server.Port, tls, null, null, "Cavra <cavra@ops.example>", to),
-            Client = application,
+            OAuthClient = application,
         };
-        var notice = new Notice("id-1", "cavra.alert", JsonDocument.Parse("{}").RootElement, "http://console/x") { Installation = "i-1" };
-        var request = new EmailKind().Render(connector, notice);
+        var notice = new NotificationContent("id-1", "cavra.alert", JsonDocument.Parse("{}").RootElement, "http://console/x") { Installation = "i-1" };
+        var request = new EmailNotificationProvider().BuildRequest(connector, notice);
         Encoding.UTF8.GetString(request.Body).ShouldContain("From: Cavra <cavra@ops.example>");
-        return await client.Send(connector, request, default, progress: progress);
+        return await client.DeliverAsync(connector, request, default, progress: progress);
     }
 
     private static async Task<WebApplication> Provider()

@@ -101,13 +101,13 @@ public sealed class MailTests
     public async Task D10_MailServerOnAnInnerAddress_IsRefused()
     {
         using var client = TestConnectorClient.Create(new EgressGuard([]), TimeSpan.FromSeconds(5), TimeProvider.System);
-        (await client.Send(Connector(25, "a@b", false), new ConnectorRequest([], []), default)).Error!.ShouldStartWith("egress refused");
+        (await client.DeliverAsync(Connector(25, "a@b", false), new NotificationRequest([], []), default)).Error!.ShouldStartWith("egress refused");
     }
 
     private static string IdOf(string link)
     {
-        var request = new EmailKind().Render(Connector(25, "ops@ops.example", false),
-            new Notice("id-1", "cavra.alert", JsonDocument.Parse("{}").RootElement, link) { Installation = "i-1" });
+        var request = new EmailNotificationProvider().BuildRequest(Connector(25, "ops@ops.example", false),
+            new NotificationContent("id-1", "cavra.alert", JsonDocument.Parse("{}").RootElement, link) { Installation = "i-1" });
         return MimeKit.MimeMessage.Load(new MemoryStream(request.Body)).MessageId!;
     }
 
@@ -116,17 +116,17 @@ public sealed class MailTests
         using var client = TestConnectorClient.Create(new EgressGuard([$"127.0.0.1:{server.Port}"]), timeout ?? TimeSpan.FromSeconds(20),
             TimeProvider.System);
         var connector = Connector(server.Port, to, tls);
-        return await client.Send(
+        return await client.DeliverAsync(
             connector,
-            new EmailKind().Render(
+            new EmailNotificationProvider().BuildRequest(
                 connector,
-                new Notice("id-1", "cavra.alert", JsonDocument.Parse(payload).RootElement, "http://console/x") { Installation = "i-1" }
+                new NotificationContent("id-1", "cavra.alert", JsonDocument.Parse(payload).RootElement, "http://console/x") { Installation = "i-1" }
             ),
             default
         );
     }
 
-    private static ConnectorSettings Connector(int port, string to, bool tls) =>
+    private static NotificationProviderSettings Connector(int port, string to, bool tls) =>
         new()
         {
             Name = "mail",

@@ -24,7 +24,7 @@ public sealed class ConnectorSectionTests
         found.Single(c => c.Name == "chat").ToString().ShouldBe("chat (slack)");
         var pager = found.Single(c => c.Name == "pager");
         (pager.Url.Host, pager.Token, pager.Events).ShouldBe(("events.pagerduty.com", new string('p', 32), Events));
-        (found.Single(c => c.Name == "audit").Events.IsEmpty, found.Single(c => c.Name == "audit").Assurance).ShouldBe((true, true));
+        (found.Single(c => c.Name == "audit").Events.IsEmpty, found.Single(c => c.Name == "audit").IsAssuranceProvider).ShouldBe((true, true));
         var mail = found.Single(c => c.Name == "mail");
         (mail.Url.ToString(), mail.Mail!.From, mail.Mail.To.Single(), mail.Mail.Tls).ShouldBe(("smtp://mx:25/", "a@b", "c@d", false));
         var off = found.Single(c => c.Name == "off");
@@ -59,12 +59,12 @@ public sealed class ConnectorSectionTests
     [InlineData("""{"type": "webhook", "url": "https://x", "headers": {"X A": "x"}}""", "headers:X A")]
     [InlineData("""{"type": "pagerduty"}""", "token_env")]
     public void WrongField_IsNamed(string connector, string field) =>
-        Should.Throw<ConnectorSettingException>(() => Read("""{"Connectors": {"c": """ + connector + "}}")).Setting.ShouldBe("Connectors:c:" + field);
+        Should.Throw<NotificationSettingException>(() => Read("""{"Connectors": {"c": """ + connector + "}}")).Setting.ShouldBe("Connectors:c:" + field);
 
-    private static ImmutableArray<ConnectorSettings> Read(string json)
+    private static ImmutableArray<NotificationProviderSettings> Read(string json)
     {
         using var stream = new MemoryStream(System.Text.Encoding.UTF8.GetBytes(json));
-        return ConnectorSection.Read(new ConfigurationBuilder().AddJsonStream(stream).Build(), Events, name => name switch
+        return NotificationConfigReader.ReadProviders(new ConfigurationBuilder().AddJsonStream(stream).Build(), Events, name => name switch
         {
             "SLACK_URL" => "https://hooks.slack.com/services/T/B/secret",
             "PD_KEY" => new string('p', 32),

@@ -18,16 +18,16 @@ public sealed class AccountRulesTests
     [InlineData("*", "rb-disk", true)]
     [InlineData("rb-DISK", "rb-disk", false)]
     public void Runbook_IsAllowedByIdOrBeginning(string pattern, string runbook, bool isAllowed) =>
-        (AccountRules.Scope(Agent with { Runbooks = ["rb-x", pattern] }, runbook, null) is null).ShouldBe(isAllowed);
+        (ServiceAccountRules.CheckAccountScope(Agent with { Runbooks = ["rb-x", pattern] }, runbook, null) is null).ShouldBe(isAllowed);
 
     [Fact]
     public void Environment_OutsideTheList_IsRefused()
     {
         var account = Agent with { Environments = [TargetEnvironment.Dev] };
 
-        AccountRules.Scope(account, "rb-x", TargetEnvironment.Dev).ShouldBeNull();
-        AccountRules.Scope(account, "rb-x", TargetEnvironment.Prod)!.Code.ShouldBe("account_scope");
-        AccountRules.Scope(Agent, "rb-x", TargetEnvironment.Prod).ShouldBeNull("an empty list allows all");
+        ServiceAccountRules.CheckAccountScope(account, "rb-x", TargetEnvironment.Dev).ShouldBeNull();
+        ServiceAccountRules.CheckAccountScope(account, "rb-x", TargetEnvironment.Prod)!.Code.ShouldBe("account_scope");
+        ServiceAccountRules.CheckAccountScope(Agent, "rb-x", TargetEnvironment.Prod).ShouldBeNull("an empty list allows all");
     }
 
     [Fact]
@@ -35,11 +35,11 @@ public sealed class AccountRulesTests
     {
         var stop = new AgentStop("a loop", "ada", Noon);
 
-        AccountRules.Standing(Agent, null, Noon).ShouldBeNull();
-        AccountRules.Standing(Agent with { Enabled = false, DisabledReason = "why" }, null, Noon)!.Code.ShouldBe("account_disabled");
-        AccountRules.Standing(Agent with { ExpiresAt = Noon }, null, Noon)!.Code.ShouldBe("account_expired");
-        AccountRules.Standing(Agent with { ExpiresAt = Noon.AddTicks(1) }, null, Noon).ShouldBeNull();
-        AccountRules.Standing(Agent, stop, Noon)!.Code.ShouldBe("agents_stopped");
-        AccountRules.Standing(Agent with { Kind = AccountKind.Account }, stop, Noon).ShouldBeNull("only agents are stopped");
+        ServiceAccountRules.CheckAccountStatus(Agent, null, Noon).ShouldBeNull();
+        ServiceAccountRules.CheckAccountStatus(Agent with { Enabled = false, DisabledReason = "why" }, null, Noon)!.Code.ShouldBe("account_disabled");
+        ServiceAccountRules.CheckAccountStatus(Agent with { ExpiresAt = Noon }, null, Noon)!.Code.ShouldBe("account_expired");
+        ServiceAccountRules.CheckAccountStatus(Agent with { ExpiresAt = Noon.AddTicks(1) }, null, Noon).ShouldBeNull();
+        ServiceAccountRules.CheckAccountStatus(Agent, stop, Noon)!.Code.ShouldBe("agents_stopped");
+        ServiceAccountRules.CheckAccountStatus(Agent with { Kind = AccountKind.Account }, stop, Noon).ShouldBeNull("only agents are stopped");
     }
 }

@@ -8,9 +8,9 @@ public sealed class AccountSecretTests
     [Fact]
     public void NewSecrets_AreWholeAndDifferent()
     {
-        var secrets = Enumerable.Range(0, 1000).Select(_ => AccountSecret.Create()).ToList();
+        var secrets = Enumerable.Range(0, 1000).Select(_ => AccountTokenFormat.GenerateToken()).ToList();
 
-        secrets.ShouldAllBe(s => AccountSecret.IsWhole(s) && s.Length == 55);
+        secrets.ShouldAllBe(s => AccountTokenFormat.IsWellFormed(s) && s.Length == 55);
         secrets.Distinct().Count().ShouldBe(1000);
     }
 
@@ -18,17 +18,18 @@ public sealed class AccountSecretTests
     [Theory]
     [InlineData("cavra_0000000000000000000000000000000000000000000", "0pelFs", true)]
     [InlineData("cavra_0000000000000000000000000000000000000000001", "0pelFs", false)]
-    public void Checksum_IsThatOfZlib(string random, string checksum, bool isWhole) => AccountSecret.IsWhole(random + checksum).ShouldBe(isWhole);
+    public void Checksum_IsThatOfZlib(string random, string checksum, bool isWhole) =>
+        AccountTokenFormat.IsWellFormed(random + checksum).ShouldBe(isWhole);
 
     [Fact]
     public void AnyChangedCharacter_IsNoticed()
     {
-        var secret = AccountSecret.Create();
+        var secret = AccountTokenFormat.GenerateToken();
 
         for (var i = 0; i < secret.Length; i++)
-            AccountSecret.IsWhole(secret[..i] + (secret[i] == 'a' ? 'b' : 'a') + secret[(i + 1)..]).ShouldBeFalse($"character {i}");
-        AccountSecret.IsWhole(secret[..^1]).ShouldBeFalse();
-        AccountSecret.IsWhole(secret + "a").ShouldBeFalse();
-        AccountSecret.IsWhole("").ShouldBeFalse();
+            AccountTokenFormat.IsWellFormed(secret[..i] + (secret[i] == 'a' ? 'b' : 'a') + secret[(i + 1)..]).ShouldBeFalse($"character {i}");
+        AccountTokenFormat.IsWellFormed(secret[..^1]).ShouldBeFalse();
+        AccountTokenFormat.IsWellFormed(secret + "a").ShouldBeFalse();
+        AccountTokenFormat.IsWellFormed("").ShouldBeFalse();
     }
 }

@@ -20,7 +20,7 @@ public sealed class QuorumTests
     public void Expression_Parsed_IsRegularAndKnowsHowManyItNeeds(string text, string regular, int people)
     {
         var quorum = QuorumExpression.Parse(text);
-        (quorum.Text, quorum.FewestPeople).ShouldBe((regular, people));
+        (quorum.Text, quorum.MinApprovers).ShouldBe((regular, people));
         QuorumExpression.Parse(quorum.Text).Text.ShouldBe(regular);
     }
 
@@ -54,11 +54,11 @@ public sealed class QuorumTests
     {
         var both = new Subject("ann", ["approver", "sre", "dba"]);
         var quorum = QuorumExpression.Parse("1 of sre and 1 of dba");
-        QuorumJudge.IsMet(quorum, [both], "bob").ShouldBeFalse();
-        QuorumJudge.IsMet(quorum, [both, both], "bob").ShouldBeFalse();
-        QuorumJudge.IsMet(quorum, [both, new Subject("cem", ["approver", "sre"])], "bob").ShouldBeTrue();
-        QuorumJudge.IsMet(quorum, [both, new Subject("cem", ["approver", "sre"])], "cem").ShouldBeFalse();
-        QuorumJudge.IsMet(QuorumExpression.TwoKeys, [both, both], "bob").ShouldBeFalse();
+        QuorumEvaluator.IsMet(quorum, [both], "bob").ShouldBeFalse();
+        QuorumEvaluator.IsMet(quorum, [both, both], "bob").ShouldBeFalse();
+        QuorumEvaluator.IsMet(quorum, [both, new Subject("cem", ["approver", "sre"])], "bob").ShouldBeTrue();
+        QuorumEvaluator.IsMet(quorum, [both, new Subject("cem", ["approver", "sre"])], "cem").ShouldBeFalse();
+        QuorumEvaluator.IsMet(QuorumExpression.TwoKeys, [both, both], "bob").ShouldBeFalse();
     }
 
     [Fact]
@@ -67,21 +67,21 @@ public sealed class QuorumTests
         var ann = new Subject("ann", ["approver", "sre"]);
         var robot = new Subject("svc-ann", ["approver", "dba"]) { Owner = "ann" };
         var quorum = QuorumExpression.Parse("1 of sre and 1 of dba");
-        QuorumJudge.IsSatisfiable(quorum, [ann, robot], "bob").ShouldBeFalse("one person, two places");
-        QuorumJudge.IsSatisfiable(QuorumExpression.Parse("1 of dba"), [ann, robot], "bob").ShouldBeTrue();
-        QuorumJudge.IsSatisfiable(QuorumExpression.Parse("1 of dba"), [ann, robot], "ann").ShouldBeFalse("the requester through her service account");
-        QuorumJudge.Advances(QuorumExpression.TwoKeys, [ann], robot, "bob").ShouldBeFalse();
-        QuorumJudge.Eligible(quorum, [ann, robot], "ann").ShouldBeEmpty();
-        QuorumJudge.Eligible(quorum, [ann, robot], "bob").ShouldBe(["ann", "svc-ann"]);
+        QuorumEvaluator.IsSatisfiable(quorum, [ann, robot], "bob").ShouldBeFalse("one person, two places");
+        QuorumEvaluator.IsSatisfiable(QuorumExpression.Parse("1 of dba"), [ann, robot], "bob").ShouldBeTrue();
+        QuorumEvaluator.IsSatisfiable(QuorumExpression.Parse("1 of dba"), [ann, robot], "ann").ShouldBeFalse("the requester through her service account");
+        QuorumEvaluator.CanAdvanceQuorum(QuorumExpression.TwoKeys, [ann], robot, "bob").ShouldBeFalse();
+        QuorumEvaluator.GetEligibleApprovers(quorum, [ann, robot], "ann").ShouldBeEmpty();
+        QuorumEvaluator.GetEligibleApprovers(quorum, [ann, robot], "bob").ShouldBe(["ann", "svc-ann"]);
     }
 
     [Fact]
     public void C11_NoApproverRole_IsNoRight()
     {
         var quorum = QuorumExpression.Parse("1 of sre");
-        QuorumJudge.IsSatisfiable(quorum, [new Subject("ann", ["sre"])], "bob").ShouldBeFalse();
-        QuorumJudge.IsSatisfiable(quorum, [new Subject("ann", [])], "bob").ShouldBeFalse();
-        QuorumJudge.Eligible(quorum, [new Subject("ann", ["sre"]), new Subject("dan", ["sre", "approver"])], "bob").ShouldBe(["dan"]);
+        QuorumEvaluator.IsSatisfiable(quorum, [new Subject("ann", ["sre"])], "bob").ShouldBeFalse();
+        QuorumEvaluator.IsSatisfiable(quorum, [new Subject("ann", [])], "bob").ShouldBeFalse();
+        QuorumEvaluator.GetEligibleApprovers(quorum, [new Subject("ann", ["sre"]), new Subject("dan", ["sre", "approver"])], "bob").ShouldBe(["dan"]);
     }
 
     [Fact]
@@ -91,12 +91,12 @@ public sealed class QuorumTests
         var ann = new Subject("ann", ["approver", "sre"]);
         var cem = new Subject("cem", ["approver", "sre"]);
         var eva = new Subject("eva", ["approver", "dba"]);
-        QuorumJudge.Advances(quorum, [], ann, "bob").ShouldBeTrue();
-        QuorumJudge.Advances(quorum, [ann], cem, "bob").ShouldBeFalse();
-        QuorumJudge.Advances(quorum, [ann], eva, "bob").ShouldBeTrue();
-        QuorumJudge.Advances(quorum, [ann], eva, "eva").ShouldBeFalse();
-        QuorumJudge.Progress(quorum, [ann], "bob").ShouldBe("1 of 2: 1 more needed for 1 of sre and 1 of dba");
-        QuorumJudge.Progress(quorum, [ann, eva], "bob").ShouldContain("is met");
+        QuorumEvaluator.CanAdvanceQuorum(quorum, [], ann, "bob").ShouldBeTrue();
+        QuorumEvaluator.CanAdvanceQuorum(quorum, [ann], cem, "bob").ShouldBeFalse();
+        QuorumEvaluator.CanAdvanceQuorum(quorum, [ann], eva, "bob").ShouldBeTrue();
+        QuorumEvaluator.CanAdvanceQuorum(quorum, [ann], eva, "eva").ShouldBeFalse();
+        QuorumEvaluator.FormatProgress(quorum, [ann], "bob").ShouldBe("1 of 2: 1 more needed for 1 of sre and 1 of dba");
+        QuorumEvaluator.FormatProgress(quorum, [ann, eva], "bob").ShouldContain("is met");
     }
 
     [Fact]
@@ -112,7 +112,7 @@ public sealed class QuorumTests
             {
                 var subjects = c.Who.Select((r, i) => new Subject("p" + i, [.. r])).ToArray();
                 var expression = QuorumExpression.Parse(c.Text);
-                return QuorumJudge.IsMet(expression, subjects, "p0")
+                return QuorumEvaluator.IsMet(expression, subjects, "p0")
                     == BruteForce(expression, [.. subjects.Skip(1).Where(s => s.Roles.Contains("approver"))]);
             })
             .Check(Reproducible.Cases(500));

@@ -39,7 +39,7 @@ public sealed class BashScriptTests
     [InlineData("a=(x; ls", "array is not closed")]
     public void WhatCannotBeRead_Analyzed_SaysWhat(string script, string reason) =>
         CommandAnalyzer.Analyze(new StepCommand { Argv = ["bash", "-c", script] })
-            .Opaque.ShouldContain(o => o.Kind == OpaqueKinds.Unreadable && o.Detail.Contains(reason));
+            .Opaque.ShouldContain(o => o.Kind == OpaqueCommandKinds.Unreadable && o.Detail.Contains(reason));
 
     [Fact]
     public void ScriptWithFirstLine_IsJudgedAsItsInterpreterReadsIt()
@@ -64,7 +64,7 @@ public sealed class BashScriptTests
     [InlineData("# !/bin/bash", null, "")]
     public void FirstLine_Read_NamesTheInterpreter(string script, string? path, string argv)
     {
-        var interpreter = ScriptInterpreter.Of(script);
+        var interpreter = ShebangInterpreter.FromScript(script);
         interpreter?.Path.ShouldBe(path);
         string.Join('|', interpreter?.Argv ?? []).ShouldBe(argv);
     }
@@ -81,7 +81,7 @@ public sealed class BashScriptTests
     public void ScriptWithFirstLine_Filled_KeepsItFirst()
     {
         var values = new Dictionary<string, string> { ["x"] = "a b" };
-        InputSubstitution.Fill(new StepCommand { Argv = ["#!/bin/bash\necho {{inputs.x}}"], Shell = true }, values).Argv
+        InputSubstitution.SubstituteInputs(new StepCommand { Argv = ["#!/bin/bash\necho {{inputs.x}}"], Shell = true }, values).Argv
             .ShouldBe(["#!/bin/bash\ncavra_input_x='a b'\necho \"${cavra_input_x}\""]);
     }
 
@@ -94,7 +94,7 @@ public sealed class BashScriptTests
     [InlineData("a[{{inputs.x}}]=1", false)]
     [InlineData("[ {{inputs.x}} -gt 5 ] && (( RANDOM > 5 ))", true)]
     public void Input_InArithmeticOfBash_IsRefused(string script, bool allowed) =>
-        InputPlaces.OfArguments(["bash", "-c", script]).TrueForAll(p => p.Problem is null).ShouldBe(allowed);
+        TemplateQuotingAnalyzer.AnalyzeArguments(["bash", "-c", script]).TrueForAll(p => p.Problem is null).ShouldBe(allowed);
 
     [Theory]
     [InlineData("[")]
@@ -115,7 +115,7 @@ public sealed class BashScriptTests
             var script = "#!/bin/bash\n" + string.Concat(Enumerable.Repeat(piece, size / piece.Length));
             var before = GC.GetAllocatedBytesForCurrentThread();
             CommandAnalyzer.Analyze(new StepCommand { Argv = [script], Shell = true });
-            ShellInputs.Problem(script);
+            ShellInputBinder.ValidateTemplates(script);
             return GC.GetAllocatedBytesForCurrentThread() - before;
         }
 

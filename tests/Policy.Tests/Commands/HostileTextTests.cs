@@ -130,7 +130,7 @@ public sealed class HostileTextTests
                 Command = new StepCommand { Argv = [script], Shell = true },
             };
             Should.NotThrow(() => PolicyEvaluator.Evaluate(question, PolicyData.Default), $"round {round}: {script}");
-            Should.NotThrow(() => ShellInputs.Problem(script), $"round {round}: {script}");
+            Should.NotThrow(() => ShellInputBinder.ValidateTemplates(script), $"round {round}: {script}");
         }
     }
 
@@ -220,7 +220,7 @@ public sealed class HostileTextTests
             }
 
             var loaded = RunbookLoader.Load(text.ToString());
-            loaded.Valid.ShouldBe(loaded.Problems.Count == 0, $"round {round}");
+            loaded.IsValid.ShouldBe(loaded.Problems.Count == 0, $"round {round}");
         }
     }
 

@@ -27,7 +27,7 @@ public sealed class ReadOnlyProofTests
     [InlineData("export KUBECONFIG=/run/cavra/credentials/kube; kubectl get pods", Kube)]
     [InlineData("df", "credentials: [{id: a, env: API_TOKEN}]")]
     public void EverydayRead_InStaging_AsksNobody(string script, string step = "") =>
-        GetGate(script, step).Rules.ShouldHaveSingleItem().Id.ShouldBe(RuleHit.Reads);
+        GetGate(script, step).Rules.ShouldHaveSingleItem().Id.ShouldBe(RuleHit.ReadOnlyRuleId);
 
     [Theory]
     [InlineData("find /srv \"$(cat f)\"")]

@@ -73,7 +73,7 @@ public sealed class ReadOnlySqlTests
     [InlineData("sh -c \"mysql -e 'select 1'\"", "sh -c 'mysql -e '\\''START TRANSACTION READ ONLY; select 1'\\'''")]
     [InlineData("timeout 5 sqlite3 a.db 'select 1'", "timeout 5 sqlite3 -readonly a.db 'select 1'")]
     public void ClientCall_IsRestricted(string typed, string executed) =>
-        ReadOnlyClientCalls.Restrict(AdHocRunbook.CommandOf(typed)).ToString().ShouldBe(executed);
+        ReadOnlySqlClientRewriter.RestrictToReadOnly(AdHocRunbookBuilder.ToStepCommand(typed)).ToString().ShouldBe(executed);
 
     [Theory]
     [InlineData("[psql, -c, select 1]", "critical: false", true)]
@@ -92,5 +92,6 @@ public sealed class ReadOnlySqlTests
                 EnvironmentProfile.DevFlex, command: "[GET, 'https://api-1/a', 'X-HTTP-Method-Override: DELETE']", step: "connector: http", rollback: false))
             .Gates.First(gate => gate.StepNumbers.Contains(2)).Automatic.ShouldBeFalse();
 
-    private static bool IsReadOnly(string[] argv) => SqlClient.Find(argv[0])!.IsReadOnly([.. argv.Skip(1).Select(word => new ShellWord(word))]);
+    private static bool IsReadOnly(string[] argv) =>
+        SqlClientAnalyzer.FindByProgram(argv[0])!.IsReadOnly([.. argv.Skip(1).Select(word => new ShellWord(word))]);
 }

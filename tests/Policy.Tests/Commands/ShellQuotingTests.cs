@@ -64,8 +64,8 @@ public sealed class ShellQuotingTests
     {
         var step = PlanFixture.Plan(PlanFixture.Request(EnvironmentProfile.DevFlex, step: "preview: {command: [echo, 'a;b', c d]}")).Steps[2];
 
-        PlannedFields.Shown(step).ShouldContain(new NamedValue("preview", "echo 'a;b' 'c d'"));
-        StepFields.All.Single(f => f.Name == "preview").Bound!(step).ShouldBe(["echo a;b 'c d'"]);
+        PlannedStepFields.GetDisplayValues(step).ShouldContain(new NamedValue("preview", "echo 'a;b' 'c d'"));
+        StepFieldDefinitions.All.Single(f => f.Name == "preview").GetDigestValues!(step).ShouldBe(["echo a;b 'c d'"]);
     }
 
     private static string[] ReadArgv(JsonElement example) => [.. example.GetProperty("argv").EnumerateArray().Select(word => word.GetString()!)];

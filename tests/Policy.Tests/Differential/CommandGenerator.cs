@@ -14,7 +14,7 @@ internal sealed class CommandGenerator(int seed)
     private static readonly string[] Waiting = ["--follow", "--follow-new", "--events", "w", "W", "E", "f"];
 
     private static readonly string[] Programs =
-        [.. ProgramRules.WithAnyArguments.Concat(ProgramRules.All.Keys).Except(Skipped)
+        [.. ReadOnlyRuleCatalog.AlwaysReadOnly.Concat(ReadOnlyRuleCatalog.All.Keys).Except(Skipped)
             .Where(CommandSandbox.IsInstalled).Order(StringComparer.Ordinal)];
 
     private static readonly string[] Frequent =
@@ -78,7 +78,7 @@ internal sealed class CommandGenerator(int seed)
     private string CreateCall()
     {
         var program = Pick(Chance(65) ? Frequent : Programs);
-        var rule = ProgramRules.All.GetValueOrDefault(program);
+        var rule = ReadOnlyRuleCatalog.All.GetValueOrDefault(program);
         List<string> words = [program, .. program == "tar" && Chance(50) ? [Pick(["tf", "tvf", "tzf", "If", "-tf"]), CreateWord()] : (string[])[]];
         words.AddRange(rule is null ? [] : CreateOptions(program, rule));
         if (rule is { IsWrapper: true })
@@ -88,15 +88,15 @@ internal sealed class CommandGenerator(int seed)
         words.AddRange(Repeat(2, program == "find" ? CreateFindTest : CreateWord));
         // Options after operands, which not every program treats as options.
         words.AddRange(rule is not null && Chance(15)
-            ? CreateOptions(program, rule with { Subcommands = ImmutableDictionary<string, ProgramRule>.Empty })
+            ? CreateOptions(program, rule with { Subcommands = ImmutableDictionary<string, ReadOnlyProgramRule>.Empty })
             : []);
         return string.Join(' ', words);
     }
 
-    private List<string> CreateOptions(string program, ProgramRule rule)
+    private List<string> CreateOptions(string program, ReadOnlyProgramRule rule)
     {
         // The wider row of the allow-list supplies options that belong to other subcommands.
-        var syntax = Chance(25) ? ReadingCommands.GetRow(program) : rule.Syntax;
+        var syntax = Chance(25) ? ReadOnlyCommandCatalog.GetSyntax(program) : rule.Syntax;
         var options = syntax.Options.Split(' ', StringSplitOptions.RemoveEmptyEntries).Where(o => o != "*").SelectMany(ListForms)
             .Where(o => program is not ("journalctl" or "dmesg" or "ss") || !Waiting.Any(w => o == w || o == "-" + w)).ToList();
         List<string> words = [.. options.Count == 0 ? [] : Repeat(2, () => Pick(options).Replace("\0", CreateWord(), StringComparison.Ordinal))];
@@ -118,14 +118,14 @@ internal sealed class CommandGenerator(int seed)
     };
 
     private string CreateFindTest() => Chance(40) ? CreateWord()
-        : Chance(50) ? Pick([.. FindExpression.WithoutValue.Order(StringComparer.Ordinal)])
-        : $"{Pick([.. FindExpression.WithValue.Order(StringComparer.Ordinal)])} {CreateWord()}";
+        : Chance(50) ? Pick([.. FindExpressionAnalyzer.WithoutValue.Order(StringComparer.Ordinal)])
+        : $"{Pick([.. FindExpressionAnalyzer.WithValue.Order(StringComparer.Ordinal)])} {CreateWord()}";
 
     private string CreateSed() => $"'{Pick(SedParts)}{string.Concat(Repeat(3, () => Pick([";", "\n", "\n", " ", ""]) + Pick(SedParts)))}'";
 
     private string CreateAwk()
     {
-        string CreatePart() => Chance(8) ? $"x = {Pick([.. AwkProgram.Functions.Order(StringComparer.Ordinal)])}($1)" : Pick(AwkParts);
+        string CreatePart() => Chance(8) ? $"x = {Pick([.. AwkProgramClassifier.PureFunctions.Order(StringComparer.Ordinal)])}($1)" : Pick(AwkParts);
         return $"'{{ {CreatePart()}{string.Concat(Repeat(4, () => Pick(["; ", "\n", " ", " ", " \\\n", ""]) + CreatePart()))}\n}}'";
     }
 }

@@ -72,7 +72,7 @@ public sealed class ReadOnlyDifferentialTests(ITestOutputHelper output)
     private static StepCommand CreateCommand(string script) => new() { Argv = [script], Shell = true };
 
     private static SandboxCommand? Prove(string script) =>
-        ReadOnlyProof.Check(CreateCommand(script), DeclaredCredentials.None) is { Obstacle: null } proof
+        ReadOnlyCommandVerifier.VerifyCommand(CreateCommand(script), DeclaredCredentials.None) is { FailureReason: null } proof
             ? new SandboxCommand(script, [.. proof.Programs, .. proof.Programs.SelectMany(p => Helpers.GetValueOrDefault(p, p).Split(' '))])
             : null;
 

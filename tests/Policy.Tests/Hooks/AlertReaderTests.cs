@@ -68,7 +68,7 @@ public class AlertReaderTests
     {
         var read = Read(kind, body);
 
-        (read.Problem, read.Alerts.Length).ShouldBe((null, 0));
+        (read.Error, read.Alerts.Length).ShouldBe((null, 0));
     }
 
     [Theory]
@@ -86,7 +86,7 @@ public class AlertReaderTests
     [InlineData(HookKind.Generic, "7", "object")]
     [InlineData(HookKind.Generic, "[{}, 7]", "array")]
     public void BodyOfAnotherShape_IsRefused_WithWhatIsWrong(HookKind kind, string body, string named) =>
-        Read(kind, body).Problem.ShouldNotBeNull().ShouldContain(named);
+        Read(kind, body).Error.ShouldNotBeNull().ShouldContain(named);
 
     [Fact]
     public void LongFingerprint_IsStoredAsItsHash()
@@ -98,5 +98,6 @@ public class AlertReaderTests
         alert.Summary.Length.ShouldBe(500);
     }
 
-    private static ReadAlerts Read(HookKind kind, string body, string? signedAt = null) => AlertReader.Read(kind, JsonElement.Parse(body), signedAt);
+    private static AlertParseResult Read(HookKind kind, string body, string? signedAt = null) =>
+        AlertParser.Parse(kind, JsonElement.Parse(body), signedAt);
 }

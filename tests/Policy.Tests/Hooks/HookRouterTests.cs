@@ -110,15 +110,15 @@ public class HookRouterTests
     {
         var rule = JsonSerializer.Deserialize<HookRule>(json.Insert(1, "\"name\": \"r\", "), Wire.WireJson.Options)!;
 
-        HookRouter.Problems([rule]).Select(p => p.Field).ShouldBe([field]);
+        HookRouter.GetValidationErrors([rule]).Select(p => p.Field).ShouldBe([field]);
     }
 
     [Fact]
     public void RulesWithoutNumberOrName_AreRefused()
     {
-        HookRouter.Problems([]).Single().Field.ShouldBe("rules");
-        HookRouter.Problems([Disk, Disk]).Single().Message.ShouldContain("'disk'");
-        HookRouter.Problems([Disk]).ShouldBeEmpty();
+        HookRouter.GetValidationErrors([]).Single().Field.ShouldBe("rules");
+        HookRouter.GetValidationErrors([Disk, Disk]).Single().Message.ShouldContain("'disk'");
+        HookRouter.GetValidationErrors([Disk]).ShouldBeEmpty();
     }
 
     [Theory]
@@ -137,10 +137,10 @@ public class HookRouterTests
             "pattern" => new(pointer) { Pattern = "crit.*" },
             _ => new(pointer) { Exists = test == "exists" },
         };
-        var alert = AlertReader.Read(HookKind.Alertmanager, JsonElement.Parse(Deliveries.Alertmanager)).Alerts[0];
+        var alert = AlertParser.Parse(HookKind.Alertmanager, JsonElement.Parse(Deliveries.Alertmanager)).Alerts[0];
         var rules = new HookRouter([Disk, new() { Name = "other", When = [new("/labels/alertname") { Exists = true }, condition], Ticket = "INC-1" }]);
 
-        var trials = rules.Explain(alert, text => text);
+        var trials = rules.ExplainMatches(alert, text => text);
 
         trials.Select(t => (t.Rule, t.Fits, t.Detail)).ShouldBe([("disk", true, null), ("other", false, detail)]);
         trials[1].Failed.ShouldBe(condition);
@@ -150,7 +150,7 @@ public class HookRouterTests
     {
         var annotations = $$"""{"template": "{{"{{/labels/alertname}}"}}", "lines": "a\nb", "long": "{{new string('x', 201)}}", "summary": """;
         var body = Deliveries.Alertmanager.Replace("""{"summary": """, annotations, StringComparison.Ordinal);
-        return new HookRouter(rules).Route(AlertReader.Read(HookKind.Alertmanager, JsonElement.Parse(body)).Alerts[0], "summary");
+        return new HookRouter(rules).RouteAlert(AlertParser.Parse(HookKind.Alertmanager, JsonElement.Parse(body)).Alerts[0], "summary");
     }
 
     private static ImmutableSortedDictionary<string, JsonElement> Inputs(string json) =>

@@ -10,7 +10,7 @@ public sealed class HostRulesTests
     [InlineData("user", "deploy", "_svc", "jane.doe@example.com", "a-b", "CORP\\ann", "corp.example\\ann.smith", "CORP+ann")]
     public void Good_Problems_None(string field, params string[] texts)
     {
-        foreach (var text in texts) HostRules.Problems(With(field, text)).ShouldBeEmpty(text);
+        foreach (var text in texts) InventoryHostValidator.Validate(With(field, text)).ShouldBeEmpty(text);
     }
 
     [Theory]
@@ -19,7 +19,7 @@ public sealed class HostRulesTests
     [InlineData("name", "", "all", "a/b", "-a", "a b")]
     public void Bad_Problems_NameTheField(string field, params string[] texts)
     {
-        foreach (var text in texts) HostRules.Problems(With(field, text)).Select(p => p.Field).ShouldBe([field], text);
+        foreach (var text in texts) InventoryHostValidator.Validate(With(field, text)).Select(p => p.Field).ShouldBe([field], text);
     }
 
     [Theory]
@@ -34,8 +34,8 @@ public sealed class HostRulesTests
     {
         var host = With("name", "web-1") with { LoginFrom = from, Certificate = true };
 
-        HostRules.Problems(host).Select(p => p.Field).ShouldBe(isGood ? [] : ["login_from"]);
-        HostRules.Problems(host with { Certificate = false }).First().Field.ShouldBe("login_from", "without a certificate it would mean nothing");
+        InventoryHostValidator.Validate(host).Select(p => p.Field).ShouldBe(isGood ? [] : ["login_from"]);
+        InventoryHostValidator.Validate(host with { Certificate = false }).First().Field.ShouldBe("login_from", "without a certificate it would mean nothing");
     }
 
     [Fact]
@@ -43,8 +43,8 @@ public sealed class HostRulesTests
     {
         var host = With("name", "web-1") with { BecomeCredential = "cred-sudo" };
 
-        HostRules.Problems(host).ShouldBeEmpty();
-        HostRules.Problems(host with { BecomeMethod = BecomeMethod.Doas }).Single().Message.ShouldContain("nopass");
+        InventoryHostValidator.Validate(host).ShouldBeEmpty();
+        InventoryHostValidator.Validate(host with { BecomeMethod = BecomeMethod.Doas }).Single().Message.ShouldContain("nopass");
     }
 
     [Theory]
@@ -54,7 +54,7 @@ public sealed class HostRulesTests
     [InlineData("-x", "web", "a key must start with a letter or digit, contain only letters, digits, '.', '_', '-' and '/', and have at most 64 characters")]
     [InlineData("role", "", "a value must have 1 to 256 characters")]
     [InlineData("role", "a,b", "a value must not contain control characters, ',', '|' or '*'")]
-    public void Label_Problem(string key, string value, string? problem) => HostRules.LabelProblem(key, value).ShouldBe(problem);
+    public void Label_Problem(string key, string value, string? problem) => InventoryHostValidator.ValidateLabel(key, value).ShouldBe(problem);
 
     private static InventoryHost With(string field, string text) => new()
     {

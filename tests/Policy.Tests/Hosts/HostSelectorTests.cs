@@ -53,7 +53,7 @@ public sealed class HostSelectorTests
         var gone = Host("front") with { Source = "ssh", MissingSince = DateTimeOffset.UnixEpoch };
         var hosts = new[] { Host("web-1", "alias=w1 front"), Host("web-2"), gone };
 
-        var selection = HostSelector.Select(selector, hosts.ToDictionary(h => h.Name, StringComparer.Ordinal), TargetEnvironment.Dev);
+        var selection = HostSelector.SelectHosts(selector, hosts.ToDictionary(h => h.Name, StringComparer.Ordinal), TargetEnvironment.Dev);
 
         string.Join(' ', selection.Hosts.Select(h => h.Name)).ShouldBe(names, selection.Problem);
     }
@@ -86,7 +86,7 @@ public sealed class HostSelectorTests
 
     [Fact]
     public void EnvironmentWithoutHosts_Select_SaysWhichOnesHaveSome() =>
-        HostSelector.Select("all", Inventory, TargetEnvironment.Staging).Problem
+        HostSelector.SelectHosts("all", Inventory, TargetEnvironment.Staging).Problem
             .ShouldBe("The inventory has no staging hosts (it has 5 in dev and 1 in prod).");
 
     [Fact]
@@ -94,8 +94,8 @@ public sealed class HostSelectorTests
     {
         var many = Enumerable.Range(0, 1234).Select(n => Host($"n{n}")).ToDictionary(h => h.Name, StringComparer.Ordinal);
 
-        HostSelector.Select("all", many, TargetEnvironment.Dev).Problem.ShouldBe("The selector matches 1,234 hosts, but a step can run on at most 1,000.");
-        HostSelector.Select("n1*, n99*", many, TargetEnvironment.Dev).Hosts.Length.ShouldBe(345 + 11);
+        HostSelector.SelectHosts("all", many, TargetEnvironment.Dev).Problem.ShouldBe("The selector matches 1,234 hosts, but a step can run on at most 1,000.");
+        HostSelector.SelectHosts("n1*, n99*", many, TargetEnvironment.Dev).Hosts.Length.ShouldBe(345 + 11);
     }
 
     [Theory]
@@ -116,7 +116,7 @@ public sealed class HostSelectorTests
             MissingSince = way[0] == "gone" ? DateTimeOffset.UnixEpoch : null,
         }).ToDictionary(h => h.Name, StringComparer.Ordinal);
 
-        HostSelector.Select("a", inventory, TargetEnvironment.Dev).Problem.ShouldBe(problem);
+        HostSelector.SelectHosts("a", inventory, TargetEnvironment.Dev).Problem.ShouldBe(problem);
     }
 
     [Fact]
@@ -139,12 +139,12 @@ public sealed class HostSelectorTests
     [InlineData("1", "a")]
     public void NaturalOrder_Compare_CountsNumbersAsNumbers(string first, string second)
     {
-        NaturalOrder.Instance.Compare(first, second).ShouldBeLessThan(0);
-        NaturalOrder.Instance.Compare(second, first).ShouldBeGreaterThan(0);
-        NaturalOrder.Instance.Compare(first, first).ShouldBe(0);
+        NaturalStringComparer.Instance.Compare(first, second).ShouldBeLessThan(0);
+        NaturalStringComparer.Instance.Compare(second, first).ShouldBeGreaterThan(0);
+        NaturalStringComparer.Instance.Compare(first, first).ShouldBe(0);
     }
 
-    private static HostSelection Select(string selector) => HostSelector.Select(selector, Inventory, TargetEnvironment.Dev);
+    private static HostSelection Select(string selector) => HostSelector.SelectHosts(selector, Inventory, TargetEnvironment.Dev);
 
     private static InventoryHost Host(string name, params string[] labels) => new()
     {

@@ -29,10 +29,10 @@ public sealed class SshPublicKeyTests
     [InlineData(Nistp521, "SHA256:liTrZpDFVlXZqAWulv/e9fdZ4pYDmMqGGqWtNY7MxpE")]
     public void RealKey_Parse_GivesTheKeyAndItsFingerprint(string text, string fingerprint)
     {
-        SshPublicKey.Parse(text, out var key).ShouldBeNull();
+        SshPublicKeyParser.Parse(text, out var key).ShouldBeNull();
 
         key.ShouldBe(text);
-        InventoryHost.FingerprintOf(key).ShouldBe(fingerprint);
+        InventoryHost.ComputeKeyFingerprint(key).ShouldBe(fingerprint);
     }
 
     [Theory]
@@ -42,7 +42,7 @@ public sealed class SshPublicKeyTests
     [InlineData("  " + Ed25519 + "  ")]
     public void KeyWithMoreAround_Parse_GivesTheKeyAlone(string text)
     {
-        SshPublicKey.Parse(text, out var key).ShouldBeNull();
+        SshPublicKeyParser.Parse(text, out var key).ShouldBeNull();
 
         key.ShouldBe(Ed25519);
     }
@@ -59,7 +59,7 @@ public sealed class SshPublicKeyTests
     [InlineData("ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAAAQQ==", "is not a valid ssh-rsa key")]
     public void WhatIsNoKey_Parse_SaysWhy(string text, string problem)
     {
-        SshPublicKey.Parse(text, out var key)!.ShouldContain(problem);
+        SshPublicKeyParser.Parse(text, out var key)!.ShouldContain(problem);
 
         key.ShouldBeEmpty();
     }

@@ -22,16 +22,16 @@ public sealed class CodeArgumentTests
 
     private static readonly Gen<string> Evil = Gen.Elements(Pieces).NonEmptyListOf().Select(string.Concat);
 
-    public static TheoryData<string> Programs() => [.. Interpreters.All.Select(r => r.Key).Order(StringComparer.Ordinal)];
+    public static TheoryData<string> Programs() => [.. InterpreterCatalog.All.Select(r => r.Key).Order(StringComparer.Ordinal)];
 
     [Theory]
     [MemberData(nameof(Programs))]
     public void AnyValue_InCodeOfAnyProgram_ChangesNoCommandThatRuns(string program)
     {
-        var row = Interpreters.Find(program)!;
+        var row = InterpreterCatalog.FindByProgram(program)!;
         var allowed = (from text in Texts
                        from form in CodeForms.Of(program, row, text.Replace("{0}", "{{inputs.x}}", StringComparison.Ordinal))
-                       where InputPlaces.OfArguments(form).TrueForAll(p => p.Problem is null)
+                       where TemplateQuotingAnalyzer.AnalyzeArguments(form).TrueForAll(p => p.Problem is null)
                        select form).ToList();
         if (row.Language == CodeLanguage.Other)
             allowed.ShouldBeEmpty();
@@ -47,14 +47,14 @@ public sealed class CodeArgumentTests
     [MemberData(nameof(Programs))]
     public void ValueLikeAnOptionWithCode_AsOperand_IsNotReadAsOne(string program)
     {
-        var row = Interpreters.Find(program)!;
+        var row = InterpreterCatalog.FindByProgram(program)!;
         var options = row.Code.Select(c => $"-{c}touch pwned").Concat(row.CodeOptions.Select(o => o + "=touch pwned"))
             .Concat(row.PlusIsCode ? ["+!touch pwned"] : []);
         foreach (var value in options)
         {
             string[] form = [program, "{{inputs.x}}", "more"];
-            if (InputPlaces.OfArguments(form).TrueForAll(p => p.Problem is null))
-                row.TakesAsCode(Filled(form, value)[1]).ShouldBeFalse(value);
+            if (TemplateQuotingAnalyzer.AnalyzeArguments(form).TrueForAll(p => p.Problem is null))
+                row.IsCodeOption(Filled(form, value)[1]).ShouldBeFalse(value);
         }
     }
 
@@ -117,10 +117,10 @@ public sealed class CodeArgumentTests
     public void Script_WithAnInput_IsRefusedOnlyWhereItsValueCouldBecomeCode(string script, string? problem)
     {
         if (problem is null)
-            ShellInputs.Problem(script).ShouldBeNull();
+            ShellInputBinder.ValidateTemplates(script).ShouldBeNull();
         else
-            ShellInputs.Problem(script).ShouldNotBeNull().ShouldContain(problem);
-        ShellInputs.Problem(script, _ => true).ShouldBeNull();
+            ShellInputBinder.ValidateTemplates(script).ShouldNotBeNull().ShouldContain(problem);
+        ShellInputBinder.ValidateTemplates(script, _ => true).ShouldBeNull();
     }
 
     [Theory]
@@ -133,10 +133,10 @@ public sealed class CodeArgumentTests
     [InlineData("sh|-c|sh -c \"ls $2\"|sh|a|{{inputs.x}}", false)]
     [InlineData("perl|-e|print $ARGV[0]|--|{{inputs.x}}", true)]
     public void ValueBehindTheCodeOfAShell_IsRefusedWhereThatMakesCodeOfIt(string command, bool allowed) =>
-        InputPlaces.OfArguments(command.Split('|')).TrueForAll(p => p.Problem is null).ShouldBe(allowed);
+        TemplateQuotingAnalyzer.AnalyzeArguments(command.Split('|')).TrueForAll(p => p.Problem is null).ShouldBe(allowed);
 
     private static string[] Filled(string[] form, string value) =>
-        [.. InputSubstitution.Fill(new StepCommand { Argv = [.. form] }, new Dictionary<string, string> { ["x"] = value }).Argv];
+        [.. InputSubstitution.SubstituteInputs(new StepCommand { Argv = [.. form] }, new Dictionary<string, string> { ["x"] = value }).Argv];
 
     private static string Output(string[] argv)
     {

@@ -5,7 +5,7 @@ namespace Cavra.Actors.Inputs;
 /// <summary>Every way in which a row of the table takes code, as argument vectors with a text in that place.</summary>
 internal static class CodeForms
 {
-    public static IEnumerable<string[]> Of(string program, Interpreter row, string text)
+    public static IEnumerable<string[]> Of(string program, InterpreterSyntax row, string text)
     {
         switch (program)
         {

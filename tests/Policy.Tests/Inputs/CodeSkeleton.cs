@@ -18,7 +18,7 @@ internal static class CodeSkeleton
 
     private static string Shell(string text)
     {
-        var parsed = ShellScript.Parse(text);
+        var parsed = ShellScriptParser.Parse(text);
         return parsed.Error + string.Join(';', parsed.Commands.Select(c => string.Join(' ', c.Words.Select(w => "<" + w.Text + ">"))));
     }
 

@@ -53,7 +53,7 @@ public sealed class InputSubstitutionTests
         Prop.ForAll(Arb.From(cases), c =>
         {
             var values = new Dictionary<string, string> { ["x"] = c.Value, ["y"] = "Y" };
-            var filled = InputSubstitution.Fill(new StepCommand { Argv = [.. c.Templates] }, values).Argv;
+            var filled = InputSubstitution.SubstituteInputs(new StepCommand { Argv = [.. c.Templates] }, values).Argv;
             return filled.Length == c.Templates.Length && c.Templates.Zip(filled).All(p => Expected(p.First, c.Value) == p.Second);
         }).Check(Reproducible.Cases(500));
     }
@@ -69,10 +69,11 @@ public sealed class InputSubstitutionTests
     [InlineData("v={{inputs.x}}; printf '%s' \"$v\"")]
     public void C08_EvilValues_InScripts_StayOneWordOfData(string script)
     {
-        ShellInputs.Problem(script).ShouldBeNull();
+        ShellInputBinder.ValidateTemplates(script).ShouldBeNull();
         foreach (var value in Evil)
         {
-            var command = InputSubstitution.Fill(new StepCommand { Argv = [script], Shell = true }, new Dictionary<string, string> { ["x"] = value });
+            var command = InputSubstitution.SubstituteInputs(
+                new StepCommand { Argv = [script], Shell = true }, new Dictionary<string, string> { ["x"] = value });
             command.Argv.Length.ShouldBe(1);
             Run(command).ShouldBe(value, command.Argv[0]);
         }
@@ -92,12 +93,12 @@ public sealed class InputSubstitutionTests
     [InlineData("python3 -c \"{{inputs.x}}\"")]
     [InlineData("echo 'unclosed {{inputs.x}}")]
     [InlineData("cavra_input_x=1; echo {{inputs.x}}")]
-    public void C08_TemplatesWhereDataCouldBecomeCode_AreRefused(string script) => ShellInputs.Problem(script).ShouldNotBeNull();
+    public void C08_TemplatesWhereDataCouldBecomeCode_AreRefused(string script) => ShellInputBinder.ValidateTemplates(script).ShouldNotBeNull();
 
     [Fact]
     public void Policy_OnFilledScripts_SeesTheValues()
     {
-        var command = InputSubstitution.Fill(
+        var command = InputSubstitution.SubstituteInputs(
             new StepCommand { Argv = ["rm {{inputs.x}} /srv/a"], Shell = true },
             new Dictionary<string, string> { ["x"] = "-rf" }
         );
@@ -107,7 +108,7 @@ public sealed class InputSubstitutionTests
     [Fact]
     public void Script_WithoutTemplates_StaysAsItIs() =>
         InputSubstitution
-            .Fill(new StepCommand { Argv = ["echo '{{.Names}}'"], Shell = true }, new Dictionary<string, string>())
+            .SubstituteInputs(new StepCommand { Argv = ["echo '{{.Names}}'"], Shell = true }, new Dictionary<string, string>())
             .Argv.ShouldBe(["echo '{{.Names}}'"]);
 
     private static string Expected(string template, string value) =>
@@ -121,12 +122,12 @@ public sealed class InputSubstitutionTests
     public void Number_InArithmetic_IsComputedWith(string value, string result)
     {
         const string Script = "printf %s \"$(( 0-0+{{inputs.days}} * 86400 ))\"";
-        ShellInputs.Problem(Script, name => name == "days").ShouldBeNull();
-        ShellInputs.Problem(Script, _ => false).ShouldNotBeNull().ShouldContain("type: integer");
+        ShellInputBinder.ValidateTemplates(Script, name => name == "days").ShouldBeNull();
+        ShellInputBinder.ValidateTemplates(Script, _ => false).ShouldNotBeNull().ShouldContain("type: integer");
         foreach (var script in new[] { Script, "#!/bin/bash\n" + Script })
         {
             var command = new StepCommand { Argv = [script], Shell = true };
-            Run(InputSubstitution.Fill(command, new Dictionary<string, string> { ["days"] = value })).ShouldBe(result);
+            Run(InputSubstitution.SubstituteInputs(command, new Dictionary<string, string> { ["days"] = value })).ShouldBe(result);
         }
     }
 

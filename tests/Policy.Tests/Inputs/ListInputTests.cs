@@ -63,13 +63,13 @@ public sealed class ListInputTests
     {
         var input = new InputDeclaration { Name = "files", Type = InputType.List, Pattern = "[a-z]+" };
 
-        InputValues
-            .Check([input], new Dictionary<string, string> { ["files"] = json })
+        InputValueValidator
+            .ValidateInputs([input], new Dictionary<string, string> { ["files"] = json })
             .Problems["files"]
             .ShouldHaveSingleItem()
             .ShouldContain(problem);
-        InputValues
-            .Check([input with { Type = InputType.String }], new Dictionary<string, string> { ["files"] = """["a"]""" })
+        InputValueValidator
+            .ValidateInputs([input with { Type = InputType.String }], new Dictionary<string, string> { ["files"] = """["a"]""" })
             .Problems["files"][0]
             .ShouldContain("not a list");
     }
@@ -83,8 +83,8 @@ public sealed class ListInputTests
         Problem(100, 2000).ShouldContain("200000 characters");
 
         string Problem(int items, int length) =>
-            InputValues
-                .Check(
+            InputValueValidator
+                .ValidateInputs(
                     [input],
                     new Dictionary<string, string> { ["files"] = JsonSerializer.Serialize(Enumerable.Repeat(new string('x', length), items)) }
                 )
@@ -98,10 +98,10 @@ public sealed class ListInputTests
             .Load(Text("[ls, '{{inputs.files}}']").Replace("type: list", "type: list, default: [a, b c]", StringComparison.Ordinal))
             .Runbook.ShouldNotBeNull();
 
-        var again = RunbookLoader.Load(RunbookCanonical.ToJson(runbook), RunbookFormat.Json).Runbook.ShouldNotBeNull();
+        var again = RunbookLoader.Load(CanonicalRunbookSerializer.ToJson(runbook), RunbookFormat.Json).Runbook.ShouldNotBeNull();
 
         again.Inputs[0].Default.ShouldBe("""["a","b c"]""");
-        RunbookCanonical.Digest(again).ShouldBe(RunbookCanonical.Digest(runbook));
+        CanonicalRunbookSerializer.ComputeDigest(again).ShouldBe(CanonicalRunbookSerializer.ComputeDigest(runbook));
         RunbookLoader
             .Load(Text("[ls]").Replace("default: web", "default: [web]", StringComparison.Ordinal))
             .Problems[0]
@@ -128,7 +128,7 @@ public sealed class ListInputTests
             .Steps[1]
             .Command;
 
-        SqlCall.Read(command.Argv, out _)!.Statements.ShouldHaveSingleItem().Values.ShouldBe([value, "DROP TABLE x"]);
+        SqlStepRequest.Parse(command.Argv, out _)!.Statements.ShouldHaveSingleItem().Values.ShouldBe([value, "DROP TABLE x"]);
     }
 
     private static SessionPlan Plan(string command, string files) =>

@@ -9,7 +9,7 @@ namespace Cavra.Actors.OnCall;
 public sealed class OnCallRotationTests
 {
     private static readonly OnCallRotation Weekly =
-        new(["ann", "bob"], new DateTime(2026, 3, 23, 9, 0, 0), 7, ZoneTime.Find("Europe/Berlin", out _)!);
+        new(["ann", "bob"], new DateTime(2026, 3, 23, 9, 0, 0), 7, IanaTimeZoneResolver.FindTimeZone("Europe/Berlin", out _)!);
 
     // The clocks change on 29 March 2026: nine o'clock in Berlin is 8:00 UTC before, and 7:00 UTC after.
     [Theory]
@@ -23,10 +23,10 @@ public sealed class OnCallRotationTests
     public void Handover_KeepsItsTimeOfDay(string at, string? person)
     {
         var now = DateTimeOffset.Parse(at, CultureInfo.InvariantCulture);
-        var turn = Weekly.At(now);
+        var turn = Weekly.GetShiftAt(now);
         turn?.Person.ShouldBe(person);
         (turn is null).ShouldBe(person is null);
-        if (turn is not null) turn.Holds(now).ShouldBeTrue();
+        if (turn is not null) turn.IsActiveAt(now).ShouldBeTrue();
     }
 
     [Fact]
@@ -35,9 +35,9 @@ public sealed class OnCallRotationTests
         var quorum = QuorumExpression.Parse("1 of on-call( payments ) and 1 of sre");
         quorum.Text.ShouldBe("1 of on-call(payments) and 1 of sre");
         QuorumExpression.Parse($"2 of dba or ({quorum.Text})").Alternatives.Length.ShouldBe(2);
-        Subject[] people = [new("ann", ["approver", OnCallRole.Of("payments")]), new("bob", ["approver", "sre"]), new("eve", ["approver", "payments"])];
-        QuorumJudge.IsMet(quorum, people, "olga").ShouldBeTrue();
-        QuorumJudge.IsMet(quorum, people[1..], "olga").ShouldBeFalse();
+        Subject[] people = [new("ann", ["approver", OnCallRole.ForSchedule("payments")]), new("bob", ["approver", "sre"]), new("eve", ["approver", "payments"])];
+        QuorumEvaluator.IsMet(quorum, people, "olga").ShouldBeTrue();
+        QuorumEvaluator.IsMet(quorum, people[1..], "olga").ShouldBeFalse();
     }
 
     [Theory]

@@ -20,7 +20,7 @@ public sealed class BecomePlanTests
         (step.Become, step.Rollback!.Become).ShouldBe(("root", "root"));
         step.Credentials.Select(c => c.Id).ShouldBe(["cred-key", "cred-sudo"]);
         (step.Decision.Verdict, step.Decision.Rules.Single().Id).ShouldBe((Verdict.RequireApproval, "privilege.account"));
-        PlannedFields.Shown(step).ShouldContain(new NamedValue("become", "root"));
+        PlannedStepFields.GetDisplayValues(step).ShouldContain(new NamedValue("become", "root"));
     }
 
     [Fact]
@@ -79,7 +79,7 @@ public sealed class BecomePlanTests
             HostKeys = ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFaKLdoaiNd5hlGNmr9VX3c0E2bTyOJZp5y0XIqfQz9a"],
             BecomeMethod = method,
             BecomeCredential = method == BecomeMethod.Sudo ? "cred-sudo" : null,
-            Environment = EnvironmentProfiles.Of(profile).Environment,
+            Environment = EnvironmentProfileCatalog.GetRules(profile).Environment,
         };
         var request = PlanFixture.Request(profile, mode, $"hosts: web-1\n{fields}".TrimEnd(), command, rollback: rollback);
         return PlanCompiler.Compile(request with { Hosts = new Dictionary<string, InventoryHost> { ["web-1"] = host } }).Plan.ShouldNotBeNull();

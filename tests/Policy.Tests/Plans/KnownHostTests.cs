@@ -18,7 +18,7 @@ public sealed class KnownHostTests
         step.Hosts.Select(h => h.Name).ShouldBe(["web-1"]);
         step.Inventory.Select(h => $"{h.Name} {h.Address} {h.Labels["role"]}").ShouldBe(["db-1 10.0.0.5 db", "web-2 10.0.0.2 web", "web-3 10.0.0.3 web"]);
         step.Credentials.Select(c => c.Id).ShouldBe(["cred-ssh"]);
-        PlannedFields.Shown(step).ShouldContain(new NamedValue("inventory", "db-1, web-2, web-3"));
+        PlannedStepFields.GetDisplayValues(step).ShouldContain(new NamedValue("inventory", "db-1, web-2, web-3"));
     }
 
     [Fact]

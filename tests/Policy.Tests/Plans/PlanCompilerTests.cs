@@ -24,9 +24,9 @@ public sealed class PlanCompilerTests
     {
         var request = PlanFixture.Request(EnvironmentProfile.StagingStandard, inputs: ("x", "\"a\""), head: "inputs: [{name: x}]");
         PlanFixture.Plan(request).Digest.ShouldBe(PlanFixture.Plan(request).Digest);
-        request.CacheKey().ShouldBe((request with { }).CacheKey());
-        request.CacheKey().ShouldNotBe((request with { Profile = EnvironmentProfile.DevFlex }).CacheKey());
-        request.CacheKey().ShouldNotBe((request with { InputsJson = request.InputsJson.SetItem("x", "\"b\"") }).CacheKey());
+        request.ComputeCacheKey().ShouldBe((request with { }).ComputeCacheKey());
+        request.ComputeCacheKey().ShouldNotBe((request with { Profile = EnvironmentProfile.DevFlex }).ComputeCacheKey());
+        request.ComputeCacheKey().ShouldNotBe((request with { InputsJson = request.InputsJson.SetItem("x", "\"b\"") }).ComputeCacheKey());
     }
 
     [Fact]
@@ -35,12 +35,12 @@ public sealed class PlanCompilerTests
         var plan = PlanFixture.Plan(PlanFixture.Request(EnvironmentProfile.ProdStandard));
         foreach (var step in plan.Steps)
         {
-            StepDigest.Of(step, StepOrigin.Of(plan)).ShouldBe(step.Digest);
-            StepDigest.OfRollback(step, StepOrigin.Of(plan)).ShouldBe(step.RollbackDigest);
+            StepDigest.ComputeForStep(step, StepOrigin.FromPlan(plan)).ShouldBe(step.Digest);
+            StepDigest.ComputeForRollback(step, StepOrigin.FromPlan(plan)).ShouldBe(step.RollbackDigest);
         }
 
         plan.Steps[1].RollbackDigest.ShouldNotBeNull();
-        plan.Gates[1].Digest.ShouldBe(StepDigest.OfGate([plan.Steps[1]]));
+        plan.Gates[1].Digest.ShouldBe(StepDigest.ComputeForGate([plan.Steps[1]]));
     }
 
     [Fact]
@@ -144,7 +144,7 @@ public sealed class PlanCompilerTests
         {
             var plan = PlanFixture.Plan(PlanFixture.Request(profile, step: "destructive: true\nblast_radius: high"));
             foreach (var step in plan.Steps)
-                PolicyEvaluator.Evaluate(PolicyQuestion.Of(step, profile), PolicyData.Default).TwoKey.ShouldBe(step.Decision.TwoKey);
+                PolicyEvaluator.Evaluate(PolicyQuestion.ForStep(step, profile), PolicyData.Default).TwoKey.ShouldBe(step.Decision.TwoKey);
         }
     }
 

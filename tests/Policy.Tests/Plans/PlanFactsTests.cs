@@ -39,7 +39,7 @@ public sealed class PlanFactsTests
         var compiled = PlanCompiler.Compile(request);
         var actor = new Actor { Subject = "account:ops", Tenant = new("demo"), Roles = ["operator", "payments"], Source = SessionSource.Agent };
         var asked = new PlanRequest { Actor = actor, TicketId = "INC-1", EnvironmentProfile = EnvironmentProfile.DevFlex };
-        return PlanFacts.Of(asked, null, PlanAudience.Judge(compiled, "olga", PlanFixture.Directory));
+        return SessionFactsBuilder.Build(asked, null, PlanApproverResolver.BuildPlanReply(compiled, "olga", PlanFixture.Directory));
     }
 
     private static InventoryHost Host(string name, (string Key, string Value) label) => new()

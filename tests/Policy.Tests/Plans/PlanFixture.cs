@@ -48,7 +48,7 @@ internal static class PlanFixture
         {
             Runbook = runbook,
             Version = 3,
-            RunbookDigest = RunbookCanonical.Digest(runbook),
+            RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
             Profile = profile,
             Mode = mode,
             Policy = PolicyData.Default,

@@ -116,7 +116,7 @@ public sealed class PlanRefusalTests
     public void QuorumNobodyCanMeet_Judged_IsRefusedWithTheReason()
     {
         var compiled = PlanCompiler.Compile(PlanFixture.Request(EnvironmentProfile.DevFlex, step: "critical: true\napproval: {quorum: 2 of dba}"));
-        var reply = PlanAudience.Judge(compiled, "operator", PlanFixture.Directory);
+        var reply = PlanApproverResolver.BuildPlanReply(compiled, "operator", PlanFixture.Directory);
         reply.Problems.ShouldHaveSingleItem().Code.ShouldBe("quorum_unsatisfiable");
         reply.Problems[0].Detail.ShouldContain("approver2");
     }
@@ -125,11 +125,11 @@ public sealed class PlanRefusalTests
     public void Requester_Judged_IsNeverEligible()
     {
         var compiled = PlanCompiler.Compile(PlanFixture.Request(EnvironmentProfile.ProdStandard, step: "destructive: true"));
-        PlanAudience.Judge(compiled, "operator", PlanFixture.Directory).EligiblePerGate[1].ShouldBe(["approver", "approver2", "operator_approver"]);
-        var own = PlanAudience.Judge(compiled, "operator_approver", PlanFixture.Directory);
+        PlanApproverResolver.BuildPlanReply(compiled, "operator", PlanFixture.Directory).EligiblePerGate[1].ShouldBe(["approver", "approver2", "operator_approver"]);
+        var own = PlanApproverResolver.BuildPlanReply(compiled, "operator_approver", PlanFixture.Directory);
         own.Problems.ShouldBeEmpty();
         own.EligiblePerGate[1].ShouldBe(["approver", "approver2"]);
-        PlanAudience.Judge(compiled, "operator", PlanFixture.Directory[..2]).Problems.ShouldHaveSingleItem().Code.ShouldBe("quorum_unsatisfiable");
+        PlanApproverResolver.BuildPlanReply(compiled, "operator", PlanFixture.Directory[..2]).Problems.ShouldHaveSingleItem().Code.ShouldBe("quorum_unsatisfiable");
     }
 
     private static KnownCredential Known(string id, string? capability) =>

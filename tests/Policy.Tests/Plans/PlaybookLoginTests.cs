@@ -13,7 +13,7 @@ public sealed class PlaybookLoginTests
     {
         var plan = PlaybookPlan.Of("timeout: 20m", Hosts(takesCertificate: true)).Plan!;
 
-        PlannedFields.Shown(plan.Steps[0]).Single(f => f.Name == "login").Value
+        PlannedStepFields.GetDisplayValues(plan.Steps[0]).Single(f => f.Name == "login").Value
             .ShouldStartWith("with certificates that allow any command as deploy on these hosts for the duration of the step (at most 20m)");
         plan.Requirements.Capabilities.ShouldContain("ansible-certificates");
     }

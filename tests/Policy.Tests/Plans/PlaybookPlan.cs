@@ -23,7 +23,7 @@ internal static class PlaybookPlan
         return PlanCompiler.Compile(new CompileRequest
         {
             Hosts = hosts,
-            Runbook = StepFolder.Settle(loaded.Runbook!, new Dictionary<string, StepFolder> { [folder.Path] = folder }),
+            Runbook = StepFolder.AttachStoredFolders(loaded.Runbook!, new Dictionary<string, StepFolder> { [folder.Path] = folder }),
             Version = 1,
             RunbookDigest = "",
             Profile = EnvironmentProfile.DevFlex,

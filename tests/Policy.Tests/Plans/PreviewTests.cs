@@ -62,9 +62,9 @@ public sealed class PreviewTests
     public void OtherResult_IsAnotherStepToApprove()
     {
         var plan = Plan(Text);
-        var origin = StepOrigin.Of(plan);
+        var origin = StepOrigin.FromPlan(plan);
 
-        PlannedStep Seen(string effect) => StepTemplates.Fill(plan.Steps[1], [new("steps.preview_1.effect", effect)], origin);
+        PlannedStep Seen(string effect) => StepOutputSubstitution.SubstituteOutputs(plan.Steps[1], [new("steps.preview_1.effect", effect)], origin);
 
         Seen("a").Digest.ShouldNotBe(Seen("b").Digest);
         Seen("a").Digest.ShouldNotBe(plan.Steps[1].Digest);
@@ -76,7 +76,7 @@ public sealed class PreviewTests
     {
         var rule = new StepOutputRule("effect", null, null, null) { Ignore = ["^Only in", "[0-9]{2}:[0-9]{2}"] };
 
-        string? Of(string text) => StepOutputReader.Read(rule, text, out _);
+        string? Of(string text) => StepOutputReader.ExtractValue(rule, text, out _);
 
         Of("a\nOnly in x\nat 10:15\n").ShouldBe(Of("a\nOnly in y\n").ShouldNotBeNull());
         Of("a\n").ShouldNotBe(Of("b\n"));
@@ -153,7 +153,7 @@ public sealed class PreviewTests
                   - {name: Apply, command: [apply], preview: {command: [diff, /a, /b]}, when: "host.name != 'web-1'"}
             """);
 
-        plan.Steps.Where(s => s.Name.StartsWith(PlannedPreview.StepName, StringComparison.Ordinal))
+        plan.Steps.Where(s => s.Name.StartsWith(PlannedPreview.StepNamePrefix, StringComparison.Ordinal))
             .Select(s => s.Omitted is null).ShouldBe([false, true, true]);
     }
 
@@ -208,7 +208,7 @@ public sealed class PreviewTests
         {
             Hosts = SampleInventory.Of(TargetEnvironment.Dev),
             Mode = mode,
-            Runbook = StepFolder.Settle(runbook, new Dictionary<string, StepFolder> { [folder.Path] = folder }),
+            Runbook = StepFolder.AttachStoredFolders(runbook, new Dictionary<string, StepFolder> { [folder.Path] = folder }),
             Version = 1,
             RunbookDigest = "",
             Profile = EnvironmentProfile.DevFlex,

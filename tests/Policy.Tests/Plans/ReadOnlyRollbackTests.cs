@@ -39,7 +39,7 @@ public sealed class ReadOnlyRollbackTests
     {
         var step = PlanFixture.Plan(CreateRequest(EnvironmentProfile.StagingStandard, $"rollback: {{command: {rollback}}}")).Steps[1];
 
-        step.Decision.Rules[0].Id.ShouldBe(RuleHit.Reads);
+        step.Decision.Rules[0].Id.ShouldBe(RuleHit.ReadOnlyRuleId);
         step.Targets.ShouldBeEmpty();
     }
 
@@ -47,14 +47,14 @@ public sealed class ReadOnlyRollbackTests
     public void InvestigationCommand_WithARollbackThatChanges_AsksAPerson()
     {
         var command = new AdHocCommand("cat /nonexistent") { Rollback = "touch /tmp/marker", Hosts = ["web-1"] };
-        var request = CreateRequest(EnvironmentProfile.DevFlex, "critical: false") with { Runbook = AdHocRunbook.Read(command, out _)! };
+        var request = CreateRequest(EnvironmentProfile.DevFlex, "critical: false") with { Runbook = AdHocRunbookBuilder.BuildRunbook(command, out _)! };
 
         PlanFixture.Plan(request).Gates.ShouldHaveSingleItem().Automatic.ShouldBeFalse();
     }
 
     [Fact]
     public void ReadOnlyRun_OmitsAReadWhoseRollbackChanges() =>
-        PlanFixture.Plan(CreateRequest(EnvironmentProfile.DevFlex, "rollback: {command: [touch, x]}") with { OnlyReads = true })
+        PlanFixture.Plan(CreateRequest(EnvironmentProfile.DevFlex, "rollback: {command: [touch, x]}") with { IsReadOnly = true })
             .Steps[1].Omitted.ShouldNotBeNull();
 
     [Theory]
@@ -81,7 +81,8 @@ public sealed class ReadOnlyRollbackTests
         var request = CreateRequest(EnvironmentProfile.ProdStandard, $"rollback: {rollback}") with { Policy = PolicyData.Load(text, out _)! };
         var plan = PlanFixture.Plan(request);
         var actor = new Actor { Subject = "ann", Tenant = new TenantId("t") };
-        var findings = RequirementJudge.Judge(request.Policy, plan, ChangeRequest.Of(actor, "INC-1", DateTimeOffset.UnixEpoch, request, plan));
+        var findings = PlanRequirementChecker.EvaluatePlan(
+            request.Policy, plan, ChangeRequest.ForNewSession(actor, "INC-1", DateTimeOffset.UnixEpoch, request, plan));
 
         PlanFixture.Codes(request with { Requirements = findings }).ShouldBe(isDenied ? ["policy_denied"] : []);
     }
@@ -101,7 +102,7 @@ public sealed class ReadOnlyRollbackTests
             User = "deploy",
             KeyCredential = "cred-key",
             HostKeys = ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIFaKLdoaiNd5hlGNmr9VX3c0E2bTyOJZp5y0XIqfQz9a"],
-            Environment = EnvironmentProfiles.Of(profile).Environment,
+            Environment = EnvironmentProfileCatalog.GetRules(profile).Environment,
         };
         return PlanFixture.Request(profile, step: $"hosts: web-1\n{fields}", command: Read, rollback: false) with
         {

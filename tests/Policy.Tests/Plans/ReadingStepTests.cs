@@ -16,7 +16,7 @@ public sealed class ReadingStepTests
     [InlineData("[psql, -c, 'select count(*), max(lag) from x where (a = 1)']")]
     [InlineData("\"set -eu; for f in /srv/*.log; do wc -l \\\"$f\\\" 2>/dev/null; done | sort -rn | head -n 5\"\nshell: true")]
     public void ReadingStep_InStaging_AsksNobodyWithoutANumberOfItsAuthor(string command) =>
-        Gate(EnvironmentProfile.StagingStandard, command).Rules.ShouldHaveSingleItem().Id.ShouldBe(RuleHit.Reads);
+        Gate(EnvironmentProfile.StagingStandard, command).Rules.ShouldHaveSingleItem().Id.ShouldBe(RuleHit.ReadOnlyRuleId);
 
     [Theory]
     [InlineData("[echo, 'now switch the DNS record']")]
@@ -75,7 +75,7 @@ public sealed class ReadingStepTests
     {
         var request = PlanFixture.Request(EnvironmentProfile.DevFlex) with
         {
-            OnlyReads = true,
+            IsReadOnly = true,
             Runbook = RunbookSamples.Load("""
                 runbook_id: rb-a
                 title: T
@@ -126,7 +126,7 @@ public sealed class ReadingStepTests
         var lines = command.Split('\n', 2);
         var request = PlanFixture.Request(
             profile, ValidationMode.PerPhase, command: lines[0], step: lines.Length > 1 ? lines[1] : "",
-            rollback: EnvironmentProfiles.Of(profile).RollbackMandatory);
+            rollback: EnvironmentProfileCatalog.GetRules(profile).RollbackMandatory);
         if (policy is not null)
             request = request with { Policy = policy };
         return PlanFixture.Plan(request with { Mode = null }).Gates.First(g => g.StepNumbers.Contains(2));

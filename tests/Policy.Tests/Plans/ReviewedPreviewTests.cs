@@ -61,7 +61,7 @@ public sealed class ReviewedPreviewTests
         var request = new CompileRequest
         {
             Hosts = SampleInventory.Of(TargetEnvironment.Prod),
-            Runbook = StepFolder.Settle(loaded.Runbook!, new Dictionary<string, StepFolder> { [folder.Path] = folder }),
+            Runbook = StepFolder.AttachStoredFolders(loaded.Runbook!, new Dictionary<string, StepFolder> { [folder.Path] = folder }),
             Version = 1,
             RunbookDigest = "",
             Profile = EnvironmentProfile.ProdStandard,
@@ -70,7 +70,7 @@ public sealed class ReviewedPreviewTests
         };
         var plain = PlanCompiler.Compile(request).Plan!;
         var actor = new Actor { Subject = "ann", Tenant = new TenantId("t"), Source = SessionSource.Person };
-        var change = ChangeRequest.Of(actor, "INC-1", new(2026, 3, 2, 9, 0, 0, TimeSpan.Zero), request, plain);
-        return PlanCompiler.Compile(request with { Requirements = RequirementJudge.Judge(request.Policy, plain, change) }).Plan!;
+        var change = ChangeRequest.ForNewSession(actor, "INC-1", new(2026, 3, 2, 9, 0, 0, TimeSpan.Zero), request, plain);
+        return PlanCompiler.Compile(request with { Requirements = PlanRequirementChecker.EvaluatePlan(request.Policy, plain, change) }).Plan!;
     }
 }

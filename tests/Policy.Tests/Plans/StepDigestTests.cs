@@ -12,7 +12,7 @@ namespace Cavra.Actors.Plans;
 public sealed class StepDigestTests
 {
     private static readonly SessionPlan Plan = PlanFixture.Plan(PlanFixture.Request(EnvironmentProfile.ProdStandard));
-    private static readonly StepOrigin Origin = StepOrigin.Of(Plan);
+    private static readonly StepOrigin Origin = StepOrigin.FromPlan(Plan);
     private static readonly PlannedStep Step = Plan.Steps[1];
 
     public static TheoryData<string> Changes() => [.. Changed().Keys];
@@ -20,7 +20,7 @@ public sealed class StepDigestTests
     [Theory]
     [MemberData(nameof(Changes))]
     public void C02_AnyFieldThatRuns_Changed_ChangesTheDigest(string change) =>
-        StepDigest.Of(Changed()[change], Origin).ShouldNotBe(Step.Digest);
+        StepDigest.ComputeForStep(Changed()[change], Origin).ShouldNotBe(Step.Digest);
 
     [Fact]
     public void Origin_Changed_ChangesTheDigest()
@@ -44,8 +44,8 @@ public sealed class StepDigestTests
                 Profile = EnvironmentProfile.ProdCritical,
             },
         ];
-        others.Select(o => StepDigest.Of(Step, o)).Append(Step.Digest).Distinct().Count().ShouldBe(5);
-        others.Select(o => StepDigest.OfRollback(Step, o)).Append(Step.RollbackDigest).Distinct().Count().ShouldBe(5);
+        others.Select(o => StepDigest.ComputeForStep(Step, o)).Append(Step.Digest).Distinct().Count().ShouldBe(5);
+        others.Select(o => StepDigest.ComputeForRollback(Step, o)).Append(Step.RollbackDigest).Distinct().Count().ShouldBe(5);
         Step.RollbackDigest.ShouldNotBe(Step.Digest);
     }
 
@@ -61,7 +61,7 @@ public sealed class StepDigestTests
             MaxRetries = 9,
             Decision = Step.Decision with { Reason = "other" },
         };
-        StepDigest.Of(same, Origin).ShouldBe(Step.Digest);
+        StepDigest.ComputeForStep(same, Origin).ShouldBe(Step.Digest);
     }
 
     /// <summary>No two different vectors share an encoding, however their elements are cut.</summary>
@@ -75,8 +75,8 @@ public sealed class StepDigestTests
             .Select(l => l.ToImmutableArray());
         Prop.ForAll(Arb.From(argv.Two()), pair =>
         {
-            var a = StepDigest.Of(Step with { Command = new StepCommand { Argv = pair.Item1 } }, Origin);
-            var b = StepDigest.Of(Step with { Command = new StepCommand { Argv = pair.Item2 } }, Origin);
+            var a = StepDigest.ComputeForStep(Step with { Command = new StepCommand { Argv = pair.Item1 } }, Origin);
+            var b = StepDigest.ComputeForStep(Step with { Command = new StepCommand { Argv = pair.Item2 } }, Origin);
             return (a == b) == pair.Item1.SequenceEqual(pair.Item2);
         }).Check(Reproducible.Cases(300));
     }
@@ -87,8 +87,8 @@ public sealed class StepDigestTests
     [InlineData(new[] { "a b" }, new[] { "a", "b" })]
     public void Argv_CutElsewhere_IsAnotherDigest(string[] one, string[] other) =>
         StepDigest
-            .Of(Step with { Command = new StepCommand { Argv = [.. one] } }, Origin)
-            .ShouldNotBe(StepDigest.Of(Step with { Command = new StepCommand { Argv = [.. other] } }, Origin));
+            .ComputeForStep(Step with { Command = new StepCommand { Argv = [.. one] } }, Origin)
+            .ShouldNotBe(StepDigest.ComputeForStep(Step with { Command = new StepCommand { Argv = [.. other] } }, Origin));
 
     [Fact]
     public void C01_C02_Token_FitsOneTenantSessionWorkerStepAndAttempt()
@@ -104,7 +104,7 @@ public sealed class StepDigestTests
     }
 
     private static string Token(string tenant, long session, int step, int attempt, string digest, string revision, string worker = "w1") =>
-        ApprovalBinding.Token(new TenantId(tenant), new SessionId(session), new WorkerId(worker), step, attempt, digest, revision);
+        ApprovalBinding.ComputeToken(new TenantId(tenant), new SessionId(session), new WorkerId(worker), step, attempt, digest, revision);
 
     private static Dictionary<string, PlannedStep> Changed() => new(StringComparer.Ordinal)
     {

@@ -141,9 +141,9 @@ public sealed class StepNameTests
         var step = plan.Steps.ShouldHaveSingleItem();
 
         step.Name.ShouldBe("Greet {{inputs.host}}");
-        StepDigest.Of(step, StepOrigin.Of(plan)).ShouldBe(step.Digest);
-        StepDigest.OfRollback(step, StepOrigin.Of(plan)).ShouldBe(step.RollbackDigest);
-        StepDigest.OfGate(plan.Steps).ShouldBe(plan.Gates[0].Digest);
+        StepDigest.ComputeForStep(step, StepOrigin.FromPlan(plan)).ShouldBe(step.Digest);
+        StepDigest.ComputeForRollback(step, StepOrigin.FromPlan(plan)).ShouldBe(step.RollbackDigest);
+        StepDigest.ComputeForGate(plan.Steps).ShouldBe(plan.Gates[0].Digest);
     }
 
     private static string Named(string name)

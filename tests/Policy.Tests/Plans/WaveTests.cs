@@ -138,17 +138,18 @@ public sealed class WaveTests
     {
         var plan = Plan(atOnce, EnvironmentProfile.StagingStandard, 1000);
         plan.Steps.Length.ShouldBe(steps);
-        plan.Requirements.Capabilities.ShouldContain(SessionPlan.LongCapability);
+        plan.Requirements.Capabilities.ShouldContain(SessionPlan.LongPlanCapability);
         plan.Gates.Count(g => !g.Automatic).ShouldBe(1);
 
-        var shown = RepeatedSteps.Together(plan.Steps).ToList();
+        var shown = RepeatedStepMerger.MergeRepeatedSteps(plan.Steps).ToList();
         shown.Select(s => s.Step.Name).ShouldBe(["Out of the balancer", "Where", "Restart", "Done"]);
         shown[0].Fields.ShouldHaveSingleItem().Value.ShouldBe(
             "for each of 1000 hosts (the values shown are for web-1): web-1 to web-1000");
         shown[2].Step.Hosts.Length.ShouldBe(1000);
         shown[2].Step.Rollout.ShouldBe(new Rollout(most, 1, atOnce.Contains("canary", StringComparison.Ordinal) ? 1 : 0));
         shown[2].Fields.IsDefaultOrEmpty.ShouldBeTrue();
-        shown.Sum(s => JsonSerializer.SerializeToUtf8Bytes(ApprovalStep.Of(s.Step, s.Fields), WireJson.Options).Length).ShouldBeLessThan(100_000);
+        shown.Sum(s => JsonSerializer.SerializeToUtf8Bytes(ApprovalStep.FromPlannedStep(s.Step, s.Fields), WireJson.Options).Length)
+            .ShouldBeLessThan(100_000);
     }
 
     /// <summary>Whoever approves reads the limit of the group, not the one of the few hosts that a step of the plan has.</summary>
@@ -159,7 +160,7 @@ public sealed class WaveTests
     [InlineData("2, canary: 1, stop_after: 3", 5, 2, 3, 1)]
     [InlineData("1", 3, 1, 1, 0)]
     public void Group_ShownToPeople_StopsAfterAsManyHostsAsItsAuthorSays(string rollout, int hosts, int atOnce, int stopAfter, int first) =>
-        RepeatedSteps.Together(Plan(rollout, EnvironmentProfile.StagingStandard, hosts).Steps).Single(s => s.Step.Name == "Restart")
+        RepeatedStepMerger.MergeRepeatedSteps(Plan(rollout, EnvironmentProfile.StagingStandard, hosts).Steps).Single(s => s.Step.Name == "Restart")
             .Step.Rollout.ShouldBe(new Rollout(atOnce, stopAfter, first));
 
     [Fact]
@@ -167,7 +168,7 @@ public sealed class WaveTests
     {
         var steps = Plan("2, stop_after: 3", EnvironmentProfile.StagingStandard, 5).Steps;
         steps[4].Rollout.ShouldBe(new Rollout(2, 2, 0));
-        RepeatedSteps.Together([steps[4]]).Single().Step.Rollout.ShouldBe(new Rollout(2, 3, 0));
+        RepeatedStepMerger.MergeRepeatedSteps([steps[4]]).Single().Step.Rollout.ShouldBe(new Rollout(2, 3, 0));
     }
 
     /// <summary>A step of a group that acts elsewhere has a limit of its own there.</summary>
@@ -183,7 +184,7 @@ public sealed class WaveTests
                 rollout: {at_once: 1, stop_after: 3}
                 steps: [{name: Balancers, hosts: "web-4, web-5", rollout: {stop_after: 1}, command: [service, lb, reload]}]
             """);
-        RepeatedSteps.Together(PlanFixture.Plan(Request(runbook, EnvironmentProfile.DevFlex, 5)).Steps)
+        RepeatedStepMerger.MergeRepeatedSteps(PlanFixture.Plan(Request(runbook, EnvironmentProfile.DevFlex, 5)).Steps)
             .ShouldHaveSingleItem().Step.Rollout.ShouldBe(new Rollout(1, 1, 0));
     }
 
@@ -196,7 +197,7 @@ public sealed class WaveTests
             steps:
               - {name: All, hosts: role=web, steps: [{name: One, command: [echo, "{{host.name}}"], when: "host.name != 'web-2'"}]}
             """);
-        RepeatedSteps.Together(PlanFixture.Plan(Request(runbook, EnvironmentProfile.DevFlex)).Steps)
+        RepeatedStepMerger.MergeRepeatedSteps(PlanFixture.Plan(Request(runbook, EnvironmentProfile.DevFlex)).Steps)
             .Select(s => (s.Step.Name, s.Step.Omitted is null)).ShouldBe([("One", true), ("One (web-2)", false)]);
     }
 
@@ -256,9 +257,9 @@ public sealed class WaveTests
     private static CompileRequest Request(Runbook runbook, EnvironmentProfile profile, int hosts = 3) => new()
     {
         // What a host reads from its database.
-        Runbook = RunbookLoader.LoadStored(RunbookCanonical.ToJson(runbook)).Runbook!,
+        Runbook = RunbookLoader.LoadStored(CanonicalRunbookSerializer.ToJson(runbook)).Runbook!,
         Version = 1,
-        RunbookDigest = RunbookCanonical.Digest(runbook),
+        RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
         Profile = profile,
         Policy = PolicyData.Default,
         Hosts = Enumerable.Range(1, hosts).Select(n => new InventoryHost
@@ -268,7 +269,7 @@ public sealed class WaveTests
             User = "deploy",
             KeyCredential = "cred-key",
             HostKeys = ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIPIWIRHOhCWJXbtEp6n3OjKSjpqa9NsgWo+Nqk5GoPH4"],
-            Environment = EnvironmentProfiles.Of(profile).Environment,
+            Environment = EnvironmentProfileCatalog.GetRules(profile).Environment,
             Labels = new Dictionary<string, string> { ["role"] = "web", ["site"] = "fra", ["note"] = "a b" }.ToImmutableSortedDictionary(),
         }).ToDictionary(host => host.Name, StringComparer.Ordinal),
     };

@@ -28,7 +28,7 @@ public sealed class BecomeTests
     {
         var data = PolicyData.Load(Earlier.Replace("PROGRAM", denied, StringComparison.Ordinal), out _)!;
 
-        var decision = PolicyEvaluator.Evaluate(Restart(EnvironmentProfile.ProdStandard) with { As = "root", BecomeBy = [program] }, data);
+        var decision = PolicyEvaluator.Evaluate(Restart(EnvironmentProfile.ProdStandard) with { BecomeUser = "root", BecomePrograms = [program] }, data);
 
         decision.Verdict.ShouldBe(Verdict.Deny);
         decision.Rules.Any(r => r.Id == "privilege.escalation").ShouldBe(denied == program);
@@ -45,7 +45,7 @@ public sealed class BecomeTests
         problems.ShouldBeEmpty();
 
         bool Allows(string? account) =>
-            PolicyEvaluator.Evaluate(Restart(EnvironmentProfile.ProdStandard) with { As = account }, data!).Verdict == Verdict.Allow;
+            PolicyEvaluator.Evaluate(Restart(EnvironmentProfile.ProdStandard) with { BecomeUser = account }, data!).Verdict == Verdict.Allow;
 
         new[] { "root", "app-shop", "postgres", null }.Select(Allows).ShouldBe([true, true, false, false]);
     }
@@ -53,7 +53,7 @@ public sealed class BecomeTests
     [Fact]
     public void Denial_SaysAsWhomTheCommandWouldRun() =>
         PolicyEvaluator.Evaluate(
-            Restart(EnvironmentProfile.ProdStandard) with { Command = new StepCommand { Argv = ["useradd", "eve"] }, As = "root" },
+            Restart(EnvironmentProfile.ProdStandard) with { Command = new StepCommand { Argv = ["useradd", "eve"] }, BecomeUser = "root" },
             PolicyData.Default).Reason.ShouldContain("useradd eve as root is not on the allow-list of prod-standard");
 
     [Theory]
@@ -64,7 +64,7 @@ public sealed class BecomeTests
     {
         var runbook = RunbookLoader.Load($"{{runbook_id: rb-a, title: T, steps: [{{name: One, command: [id], hosts: [web-1], {field}}}]}}").Runbook!;
 
-        WorkerNeeds.Of(runbook).Contains(SshConnector.BecomeCapability).ShouldBe(needs);
+        WorkerCapabilityResolver.GetRequiredCapabilities(runbook).Contains(SshConnector.BecomeCapability).ShouldBe(needs);
     }
 
     [Theory]

@@ -21,7 +21,7 @@ public sealed class ConditionCostTests
         var request = FleetPlans.CreateRequest($"requirements: [{{id: sites, when: \"{when}\", {effect}}}]", OnAllHosts, hostsPerTeam: 1000);
         var plan = PlanCompiler.Compile(request).Plan!;
 
-        var findings = RequirementJudge.Judge(request.Policy, plan, FleetPlans.CreateChange(request, plan), CreateBudget(left: 50_000));
+        var findings = PlanRequirementChecker.EvaluatePlan(request.Policy, plan, FleetPlans.CreateChange(request, plan), CreateBudget(left: 50_000));
 
         var refusal = PlanCompiler.Compile(request with { Requirements = findings }).Problems[0];
         refusal.Code.ShouldBe("condition_too_costly");
@@ -34,7 +34,7 @@ public sealed class ConditionCostTests
         var request = FleetPlans.CreateRequest($"emergencies: [{{id: e, on_call: payments, when: \"!{Nested}\", hosts: 100}}]", OnAllHosts, 100);
         var plan = PlanCompiler.Compile(request).Plan!;
 
-        var (grant, refusal) = Emergencies.EmergencyJudge.Judge(
+        var (grant, refusal) = Emergencies.EmergencyEvaluator.Evaluate(
             request.Policy, plan, FleetPlans.CreateChange(request, plan), "down", CreateBudget(left: 10_000));
 
         grant.ShouldBeNull();
@@ -96,14 +96,14 @@ public sealed class ConditionCostTests
         object? expected = null;
         _ = Record.Exception(() => expected = new Cel.CelEnvironment(null, null).Program(text, variables));
 
-        CelExpression.Parse(text, out _, out _)!.Holds(variables, new(), out _).ShouldBe(expected as bool?);
+        CelExpression.Parse(text, out _, out _)!.Evaluate(variables, new(), out _).ShouldBe(expected as bool?);
     }
 
     internal static long MeasureCost(string sections, string steps, int hosts = 30)
     {
         var request = FleetPlans.CreateRequest(sections, steps, hosts);
         var (plan, budget) = (PlanCompiler.Compile(request).Plan!, new EvaluationBudget());
-        RequirementJudge.Judge(request.Policy, plan, FleetPlans.CreateChange(request, plan), budget).ShouldBeNull();
+        PlanRequirementChecker.EvaluatePlan(request.Policy, plan, FleetPlans.CreateChange(request, plan), budget).ShouldBeNull();
         return budget.Spent;
     }
 

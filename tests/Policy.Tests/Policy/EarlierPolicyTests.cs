@@ -12,10 +12,10 @@ public sealed class EarlierPolicyTests
     public void CasesOfARelease_JudgedByItsPolicy_KeepTheirVerdicts(string release)
     {
         var data = PolicyData.Load(Read("data.yaml"), out _).ShouldNotBeNull();
-        var rows = PolicyCases.Read(Read("cases.yaml"), out _).ShouldNotBeNull();
+        var rows = PolicyCaseParser.Parse(Read("cases.yaml"), out _).ShouldNotBeNull();
 
-        var mismatches = rows.SelectMany(row => PolicyCases.Columns.Zip(row.Verdicts)
-            .Select(column => row.Judge(column.First, data).Mismatch(row, column.Second) is { } text ? $"line {row.Line}: {text}" : null));
+        var mismatches = rows.SelectMany(row => PolicyCaseParser.Columns.Zip(row.ExpectedVerdicts)
+            .Select(column => row.Evaluate(column.First, data).DescribeMismatch(row, column.Second) is { } text ? $"line {row.Line}: {text}" : null));
 
         rows.Length.ShouldBeGreaterThan(400);
         // The one intended difference: since bbfbe69c, policy denies network access under prod-critical, whose sandbox never had any.

@@ -50,9 +50,9 @@ public sealed class EmergencyTests
     public void PlanOfAnEmergency_AsksNobody_AndSaysWhomItPassedOver()
     {
         var request = Request(Payments, rollback: true);
-        var alone = PlanFixture.Plan(request with { Emergency = new(new RuleHit(EmergencyJudge.RuleId, "ann is on call")) });
+        var alone = PlanFixture.Plan(request with { Emergency = new(new RuleHit(EmergencyEvaluator.RuleId, "ann is on call")) });
         alone.Gates.ShouldAllBe(g => g.Automatic);
-        alone.Gates.ShouldContain(g => g.Rules[0].Id == EmergencyJudge.RuleId && g.Quorum == "2 of approver");
+        alone.Gates.ShouldContain(g => g.Rules[0].Id == EmergencyEvaluator.RuleId && g.Quorum == "2 of approver");
     }
 
     private static (RuleHit? Rule, Wire.Refusal? Refused) Judge(string emergencies, string schedule, SessionSource kind, string ticket, bool rollback)
@@ -63,12 +63,12 @@ public sealed class EmergencyTests
             Requester = "ann",
             Person = "ann",
             Kind = kind,
-            Groups = ["operator", OnCallRole.Of(schedule)],
+            Groups = ["operator", OnCallRole.ForSchedule(schedule)],
             TicketId = ticket,
             At = new(2026, 12, 20, 3, 0, 0, TimeSpan.Zero),
-            Labels = ImmutableDictionary<string, ImmutableSortedDictionary<string, string>>.Empty,
+            HostLabels = ImmutableDictionary<string, ImmutableSortedDictionary<string, string>>.Empty,
         };
-        var (grant, refused) = EmergencyJudge.Judge(request.Policy, PlanCompiler.Compile(request).Plan!, change, "the shop is down", new());
+        var (grant, refused) = EmergencyEvaluator.Evaluate(request.Policy, PlanCompiler.Compile(request).Plan!, change, "the shop is down", new());
         return (grant?.Rule, refused);
     }
 

@@ -28,24 +28,24 @@ internal static class FleetPlans
         {
             Runbook = runbook,
             Version = 1,
-            RunbookDigest = RunbookCanonical.Digest(runbook),
+            RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
             Profile = EnvironmentProfile.DevFlex,
             Policy = PolicyData.Load(CreatePolicyText(sections), out var problems) ?? throw new InvalidOperationException(problems[0].Message),
             Hosts = hosts.ToImmutableDictionary(host => host.Name),
         };
     }
 
-    public static ChangeRequest CreateChange(CompileRequest request, SessionPlan plan, ChangeAnswer? record = null)
+    public static ChangeRequest CreateChange(CompileRequest request, SessionPlan plan, ChangeRecordLookupResult? record = null)
     {
-        var actor = new Actor { Subject = "ann", Tenant = new TenantId("t"), Roles = ["operator", OnCallRole.Of("payments")] };
-        return ChangeRequest.Of(actor, "CHG1", Now, request, plan) with { Record = record };
+        var actor = new Actor { Subject = "ann", Tenant = new TenantId("t"), Roles = ["operator", OnCallRole.ForSchedule("payments")] };
+        return ChangeRequest.ForNewSession(actor, "CHG1", Now, request, plan) with { Record = record };
     }
 
-    public static CompiledPlan Compile(CompileRequest request, string? emergency = null, ChangeAnswer? record = null)
+    public static CompiledPlan Compile(CompileRequest request, string? emergency = null, ChangeRecordLookupResult? record = null)
     {
         var plain = PlanCompiler.Compile(request);
         plain.Problems.ShouldBeEmpty();
-        return PlanRequirements.Apply(request, plain, CreateChange(request, plain.Plan!, record), emergency);
+        return PlanRequirementApplier.Apply(request, plain, CreateChange(request, plain.Plan!, record), emergency);
     }
 
     private static InventoryHost CreateHost(string name, string team) => new()

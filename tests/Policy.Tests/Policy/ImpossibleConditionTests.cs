@@ -86,7 +86,7 @@ public sealed class ImpossibleConditionTests
             File.WriteAllText(path, FleetPlans.CreatePolicyText("requirements: [{id: a, when: now.hour >= 25, deny: No}]"));
             var warnings = new List<RunbookProblem>();
 
-            var source = PolicyDataSource.Open(path, TimeProvider.System, loaded: data => warnings.AddRange(data.Warnings));
+            var source = PolicyDataProvider.Open(path, TimeProvider.System, onLoaded: data => warnings.AddRange(data.Warnings));
 
             source.Current.HasRequirements.ShouldBeTrue();
             warnings.ShouldHaveSingleItem().Line.ShouldBe(6);
@@ -130,7 +130,7 @@ public sealed class ImpossibleConditionTests
         shelf.Store($"runbook_id: rb-ask\ntitle: Ask\noutputs: {{choice: '{{{{steps.decide.answer}}}}'}}\nsteps:\n{Question}");
         var text = CreateRunbook("- {name: Ask, id: ask, use: rb-ask}\n- {name: Act, command: [df], when: \"steps.ask.choice == 'wait'\"}");
 
-        RunbookLoader.Load(text, usable: shelf).Problems.ShouldHaveSingleItem().Message.ShouldContain("'Switch', 'Wait'");
+        RunbookLoader.Load(text, usableRunbooks: shelf).Problems.ShouldHaveSingleItem().Message.ShouldContain("'Switch', 'Wait'");
     }
 
     [Fact]
@@ -138,11 +138,11 @@ public sealed class ImpossibleConditionTests
     {
         var good = RunbookSamples.Load(CreateRunbook($"{Question}\n- {{name: Act, command: [df], when: \"steps.decide.answer != 'Wait'\"}}"));
         var bad = good.Steps[1] with { When = "steps.decide.answer != 'wait'" };
-        var json = RunbookCanonical.ToJson(good with { Steps = good.Steps.SetItem(1, bad) });
+        var json = CanonicalRunbookSerializer.ToJson(good with { Steps = good.Steps.SetItem(1, bad) });
 
         var stored = RunbookLoader.LoadStored(json).Runbook.ShouldNotBeNull();
 
-        StepValueDomains.ListImpossibleConditions(stored).ShouldHaveSingleItem().Path.ShouldBe("steps[1].when");
+        StepConditionDomainResolver.ListImpossibleConditions(stored).ShouldHaveSingleItem().Path.ShouldBe("steps[1].when");
     }
 
     private static string CreateRunbook(string steps) => $$"""

@@ -19,17 +19,17 @@ public sealed class PolicyCaseTests
     }
 
     [Fact]
-    public void Table_HasAtLeast150Cases() => (Rows.Length * PolicyCases.Columns.Length).ShouldBeGreaterThan(600);
+    public void Table_HasAtLeast150Cases() => (Rows.Length * PolicyCaseParser.Columns.Length).ShouldBeGreaterThan(600);
 
     [Theory]
     [MemberData(nameof(Cases))]
     public void Row_Evaluated_GivesItsVerdicts(int row, string command)
     {
-        foreach (var (profile, verdict) in PolicyCases.Columns.Zip(Rows[row].Verdicts))
+        foreach (var (profile, verdict) in PolicyCaseParser.Columns.Zip(Rows[row].ExpectedVerdicts))
         {
-            var answer = Rows[row].Judge(profile, PolicyData.Default);
+            var answer = Rows[row].Evaluate(profile, PolicyData.Default);
 
-            answer.Mismatch(Rows[row], verdict).ShouldBeNull($"line {Rows[row].Line}: {profile}: {command}");
+            answer.DescribeMismatch(Rows[row], verdict).ShouldBeNull($"line {Rows[row].Line}: {profile}: {command}");
             answer.Decision.Reason.ShouldEndWith(".");
             answer.Decision.Revision.ShouldBe(PolicyData.Default.Revision);
         }
@@ -61,9 +61,9 @@ public sealed class PolicyCaseTests
             """);
 
         foreach (var row in rows)
-            foreach (var (profile, verdict) in PolicyCases.Columns.Zip(row.Verdicts))
-                row.Judge(profile, data).Mismatch(row, verdict).ShouldBeNull($"line {row.Line}: {profile}");
-        rows[0].Judge(EnvironmentProfile.DevFlex, PolicyData.Default).Mismatch(rows[0], "approval").ShouldNotBeNull();
+            foreach (var (profile, verdict) in PolicyCaseParser.Columns.Zip(row.ExpectedVerdicts))
+                row.Evaluate(profile, data).DescribeMismatch(row, verdict).ShouldBeNull($"line {row.Line}: {profile}");
+        rows[0].Evaluate(EnvironmentProfile.DevFlex, PolicyData.Default).DescribeMismatch(rows[0], "approval").ShouldNotBeNull();
     }
 
     [Theory]
@@ -73,19 +73,19 @@ public sealed class PolicyCaseTests
     [InlineData("columns: [prod, dev, test, staging]\ncases: []", "columns")]
     public void BadTable_Read_NamesThePlace(string text, string path)
     {
-        PolicyCases.Read("version: 1\n" + text, out var problems).ShouldBeNull();
+        PolicyCaseParser.Parse("version: 1\n" + text, out var problems).ShouldBeNull();
         problems.ShouldContain(p => p.Path == path);
     }
 
     private static PolicyCase[] Read(string text) =>
-        [.. PolicyCases.Read(text, out var problems) ?? throw new InvalidOperationException(string.Join('\n', problems))];
+        [.. PolicyCaseParser.Parse(text, out var problems) ?? throw new InvalidOperationException(string.Join('\n', problems))];
 }
 
 internal static class ProblemListAssertions
 {
-    public static void ToListOrThrow(this ProblemList problems)
+    public static void ToListOrThrow(this RunbookProblemCollector problems)
     {
-        if (problems.Any)
-            throw new InvalidOperationException(string.Join("\n", problems.ToList()));
+        if (problems.HasProblems)
+            throw new InvalidOperationException(string.Join("\n", problems.ToSortedList()));
     }
 }

@@ -39,30 +39,30 @@ public sealed class PolicyDataTests : IDisposable
     public void BadFile_AtStart_IsRefusedWithItsPlace()
     {
         File.WriteAllText(Data, "version: 2\n");
-        Should.Throw<PolicyDataException>(() => PolicyDataSource.Open(Data, _time)).Message.ShouldContain("line 1, column 10: version");
-        Should.Throw<PolicyDataException>(() => PolicyDataSource.Open(Path.Combine(_folder, "none.yaml"), _time));
+        Should.Throw<PolicyDataException>(() => PolicyDataProvider.Open(Data, _time)).Message.ShouldContain("line 1, column 10: version");
+        Should.Throw<PolicyDataException>(() => PolicyDataProvider.Open(Path.Combine(_folder, "none.yaml"), _time));
     }
 
     [Fact]
     public void FileInAnotherEncoding_AtStart_NamesTheByte()
     {
         File.WriteAllBytes(Data, [.. "version: 1\n# caf"u8, 0xE9, (byte)'\n']);
-        Should.Throw<PolicyDataException>(() => PolicyDataSource.Open(Data, _time))
+        Should.Throw<PolicyDataException>(() => PolicyDataProvider.Open(Data, _time))
             .Message.ShouldContain("line 2, column 6: The file is not UTF-8 (byte E9)");
         File.WriteAllText(Data, Small, System.Text.Encoding.Unicode);
-        PolicyDataSource.Open(Data, _time).Current.ShellBuiltins.ShouldContain("echo");
+        PolicyDataProvider.Open(Data, _time).Current.ShellBuiltins.ShouldContain("echo");
     }
 
     [Fact]
     public void FileChanged_AfterTheInterval_TakesEffectWithANewRevision()
     {
         File.WriteAllText(Data, Small);
-        var source = PolicyDataSource.Open(Data, _time);
+        var source = PolicyDataProvider.Open(Data, _time);
         var first = source.Current.Revision;
 
         Write(Small.Replace("allow: []", "allow: [{programs: [ls]}]", StringComparison.Ordinal));
         source.Current.Revision.ShouldBe(first);
-        _time.Advance(PolicyDataSource.LookInterval);
+        _time.Advance(PolicyDataProvider.PollInterval);
         source.Current.Revision.ShouldNotBe(first);
         source.Problem.ShouldBeNull();
     }
@@ -71,25 +71,25 @@ public sealed class PolicyDataTests : IDisposable
     public void FileBroken_WhileRunning_KeepsTheLastGoodAndSaysSo()
     {
         File.WriteAllText(Data, Small);
-        var source = PolicyDataSource.Open(Data, _time);
+        var source = PolicyDataProvider.Open(Data, _time);
         var good = source.Current.Revision;
 
         Write("version: x");
-        _time.Advance(PolicyDataSource.LookInterval);
+        _time.Advance(PolicyDataProvider.PollInterval);
         source.Current.Revision.ShouldBe(good);
         source.Problem.ShouldNotBeNull().ShouldContain("version");
         File.Delete(Data);
-        _time.Advance(PolicyDataSource.LookInterval);
+        _time.Advance(PolicyDataProvider.PollInterval);
         source.Current.Revision.ShouldBe(good);
 
         Write(Small);
-        _time.Advance(PolicyDataSource.LookInterval);
+        _time.Advance(PolicyDataProvider.PollInterval);
         source.Current.Revision.ShouldBe(good);
         source.Problem.ShouldBeNull();
     }
 
     [Fact]
-    public void NoFile_Opened_UsesTheShippedData() => PolicyDataSource.Open(null, _time).Current.ShouldBeSameAs(PolicyData.Default);
+    public void NoFile_Opened_UsesTheShippedData() => PolicyDataProvider.Open(null, _time).Current.ShouldBeSameAs(PolicyData.Default);
 
     [Theory]
     [InlineData("dmesg -T", "dmesg -T is not on the allow-list of prod-standard. To allow it, add it to `allow` in DATA (line 4).")]
@@ -111,7 +111,7 @@ public sealed class PolicyDataTests : IDisposable
               - {id: a.never, effect: deny, reason: Never., programs: [reboot]}
             """);
         var question = new PolicyQuestion { Profile = EnvironmentProfile.ProdStandard, Command = new StepCommand { Argv = [.. command.Split(' ')] } };
-        PolicyEvaluator.Evaluate(question, PolicyDataSource.Open(Data, _time).Current)
+        PolicyEvaluator.Evaluate(question, PolicyDataProvider.Open(Data, _time).Current)
             .Reason.ShouldContain(reason.Replace("DATA", Data, StringComparison.Ordinal));
     }
 
@@ -165,9 +165,9 @@ public sealed class PolicyDataTests : IDisposable
     [InlineData(EnvironmentProfile.DevFlex, TargetEnvironment.Dev, false, false)]
     public void ProfileRow_IsTheTables(EnvironmentProfile profile, TargetEnvironment environment, bool allowListOnly, bool rollbackMandatory)
     {
-        var row = EnvironmentProfiles.Of(profile);
+        var row = EnvironmentProfileCatalog.GetRules(profile);
         (row.Environment, row.AllowListOnly, row.RollbackMandatory).ShouldBe((environment, allowListOnly, rollbackMandatory));
-        EnvironmentProfiles.Find(row.Name).ShouldBeSameAs(row);
+        EnvironmentProfileCatalog.FindByName(row.Name).ShouldBeSameAs(row);
         row.Controls.ShouldContain("read_only_root");
         row.Controls.Contains("mac").ShouldBe(profile == EnvironmentProfile.ProdCritical);
         row.Controls.Contains("no_egress").ShouldBe(profile == EnvironmentProfile.ProdCritical);

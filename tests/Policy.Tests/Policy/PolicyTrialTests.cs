@@ -29,15 +29,15 @@ public sealed class PolicyTrialTests
     [InlineData("ticket == 'INC-2'")]
     public void RunsDifferInWhatAConditionReads_EachIsJudgedByItself(string condition)
     {
-        var trial = new PolicyTrial(Load(""), Load($"requirements: [{{id: one, when: \"{condition}\", zone: Europe/Berlin, deny: No}}]"));
+        var trial = new PolicyTrialComparer(Load(""), Load($"requirements: [{{id: one, when: \"{condition}\", zone: Europe/Berlin, deny: No}}]"));
         // The same ones again: what was found of a run counts for those like it.
         for (var round = 0; round < 2; round++)
         {
-            trial.Add(Run(1, "INC-1", "bob", null, Early, Person), Plan);
-            trial.Add(Run(2, "INC-2", "ann", "olga", Late, Agent), Plan);
+            trial.AddSession(Run(1, "INC-1", "bob", null, Early, Person), Plan);
+            trial.AddSession(Run(2, "INC-2", "ann", "olga", Late, Agent), Plan);
         }
 
-        var change = trial.Report(Early, isComplete: true).Changes.Single();
+        var change = trial.BuildReport(Early, isComplete: true).Changes.Single();
 
         (change.Effect, change.Rule, change.Runs).ShouldBe((PolicyTrialEffect.Denied, "requirement.one", 2));
         change.Examples.Select(e => e.TicketId).ShouldBe(["INC-2", "INC-2"]);
@@ -46,16 +46,16 @@ public sealed class PolicyTrialTests
     [Fact]
     public void RunLacksAFact_IsUnknown_AlsoAmongOthersOfItsPlan()
     {
-        var trial = new PolicyTrial(Load(""), Load("requirements: [{id: one, when: requester.kind == 'agent', deny: No}]"));
-        trial.Add(Run(1, "INC-1", "bob", null, Early, null), Plan);
-        trial.Add(Run(2, "INC-2", "bob", null, Early, Agent), Plan);
+        var trial = new PolicyTrialComparer(Load(""), Load("requirements: [{id: one, when: requester.kind == 'agent', deny: No}]"));
+        trial.AddSession(Run(1, "INC-1", "bob", null, Early, null), Plan);
+        trial.AddSession(Run(2, "INC-2", "bob", null, Early, Agent), Plan);
 
-        var report = trial.Report(Early, isComplete: true);
+        var report = trial.BuildReport(Early, isComplete: true);
 
         (report.Runs, report.Unknown, report.Changes.Single().Runs).ShouldBe((2, 1, 1));
     }
 
-    private static PastRun Run(long id, string ticket, string by, string? owner, DateTimeOffset at, string? facts) =>
+    private static PastSession Run(long id, string ticket, string by, string? owner, DateTimeOffset at, string? facts) =>
         new(new(id), ticket, by, owner, at, Plan.Digest, facts);
 
     private static PolicyData Load(string requirements) =>

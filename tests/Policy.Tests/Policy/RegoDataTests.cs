@@ -23,7 +23,7 @@ public sealed class RegoDataTests
         {
             json.WriteStartObject();
             json.WriteStartObject("profiles");
-            foreach (var profile in EnvironmentProfiles.All.OrderBy(p => p.Name, StringComparer.Ordinal))
+            foreach (var profile in EnvironmentProfileCatalog.All.OrderBy(p => p.Name, StringComparer.Ordinal))
             {
                 json.WriteStartObject(profile.Name);
                 json.WriteBoolean("allow_list_only", profile.AllowListOnly);
@@ -48,30 +48,30 @@ public sealed class RegoDataTests
             json =>
             {
                 var table = Read("cases.yaml");
-                var columns = new RawReader(table).Texts("columns");
+                var columns = new RawMapReader(table).GetStringList("columns");
                 json.WriteStartObject();
                 json.WriteStartArray("cases");
-                foreach (var row in new RawReader(table).List("cases").Cast<RawMap>())
+                foreach (var row in new RawMapReader(table).GetList("cases").Cast<RawMap>())
                 {
-                    var read = new RawReader(row);
+                    var read = new RawMapReader(row);
                     var question = new PolicyQuestion
                     {
                         Profile = EnvironmentProfile.DevFlex,
                         Command = row["command"] is RawScalar script
                             ? new StepCommand { Argv = [script.Text], Shell = true }
-                            : new StepCommand { Argv = read.Texts("command") },
-                        BlastRadius = read.Choice<BlastRadius>("blast_radius") ?? BlastRadius.Low,
-                        Destructive = read.Bool("destructive"),
-                        IsOnHosts = read.Bool("hosts"),
-                        As = read.Text("as"),
-                        Network = read.Texts("network"),
+                            : new StepCommand { Argv = read.GetStringList("command") },
+                        BlastRadius = read.GetEnum<BlastRadius>("blast_radius") ?? BlastRadius.Low,
+                        Destructive = read.GetBoolean("destructive"),
+                        IsOnHosts = read.GetBoolean("hosts"),
+                        BecomeUser = read.GetString("as"),
+                        Network = read.GetStringList("network"),
                     };
                     json.WriteStartObject();
                     json.WritePropertyName("input");
-                    PolicyInput.Write(json, question);
-                    json.WriteBoolean("irreversible", read.Bool("irreversible"));
+                    OpaInputWriter.Write(json, question);
+                    json.WriteBoolean("irreversible", read.GetBoolean("irreversible"));
                     json.WriteStartObject("verdicts");
-                    foreach (var (column, verdict) in columns.Zip(read.Texts("verdicts")))
+                    foreach (var (column, verdict) in columns.Zip(read.GetStringList("verdicts")))
                         json.WriteString(column, verdict);
                     json.WriteEndObject();
                     json.WriteEndObject();
@@ -135,13 +135,13 @@ public sealed class RegoDataTests
                 json.WriteStringValue(scalar.Text);
                 break;
             default:
-                throw new InvalidOperationException(node.Kind);
+                throw new InvalidOperationException(node.KindDescription);
         }
     }
 
     private static RawMap Read(string name)
     {
-        var problems = new ProblemList();
+        var problems = new RunbookProblemCollector();
         var root = RunbookDialect.ReadYaml(File.ReadAllText(Repository.File("policies", name)), problems) as RawMap;
         problems.ToListOrThrow();
         return root!;

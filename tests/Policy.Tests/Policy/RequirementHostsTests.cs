@@ -59,7 +59,7 @@ public sealed class RequirementHostsTests
             "requirements: [{id: change, when: \"hosts.exists(h, h.team == 'payments' && !change.approved)\", deny: Needs a change}]",
             $"- {{name: Work, hosts: {host}, command: [touch, /tmp/x]}}");
 
-        var problems = FleetPlans.Compile(request, record: new ChangeAnswer(null, "snow cannot be reached")).Problems;
+        var problems = FleetPlans.Compile(request, record: new ChangeRecordLookupResult(null, "snow cannot be reached")).Problems;
 
         if (isDenied) problems.ShouldHaveSingleItem().Detail.ShouldContain("the requirement applies: snow cannot be reached");
         else problems.ShouldBeEmpty();

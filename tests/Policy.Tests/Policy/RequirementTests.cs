@@ -166,8 +166,8 @@ public sealed class RequirementTests
         }
 
         string Any(string[] of) => of[random.Next(of.Length)];
-        static int Strictness(CompiledPlan compiled) => PolicyStrictness.Of(compiled.Plan!.Steps[1].Decision);
-        static int People(CompiledPlan compiled) => QuorumExpression.Parse(compiled.Plan!.Steps[1].Quorum).FewestPeople;
+        static int Strictness(CompiledPlan compiled) => DecisionStrictnessComparer.GetStrictnessLevel(compiled.Plan!.Steps[1].Decision);
+        static int People(CompiledPlan compiled) => QuorumExpression.Parse(compiled.Plan!.Steps[1].Quorum).MinApprovers;
     }
 
     [Fact]
@@ -192,7 +192,7 @@ public sealed class RequirementTests
         SessionSource source = SessionSource.Person, string? breakGlass = null, EnvironmentProfile profile = EnvironmentProfile.ProdStandard,
         ValidationMode? mode = null)
     {
-        var environment = EnvironmentProfiles.Of(profile).Environment;
+        var environment = EnvironmentProfileCatalog.GetRules(profile).Environment;
         var request = PlanFixture.Request(profile, mode, $"hosts: {host}\n{field}", command) with
         {
             Policy = PolicyData.Load(Data(requirements), out var problems) ?? throw new InvalidOperationException(string.Join("; ", problems)),
@@ -200,8 +200,8 @@ public sealed class RequirementTests
         };
         var plain = PlanCompiler.Compile(request).Plan!;
         var actor = new Actor { Subject = "ann", Tenant = new TenantId("t"), Source = source };
-        var change = ChangeRequest.Of(actor, "INC-1", at ?? BeforeThree, request, plain) with { BreakGlass = breakGlass };
-        return PlanCompiler.Compile(request with { Requirements = RequirementJudge.Judge(request.Policy, plain, change) });
+        var change = ChangeRequest.ForNewSession(actor, "INC-1", at ?? BeforeThree, request, plain) with { BreakGlass = breakGlass };
+        return PlanCompiler.Compile(request with { Requirements = PlanRequirementChecker.EvaluatePlan(request.Policy, plain, change) });
 
         InventoryHost Host(string name, string? team) => new()
         {

@@ -25,7 +25,7 @@ public sealed class ScopeTests
     [InlineData("dev-flex", "dev-flex", TargetEnvironment.Dev, false, false)]
     public void EveryScope_AllowsWhatItSays(string row, string profile, TargetEnvironment environment, bool allowListOnly, bool rollbackMandatory)
     {
-        var rules = EnvironmentProfiles.Find(profile).ShouldNotBeNull(row);
+        var rules = EnvironmentProfileCatalog.FindByName(profile).ShouldNotBeNull(row);
         (rules.Environment, rules.AllowListOnly, rules.RollbackMandatory).ShouldBe((environment, allowListOnly, rollbackMandatory), row);
     }
 
@@ -71,8 +71,8 @@ public sealed class ScopeTests
             Decision(Verdict.RequireApproval, true, "c"),
             Decision(Verdict.Deny, false, "d"),
         ];
-        var both = PolicyStrictness.Stricter(all[own], all[other] with { Revision = "second" });
-        PolicyStrictness.Of(both).ShouldBe(Math.Max(own, other));
+        var both = DecisionStrictnessComparer.MergeDecisions(all[own], all[other] with { Revision = "second" });
+        DecisionStrictnessComparer.GetStrictnessLevel(both).ShouldBe(Math.Max(own, other));
         both.Revision.ShouldBe("first+second");
     }
 

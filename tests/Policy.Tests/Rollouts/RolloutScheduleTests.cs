@@ -19,13 +19,13 @@ public sealed class RolloutScheduleTests
         {
             var ((hosts, atOnce, stopAfter, canary), seed) = given;
             var random = new System.Random(seed);
-            var schedule = RolloutSchedule.Of([.. Enumerable.Range(1, hosts).Select(n => $"web-{n}")], new Rollout(atOnce, stopAfter, canary - 1));
+            var schedule = RolloutSchedule.Create([.. Enumerable.Range(1, hosts).Select(n => $"web-{n}")], new Rollout(atOnce, stopAfter, canary - 1));
             var (begun, running, succeeded) = (new List<string>(), new List<string>(), 0);
-            while (!schedule.IsOver)
+            while (!schedule.IsComplete)
             {
-                while (schedule.Next() is (var after, { } host))
+                while (schedule.StartNextHost() is (var after, { } host))
                 {
-                    schedule.Failed.ShouldBeLessThan(stopAfter);
+                    schedule.FailedCount.ShouldBeLessThan(stopAfter);
                     if (begun.Count >= canary - 1) succeeded.ShouldBeGreaterThanOrEqualTo(Math.Min(canary - 1, hosts));
                     schedule = after;
                     begun.Add(host);
@@ -36,21 +36,21 @@ public sealed class RolloutScheduleTests
                 var isGood = random.Next(3) > 0;
                 succeeded += isGood ? 1 : 0;
                 running.RemoveAt(random.Next(running.Count));
-                schedule = schedule.End(isGood);
+                schedule = schedule.RecordHostResult(isGood);
             }
 
             begun.ShouldBeUnique();
-            return schedule.Failed > 0 || begun.Count == hosts;
+            return schedule.FailedCount > 0 || begun.Count == hosts;
         }).Check(Reproducible.Cases(300));
     }
 
     [Fact]
     public void HostKeyChanged_StopsTheRollout_WhateverItsLimits()
     {
-        var schedule = RolloutSchedule.Of(["a", "b", "c"], new Rollout(1, 3, 0)).Next().After.End(succeeded: false, stops: true);
+        var schedule = RolloutSchedule.Create(["a", "b", "c"], new Rollout(1, 3, 0)).StartNextHost().After.RecordHostResult(succeeded: false, stopRollout: true);
 
-        schedule.IsOver.ShouldBeTrue();
-        schedule.Next().Host.ShouldBeNull();
+        schedule.IsComplete.ShouldBeTrue();
+        schedule.StartNextHost().Host.ShouldBeNull();
     }
 
     [Theory]
@@ -61,8 +61,8 @@ public sealed class RolloutScheduleTests
     [InlineData("9", 4, 4)]
     public void Share_OfSoManyHosts_IsRoundedToTheCarefulSide(string text, int hosts, int expected)
     {
-        Share.TryParse(text, out var share).ShouldBeTrue();
-        share.Of(hosts).ShouldBe(expected);
+        HostCountOrPercent.TryParse(text, out var share).ShouldBeTrue();
+        share.ToAbsoluteCount(hosts).ShouldBe(expected);
     }
 
     [Theory]
@@ -71,5 +71,5 @@ public sealed class RolloutScheduleTests
     [InlineData("101%")]
     [InlineData("ten")]
     [InlineData("5 %")]
-    public void Share_ThatIsNone_IsNotRead(string text) => Share.TryParse(text, out _).ShouldBeFalse();
+    public void Share_ThatIsNone_IsNotRead(string text) => HostCountOrPercent.TryParse(text, out _).ShouldBeFalse();
 }

@@ -56,11 +56,11 @@ public sealed class DialectTests
     /// <summary>Describes the field <c>a</c>, or the error, for the runbook, inventory and import dialects in that order.</summary>
     private static string[] ReadWithAllDialects(string text, bool isJson)
     {
-        var problems = new ProblemList();
+        var problems = new RunbookProblemCollector();
         var runbook = isJson ? RunbookDialect.ReadJson(text, problems) : RunbookDialect.ReadYaml(text, problems);
         return
         [
-            problems.ToList() is [var problem, ..] ? $"{problem.Line}: {problem.Message}" : Describe(() => runbook),
+            problems.ToSortedList() is [var problem, ..] ? $"{problem.Line}: {problem.Message}" : Describe(() => runbook),
             Describe(() => isJson ? InventoryDialect.ReadJson(text) : InventoryDialect.ReadYaml(text)),
             Describe(() => ImportDialect.Read(text)),
         ];
@@ -74,7 +74,7 @@ public sealed class DialectTests
             {
                 RawScalar scalar => $"{scalar.Scalar} {scalar.Text}{scalar.Tag}",
                 RawMap map => $"map {map.Fields[0].Name}",
-                var other => other!.Kind,
+                var other => other!.KindDescription,
             };
         }
         catch (HostFileException error)

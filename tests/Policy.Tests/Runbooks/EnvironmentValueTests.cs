@@ -48,7 +48,7 @@ public sealed class EnvironmentValueTests
     [Fact]
     public void Value_StoredAndUsedByAnotherRunbook_IsTheSame()
     {
-        var stored = RunbookLoader.LoadStored(RunbookCanonical.ToJson(RunbookSamples.Load(Yaml)));
+        var stored = RunbookLoader.LoadStored(CanonicalRunbookSerializer.ToJson(RunbookSamples.Load(Yaml)));
         stored.Problems.ShouldBeEmpty();
         Plan(stored.Runbook!, EnvironmentProfile.StagingStandard).Steps[0].Command.Argv[1].ShouldBe("https://api.staging.example/health");
 
@@ -61,7 +61,7 @@ public sealed class EnvironmentValueTests
               - {name: All, id: all, use: rb-values}
               - {name: Own, connector: http, command: [GET, "{{values.api}}/x"]}
             """;
-        var outer = RunbookLoader.Load(Outer, usable: new OneRunbook(stored.Runbook!));
+        var outer = RunbookLoader.Load(Outer, usableRunbooks: new OneRunbook(stored.Runbook!));
         outer.Problems.ShouldBeEmpty();
         var steps = Plan(outer.Runbook!, EnvironmentProfile.StagingStandard).Steps;
         steps[0].Command.Argv[1].ShouldBe("https://api.staging.example/health");
@@ -91,19 +91,19 @@ public sealed class EnvironmentValueTests
     {
         Runbook = runbook,
         Version = 1,
-        RunbookDigest = RunbookCanonical.Digest(runbook),
+        RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
         Profile = profile,
         Policy = PolicyData.Default,
     });
 
-    private sealed class OneRunbook(Runbook runbook) : IUsableRunbooks
+    private sealed class OneRunbook(Runbook runbook) : IUsedRunbookResolver
     {
         public IEnumerable<string> Ids => [runbook.RunbookId];
 
-        public UsableRunbook? Find(string runbookId, out string? problem)
+        public VersionedRunbook? FindLatestVersion(string runbookId, out string? problem)
         {
             problem = null;
-            return runbookId == runbook.RunbookId ? new UsableRunbook(runbook, 1) : null;
+            return runbookId == runbook.RunbookId ? new VersionedRunbook(runbook, 1) : null;
         }
     }
 }

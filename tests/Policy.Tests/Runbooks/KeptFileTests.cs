@@ -20,7 +20,8 @@ public sealed class KeptFileTests
     [InlineData("dump-?.gz", "dump-12.gz", false)]
     [InlineData("a.b", "axb", false)]
     [InlineData("*", "a\nb", true)]
-    public void Pattern_MeansFilesOfOneFolder_AsInAShell(string pattern, string name, bool fits) => KeptFile.Fits(pattern, name).ShouldBe(fits);
+    public void Pattern_MeansFilesOfOneFolder_AsInAShell(string pattern, string name, bool fits) =>
+        KeptFile.MatchesPattern(pattern, name).ShouldBe(fits);
 
     [Theory]
     [InlineData("a/b.txt", true)]
@@ -34,7 +35,7 @@ public sealed class KeptFileTests
     [InlineData("a\nb", false)]
     [InlineData(".", false)]
     [InlineData("", false)]
-    public void Name_OfAStoredFile_StaysWithinItsFolder(string name, bool isGood) => KeptFile.IsName(name).ShouldBe(isGood);
+    public void Name_OfAStoredFile_StaysWithinItsFolder(string name, bool isGood) => KeptFile.IsValidName(name).ShouldBe(isGood);
 
     [Theory]
     [InlineData("/etc/shadow")]
@@ -71,8 +72,8 @@ public sealed class KeptFileTests
         plan.Requirements.Capabilities.ShouldContain(KeptFile.Capability);
         none.Requirements.Capabilities.ShouldNotContain(KeptFile.Capability);
         plan.Steps[0].Keep.ShouldBe(["a.gz"]);
-        var origin = StepOrigin.Of(none);
-        new[] { plan, other, none }.Select(p => StepDigest.Of(p.Steps[0], origin)).Distinct().Count().ShouldBe(3);
+        var origin = StepOrigin.FromPlan(none);
+        new[] { plan, other, none }.Select(p => StepDigest.ComputeForStep(p.Steps[0], origin)).Distinct().Count().ShouldBe(3);
     }
 
     [Theory]
@@ -92,7 +93,7 @@ public sealed class KeptFileTests
         var request = PlanFixture.Request(EnvironmentProfile.DevFlex, inputs: ("db", $"\"{value}\"")) with { Runbook = runbook.Runbook! };
 
         if (problem is null) PlanFixture.Plan(request).Steps[0].Keep.ShouldBe([value + ".gz"]);
-        else PlanCompiler.Compile(request).Problems[0].Explained().ShouldContain(problem);
+        else PlanCompiler.Compile(request).Problems[0].FormatWithFieldErrors().ShouldContain(problem);
     }
 
     private static SessionPlan Plan(string field) => PlanFixture.Plan(PlanFixture.Request(EnvironmentProfile.DevFlex) with

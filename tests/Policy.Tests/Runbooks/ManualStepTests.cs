@@ -33,12 +33,12 @@ public sealed class ManualStepTests
     [InlineData(EnvironmentProfile.ProdStandard)]
     public void Question_Planned_AsksNoApprovalAndNeedsNoRollback(EnvironmentProfile profile)
     {
-        var runbook = RunbookLoader.LoadStored(RunbookCanonical.ToJson(RunbookSamples.Load(Yaml))).Runbook!;
+        var runbook = RunbookLoader.LoadStored(CanonicalRunbookSerializer.ToJson(RunbookSamples.Load(Yaml))).Runbook!;
         var plan = PlanFixture.Plan(new CompileRequest
         {
             Runbook = runbook,
             Version = 1,
-            RunbookDigest = RunbookCanonical.Digest(runbook),
+            RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
             Profile = profile,
             Policy = PolicyData.Default,
         });
@@ -76,16 +76,16 @@ public sealed class ManualStepTests
                 rollback: {ask: "Open `{{inputs.valve}}` by {{steps.close.turns}} turns.", timeout: 1h}
               - {name: Flush, command: [ls], rollback: {command: [ls]}}
             """);
-        var json = RunbookCanonical.ToJson(runbook);
+        var json = CanonicalRunbookSerializer.ToJson(runbook);
         var stored = RunbookLoader.LoadStored(json);
-        RunbookCanonical.ToJson(stored.Runbook!).ShouldBe(json);
-        stored.Newest.Level.ShouldBe(FormatLevel.Fourth);
+        CanonicalRunbookSerializer.ToJson(stored.Runbook!).ShouldBe(json);
+        stored.RequiredFormat.Level.ShouldBe(FormatLevel.Fourth);
 
         var plan = PlanFixture.Plan(new CompileRequest
         {
             Runbook = stored.Runbook!,
             Version = 1,
-            RunbookDigest = RunbookCanonical.Digest(runbook),
+            RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
             Profile = profile,
             Policy = PolicyData.Default,
         });
@@ -95,7 +95,7 @@ public sealed class ManualStepTests
         (asked.Text, asked.By, asked.TimeoutSeconds).ShouldBe(("Open `V7` by steps.close.turns turns.", "plant", 3600));
         // Whoever could not do it says how it goes on.
         step.OnFailure.ShouldBe(profile == EnvironmentProfile.DevFlex ? OnFailure.Fail : OnFailure.Pause);
-        ApprovalStep.Of(step, default).Rollback!.Command.Argv.ShouldBe(["ask", "Open `V7` by steps.close.turns turns."]);
+        ApprovalStep.FromPlannedStep(step, default).Rollback!.Command.Argv.ShouldBe(["ask", "Open `V7` by steps.close.turns turns."]);
     }
 
     [Theory]

@@ -51,6 +51,6 @@ public sealed class OpenPointTests
     public void OpenPoint_InAnotherForm_IsNoGoodRunbook(string field, string problem) =>
         Load(field).Problems.Single().Message.ShouldBe(problem);
 
-    private static LoadedRunbook Load(string field) =>
+    private static RunbookLoadResult Load(string field) =>
         RunbookLoader.Load($"runbook_id: rb-x\ntitle: X\n{field}\nsteps:\n  - {{name: A, command: [uptime]}}\n");
 }

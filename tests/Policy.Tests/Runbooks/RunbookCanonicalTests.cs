@@ -8,11 +8,11 @@ public sealed class RunbookCanonicalTests
     public void Canonical_LoadedAgain_IsTheSameRunbook()
     {
         var runbook = RunbookSamples.Load(RunbookSamples.Contract);
-        var json = RunbookCanonical.ToJson(runbook);
+        var json = CanonicalRunbookSerializer.ToJson(runbook);
         var again = RunbookLoader.Load(json, RunbookFormat.Json);
         again.Problems.ShouldBeEmpty();
-        RunbookCanonical.ToJson(again.Runbook!).ShouldBe(json);
-        RunbookCanonical.Digest(again.Runbook!).ShouldBe(RunbookCanonical.Digest(runbook));
+        CanonicalRunbookSerializer.ToJson(again.Runbook!).ShouldBe(json);
+        CanonicalRunbookSerializer.ComputeDigest(again.Runbook!).ShouldBe(CanonicalRunbookSerializer.ComputeDigest(runbook));
     }
 
     /// <summary>The normal form names all environments, and a runbook that names none may fail without a rollback.</summary>
@@ -21,7 +21,7 @@ public sealed class RunbookCanonicalTests
     {
         var runbook = RunbookSamples.Load(RunbookSamples.WithStep("on_failure: fail"));
 
-        RunbookLoader.LoadStored(RunbookCanonical.ToJson(runbook)).Problems.ShouldBeEmpty();
+        RunbookLoader.LoadStored(CanonicalRunbookSerializer.ToJson(runbook)).Problems.ShouldBeEmpty();
     }
 
     [Fact]
@@ -32,8 +32,8 @@ public sealed class RunbookCanonicalTests
                 "# note\ntitle: 'T'\nsteps: [{command: [ls, -l], name: S, timeout: 300s, blast_radius: low}]\nrunbook_id: rb-a\nenvironments: [prod, dev, staging]"
             )
             .ShouldBe(plain);
-        RunbookCanonical
-            .Digest(
+        CanonicalRunbookSerializer
+            .ComputeDigest(
                 RunbookLoader.Load("""{"title":"T","runbook_id":"rb-a","steps":[{"name":"S","command":["ls","-l"]}]}""", RunbookFormat.Json).Runbook!
             )
             .ShouldBe(plain);
@@ -83,9 +83,9 @@ public sealed class RunbookCanonicalTests
     [InlineData("0s", 0)]
     public void Duration_Parsed_FormatsBackToTheSameValue(string text, long milliseconds)
     {
-        DurationText.TryParse(text, out var value).ShouldBeTrue();
+        DurationFormat.TryParse(text, out var value).ShouldBeTrue();
         value.TotalMilliseconds.ShouldBe(milliseconds);
-        DurationText.TryParse(DurationText.Format(value), out var again).ShouldBeTrue();
+        DurationFormat.TryParse(DurationFormat.Format(value), out var again).ShouldBeTrue();
         again.ShouldBe(value);
     }
 
@@ -101,18 +101,18 @@ public sealed class RunbookCanonicalTests
     [InlineData("9999d")]
     [InlineData("s")]
     [InlineData("1.5h")]
-    public void BadDuration_Parsed_IsRefused(string text) => DurationText.TryParse(text, out _).ShouldBeFalse();
+    public void BadDuration_Parsed_IsRefused(string text) => DurationFormat.TryParse(text, out _).ShouldBeFalse();
 
     [Fact]
     public void Derivation_NeedsExactlyOneFittingRule()
     {
         RunbookMatch?[] rules = [new("INC-", null), new("INC-", "storage"), new("CHG-", "db"), null, new(null, "net")];
-        RunbookMatching.Candidates(rules, r => r, "INC-1").Count.ShouldBe(2);
-        RunbookMatching.Candidates(rules, r => r, "CHG-1").ShouldBe([rules[2]]);
-        RunbookMatching.Candidates(rules, r => r, "CHG-1", "web").ShouldBeEmpty();
-        RunbookMatching.Candidates(rules, r => r, "X-1").ShouldBeEmpty();
-        RunbookMatching.Candidates(rules, r => r, "X-1", "net").ShouldBe([rules[4]]);
+        TicketRunbookMatcher.FindMatchingRunbooks(rules, r => r, "INC-1").Count.ShouldBe(2);
+        TicketRunbookMatcher.FindMatchingRunbooks(rules, r => r, "CHG-1").ShouldBe([rules[2]]);
+        TicketRunbookMatcher.FindMatchingRunbooks(rules, r => r, "CHG-1", "web").ShouldBeEmpty();
+        TicketRunbookMatcher.FindMatchingRunbooks(rules, r => r, "X-1").ShouldBeEmpty();
+        TicketRunbookMatcher.FindMatchingRunbooks(rules, r => r, "X-1", "net").ShouldBe([rules[4]]);
     }
 
-    private static string Digest(string yaml) => RunbookCanonical.Digest(RunbookSamples.Load(yaml));
+    private static string Digest(string yaml) => CanonicalRunbookSerializer.ComputeDigest(RunbookSamples.Load(yaml));
 }

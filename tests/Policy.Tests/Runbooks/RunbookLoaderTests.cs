@@ -16,7 +16,7 @@ public sealed class RunbookLoaderTests
     [InlineData("key", false)]
     [InlineData("secret_name", false)]
     public void InputWhoseNameIsThatOfASecret_HasAPlace(string name, bool isSecret) =>
-        RunbookLoader.SecretInputsOf($"runbook_id: x\ninputs:\n- name: host\n- name: {name}\n").Select(p => (p.Line, p.Column, p.Path))
+        RunbookLoader.FindSecretLikeInputs($"runbook_id: x\ninputs:\n- name: host\n- name: {name}\n").Select(p => (p.Line, p.Column, p.Path))
             .ShouldBe(isSecret ? [(4, 3, "inputs[1]")] : []);
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class RunbookLoaderTests
         step.MaxRetries.ShouldBe(1);
         step.Credentials.ShouldHaveSingleItem().ShouldBe(new StepCredential("cred-prod-db-primary", null, TimeSpan.FromMinutes(5)));
         step.Rollback!.Command.Argv.ShouldBe(["ls", "{{inputs.path}}"]);
-        runbook.Numbered().Select(s => s.Phase).ShouldBe([StepPhase.Precheck, StepPhase.Main, StepPhase.Postcheck]);
+        runbook.EnumerateAllSteps().Select(s => s.Phase).ShouldBe([StepPhase.Precheck, StepPhase.Main, StepPhase.Postcheck]);
     }
 
     [Fact]

@@ -23,16 +23,16 @@ public sealed class RunbookPageTests
 
 
             """);
-        Table(page, RunbookShapes.Runbook);
+        Table(page, RunbookSchemaDefinition.Runbook);
         page.Append("\n## Step fields\n\nThese fields define a step in a runbook. Required fields are **bold**.\n\n");
-        Table(page, RunbookShapes.Step);
+        Table(page, RunbookSchemaDefinition.Step);
         page.Append("\n## Input fields\n\nThese fields define an input: a value supplied when a run starts. Required fields are **bold**.\n\n");
-        Table(page, RunbookShapes.Input);
+        Table(page, RunbookSchemaDefinition.Input);
 
         GeneratedDocument.Difference("docs/reference/runbook.md", page.ToString()).ShouldBeNull();
     }
 
-    private static void Table(StringBuilder page, MapShape shape)
+    private static void Table(StringBuilder page, ObjectShape shape)
     {
         page.Append("| Field | Type | Description |\n|---|---|---|\n");
         foreach (var field in shape.Fields)
@@ -48,27 +48,27 @@ public sealed class RunbookPageTests
     }
 
     /// <summary>Fields of a mapping, also where it is one of several choices or in a list; steps and inputs have tables of their own.</summary>
-    private static IEnumerable<FieldShape> Inner(Shape shape) => shape switch
+    private static IEnumerable<FieldShape> Inner(ValueShape shape) => shape switch
     {
-        _ when shape == RunbookShapes.Step || shape == RunbookShapes.Input => [],
-        MapShape map => map.Fields.Any(f => f.Name == "command" && f.Required) && map.Fields.Length > 10 ? [] : map.Fields,
+        _ when shape == RunbookSchemaDefinition.Step || shape == RunbookSchemaDefinition.Input => [],
+        ObjectShape map => map.Fields.Any(f => f.Name == "command" && f.Required) && map.Fields.Length > 10 ? [] : map.Fields,
         ListShape list => Inner(list.Item),
-        EitherShape either => either.Options.SelectMany(Inner),
+        UnionShape either => either.Options.SelectMany(Inner),
         _ => [],
     };
 
-    private static string Kind(Shape shape) => shape switch
+    private static string Kind(ValueShape shape) => shape switch
     {
         ChoiceShape choice => string.Join(", ", choice.Choices.Select(c => $"`{c}`")),
         IntegerShape range => string.Create(CultureInfo.InvariantCulture, $"{range.Min} to {range.Max}"),
         NumberShape range => string.Create(CultureInfo.InvariantCulture, $"{range.Min} to {range.Max}"),
-        ShareShape => "number or percentage",
+        CountOrPercentShape => "number or percentage",
         BooleanShape => "boolean",
-        DurationShape duration => $"{DurationText.Format(duration.Min)} to {DurationText.Format(duration.Max)}",
+        DurationShape duration => $"{DurationFormat.Format(duration.Min)} to {DurationFormat.Format(duration.Max)}",
         ListShape list => string.Create(CultureInfo.InvariantCulture, $"list (max {list.MaxItems})"),
-        MapShape => "mapping",
-        TableShape table => string.Create(CultureInfo.InvariantCulture, $"mapping (max {table.MaxEntries})"),
-        EitherShape either => string.Join(" or ", either.Options.Select(Kind).Distinct()),
+        ObjectShape => "mapping",
+        DictionaryShape table => string.Create(CultureInfo.InvariantCulture, $"mapping (max {table.MaxEntries})"),
+        UnionShape either => string.Join(" or ", either.Options.Select(Kind).Distinct()),
         _ => "string",
     };
 }

@@ -34,13 +34,13 @@ public sealed class RunbookSampleFileTests
     public void SampleFile_CompiledForItsEnvironments_MayStart(string file)
     {
         var runbook = RunbookSamples.Load(File.ReadAllText(Repository.File("runbooks", file)));
-        foreach (var profile in EnvironmentProfiles.All.Where(p => runbook.Environments.Contains(p.Environment) && p.Name != "prod-critical"))
+        foreach (var profile in EnvironmentProfileCatalog.All.Where(p => runbook.Environments.Contains(p.Environment) && p.Name != "prod-critical"))
         {
             var compiled = PlanCompiler.Compile(new CompileRequest
             {
                 Runbook = runbook,
                 Version = 1,
-                RunbookDigest = RunbookCanonical.Digest(runbook),
+                RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
                 Profile = profile.Profile,
                 Policy = PolicyData.Default,
                 Hosts = SampleInventory.Of(profile.Environment),
@@ -50,7 +50,8 @@ public sealed class RunbookSampleFileTests
     }
 
     [Fact]
-    public void ContractSample_FitsTheSchema() => SchemaErrors(RunbookCanonical.ToJson(RunbookSamples.Load(RunbookSamples.Contract))).ShouldBeEmpty();
+    public void ContractSample_FitsTheSchema() =>
+        SchemaErrors(CanonicalRunbookSerializer.ToJson(RunbookSamples.Load(RunbookSamples.Contract))).ShouldBeEmpty();
 
     [Theory]
     [InlineData("""{"runbook_id":"rb-a","title":"T"}""")]
@@ -88,5 +89,7 @@ public sealed class RunbookSampleFileTests
     }
 
     private static RawNode Read(string text) =>
-        (PageTree.IsOne(text) ? PageTree.Read(text, new ProblemList()) : RunbookDialect.ReadYaml(text, new ProblemList()))!;
+        (MarkdownRunbookParser.IsMarkdownDocument(text)
+            ? MarkdownRunbookParser.ParseRunbook(text, new RunbookProblemCollector())
+            : RunbookDialect.ReadYaml(text, new RunbookProblemCollector()))!;
 }

@@ -25,9 +25,9 @@ public class RunbookSearchTests
     [InlineData("%", "")]
     public void Words_FindRunbooks_ByTheHostsOnWhichTheyMayAct(string text, string expected)
     {
-        var search = new RunbookSearch(text, Inventory);
+        var search = new RunbookSearchQuery(text, Inventory);
 
-        var found = Runbooks.Where(r => search.Fits(r)).Select(r => r.RunbookId[3..]);
+        var found = Runbooks.Where(r => search.MatchesRunbook(r)).Select(r => r.RunbookId[3..]);
 
         string.Join(' ', found).ShouldBe(expected);
     }
@@ -35,10 +35,10 @@ public class RunbookSearchTests
     [Fact]
     public void Best_IsTheRunbookMadeForTheHost_NotTheOneForEvery()
     {
-        var search = new RunbookSearch("web-1", Inventory);
+        var search = new RunbookSearchQuery("web-1", Inventory);
         var made = Runbook("made", "Restart", "inputs: [{name: where, type: hosts, default: web-1}]\nhosts: \"{{inputs.where}}\"");
 
-        var found = Runbooks.Append(made).Where(search.Fits).OrderBy(r => search.Distance(r)).Select(r => r.RunbookId[3..]);
+        var found = Runbooks.Append(made).Where(search.MatchesRunbook).OrderBy(r => search.GetMatchDistance(r)).Select(r => r.RunbookId[3..]);
 
         string.Join(' ', found).ShouldBe("named made label pattern all input");
     }

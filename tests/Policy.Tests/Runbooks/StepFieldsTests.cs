@@ -61,9 +61,9 @@ public sealed class StepFieldsTests
             """,
     };
 
-    public static TheoryData<string> Names() => [.. StepFields.All.Select(f => f.Name)];
+    public static TheoryData<string> Names() => [.. StepFieldDefinitions.All.Select(f => f.Name)];
 
-    public static TheoryData<string> NamesOfPlans() => [.. StepFields.All.Where(f => f.Plan is not null).Select(f => f.Name)];
+    public static TheoryData<string> NamesOfPlans() => [.. StepFieldDefinitions.All.Where(f => f.ApplyToPlan is not null).Select(f => f.Name)];
 
     [Theory]
     [MemberData(nameof(Names))]
@@ -78,7 +78,7 @@ public sealed class StepFieldsTests
     [Fact]
     public void PropertyOfAStep_HasAField()
     {
-        var set = StepFields.All.SelectMany(f => Changed(Load(f.Name))).ToHashSet();
+        var set = StepFieldDefinitions.All.SelectMany(f => Changed(Load(f.Name))).ToHashSet();
 
         typeof(RunbookStep).GetProperties().Select(p => p.Name).Except(set).ShouldBeEmpty("StepFields has no field that sets these");
     }
@@ -87,14 +87,14 @@ public sealed class StepFieldsTests
     [MemberData(nameof(NamesOfPlans))]
     public void FieldOfPlans_Planned_IsShownAndAskedOfWorkers(string name)
     {
-        var field = StepFields.All.Single(f => f.Name == name);
+        var field = StepFieldDefinitions.All.Single(f => f.Name == name);
         var plan = Plan(LoadRunbook(name));
         var step = plan.Steps.Single();
 
-        PlannedFields.Shown(step).ShouldContain(shown => shown.Name == name);
+        PlannedStepFields.GetDisplayValues(step).ShouldContain(shown => shown.Name == name);
         if (field.Capability is { } capability)
             plan.Requirements.Capabilities.ShouldContain(capability);
-        var other = StepDigest.Of(field.Plan!(step, ["other"]), StepOrigin.Of(plan));
+        var other = StepDigest.ComputeForStep(field.ApplyToPlan!(step, ["other"]), StepOrigin.FromPlan(plan));
         (other == step.Digest).ShouldBe(field.Capability is null, "what a worker carries out is in the digest that people approve");
     }
 
@@ -115,7 +115,7 @@ public sealed class StepFieldsTests
             steps: [{name: Look, use: rb-look, with: {server: "{{inputs.which}}"}}]
             """);
 
-        PlannedFields.Shown(Plan(runbook).Steps.Single()).ShouldBe([new("description", "Is web-1 busy?")]);
+        PlannedStepFields.GetDisplayValues(Plan(runbook).Steps.Single()).ShouldBe([new("description", "Is web-1 busy?")]);
     }
 
     private static SessionPlan Plan(Runbook runbook)
@@ -137,7 +137,7 @@ public sealed class StepFieldsTests
 
     private static Runbook LoadRunbook(string name)
     {
-        var field = StepFields.All.Single(f => f.Name == name);
+        var field = StepFieldDefinitions.All.Single(f => f.Name == name);
         var example = Examples.GetValueOrDefault(name) ?? (field.Shape is TextShape ? $"{name}: a" : null);
         example.ShouldNotBeNull($"say above what a step with {name} looks like");
         var head = example.StartsWith("name:", StringComparison.Ordinal) ? "" : "name: One, ";
@@ -150,7 +150,7 @@ public sealed class StepFieldsTests
         return loaded.Runbook!;
     }
 
-    private static string Stored(RunbookStep step) => NormalFormWriter.Write(step, StepFields.Write);
+    private static string Stored(RunbookStep step) => NormalFormWriter.Serialize(step, StepFieldDefinitions.WriteStep);
 
     /// <summary>The properties in which it differs from a step that says nothing.</summary>
     private static IEnumerable<string> Changed(RunbookStep step) =>

@@ -20,7 +20,7 @@ public sealed class StepLinesTests
                   - {name: Two, command: [ls]}
               - name: Act
                 command: [sleep, "1"]
-            """).Lines.ShouldBe([4, 9, 10, 11]);
+            """).StepLines.ShouldBe([4, 9, 10, 11]);
 
     [Fact]
     public void Page_CommandsQuestionsAndWorkByHandAreFound()
@@ -32,6 +32,6 @@ public sealed class StepLinesTests
 
         loaded.Problems.ShouldBeEmpty();
         // The value is asked for where its command stands.
-        loaded.Lines.ShouldBe([8, 8, 11, 15, 21]);
+        loaded.StepLines.ShouldBe([8, 8, 11, 15, 21]);
     }
 }

@@ -14,7 +14,7 @@ public sealed class StepPreviewTests
         nameof(RunbookStep.RetryBackoff), nameof(RunbookStep.Credentials), nameof(RunbookStep.Writable), nameof(RunbookStep.Network),
         nameof(RunbookStep.Targets), nameof(RunbookStep.Cwd), nameof(RunbookStep.Connector), nameof(RunbookStep.Inventory),
         nameof(RunbookStep.Become), nameof(RunbookStep.Lock), nameof(RunbookStep.Services), nameof(RunbookStep.Folder), nameof(RunbookStep.Ask),
-        nameof(RunbookStep.Path), nameof(RunbookStep.Use),
+        nameof(RunbookStep.SourcePath), nameof(RunbookStep.Use),
     ];
 
     private static readonly string[] Defaulted =
@@ -44,14 +44,14 @@ public sealed class StepPreviewTests
     public void Before_InheritedFields_AreCopiedFromTheStep()
     {
         var step = CreateStep();
-        var preview = StepPreview.Before([step], "preview_1");
+        var preview = StepPreview.CreatePreviewStep([step], "preview_1");
         Inherited.Where(name => !HaveSameValue(name, preview, step)).ShouldBeEmpty();
     }
 
     [Fact]
     public void Before_DefaultedFields_AreNotCopiedFromTheStep()
     {
-        var preview = StepPreview.Before([CreateStep()], "preview_1");
+        var preview = StepPreview.CreatePreviewStep([CreateStep()], "preview_1");
         Defaulted.Where(name => !HaveSameValue(name, preview, new RunbookStep())).ShouldBeEmpty();
     }
 

@@ -22,7 +22,7 @@ public sealed partial class StoredFormTests
     public void F04_NormalForm_ReadAndWrittenAgain_KeepsEveryByte(string file)
     {
         var stored = File.ReadAllText(Repository.File("tests", "Stored", "runbooks", file));
-        RunbookCanonical.ToJson(Read(stored)).ShouldBe(stored);
+        CanonicalRunbookSerializer.ToJson(Read(stored)).ShouldBe(stored);
     }
 
     [Theory]
@@ -38,14 +38,14 @@ public sealed partial class StoredFormTests
 
         foreach (var stored in runbooks)
         {
-            RunbookCanonical.ToJson(Read(stored)).ShouldBe(stored);
-            sql.ShouldContain($"'{RunbookCanonical.Digest(Read(stored))}'");
+            CanonicalRunbookSerializer.ToJson(Read(stored)).ShouldBe(stored);
+            sql.ShouldContain($"'{CanonicalRunbookSerializer.ComputeDigest(Read(stored))}'");
         }
 
         foreach (var plan in plans.Select(p => JsonSerializer.Deserialize<SessionPlan>(p, WireJson.Options)!))
         {
-            plan.Steps.ShouldAllBe(s => StepDigest.Of(s, StepOrigin.Of(plan)) == s.Digest);
-            plan.Steps.ShouldAllBe(s => StepDigest.OfRollback(s, StepOrigin.Of(plan)) == s.RollbackDigest);
+            plan.Steps.ShouldAllBe(s => StepDigest.ComputeForStep(s, StepOrigin.FromPlan(plan)) == s.Digest);
+            plan.Steps.ShouldAllBe(s => StepDigest.ComputeForRollback(s, StepOrigin.FromPlan(plan)) == s.RollbackDigest);
         }
     }
 
@@ -55,15 +55,15 @@ public sealed partial class StoredFormTests
     {
         var known = File.ReadAllLines(Repository.File("tests", "Stored", "runbook-fields.txt"));
 
-        Fields(StoredShapes.Runbook, "").Except(known).ShouldBeEmpty("give these fields a new format level with Since (FormatLevel)");
+        Fields(StoredRunbookSchemaDefinition.Runbook, "").Except(known).ShouldBeEmpty("give these fields a new format level with Since (FormatLevel)");
     }
 
-    private static IEnumerable<string> Fields(Shape shape, string path) => shape switch
+    private static IEnumerable<string> Fields(ValueShape shape, string path) => shape switch
     {
-        MapShape map => map.Fields.Where(f => f.Since == 0).SelectMany(f => Fields(f.Shape, $"{path}.{f.Name}").Prepend($"{path}.{f.Name}")),
+        ObjectShape map => map.Fields.Where(f => f.MinFormatLevel == 0).SelectMany(f => Fields(f.Shape, $"{path}.{f.Name}").Prepend($"{path}.{f.Name}")),
         ListShape list => Fields(list.Item, path),
-        TableShape table => Fields(table.Value, path + ".*"),
-        EitherShape either => either.Options.SelectMany(o => Fields(o, path)),
+        DictionaryShape table => Fields(table.Value, path + ".*"),
+        UnionShape either => either.Options.SelectMany(o => Fields(o, path)),
         _ => [],
     };
 

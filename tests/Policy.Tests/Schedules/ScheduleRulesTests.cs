@@ -80,7 +80,7 @@ public class ScheduleRulesTests
     private static string Problem(Schedule schedule)
     {
         var problems = new List<string>();
-        var times = ScheduleRules.Check(new TenantId("demo"), schedule, At("2026-01-01T00:00Z"), (field, message) =>
+        var times = ScheduleRules.ValidateSchedule(new TenantId("demo"), schedule, At("2026-01-01T00:00Z"), (field, message) =>
             problems.Add($"{field}: {message}")
         );
         (times is null || problems.Any(p => p.StartsWith("max_lateness", StringComparison.Ordinal))).ShouldBe(problems.Count > 0);

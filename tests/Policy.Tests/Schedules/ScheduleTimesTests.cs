@@ -42,7 +42,7 @@ public class ScheduleTimesTests
     {
         var times = Times(Rule(cron) with { CronDays = days, TimeZone = "UTC" });
         var found = new List<string>();
-        for (var date = times.Next(At("2025-12-31T23:59Z")); date is { } at && at < At("2026-02-01T00:00Z"); date = times.Next(at))
+        for (var date = times.GetNextOccurrence(At("2025-12-31T23:59Z")); date is { } at && at < At("2026-02-01T00:00Z"); date = times.GetNextOccurrence(at))
             found.Add(at.ToString("dd", CultureInfo.InvariantCulture));
         string.Join(' ', found).ShouldBe(dates);
     }
@@ -57,8 +57,8 @@ public class ScheduleTimesTests
     {
         var before = stored is null ? null : Rule(stored) with { CronDays = had };
 
-        ScheduleRules.WithCronDays(Rule(cron), before).CronDays.ShouldBe(days);
-        ScheduleRules.WithCronDays(Rule("0 3 1 * 5") with { CronDays = CronDays.Both }, before).CronDays.ShouldBe(CronDays.Both);
+        ScheduleRules.ApplyCronDaysDefault(Rule(cron), before).CronDays.ShouldBe(days);
+        ScheduleRules.ApplyCronDaysDefault(Rule("0 3 1 * 5") with { CronDays = CronDays.Both }, before).CronDays.ShouldBe(CronDays.Both);
     }
 
     [Fact]
@@ -96,34 +96,35 @@ public class ScheduleTimesTests
         var often = Times(Rule("*/5 * * * *") with { Jitter = "12h" });
         var evening = Times(Rule("50 8 * * *") with { Jitter = "1h", Quiet = ["09:00-17:00"] });
         var starts = new HashSet<TimeSpan>();
-        for (var date = often.Next(At("2026-01-01T00:00Z"))!.Value; starts.Count < 20; date = often.Next(date)!.Value)
+        for (var date = often.GetNextOccurrence(At("2026-01-01T00:00Z"))!.Value; starts.Count < 20; date = often.GetNextOccurrence(date)!.Value)
         {
-            var late = often.StartOf(date) - date;
+            var late = often.GetStartTime(date) - date;
             late.ShouldBeInRange(TimeSpan.Zero, TimeSpan.FromSeconds(299));
-            often.StartOf(date).ShouldBe(date + late);
+            often.GetStartTime(date).ShouldBe(date + late);
             starts.Add(late);
-            evening.StartOf(evening.Next(date)!.Value).ToOffset(TimeSpan.FromHours(1)).TimeOfDay.ShouldBeInRange(new(8, 50, 0), new(8, 59, 59));
+            evening.GetStartTime(evening.GetNextOccurrence(date)!.Value)
+                .ToOffset(TimeSpan.FromHours(1)).TimeOfDay.ShouldBeInRange(new(8, 50, 0), new(8, 59, 59));
         }
 
-        var other = ScheduleTimes.Of(new("other"), Rule("0 3 * * *") with { Jitter = "1h" })!;
+        var other = ScheduleCalculator.ForSchedule(new("other"), Rule("0 3 * * *") with { Jitter = "1h" })!;
         var mine = Times(Rule("0 3 * * *") with { Jitter = "1h" });
-        other.Upcoming(At("2026-01-01T00:00Z"), 5).ShouldNotBe(mine.Upcoming(At("2026-01-01T00:00Z"), 5));
+        other.GetUpcomingStarts(At("2026-01-01T00:00Z"), 5).ShouldNotBe(mine.GetUpcomingStarts(At("2026-01-01T00:00Z"), 5));
     }
 
     [Fact]
     public void Upcoming_ShowsTheStartsWithTheClocksOfTheZone_AlsoOfADateThatHasPassed()
     {
         var times = Times(Rule("0 3 * * *") with { Jitter = "1h" });
-        var first = times.Upcoming(At("2026-03-28T12:00Z"), 2);
+        var first = times.GetUpcomingStarts(At("2026-03-28T12:00Z"), 2);
         first[0].Local.ShouldStartWith("Sun 2026-03-29 03:");
         first[0].Local.ShouldEndWith(" +02:00");
-        times.Upcoming(first[0].At.AddSeconds(-1), 1).ShouldBe([first[0]]);
-        times.Upcoming(first[0].At, 1).ShouldBe([first[1]]);
+        times.GetUpcomingStarts(first[0].At.AddSeconds(-1), 1).ShouldBe([first[0]]);
+        times.GetUpcomingStarts(first[0].At, 1).ShouldBe([first[1]]);
     }
 
     internal static DateTimeOffset At(string text) => DateTimeOffset.Parse(text, CultureInfo.InvariantCulture);
 
-    internal static ScheduleTimes Times(Schedule schedule) => ScheduleTimes.Of(Tenant, schedule)!;
+    internal static ScheduleCalculator Times(Schedule schedule) => ScheduleCalculator.ForSchedule(Tenant, schedule)!;
 
     internal static Schedule Rule(string? cron) =>
         new() { Name = "nightly", RunbookId = "rb-x", TicketId = "T-1", Cron = cron, TimeZone = "Europe/Berlin" };
@@ -132,7 +133,7 @@ public class ScheduleTimesTests
     {
         var shown = new List<string>();
         var times = Times(schedule);
-        for (var date = times.Next(At(after)); date is { } at && shown.Count < count; date = times.Next(at))
+        for (var date = times.GetNextOccurrence(At(after)); date is { } at && shown.Count < count; date = times.GetNextOccurrence(at))
             shown.Add(at.UtcDateTime.ToString(at.Second == 0 ? "yyyy-MM-dd'T'HH:mm'Z'" : "yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture));
         return string.Join(' ', shown);
     }

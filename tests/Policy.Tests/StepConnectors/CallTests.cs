@@ -17,7 +17,7 @@ public sealed class CallTests
     [Fact]
     public void Sql_TwoStatements_HaveTheirOwnValues()
     {
-        var call = SqlCall.Read(["--transaction", "postgresql://app@db-1/shop", "UPDATE a SET b = $1", "x; DROP TABLE a", ";", "SELECT 1"], out _)!;
+        var call = SqlStepRequest.Parse(["--transaction", "postgresql://app@db-1/shop", "UPDATE a SET b = $1", "x; DROP TABLE a", ";", "SELECT 1"], out _)!;
 
         (call.InTransaction, call.Port, call.IsPostgres).ShouldBe((true, 5432, true));
         call.Statements.Select(s => (s.Text, s.Values.Length)).ShouldBe([("UPDATE a SET b = $1", 1), ("SELECT 1", 0)]);
@@ -45,7 +45,7 @@ public sealed class CallTests
     [InlineData("postgresql://db-1/shop?sslmode=require&sslrootcert=/ca.pem", TlsMode.VerifyCa)]
     [InlineData("mysql://db-1/shop?ssl-mode=VERIFY_IDENTITY", TlsMode.VerifyFull)]
     public void Sql_TlsInTheAddress_MeansWhatItMeansForTheDatabasesClients(string address, TlsMode expected) =>
-        SqlCall.Read([address, "SELECT 1"], out _)!.Options.Tls.ShouldBe(expected);
+        SqlStepRequest.Parse([address, "SELECT 1"], out _)!.Options.Tls.ShouldBe(expected);
 
     [Theory]
     [InlineData("[FETCH, \"https://api-1/\"]", "FETCH")]
@@ -68,14 +68,14 @@ public sealed class CallTests
     public void ToolDefinition_IsTheSameInAnyOrderOfMembers_AndAnotherForAnotherTool()
     {
         static string Of(string schema, string description = "d") =>
-            ToolDefinition.Of("close", description, System.Text.Json.JsonDocument.Parse(schema).RootElement);
+            McpToolDigest.ComputeDigest("close", description, System.Text.Json.JsonDocument.Parse(schema).RootElement);
 
         var one = Of("""{"type":"object","properties":{"id":{"type":"string"}}}""");
 
         Of("""{"properties": {"id": {"type": "string"}}, "type": "object"}""").ShouldBe(one);
         Of("""{"type":"object","properties":{"id":{"type":"number"}}}""").ShouldNotBe(one);
         Of("""{"type":"object","properties":{"id":{"type":"string"}}}""", "Also deletes it.").ShouldNotBe(one);
-        ToolDefinition.IsDigest(one).ShouldBeTrue();
+        McpToolDigest.IsWellFormed(one).ShouldBeTrue();
     }
 
     /// <summary>An input is data in an address and in a body: it changes neither the path nor the members.</summary>
@@ -84,7 +84,7 @@ public sealed class CallTests
     {
         var command = new StepCommand { Argv = ["POST", "https://api-1/users/{{inputs.name}}", "--json", "{\"name\": \"{{inputs.name}}\"}"] };
 
-        var filled = new HttpConnector().Fill(
+        var filled = new HttpConnector().SubstituteInputs(
             command,
             new Dictionary<string, string>(StringComparer.Ordinal) { ["name"] = "a/../b?c=\",\"admin\":\"1" }
         );

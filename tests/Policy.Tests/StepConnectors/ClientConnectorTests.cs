@@ -14,41 +14,41 @@ public sealed class ClientConnectorTests
     [InlineData("mcp")]
     public void Client_KilledOrCrashed_LeavesTheOutcomeOpen(string connector)
     {
-        var killed = new ConnectorEnd(null, true, null, "");
+        var killed = new ConnectorExitResult(null, true, null, "");
 
-        Failure(connector, killed with { EndedBy = StepStop.TimeLimit }).ShouldBe((StepOutcome.Unknown, StepReason.Timeout));
-        Failure(connector, killed with { EndedBy = StepStop.Request }).ShouldBe((StepOutcome.Unknown, StepReason.Cancelled));
-        Failure(connector, new ConnectorEnd(134, true, null, "")).ShouldBe((StepOutcome.Unknown, StepReason.ConnectionLost));
+        Failure(connector, killed with { StopCause = StepStopCause.TimeLimit }).ShouldBe((StepOutcome.Unknown, StepReason.Timeout));
+        Failure(connector, killed with { StopCause = StepStopCause.Request }).ShouldBe((StepOutcome.Unknown, StepReason.Cancelled));
+        Failure(connector, new ConnectorExitResult(134, true, null, "")).ShouldBe((StepOutcome.Unknown, StepReason.ConnectionLost));
     }
 
     [Theory]
-    [InlineData(ClientConnector.NotAsked, StepStop.None, StepOutcome.NotRun, StepReason.Unreachable)]
-    [InlineData(ClientConnector.NotAsked, StepStop.Request, StepOutcome.NotRun, StepReason.Cancelled)]
-    [InlineData(ClientConnector.NoAnswer, StepStop.None, StepOutcome.Unknown, StepReason.ConnectionLost)]
-    [InlineData(ClientConnector.NoAnswer, StepStop.TimeLimit, StepOutcome.Unknown, StepReason.Timeout)]
-    [InlineData(ClientConnector.Ended, StepStop.TimeLimit, StepOutcome.Failed, StepReason.Timeout)]
-    [InlineData(ClientConnector.Ended, StepStop.Request, StepOutcome.Failed, StepReason.Cancelled)]
-    public void Client_ThatSaysWhatItKnows_IsBelieved(int code, StepStop stop, StepOutcome outcome, StepReason reason) =>
-        Failure("sql", new ConnectorEnd(code, true, null, "first\nlast") { EndedBy = stop }).ShouldBe((outcome, reason));
+    [InlineData(RemoteClientConnector.ExitNotSent, StepStopCause.None, StepOutcome.NotRun, StepReason.Unreachable)]
+    [InlineData(RemoteClientConnector.ExitNotSent, StepStopCause.Request, StepOutcome.NotRun, StepReason.Cancelled)]
+    [InlineData(RemoteClientConnector.ExitNoResponse, StepStopCause.None, StepOutcome.Unknown, StepReason.ConnectionLost)]
+    [InlineData(RemoteClientConnector.ExitNoResponse, StepStopCause.TimeLimit, StepOutcome.Unknown, StepReason.Timeout)]
+    [InlineData(RemoteClientConnector.ExitAborted, StepStopCause.TimeLimit, StepOutcome.Failed, StepReason.Timeout)]
+    [InlineData(RemoteClientConnector.ExitAborted, StepStopCause.Request, StepOutcome.Failed, StepReason.Cancelled)]
+    public void Client_ThatSaysWhatItKnows_IsBelieved(int code, StepStopCause stop, StepOutcome outcome, StepReason reason) =>
+        Failure("sql", new ConnectorExitResult(code, true, null, "first\nlast") { StopCause = stop }).ShouldBe((outcome, reason));
 
     [Theory]
-    [InlineData(ClientConnector.Done)]
-    [InlineData(ClientConnector.Refused)]
+    [InlineData(RemoteClientConnector.ExitSuccess)]
+    [InlineData(RemoteClientConnector.ExitFailure)]
     public void Client_ThatHadAnAnswer_IsJudgedByIt_AlsoWhenTheTimeWasOver(int code) =>
-        Failure("http", new ConnectorEnd(code, true, null, "") { EndedBy = StepStop.TimeLimit }).ShouldBeNull();
+        Failure("http", new ConnectorExitResult(code, true, null, "") { StopCause = StepStopCause.TimeLimit }).ShouldBeNull();
 
     [Fact]
     public void ServiceManagersJob_OutlivesTheStep()
     {
-        var end = new ConnectorEnd(null, true, null, "") { EndedBy = StepStop.TimeLimit, GoesOn = "systemctl restart web" };
+        var end = new ConnectorExitResult(null, true, null, "") { StopCause = StepStopCause.TimeLimit, UnfinishedWork = "systemctl restart web" };
 
         Failure("host", end).ShouldBe((StepOutcome.Unknown, StepReason.Timeout));
-        Failure("host", end with { GoesOn = null }).ShouldBeNull();
-        new HostConnector().Failure(Call("host"), end)!.Detail.ShouldContain("systemctl restart web");
+        Failure("host", end with { UnfinishedWork = null }).ShouldBeNull();
+        new HostConnector().ClassifyFailure(Call("host"), end)!.Detail.ShouldContain("systemctl restart web");
     }
 
-    private static (StepOutcome Outcome, StepReason Reason)? Failure(string connector, ConnectorEnd end) =>
-        StepConnectorTable.Find(connector)!.Failure(Call(connector), end) is { } failure ? (failure.Outcome, failure.Reason) : null;
+    private static (StepOutcome Outcome, StepReason Reason)? Failure(string connector, ConnectorExitResult end) =>
+        StepConnectorRegistry.FindByName(connector)!.ClassifyFailure(Call(connector), end) is { } failure ? (failure.Outcome, failure.Reason) : null;
 
     private static ConnectorCall Call(string connector)
     {

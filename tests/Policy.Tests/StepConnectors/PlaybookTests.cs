@@ -35,18 +35,19 @@ public sealed class PlaybookTests
     [InlineData("site.yml -e @/etc/passwd", "not a file in the step's folder")]
     public void CommandThatIsNone_IsRefusedInWords(string command, string why)
     {
-        PlaybookCall.Read(command.Split(' '), out var problem).ShouldBeNull();
+        PlaybookCommandLine.Parse(command.Split(' '), out var problem).ShouldBeNull();
         problem.ShouldNotBeNull().ShouldContain(why);
     }
 
     [Fact]
     public void Values_StayTexts_WhateverTheyHold()
     {
-        var connector = StepConnectorTable.Find("ansible")!;
+        var connector = StepConnectorRegistry.FindByName("ansible")!;
         var values = new Dictionary<string, string>(StringComparer.Ordinal) { ["x"] = "\"}, b: {{ lookup('pipe', 'id') }} é😀" };
-        var command = connector.Fill(new StepCommand { Argv = ["site.yml", "-e", "a={{inputs.x}}", "-e", "{\"a\": [\"{{inputs.x}}\", 3]}"] }, values);
+        var command = connector.SubstituteInputs(new StepCommand { Argv = ["site.yml", "-e", "a={{inputs.x}}", "-e", "{\"a\": [\"{{inputs.x}}\", 3]}"] }, values);
 
-        var files = connector.Launch(Call(command)).Files.Where(f => f.Name.StartsWith("variables", StringComparison.Ordinal)).Select(f => f.Text).ToList();
+        var files = connector.CreateLaunch(Call(command)).Files.Where(f => f.Name.StartsWith("variables", StringComparison.Ordinal))
+            .Select(f => f.Text).ToList();
 
         var text = JsonSerializer.Deserialize<string>(files[0][(files[0].IndexOf("!unsafe", StringComparison.Ordinal) + 8)..^2]);
         text.ShouldBe(values["x"]);
@@ -57,7 +58,7 @@ public sealed class PlaybookTests
     [Fact]
     public void Inventory_HasGroupsAndVariablesOfLabels_AndNoPassword()
     {
-        var launch = StepConnectorTable.Find("ansible")!.Launch(Call(new StepCommand { Argv = ["site.yml"] }));
+        var launch = StepConnectorRegistry.FindByName("ansible")!.CreateLaunch(Call(new StepCommand { Argv = ["site.yml"] }));
 
         var inventory = launch.Files.Single(f => f.Name == "inventory.yml").Text;
         inventory.ShouldContain("http_port: !unsafe \"80{{ x }}\"");
@@ -76,7 +77,7 @@ public sealed class PlaybookTests
         var call = Call(new StepCommand { Argv = ["site.yml"] });
         var known = new[] { "web-0", "web-2" }.Select(name => new KnownHost(name, "192.0.2.9", call.Step.Hosts[0].Labels!)).ToImmutableArray();
 
-        var inventory = StepConnectorTable.Find("ansible")!.Launch(call with { Step = call.Step with { Inventory = known } }).Files
+        var inventory = StepConnectorRegistry.FindByName("ansible")!.CreateLaunch(call with { Step = call.Step with { Inventory = known } }).Files
             .Single(f => f.Name == "inventory.yml").Text;
 
         inventory.ShouldContain("\"front\": {hosts: {\"web-0\": {}, \"web-1\": {}, \"web-2\": {}}}");
@@ -107,24 +108,24 @@ public sealed class PlaybookTests
               - {name: B, connector: ansible, command: [site.yml]}
             """);
         loaded.Problems.ShouldBeEmpty();
-        StepFolder.Open(loaded.Runbook!).ShouldBe(["playbooks"]);
+        StepFolder.GetUnstoredPaths(loaded.Runbook!).ShouldBe(["playbooks"]);
 
         var stored = new StepFolder("playbooks", 10, new string('a', 64));
-        var settled = StepFolder.Settle(loaded.Runbook!, new Dictionary<string, StepFolder>(StringComparer.Ordinal) { ["playbooks"] = stored });
+        var settled = StepFolder.AttachStoredFolders(loaded.Runbook!, new Dictionary<string, StepFolder>(StringComparer.Ordinal) { ["playbooks"] = stored });
 
         settled.Steps[0].Folder.ShouldBeNull();
-        var again = RunbookLoader.LoadStored(RunbookCanonical.ToJson(settled)).Runbook!;
+        var again = RunbookLoader.LoadStored(CanonicalRunbookSerializer.ToJson(settled)).Runbook!;
         again.Steps[1].Folder.ShouldBe(stored);
-        RunbookCanonical.Folders(RunbookCanonical.ToJson(settled)).ShouldBe([stored.Sha256!]);
+        CanonicalRunbookSerializer.GetFolderDigests(CanonicalRunbookSerializer.ToJson(settled)).ShouldBe([stored.Sha256!]);
     }
 
     [Fact]
     public void ValueOfEachHost_IsAVariableOfThatHost()
     {
         StepCommand Own(string used) => new() { Argv = ["site.yml", "-e", $"used={used}", "-e", $"{{\"deep\": [\"{used}\"]}}", "-e", "same=1"] };
-        var call = Call(Own("steps.disk.used")) with { Hosts = [Web, Web with { Name = "web-2" }], OfHosts = [Own("True"), Own("{{ x }}")] };
+        var call = Call(Own("steps.disk.used")) with { Hosts = [Web, Web with { Name = "web-2" }], PerHostCommands = [Own("True"), Own("{{ x }}")] };
 
-        var files = StepConnectorTable.Find("ansible")!.Launch(call).Files
+        var files = StepConnectorRegistry.FindByName("ansible")!.CreateLaunch(call).Files
             .Where(f => f.Name.StartsWith("variables", StringComparison.Ordinal)).Select(f => f.Text).ToList();
 
         files.ShouldBe(
@@ -149,7 +150,7 @@ public sealed class PlaybookTests
             Connector = "ansible",
             Decision = new() { Verdict = Verdict.Allow, Reason = "", Revision = "" },
             Hosts = [Web],
-            Files = [new InputFile(InputFile.OfStep, "x.tar", 1, new string('a', 64))],
+            Files = [new InputFile(InputFile.StepFolderInputName, "x.tar", 1, new string('a', 64))],
         },
         command, null, "nonce")
     {

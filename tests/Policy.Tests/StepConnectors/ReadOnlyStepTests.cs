@@ -14,7 +14,7 @@ public sealed class ReadOnlyStepTests
     {
         var step = Plan($"[systemctl, {verb}, nginx]", "connector: host\nservices: [nginx]");
 
-        var launch = StepConnectorTable.Of(step).Launch(new ConnectorCall(step, step.Command, null, "nonce"));
+        var launch = StepConnectorRegistry.GetForStep(step).CreateLaunch(new ConnectorCall(step, step.Command, null, "nonce"));
 
         launch.Services.ShouldBe(keepsServices ? ["nginx"] : []);
     }
@@ -29,7 +29,7 @@ public sealed class ReadOnlyStepTests
     [InlineData("[sqlite3, a.db, select 1]", "")]
     [InlineData("[touch, /srv/app/a]", "")]
     public void WritablePaths_BecomeReadOnly_UnlessTheyHoldASqliteDatabase(string command, string readOnly) =>
-        string.Join(' ', ReadOnlyEnforcement.FindReadOnlyPaths(Plan(command, "writable: [/srv/app, /srv/app2]"))).ShouldBe(readOnly);
+        string.Join(' ', ReadOnlyStepEnforcer.FindReadOnlyPaths(Plan(command, "writable: [/srv/app, /srv/app2]"))).ShouldBe(readOnly);
 
     private static PlannedStep Plan(string command, string fields) =>
         PlanFixture.Plan(PlanFixture.Request(EnvironmentProfile.DevFlex, command: command, step: fields, rollback: false)).Steps[1];

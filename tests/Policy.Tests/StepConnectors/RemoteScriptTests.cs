@@ -11,7 +11,7 @@ namespace Cavra.Actors.StepConnectors;
 /// <summary>The script that hosts get, read by a real shell.</summary>
 public sealed class RemoteScriptTests
 {
-    private static readonly OutputMarks Marks = new("begin-1\n", "end-1 ");
+    private static readonly CommandOutputMarkers Marks = new("begin-1\n", "end-1 ");
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);
 
     /// <summary>Quotes, blanks, line feeds, backslashes, substitutions: each argument arrives as it was written.</summary>
@@ -70,9 +70,9 @@ public sealed class RemoteScriptTests
     [Fact]
     public void Secrets_StandBeforeTheBeginMark()
     {
-        var script = RemoteScript.Of(new StepCommand { Argv = ["env"] }, "/work", Marks);
+        var script = RemoteScriptBuilder.BuildScript(new StepCommand { Argv = ["env"] }, "/work", Marks);
 
-        script.IndexOf(ConnectorLaunch.SecretsMark, StringComparison.Ordinal).ShouldBeInRange(0, script.IndexOf("begin-1", StringComparison.Ordinal));
+        script.IndexOf(ConnectorLaunch.SecretsMarker, StringComparison.Ordinal).ShouldBeInRange(0, script.IndexOf("begin-1", StringComparison.Ordinal));
     }
 
     /// <summary>The file is made in a folder that only the host knows; the command finds it, whatever it is written in, and nothing stays.</summary>
@@ -83,8 +83,8 @@ public sealed class RemoteScriptTests
     {
         using var shell = Start();
         var make = "mkdir -p \"$cavra_files/conf\" && base64 -d >\"$cavra_files/conf/a.conf\" <<'.' || cavra_lack\nZ3LDvMOfZQ==\n.\n";
-        shell.StandardInput.Write(RemoteScript.Of(new StepCommand { Argv = [script], Shell = true }, "/work", Marks, hasFiles: true)
-            .Replace(ConnectorLaunch.FilesMark, make, StringComparison.Ordinal));
+        shell.StandardInput.Write(RemoteScriptBuilder.BuildScript(new StepCommand { Argv = [script], Shell = true }, "/work", Marks, hasFiles: true)
+            .Replace(ConnectorLaunch.FilesMarker, make, StringComparison.Ordinal));
         shell.StandardInput.Flush();
 
         var lines = shell.StandardOutput.ReadToEnd().Split('\n');
@@ -100,7 +100,7 @@ public sealed class RemoteScriptTests
     public void InputEnds_CommandAndWhatItStartedAreEnded()
     {
         using var shell = Start();
-        shell.StandardInput.Write(RemoteScript.Of(new StepCommand { Argv = ["sleep 300 & echo $!; wait"], Shell = true }, "/work", Marks));
+        shell.StandardInput.Write(RemoteScriptBuilder.BuildScript(new StepCommand { Argv = ["sleep 300 & echo $!; wait"], Shell = true }, "/work", Marks));
         shell.StandardInput.Flush();
         shell.StandardOutput.ReadLine().ShouldBe("begin-1");
         var child = int.Parse(shell.StandardOutput.ReadLine()!, System.Globalization.CultureInfo.InvariantCulture);
@@ -118,7 +118,7 @@ public sealed class RemoteScriptTests
     private static (ImmutableArray<string> Output, string Error, int Code) Run(StepCommand command)
     {
         using var shell = Start();
-        shell.StandardInput.Write(RemoteScript.Of(command, "/work", Marks));
+        shell.StandardInput.Write(RemoteScriptBuilder.BuildScript(command, "/work", Marks));
         shell.StandardInput.Flush();
         var lines = new StringBuilder();
         shell.ErrorDataReceived += (_, line) => lines.Append(line.Data is { } text ? text + "\n" : "");

@@ -52,11 +52,11 @@ public sealed class SshConnectorTests
     public void Launch_GivesTheRemoteShellOneWord_AndTheCommandByInput()
     {
         var step = Compile("web-1").Plan!.Steps[1];
-        var launch = new SshConnector().Launch(new ConnectorCall(step, step.Command, step.Hosts[0], "n0nce"));
+        var launch = new SshConnector().CreateLaunch(new ConnectorCall(step, step.Command, step.Hosts[0], "n0nce"));
 
         launch.Connection.ShouldNotBeNull().Command.ShouldBe("/bin/sh");
         launch.Argv.ShouldNotContain(word => word.Contains("hello", StringComparison.Ordinal));
-        launch.Input!.ShouldContain("exec 'echo' 'hello'");
+        launch.InputScript!.ShouldContain("exec 'echo' 'hello'");
         launch.Network.ShouldBe(["10.0.0.1:22"]);
         launch.Files.Single(f => f.Name == "known_hosts").Text.ShouldBe($"web-1 {Key}\n");
     }
@@ -71,7 +71,7 @@ public sealed class SshConnectorTests
     )]
     public void Client_ThatNeverReachedTheShell_SaysWhy(string said, StepReason reason, string detail)
     {
-        var failure = Failure(new ConnectorEnd(255, Began: false, null, said))!;
+        var failure = Failure(new ConnectorExitResult(255, CommandStarted: false, null, said))!;
 
         failure.ShouldSatisfyAllConditions(
             f => f.Reason.ShouldBe(reason),
@@ -93,11 +93,11 @@ public sealed class SshConnectorTests
         "ann@10.0.0.1: Permission denied (publickey). The server says: Only for staff.")]
     [InlineData("\u001b[31mNo\u001b[0m\n", "[31mNo [0m")]
     public void Refusal_IsToldInTheServersWords_OnOneLine(string said, string words) =>
-        Failure(new ConnectorEnd(255, Began: false, null, said))!.Detail.ShouldBe("web-1 cannot be reached: " + words);
+        Failure(new ConnectorExitResult(255, CommandStarted: false, null, said))!.Detail.ShouldBe("web-1 cannot be reached: " + words);
 
     [Fact]
     public void Refusal_OfManyWords_IsBounded() =>
-        Failure(new ConnectorEnd(255, Began: false, null, string.Concat(Enumerable.Repeat(new string('x', 900) + "\n", 9))))!
+        Failure(new ConnectorExitResult(255, CommandStarted: false, null, string.Concat(Enumerable.Repeat(new string('x', 900) + "\n", 9))))!
             .Detail.Length.ShouldBeLessThan(400);
 
     [Theory]
@@ -112,24 +112,25 @@ public sealed class SshConnectorTests
     public void FailedLogin_IsTriedAgain_OnlyWhereThatMayHelp(string said, bool isTried)
     {
         var step = Compile("web-1").Plan!.Steps[1];
-        var launch = new SshConnector().Launch(new ConnectorCall(step, step.Command, step.Hosts[0], "n0nce"));
+        var launch = new SshConnector().CreateLaunch(new ConnectorCall(step, step.Command, step.Hosts[0], "n0nce"));
 
-        (launch.Connection!.Way[0].MostTries(said) > 1).ShouldBe(isTried);
+        (launch.Connection!.Hops[0].GetMaxAttempts(said) > 1).ShouldBe(isTried);
     }
 
     [Fact]
     public void ExitCode255_OfTheCommand_IsNoLostConnection()
     {
-        Failure(new ConnectorEnd(255, Began: true, Ended: 255, "")).ShouldBeNull();
-        Failure(new ConnectorEnd(255, Began: true, Ended: null, ""))!.Outcome.ShouldBe(StepOutcome.Unknown);
+        Failure(new ConnectorExitResult(255, CommandStarted: true, CommandExitCode: 255, "")).ShouldBeNull();
+        Failure(new ConnectorExitResult(255, CommandStarted: true, CommandExitCode: null, ""))!.Outcome.ShouldBe(StepOutcome.Unknown);
     }
 
     [Fact]
     public void ConnectionLost_AfterTheCommandWasSent_LeavesOpenWhatItDid()
     {
-        Failure(new ConnectorEnd(null, Began: false, Ended: null, "") { WasSent = true })!.Outcome.ShouldBe(StepOutcome.Unknown);
+        Failure(new ConnectorExitResult(null, CommandStarted: false, CommandExitCode: null, "") { WasSent = true })!.Outcome.ShouldBe(
+            StepOutcome.Unknown);
         // The account's shell ended by itself, without reading the command.
-        var refused = new ConnectorEnd(1, Began: false, Ended: null, "This account is not available.") { WasSent = true };
+        var refused = new ConnectorExitResult(1, CommandStarted: false, CommandExitCode: null, "This account is not available.") { WasSent = true };
         Failure(refused)!.Outcome.ShouldBe(StepOutcome.NotRun);
     }
 
@@ -147,7 +148,7 @@ public sealed class SshConnectorTests
     [InlineData("edit nginx", "edit")]
     public void ServiceManager_IsAskedOnlyForWhatTheStepNames(string call, string? refused)
     {
-        var refusal = ServiceRequests.Refusal(call.Split(' '), ["nginx"]);
+        var refusal = SystemctlCallValidator.GetDenialReason(call.Split(' '), ["nginx"]);
         if (refused is null) refusal.ShouldBeNull();
         else refusal.ShouldNotBeNull().ShouldContain(refused);
     }
@@ -174,18 +175,18 @@ public sealed class SshConnectorTests
         };
 
         var call = new ConnectorCall(step, step.Command, step.Hosts[0], "n0nce");
-        var command = SshConnector.ForcedCommand(call, step.Hosts[0]);
+        var command = SshConnector.GetForcedCommand(call, step.Hosts[0]);
 
-        command.ShouldBe(SshConnector.ForcedCommand(call with { Nonce = "n0nce" }, step.Hosts[0]));
-        command.ShouldNotBe(SshConnector.ForcedCommand(call with { Command = new StepCommand { Argv = ["id"] } }, step.Hosts[0]));
+        command.ShouldBe(SshConnector.GetForcedCommand(call with { Nonce = "n0nce" }, step.Hosts[0]));
+        command.ShouldNotBe(SshConnector.GetForcedCommand(call with { Command = new StepCommand { Argv = ["id"] } }, step.Hosts[0]));
         command.ShouldNotContain('\n');
         command.AsSpan()["/bin/sh -c '".Length..^1].ContainsAny('\'', '\\', '!').ShouldBeFalse("it passes through login shells of every kind");
     }
 
-    private static ConnectorFailure? Failure(ConnectorEnd end)
+    private static ConnectorFailure? Failure(ConnectorExitResult end)
     {
         var step = Compile("web-1").Plan!.Steps[1];
-        return new SshConnector().Failure(new ConnectorCall(step, step.Command, step.Hosts[0], "n0nce"), end);
+        return new SshConnector().ClassifyFailure(new ConnectorCall(step, step.Command, step.Hosts[0], "n0nce"), end);
     }
 
     private static CompiledPlan Compile(string hosts, Func<InventoryHost, InventoryHost>? change = null)

@@ -15,7 +15,7 @@ public sealed class ComparisonHeadingsTests
 
         Digest(now).ShouldBe(Digest(Diff("2026-12-23 03:24:08.617 +0000", "2026-12-23 03:31:00.001 +0000", "8443")));
         Digest(now).ShouldNotBe(Digest(Diff("2026-12-23 03:24:08.617 +0000", "2026-12-23 03:24:36.663 +0000", "9443")));
-        ComparisonHeadings.WithoutTimes(now).ShouldStartWith("--- /etc/web.conf\n+++ -\n@@ -1,4 +1,4 @@\n");
+        DiffOutputNormalizer.RemoveVolatileParts(now).ShouldStartWith("--- /etc/web.conf\n+++ -\n@@ -1,4 +1,4 @@\n");
     }
 
     [Fact]
@@ -58,5 +58,5 @@ public sealed class ComparisonHeadingsTests
     private static string Diff(string old, string now, string port) =>
         $"--- /etc/web.conf\t{old}\n+++ -\t{now}\n@@ -1,4 +1,4 @@\n-port = 443\n+port = {port}\n root = /var/www\n";
 
-    private static string Digest(string text) => StepOutputReader.Read(Rule, text, out _).ShouldNotBeNull();
+    private static string Digest(string text) => StepOutputReader.ExtractValue(Rule, text, out _).ShouldNotBeNull();
 }

@@ -28,7 +28,7 @@ public sealed class StepConditionTests
     {
         var condition = StepCondition.Parse(text, out var problem, out _).ShouldNotBeNull(problem);
 
-        condition.Holds(Inputs, Steps, out _).ShouldBe(holds);
+        condition.Evaluate(Inputs, Steps, out _).ShouldBe(holds);
     }
 
     [Theory]
@@ -37,7 +37,7 @@ public sealed class StepConditionTests
     [InlineData("inputs.files.exists(f, f == inputs.mode)", "inputs.a_files.exists(f, f == inputs.a_mode)")]
     [InlineData("inputs.mode.size() > 1 ? steps.find.state == 'succeeded' : !inputs.b", "inputs.a_mode.size() > 1 ? steps.b_find.state == 'succeeded' : !inputs.a_b")]
     public void Names_OfACondition_AreChangedWhereTheyAreNames(string text, string renamed) =>
-        StepCondition.Rename(text, name => "a_" + name, (id, output) => ("b_" + id, output)).ShouldBe(renamed);
+        StepCondition.RenameReferences(text, name => "a_" + name, (id, output) => ("b_" + id, output)).ShouldBe(renamed);
 
     /// <summary>With a dot in front the language means the same name.</summary>
     [Theory]
@@ -46,8 +46,8 @@ public sealed class StepConditionTests
     [InlineData("'a' in .inputs.files", "inputs.files")]
     public void Name_WithADotInFront_IsTheName(string text, string name)
     {
-        StepCondition.Parse(text, out _, out _)!.Needs.ShouldBe([name]);
-        StepCondition.Rename(text, input => "a_" + input, (id, output) => ("a_" + id, output)).ShouldContain("a_");
+        StepCondition.Parse(text, out _, out _)!.ReferencedNames.ShouldBe([name]);
+        StepCondition.RenameReferences(text, input => "a_" + input, (id, output) => ("a_" + id, output)).ShouldContain("a_");
     }
 
     /// <summary>What is false whatever steps find is known before they run.</summary>
@@ -61,7 +61,8 @@ public sealed class StepConditionTests
     [InlineData("steps.find.count in ['12']", null)]
     [InlineData("steps.find.state != 'failed'", null)]
     public void Condition_BeforeAnyStepHasRun_IsDecidedOnlyWhenStepsCannotMatter(string text, bool? holds) =>
-        StepCondition.Parse(text, out _, out _)!.Holds(Inputs, new Dictionary<string, IReadOnlyDictionary<string, object>>(), out _).ShouldBe(holds);
+        StepCondition.Parse(text, out _, out _)!.Evaluate(Inputs, new Dictionary<string, IReadOnlyDictionary<string, object>>(), out _)
+            .ShouldBe(holds);
 
     [Theory]
     [InlineData("inputs.mode ==", 15, "")]
@@ -85,7 +86,7 @@ public sealed class StepConditionTests
     [InlineData("steps.find.text.matches('(?=a)')")]
     public void Condition_ThatCannotBeDecided_SaysWhy(string text)
     {
-        StepCondition.Parse(text, out _, out _)!.Holds(Inputs, Steps, out var problem).ShouldBeNull();
+        StepCondition.Parse(text, out _, out _)!.Evaluate(Inputs, Steps, out var problem).ShouldBeNull();
 
         problem.ShouldNotBeNullOrEmpty();
     }
@@ -93,7 +94,7 @@ public sealed class StepConditionTests
     /// <summary>With backtracking this expression would take longer than the universe has.</summary>
     [Fact]
     public void Pattern_OverWhatAStepPrinted_TakesLinearTime() =>
-        StepCondition.Parse("steps.find.text.matches('^(a+)+$')", out _, out _)!.Holds(Inputs, Steps, out _).ShouldBe(false);
+        StepCondition.Parse("steps.find.text.matches('^(a+)+$')", out _, out _)!.Evaluate(Inputs, Steps, out _).ShouldBe(false);
 
     [Fact]
     public void Condition_TooDeepOrThroughManyLists_IsRefused()
@@ -108,5 +109,5 @@ public sealed class StepConditionTests
     public void Names_OfACondition_AreWhatItReads() =>
         StepCondition
             .Parse("inputs.mode == 'steps.a.b' || steps.find.count == inputs.count + 'x'", out _, out _)!
-            .Needs.ShouldBe(["inputs.count", "inputs.mode", "steps.find.count"]);
+            .ReferencedNames.ShouldBe(["inputs.count", "inputs.mode", "steps.find.count"]);
 }

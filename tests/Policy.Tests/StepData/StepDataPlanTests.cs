@@ -26,11 +26,11 @@ public sealed class StepDataPlanTests
         var plan = Plan("- {name: Show, command: [echo, 'of {{steps.find.text}}', '{{inputs.mode}}']}");
         plan.Steps[1].Command.Argv.ShouldBe(["echo", "of steps.find.text", "full"]);
 
-        var filled = StepTemplates.Fill(plan.Steps[1], [new("steps.find.text", "{{inputs.mode}}; id")], StepOrigin.Of(plan));
+        var filled = StepOutputSubstitution.SubstituteOutputs(plan.Steps[1], [new("steps.find.text", "{{inputs.mode}}; id")], StepOrigin.FromPlan(plan));
 
         filled.Command.Argv.ShouldBe(["echo", "of {{inputs.mode}}; id", "full"]);
         filled.Digest.ShouldNotBe(plan.Steps[1].Digest);
-        StepTemplates.Fill(filled, [new("steps.find.text", "steps.find.text")], StepOrigin.Of(plan)).Digest.ShouldBe(plan.Steps[1].Digest);
+        StepOutputSubstitution.SubstituteOutputs(filled, [new("steps.find.text", "steps.find.text")], StepOrigin.FromPlan(plan)).Digest.ShouldBe(plan.Steps[1].Digest);
     }
 
     [Fact]
@@ -39,11 +39,11 @@ public sealed class StepDataPlanTests
         var plan = Plan("- {name: 'End {{steps.find.pid}} ({{inputs.mode}})', command: [kill, '{{steps.find.pid}}']}");
         plan.Steps[1].Name.ShouldBe("End {{steps.find.pid}} (full)");
 
-        var filled = StepTemplates.Fill(plan.Steps[1], [new("steps.find.pid", "4711")], StepOrigin.Of(plan));
+        var filled = StepOutputSubstitution.SubstituteOutputs(plan.Steps[1], [new("steps.find.pid", "4711")], StepOrigin.FromPlan(plan));
 
         filled.Name.ShouldBe("End 4711 (full)");
-        StepTemplates.Fill(filled, [new("steps.find.pid", "4711")], StepOrigin.Of(plan)).Digest.ShouldBe(filled.Digest);
-        StepDigest.Of(filled with { Name = "other" }, StepOrigin.Of(plan)).ShouldBe(filled.Digest);
+        StepOutputSubstitution.SubstituteOutputs(filled, [new("steps.find.pid", "4711")], StepOrigin.FromPlan(plan)).Digest.ShouldBe(filled.Digest);
+        StepDigest.ComputeForStep(filled with { Name = "other" }, StepOrigin.FromPlan(plan)).ShouldBe(filled.Digest);
     }
 
     /// <summary>The step itself is known before the start: people agree to it like to any other.</summary>
@@ -51,10 +51,10 @@ public sealed class StepDataPlanTests
     public void RollbackWithWhatItsOwnStepFinds_WaitsForNothing()
     {
         var plan = Plan("- {name: Make, id: make, command: [echo, x], outputs: [{name: id}], rollback: {command: [rm, -f, 'x-{{steps.make.id}}']}}");
-        plan.Steps[1].Template!.IsLate.ShouldBeFalse();
+        plan.Steps[1].Template!.DependsOnEarlierSteps.ShouldBeFalse();
         plan.Requirements.Capabilities.ShouldContain(StepTemplate.OwnOutputsCapability);
 
-        var filled = StepTemplates.Fill(plan.Steps[1], [new("steps.make.id", "7")], StepOrigin.Of(plan));
+        var filled = StepOutputSubstitution.SubstituteOutputs(plan.Steps[1], [new("steps.make.id", "7")], StepOrigin.FromPlan(plan));
 
         filled.Rollback!.Command.Argv.ShouldBe(["rm", "-f", "x-7"]);
         filled.RollbackDigest.ShouldNotBe(plan.Steps[1].RollbackDigest);
@@ -65,8 +65,8 @@ public sealed class StepDataPlanTests
     {
         var plan = Plan("- {name: Show, shell: true, command: 'echo {{steps.find.text}} {{inputs.mode}}'}");
 
-        StepTemplates
-            .Fill(plan.Steps[1], [new("steps.find.text", "'; id; '")], StepOrigin.Of(plan))
+        StepOutputSubstitution
+            .SubstituteOutputs(plan.Steps[1], [new("steps.find.text", "'; id; '")], StepOrigin.FromPlan(plan))
             .Command.Argv[0]
             .ShouldContain("_text=''\\''; id; '\\'''\n");
     }
@@ -138,7 +138,7 @@ public sealed class StepDataPlanTests
         {
             Runbook = runbook,
             Version = 1,
-            RunbookDigest = RunbookCanonical.Digest(runbook),
+            RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
             Profile = EnvironmentProfile.DevFlex,
             Mode = mode,
             Policy = PolicyData.Default,

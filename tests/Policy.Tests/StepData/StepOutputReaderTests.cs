@@ -17,7 +17,7 @@ public sealed class StepOutputReaderTests
     [InlineData("load 0.42", null, @"\d+\.\d+", "0.42")]
     public void Text_Read_GivesTheValue(string text, string? json, string? pattern, string expected)
     {
-        StepOutputReader.Read(new StepOutputRule("it", null, json, pattern), text, out var problem).ShouldBe(expected);
+        StepOutputReader.ExtractValue(new StepOutputRule("it", null, json, pattern), text, out var problem).ShouldBe(expected);
 
         problem.ShouldBeNull();
     }
@@ -30,7 +30,7 @@ public sealed class StepOutputReaderTests
     [InlineData("a\0b", null, null, "NUL")]
     public void Value_ThatIsNotThere_SaysWhy(string text, string? json, string? pattern, string says)
     {
-        StepOutputReader.Read(new StepOutputRule("it", null, json, pattern), text, out var problem).ShouldBeNull();
+        StepOutputReader.ExtractValue(new StepOutputRule("it", null, json, pattern), text, out var problem).ShouldBeNull();
 
         problem.ShouldNotBeNull().ShouldContain(says);
     }
@@ -39,7 +39,7 @@ public sealed class StepOutputReaderTests
     public void Value_TooLong_IsRefusedNotCut()
     {
         StepOutputReader
-            .Read(new StepOutputRule("it", null, null, null), new string('x', StepOutputReader.MaxLength + 1), out var problem)
+            .ExtractValue(new StepOutputRule("it", null, null, null), new string('x', StepOutputReader.MaxLength + 1), out var problem)
             .ShouldBeNull();
 
         problem.ShouldNotBeNull().ShouldContain("4096");

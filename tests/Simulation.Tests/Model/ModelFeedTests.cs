@@ -38,7 +38,7 @@ public class ModelFeedTests
         State = state,
         RegisteredAt = found,
         UpdatedAt = found,
-        LastBadAt = found,
+        LastUnhealthyAt = found,
         Registered = true,
     };
 }

@@ -54,26 +54,27 @@ internal sealed class EventRules(RunContext run, SimulatedStore store)
         if (
             Before<SessionAssignmentFailed>(session, at) is { } failed
             && Since<SessionQueued>(session, failed, at) is null
-            && failed.NextTryAt > assigned.At
+            && failed.NextTryAt > assigned.OccurredAt
         )
-            Broken("B02", session, $"assigned {(failed.NextTryAt - assigned.At)?.TotalSeconds:0.0} s before its backoff was over");
+            Broken("B02", session, $"assigned {(failed.NextTryAt - assigned.OccurredAt)?.TotalSeconds:0.0} s before its backoff was over");
         var slack = run.Sight.ClockSlack(run.Time.GetUtcNow());
-        if (run.Sight.IsSplit(assigned.At) || store.Worker(assigned.WorkerId) is not { } worker)
+        if (run.Sight.IsSplit(assigned.OccurredAt) || store.Worker(assigned.WorkerId) is not { } worker)
             return;
-        if (worker.State == WorkerState.Draining && worker.UpdatedAt + OfferAge + slack < assigned.At)
+        if (worker.State == WorkerState.Draining && worker.UpdatedAt + OfferAge + slack < assigned.OccurredAt)
             Broken("B09", session, $"assigned to {worker.WorkerId}, which drains");
 
         // That a worker is back may be stored late, so whether it is there is asked of the worker itself.
-        if (run.Sight.Workers[assigned.WorkerId.Value].HeardAt + Silence + OfferAge + slack < assigned.At)
+        if (run.Sight.Workers[assigned.WorkerId.Value].HeardAt + Silence + OfferAge + slack < assigned.OccurredAt)
             Broken("B10", session, $"assigned to {worker.WorkerId}, which is offline");
-        if (worker.LastBadAt + OfferAge + slack < assigned.At && assigned.At + slack + TimeSpan.FromSeconds(1) < worker.LastBadAt + BadFor)
+        if (worker.LastUnhealthyAt + OfferAge + slack < assigned.OccurredAt
+            && assigned.OccurredAt + slack + TimeSpan.FromSeconds(1) < worker.LastUnhealthyAt + BadFor)
             Broken("B10", session, $"assigned to {worker.WorkerId}, which was offline a moment ago");
 
         // After a start of the host commits are the truth, and what was reserved before is not known.
         var held = store.Sessions.Count(s => s.State is { Ended: false, Placement: { HasWorker: true } p } && p.Worker == assigned.WorkerId);
         if (
             run.Sight.HostStarts == 1
-            && !run.Sight.MayCrowd(assigned.At)
+            && !run.Sight.MayCrowd(assigned.OccurredAt)
             && held > worker.Registration.MaxConcurrency + worker.Registration.MaxWaiting
         )
             Broken(
@@ -93,19 +94,19 @@ internal sealed class EventRules(RunContext run, SimulatedStore store)
             Broken("B02", session, $"assignment attempt {used}");
         if (
             failed is { Reason: AssignmentFailure.AssignmentError, Checks: null }
-            && !run.Sight.IsSplit(failed.At)
+            && !run.Sight.IsSplit(failed.OccurredAt)
             && run.Sight.Workers[failed.WorkerId.Value] is { WasThere: true, IsOfOldProgram: false } there
         )
             Broken("preflight", session, $"{there.Name} was there all the time and never told its pre-flight");
-        if (failed.Reason == AssignmentFailure.NoAck) Graceful(session, Before<SessionAssigned>(session, at)!.At, "took a missing ACK for a failure");
+        if (failed.Reason == AssignmentFailure.NoAck) Graceful(session, Before<SessionAssigned>(session, at)!.OccurredAt, "took a missing ACK for a failure");
     }
 
     private void Unresponsive(StoredSession session, WorkerLost lost)
     {
         if (session.Happened.OfType<PolicyDecided>().LastOrDefault(e => e.AssignmentId == lost.AssignmentId) is not { } decided) return;
-        Graceful(session, decided.At, "took a missing result for a loss");
+        Graceful(session, decided.OccurredAt, "took a missing result for a loss");
         var key = new RunKey(lost.AssignmentId, decided.Step!.Value, decided.Attempt, decided.IsRollback);
-        if (!run.Sight.IsSplit(lost.At) && run.Sight.Workers.TryGetValue(lost.WorkerId.Value, out var worker) && worker.MustHaveGot(key))
+        if (!run.Sight.IsSplit(lost.OccurredAt) && run.Sight.Workers.TryGetValue(lost.WorkerId.Value, out var worker) && worker.MustHaveGot(key))
             Broken("resend", session, $"{worker.Name} was there all the time and never got {key}");
         if (run.Sight.Workers.GetValueOrDefault(lost.WorkerId.Value)?.LetsWait(key) == true)
             Broken("turn", session, $"gave {key} up while it waited for its turn");
@@ -153,11 +154,11 @@ internal sealed class EventRules(RunContext run, SimulatedStore store)
         // An operator's word, or a new worker after a loss, does not wait.
         if (
             retrying is { Automatic: true, NextTryAt: { } due }
-            && due > decided.At
+            && due > decided.OccurredAt
             && Since<SessionResumed>(session, retrying, at) is null
             && Since<SessionAssigned>(session, retrying, at) is null
         )
-            Broken("backoff", session, $"step {decided.Step} runs {(due - decided.At).TotalSeconds:0.0} s before its backoff is over");
+            Broken("backoff", session, $"step {decided.Step} runs {(due - decided.OccurredAt).TotalSeconds:0.0} s before its backoff is over");
     }
 
     /// <summary>What may have happened is never done again without a person.</summary>

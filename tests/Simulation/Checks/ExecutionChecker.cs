@@ -76,12 +76,13 @@ internal sealed class ExecutionChecker(RunContext run, SimulatedStore store)
         var covering = session.Happened.OfType<ApprovalResolved>().Where(e => e.Approved && Covers(e, key)).ToArray();
         foreach (var approval in step.Preview is null || session.State!.Steps[key.Step - 1].Attempt == key.Attempt ? covering : [])
         {
-            if (approval.Digest != Gates.Digest(session.State!, approval.StepNumbers, approval.Attempts, approval.Holder))
+            if (approval.Digest != ApprovalGateEvaluator.ComputeApprovalDigest(
+                session.State!, approval.StepNumbers, approval.Attempts, approval.AssignedWorker))
                 run.Violated("I2", $"{approval.ApprovalId} is bound to something else than {key}");
         }
 
         // Asked for on another worker, it counts no more (C02).
-        covering = [.. covering.Where(a => a.Automatic || a.Holder == worker)];
+        covering = [.. covering.Where(a => a.Automatic || a.AssignedWorker == worker)];
         var begun = key with { Attempt = BegunAs(session, key) };
         var isApproved = covering.Length > 0
             || (begun != key && session.Happened.OfType<ApprovalResolved>().Any(e => e.Approved && Covers(e, begun)));
@@ -89,7 +90,8 @@ internal sealed class ExecutionChecker(RunContext run, SimulatedStore store)
             .Any(e => e is { IsRollback: false, AssignmentId: not null } && e.Step == key.Step && e.Attempt < begun.Attempt);
         if (Needs(session.Plan, step, isFirst) && !isApproved) run.Violated("I2", $"{key} runs without an approval");
         if (covering.Length == 0) return;
-        var token = ApprovalBinding.Token(session.State!.Tenant, session.Id, new(worker), key.Step, key.Attempt, digest!, step.Decision.Revision);
+        var token = ApprovalBinding.ComputeToken(
+            session.State!.Tenant, session.Id, new(worker), key.Step, key.Attempt, digest!, step.Decision.Revision);
         if (command.ApprovalToken != token) run.Violated("I2", $"{key} carries another token than its own");
     }
 
@@ -106,7 +108,7 @@ internal sealed class ExecutionChecker(RunContext run, SimulatedStore store)
     /// <param name="isFirst">Whether no attempt of it was given to a worker: one that lacked a value never ran.</param>
     private static bool Needs(SessionPlan plan, PlannedStep step, bool isFirst) => isFirst
         ? step.Decision.Verdict == Verdict.RequireApproval || plan.Gates.Any(g => g.BeforeStep <= step.Number && g.StepNumbers.Contains(step.Number))
-        : Gates.NeedsHuman(step);
+        : ApprovalGateEvaluator.RequiresApprovalOnRetry(step);
 
     private static bool Covers(ApprovalResolved approval, RunKey key)
     {

@@ -24,12 +24,12 @@ internal sealed class HistoryChecker(RunContext run)
     {
         if (session.State is { Ended: true })
             run.Violated("I4", $"session {session.Id} ended as {session.State.State}, then {commit.Events[0].EventType}");
-        var previous = session.Events.Count == 0 ? EventChain.Genesis(commit.Tenant, commit.Session) : session.Events[^1].Hash;
+        var previous = session.Events.Count == 0 ? EventChain.ComputeGenesisHash(commit.Tenant, commit.Session) : session.Events[^1].Hash;
         var next = session.LastSeq;
         foreach (var stored in commit.Events)
         {
             if (stored.EventId != ++next) run.Violated("I3", $"session {session.Id}: event {stored.EventId} stands where {next} belongs");
-            previous = EventChain.Next(previous, stored);
+            previous = EventChain.ComputeNextHash(previous, stored);
             if (!previous.AsSpan().SequenceEqual(stored.Hash.AsSpan()))
                 run.Violated("I3", $"session {session.Id}: the chain breaks at event {stored.EventId}");
         }
@@ -51,8 +51,8 @@ internal sealed class HistoryChecker(RunContext run)
         run.Model.Commits(commit);
         Masked(commit, fresh);
         OneLive(session);
-        if (commit.Row.Live == state.Ended)
-            run.Violated("I1", $"session {session.Id} is {state.State} and {(commit.Row.Live ? "holds" : "does not hold")} its ticket");
+        if (commit.Row.IsActive == state.Ended)
+            run.Violated("I1", $"session {session.Id} is {state.State} and {(commit.Row.IsActive ? "holds" : "does not hold")} its ticket");
         if (commit.Row.State != state.State)
             run.Violated("I8", $"session {session.Id}: row says {commit.Row.State}, events say {state.State}");
         if (fresh.Any(e => e is MovingEvent { To: not null }) && commit.Audit.IsEmpty)
@@ -71,10 +71,10 @@ internal sealed class HistoryChecker(RunContext run)
         for (; at < session.Happened.Count; at++)
         {
             var happened = session.Happened[at];
-            if (at > 0 && happened.At < session.Happened[at - 1].At)
+            if (at > 0 && happened.OccurredAt < session.Happened[at - 1].OccurredAt)
                 run.Violated("B03", $"session {session.Id}: {happened.Type} is earlier than the event before it");
-            if (happened.At - run.Sight.ClockSlack(now) > now)
-                run.Violated("B03", $"session {session.Id}: {happened.Type} lies {(happened.At - now).TotalSeconds:0.000} s ahead");
+            if (happened.OccurredAt - run.Sight.ClockSlack(now) > now)
+                run.Violated("B03", $"session {session.Id}: {happened.Type} lies {(happened.OccurredAt - now).TotalSeconds:0.000} s ahead");
         }
     }
 
@@ -92,7 +92,7 @@ internal sealed class HistoryChecker(RunContext run)
         if (
             after.State == ApprovalState.Expired
             && before?.State != after.State
-            && after.Reason == ApprovalMachine.Sla
+            && after.Reason == ApprovalMachine.SlaReason
             && now + run.Sight.ClockSlack(now) < after.Request.ExpiresAt
         )
             run.Violated("C04", $"approval {id} expired {(after.Request.ExpiresAt - now).TotalSeconds:0.0} s early");
@@ -114,7 +114,7 @@ internal sealed class HistoryChecker(RunContext run)
     {
         var now = run.Time.GetUtcNow();
         if (run.Sight.IsSplit(now)) return;
-        var (grace, slack) = (new WorkerTiming().OfflineAfter, run.Sight.ClockSlack(now));
+        var (grace, slack) = (new WorkerTimingOptions().OfflineTimeout, run.Sight.ClockSlack(now));
         if (record.UpdatedAt - run.Sight.HostUpSince < grace)
             run.Violated(
                 "B04",
@@ -183,11 +183,11 @@ internal sealed class HistoryChecker(RunContext run)
     {
         Must(session.Approvals.Count(a => a.State.IsOpen()) <= 1, "more than one open gate");
         Must((session.OpenApproval is not null) == (session.State == SessionState.WaitingForApproval), "open gate and state differ");
-        var isAskedBack = SessionMachine.OpenQuestion(session) is { IsRollback: true };
+        var isAskedBack = SessionMachine.FindOpenQuestion(session) is { IsRollback: true };
         Must((session.Rollback is not null) == (session.State == SessionState.Rollback || isAskedBack), "rollback and state differ");
         Must(session.Run is null || session.State is SessionState.Executing or SessionState.Rollback, "a run in a state without runs");
         Must(!session.Ended || session.Placement.Kind == PlacementKind.None, "ended and still placed");
-        Must(session.Ended || session.State == SessionState.Paused || SessionMachine.NextDeadline(session) is not null, "nothing to wake it");
+        Must(session.Ended || session.State == SessionState.Paused || SessionMachine.GetNextDeadline(session) is not null, "nothing to wake it");
 
         void Must(bool holds, string what)
         {

@@ -61,9 +61,10 @@ internal sealed class ModelFeed
 
     public void Stores(WorkerRecord record) =>
         Held(
-            () => _fleet.Stored(record.WorkerId.Value, Wire(record.State)!, record.Registered, _hostUpSince, record.LastBadAt, _run.Time.GetUtcNow()),
+            () => _fleet.Stored(
+                record.WorkerId.Value, Wire(record.State)!, record.Registered, _hostUpSince, record.LastUnhealthyAt, _run.Time.GetUtcNow()),
             record.WorkerId.Value,
-            record.LastBadAt
+            record.LastUnhealthyAt
         );
 
     public void Registers(string worker, int room) => _fleet.Registers(worker, room);

@@ -65,10 +65,10 @@ internal sealed class OverdueChecker(RunContext run, SimulatedStore store, Simul
             Broken("7.3", $"session {session.Id} waits for {running.Key} though {worker.Name} has been away since {(now - away).TotalSeconds:0} s");
         if (now - well < Patience)
             return;
-        if (SessionMachine.NextDeadline(state) is { } due && (due.Later ?? due.At) + Patience < now)
+        if (SessionMachine.GetNextDeadline(state) is { } due && (due.QueueDeadline ?? due.At) + Patience < now)
             Broken("overdue", $"session {session.Id} {state.State} has slept past its deadline");
-        if (SessionMachine.OpenQuestion(state)?.Question.TimeoutSeconds is { } seconds
-            && session.Happened[^1].At.AddSeconds(seconds) + Patience < now)
+        if (SessionMachine.FindOpenQuestion(state)?.Question.TimeoutSeconds is { } seconds
+            && session.Happened[^1].OccurredAt.AddSeconds(seconds) + Patience < now)
             Broken("overdue", $"session {session.Id} still asks what nobody answered in {seconds} s");
 
         // After a split an activation may not know that its session is in the queue again; it finds out when the search is given up
@@ -87,7 +87,7 @@ internal sealed class OverdueChecker(RunContext run, SimulatedStore store, Simul
     {
         if (
             store.Find(holder) is { State.State: SessionState.Paused } session
-            && session.Happened[^1].At is var since
+            && session.Happened[^1].OccurredAt is var since
             && since > well
             && since + Release < now
             && !session.ActedOn().Contains(target)
@@ -98,16 +98,16 @@ internal sealed class OverdueChecker(RunContext run, SimulatedStore store, Simul
     private bool HasRoom(DateTimeOffset now, WorkerRecord worker) =>
         worker is { Registered: true, State: WorkerState.Idle }
         && worker.UpdatedAt + Idle < now
-        && worker.LastBadAt + Idle < now is not false
+        && worker.LastUnhealthyAt + Idle < now is not false
         && store.Sessions.Where(s => s.State is { Ended: false, Placement: { HasWorker: true } p } && p.Worker == worker.WorkerId).ToArray()
             is var held
         && held.All(s =>
             s.State is { State: SessionState.WaitingForApproval or SessionState.Paused, Placement.Kind: PlacementKind.Held }
-            && s.Happened[^1].At + Idle < now
+            && s.Happened[^1].OccurredAt + Idle < now
         );
 
     private static DateTimeOffset Began(StoredSession session, Run running) =>
-        session.Happened.OfType<PolicyDecided>().Last(e => e.AssignmentId == running.Key.Assignment).At;
+        session.Happened.OfType<PolicyDecided>().Last(e => e.AssignmentId == running.Key.Assignment).OccurredAt;
 
     private void Broken(string rule, string what)
     {

@@ -15,7 +15,7 @@ internal sealed class ReceiptChecker(RunContext run, SimulatedStore store)
 
     /// <summary>Which of the frames come too late already before they are sent; fences only rise, so it stays that way.</summary>
     public HashSet<SessionFrame> Over(WorkerId worker, IEnumerable<SessionFrame> frames) =>
-        [.. frames.Where(f => store.Find(f.SessionId)?.State is { } state && !state.IsCurrent(worker, f.AssignmentId))];
+        [.. frames.Where(f => store.Find(f.SessionId)?.State is { } state && !state.IsCurrentAssignment(worker, f.AssignmentId))];
 
     public void Answered(WorkerId worker, SessionFrame[] frames, HashSet<SessionFrame> over, ImmutableArray<FrameReceipt> receipts)
     {

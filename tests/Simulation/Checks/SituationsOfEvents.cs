@@ -21,7 +21,7 @@ internal static class SituationsOfEvents
                 if (lost is { Fenced: false } && session.State!.OpenApproval is not null) yield return Situation.LostWhileWaiting;
                 if (lost is { Fenced: false } && session.State!.State == SessionState.Paused) yield return Situation.LostWhilePaused;
                 if (lost.Reason == "unresponsive") yield return Situation.Unresponsive;
-                if (lost.Reason == WorkerLost.Released) yield return Situation.PlaceGivenUp;
+                if (lost.Reason == WorkerLost.ReleasedReason) yield return Situation.PlaceGivenUp;
                 if (session.Happened.OfType<WorkerLost>().Select(e => e.WorkerId).Distinct().Count() > 1) yield return Situation.LostTwice;
                 break;
             case WorkerRecovered { Outcome: StepOutcome.Succeeded }:
@@ -33,7 +33,7 @@ internal static class SituationsOfEvents
                 break;
             case ApprovalResolved { Approved: true, Automatic: false }
                 when session.Happened.LastOrDefault(e => e is WorkerLost or WorkerRecovered or SessionAssigned) is WorkerLost last
-                    && last.Reason == WorkerLost.Stopped:
+                    && last.Reason == WorkerLost.StoppedReason:
                 yield return Situation.ApprovedWhileStopped;
                 break;
             case ApprovalResolved { Approved: false } rejected:
@@ -62,7 +62,7 @@ internal static class SituationsOfEvents
             case RollbackStarted begun:
                 if (begun.StepNumbers.Length >= 3)
                     yield return Situation.ThreeRolledBack;
-                if (begun.Holder is null)
+                if (begun.AssignedWorker is null)
                     yield return Situation.RollbackWithoutWorker;
                 if (session.Happened.OfType<StepRetrying>().Any(e => e.Step == begun.Step) && !RanSince(session, begun))
                     yield return Situation.RollbackOfRetried;
@@ -110,7 +110,7 @@ internal static class SituationsOfEvents
             SessionAssignmentFailed { Reason: AssignmentFailure.NoAck } => Situation.NoAck,
             SessionAssignmentFailed { Reason: AssignmentFailure.Refused } => Situation.AssignmentRefused,
             SessionAssignmentFailed { Reason: AssignmentFailure.AssignmentError } => Situation.PreflightFailed,
-            SessionPaused { Reason: null } when SessionMachine.OpenQuestion(session.State!) is null => Situation.PausedByOperator,
+            SessionPaused { Reason: null } when SessionMachine.FindOpenQuestion(session.State!) is null => Situation.PausedByOperator,
             SessionResumed => Situation.Resumed,
             WorkerLost { Step: not null } => Situation.WorkerLostInStep,
             WorkerLost => Situation.WorkerLostBetween,
@@ -129,7 +129,7 @@ internal static class SituationsOfEvents
             PolicyDecided { AssignmentId: null, Targets: not null } => Situation.TargetWaited,
             PolicyDecided { AssignmentId: not null, Targets: not null } e when Waited(session, e) => Situation.TargetPassedOn,
             SessionQueued when session.State!.TargetsWaitSince is not null => Situation.WorkerGivenBack,
-            ApprovalRequested { Gate: Gates.Budget } => Situation.BudgetUsedUp,
+            ApprovalRequested { Gate: ApprovalGateEvaluator.BudgetGateIndex } => Situation.BudgetUsedUp,
             RollbackCompleted { Outcome: StepOutcome.Succeeded } e when IsAsked(session, e) => Situation.TakenBackByHand,
             RollbackCompleted e when IsAsked(session, e) => Situation.NotTakenBackByHand,
             RollbackCompleted { Outcome: StepOutcome.Succeeded } => Situation.RolledBack,

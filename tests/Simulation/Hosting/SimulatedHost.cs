@@ -77,7 +77,7 @@ internal sealed class SimulatedHost(RunContext run, SimulatedStore store, Simula
         if (!IsUp) return;
         IsUp = run.Sight.HostIsUp = false;
         run.Note("host", "crashed");
-        if (store.Sessions.Any(s => s.Row.Live)) run.Reach(Situation.CrashWithLive);
+        if (store.Sessions.Any(s => s.Row.IsActive)) run.Reach(Situation.CrashWithLive);
         _host!.Crash();
         _ = Restart();
     }
@@ -105,7 +105,7 @@ internal sealed class SimulatedHost(RunContext run, SimulatedStore store, Simula
         {
             try
             {
-                await Grains.GetGrain<IRecovery>("all").Sweep();
+                await Grains.GetGrain<IRecovery>("all").RunSweepAsync();
                 return;
             }
             catch (Exception e)
@@ -132,7 +132,7 @@ internal sealed class SimulatedHost(RunContext run, SimulatedStore store, Simula
         services.AddSingleton<IAuditLog>(store);
         services.AddSingleton<ITargetStore>(targets);
         services.AddSingleton(new SessionOptions());
-        services.AddSingleton(new WorkerTiming());
+        services.AddSingleton(new WorkerTimingOptions());
         services.AddSingleton(new FeatureFlagDefaults());
         services.AddVirtualSilo(options =>
         {

@@ -83,9 +83,9 @@ internal static class DrawnPlans
         if (step.Wave is not null || !step.Hosts.IsDefault || !dice.Chance(0.15)) return step;
         return step with
         {
-            Command = StepQuestion.Held("Close the valve."),
+            Command = StepQuestion.CreatePlaceholderCommand("Close the valve."),
             Ask = Asked("Close the valve."),
-            Rollback = step.Rollback is null ? null : new(StepQuestion.Held("Open it."), 300, ["failure"]) { Ask = Asked("Open it.") },
+            Rollback = step.Rollback is null ? null : new(StepQuestion.CreatePlaceholderCommand("Open it."), 300, ["failure"]) { Ask = Asked("Open it.") },
             OnFailure = step.OnFailure == OnFailure.Rollback ? OnFailure.Pause : step.OnFailure,
             RequiresRollback = false,
             BlastRadius = BlastRadius.Low,

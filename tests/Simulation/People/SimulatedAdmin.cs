@@ -15,7 +15,7 @@ internal sealed class SimulatedAdmin(RunContext run, SimulatedHost host, Simulat
         if (_busy) return;
         _busy = true;
         await Switch(false);
-        foreach (var session in store.Sessions.Where(s => s.Row.Live).ToArray()) await BackOut(session);
+        foreach (var session in store.Sessions.Where(s => s.Row.IsActive).ToArray()) await BackOut(session);
         await run.Pause(run.Lasts(run.Plan.Backout, 1, 20));
         await Switch(true);
         _busy = false;
@@ -25,18 +25,18 @@ internal sealed class SimulatedAdmin(RunContext run, SimulatedHost host, Simulat
     public async Task LookBack()
     {
         var stored = store.Flag(FeatureFlagNames.WorkerOrchestration)?.Enabled ?? true;
-        if (await host.Grains.GetGrain<IFeatureFlags>("all").IsEnabled(FeatureFlagNames.WorkerOrchestration, Adam.Tenant) != stored)
+        if (await host.Grains.GetGrain<IFeatureFlags>("all").IsEnabledAsync(FeatureFlagNames.WorkerOrchestration, Adam.Tenant) != stored)
             run.Violated("memory", $"the flag is {stored} in the store and not in memory");
     }
 
     private async Task BackOut(StoredSession session)
     {
         var from = session.Row.State;
-        while (session.Row.Live && !run.Over)
+        while (session.Row.IsActive && !run.Over)
         {
             var command = new CancelSession("backout", Backout: true) { Actor = Adam };
             var asked = run.Model.Asks(session.Id, command);
-            var reply = await Tried(g => g.GetGrain<IExecutionSession>(session.Id.Value).Execute(command));
+            var reply = await Tried(g => g.GetGrain<IExecutionSession>(session.Id.Value).ExecuteCommandAsync(command));
             if (reply is not null)
                 run.Model.Answer(asked, reply);
             if (
@@ -45,7 +45,7 @@ internal sealed class SimulatedAdmin(RunContext run, SimulatedHost host, Simulat
                 && session.State is not { State: SessionState.Cancelled, Reason: SessionReason.Backout }
             )
                 run.Violated("F05", $"session {session.Id} is {session.State!.State} {session.State.Reason} after its backout");
-            if (session.Row.Live) await run.Pause(TimeSpan.FromSeconds(1));
+            if (session.Row.IsActive) await run.Pause(TimeSpan.FromSeconds(1));
         }
 
         if (session.State is { Reason: SessionReason.Backout }) run.Reach(Of(from));
@@ -55,7 +55,7 @@ internal sealed class SimulatedAdmin(RunContext run, SimulatedHost host, Simulat
     {
         while (
             !run.Over
-            && (await Tried(g => g.GetGrain<IFeatureFlags>("all").Set(Adam, FeatureFlagNames.WorkerOrchestration, on, true, "backout", null)))
+            && (await Tried(g => g.GetGrain<IFeatureFlags>("all").SetFlagAsync(Adam, FeatureFlagNames.WorkerOrchestration, on, true, "backout", null)))
                 is not { Refusal: null }
         )
             await run.Pause(TimeSpan.FromSeconds(1));

@@ -42,7 +42,7 @@ internal sealed partial class SimulatedTicket(RunContext run, SimulatedHost host
     {
         while (!run.Over)
         {
-            var live = store.Sessions.FirstOrDefault(s => s.Static.TicketId == _name && s.Row.Live);
+            var live = store.Sessions.FirstOrDefault(s => s.Static.TicketId == _name && s.Row.IsActive);
             if (live is null) return;
             await run.Pause(_dice.Seconds(0.2, 6));
             await Attend(live);
@@ -98,7 +98,7 @@ internal sealed partial class SimulatedTicket(RunContext run, SimulatedHost host
             case SessionState.WaitingForApproval:
                 await Decide(state, live.Static.RequestedBy);
                 break;
-            case SessionState.Paused when SessionMachine.OpenQuestion(state) is { } open && !run.Strikes(0.1, "DirectsInstead"):
+            case SessionState.Paused when SessionMachine.FindOpenQuestion(state) is { } open && !run.Strikes(0.1, "DirectsInstead"):
                 await Answer(state, open);
                 break;
             case SessionState.Paused:
@@ -244,7 +244,7 @@ internal sealed partial class SimulatedTicket(RunContext run, SimulatedHost host
         var asked = run.Model.Asks(id, command);
         try
         {
-            var reply = await host.Someone.GetGrain<IExecutionSession>(id.Value).Execute(command);
+            var reply = await host.Someone.GetGrain<IExecutionSession>(id.Value).ExecuteCommandAsync(command);
             if (
                 command is CancelSession
                 && reply is { Refusal: null, View.State: not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled) }

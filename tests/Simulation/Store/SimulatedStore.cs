@@ -35,38 +35,38 @@ internal sealed class SimulatedStore(StoreWeather weather, HistoryChecker checke
 
     public StoredSession? Find(SessionId session) => _sessions.GetValueOrDefault(session.Value);
 
-    public async ValueTask<AppendResult> Append(SessionCommit commit)
+    public async ValueTask<AppendResult> AppendCommitAsync(SessionCommit commit)
     {
         var result = default(AppendResult);
         var outcome = await weather.Write($"append {commit.Session}", () => (result = Commit(commit)).Outcome);
         return outcome == result.Outcome ? result : new(outcome);
     }
 
-    public Task<SessionHistory?> Load(SessionId session) => weather.Read(() => _sessions.GetValueOrDefault(session.Value)?.History());
+    public Task<SessionHistory?> LoadHistoryAsync(SessionId session) => weather.Read(() => _sessions.GetValueOrDefault(session.Value)?.History());
 
-    public Task<long> LastSeq(SessionId session) => weather.Read(() => Find(session)?.LastSeq ?? 0);
+    public Task<long> GetLastSequenceAsync(SessionId session) => weather.Read(() => Find(session)?.LastSeq ?? 0);
 
-    public Task<Approval?> Load(ApprovalId id) => weather.Read(() => _approvals.GetValueOrDefault(id.Value));
+    public Task<Approval?> LoadApprovalAsync(ApprovalId id) => weather.Read(() => _approvals.GetValueOrDefault(id.Value));
 
-    public ValueTask<AppendOutcome> Save(Approval task, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox) =>
-        weather.Write($"task {task.Request.ApprovalId} v{task.Version} {task.State}", () =>
+    public ValueTask<AppendOutcome> SaveApprovalAsync(Approval approval, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox) =>
+        weather.Write($"task {approval.Request.ApprovalId} v{approval.Version} {approval.State}", () =>
         {
-            var known = _approvals.GetValueOrDefault(task.Request.ApprovalId.Value);
-            if ((known?.Version ?? 0) != task.Version - 1) return AppendOutcome.Conflict;
-            checker.Changed(known, task, audit);
-            _approvals[task.Request.ApprovalId.Value] = task;
+            var known = _approvals.GetValueOrDefault(approval.Request.ApprovalId.Value);
+            if ((known?.Version ?? 0) != approval.Version - 1) return AppendOutcome.Conflict;
+            checker.Changed(known, approval, audit);
+            _approvals[approval.Request.ApprovalId.Value] = approval;
             return AppendOutcome.Committed;
         });
 
-    public Task<WorkerRecord?> Load(WorkerId id) => weather.Read(() => _workers.GetValueOrDefault(id.Value));
+    public Task<WorkerRecord?> LoadWorkerAsync(WorkerId id) => weather.Read(() => _workers.GetValueOrDefault(id.Value));
 
-    Task<IReadOnlyList<WorkerRecord>> IWorkerStore.All() => weather.Read<IReadOnlyList<WorkerRecord>>(() => [.. _workers.Values]);
+    Task<IReadOnlyList<WorkerRecord>> IWorkerStore.ListWorkersAsync() => weather.Read<IReadOnlyList<WorkerRecord>>(() => [.. _workers.Values]);
 
-    public Task<IReadOnlyList<OpenAssignment>> OpenAssignments(WorkerId id) => weather.Read<IReadOnlyList<OpenAssignment>>(() =>
+    public Task<IReadOnlyList<OpenAssignment>> ListOpenAssignmentsAsync(WorkerId id) => weather.Read<IReadOnlyList<OpenAssignment>>(() =>
         [.. _assignments.Values.Where(a => a.Row.WorkerId == id && a.Row.Status is not ("released" or "failed"))
             .Select(a => new OpenAssignment(a.Row.AssignmentId, a.Session, a.Tenant))]);
 
-    public ValueTask<AppendOutcome> Save(WorkerRecord record, IReadOnlyList<AuditEntry> audit) =>
+    public ValueTask<AppendOutcome> SaveWorkerAsync(WorkerRecord record, IReadOnlyList<AuditEntry> audit) =>
         weather.Write($"worker {record.WorkerId} v{record.Version} {record.State}", () =>
         {
             if ((_workers.GetValueOrDefault(record.WorkerId.Value)?.Version ?? 0) != record.Version - 1) return AppendOutcome.Conflict;
@@ -75,35 +75,35 @@ internal sealed class SimulatedStore(StoreWeather weather, HistoryChecker checke
             return AppendOutcome.Committed;
         });
 
-    Task<IReadOnlyList<FeatureFlagRow>> IFeatureFlagStore.All() => weather.Read<IReadOnlyList<FeatureFlagRow>>(() => [.. _flags.Values]);
+    Task<IReadOnlyList<FeatureFlagRow>> IFeatureFlagStore.ListFlagsAsync() => weather.Read<IReadOnlyList<FeatureFlagRow>>(() => [.. _flags.Values]);
 
-    public ValueTask<AppendOutcome> Save(FeatureFlagRow row, AuditEntry audit) => weather.Write($"flag {row.Name} {row.Enabled}", () =>
+    public ValueTask<AppendOutcome> SaveFlagAsync(FeatureFlagRow row, AuditEntry audit) => weather.Write($"flag {row.Name} {row.Enabled}", () =>
     {
         _flags[row.Name] = row;
         return AppendOutcome.Committed;
     });
 
-    public Task<IReadOnlyList<SessionId>> LiveSessions(SessionId after, int limit, DateTimeOffset? dueBefore) =>
+    public Task<IReadOnlyList<SessionId>> ListActiveSessionsAsync(SessionId after, int limit, DateTimeOffset? dueBefore) =>
         weather.Read<IReadOnlyList<SessionId>>(() =>
             [
                 .. _sessions
-                    .Values.Where(s => s.Row.Live && s.Id.Value > after.Value && (dueBefore is null || s.Row.DeadlineAt < dueBefore))
+                    .Values.Where(s => s.Row.IsActive && s.Id.Value > after.Value && (dueBefore is null || s.Row.DeadlineAt < dueBefore))
                     .Take(limit)
                     .Select(s => s.Id),
             ]
         );
 
-    public Task<IReadOnlyList<ApprovalId>> OpenApprovals(ApprovalId? after, int limit) => weather.Read<IReadOnlyList<ApprovalId>>(() =>
+    public Task<IReadOnlyList<ApprovalId>> ListOpenApprovalsAsync(ApprovalId? after, int limit) => weather.Read<IReadOnlyList<ApprovalId>>(() =>
         [.. _approvals.Where(a => a.Value.State is ApprovalState.Pending or ApprovalState.Notified && string.CompareOrdinal(a.Key, after?.Value) > 0)
             .Take(limit).Select(a => new ApprovalId(a.Key))]);
 
-    public async Task Write(AuditEntry entry, CancellationToken cancellationToken)
+    public async Task WriteEntryAsync(AuditEntry entry, CancellationToken cancellationToken)
     {
         if (await weather.Write($"audit {entry.Action} {entry.Outcome}", () => AppendOutcome.Committed) != AppendOutcome.Committed)
             throw new StoreUnavailableException();
     }
 
-    public Task<Page<AuditEntry>> List(TenantId tenant, int limit, string? cursor, CancellationToken cancellationToken) =>
+    public Task<Page<AuditEntry>> ListEntriesAsync(TenantId tenant, int limit, string? cursor, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
     private AppendResult Commit(SessionCommit commit)
@@ -115,11 +115,12 @@ internal sealed class SimulatedStore(StoreWeather weather, HistoryChecker checke
             return new(AppendOutcome.Conflict);
         }
 
-        if (commit.Idempotency is { } mark && _keys.TryGetValue(mark.Key, out var earlier)) return new(AppendOutcome.KeyUsed, Earlier: earlier);
+        if (commit.Idempotency is { } mark && _keys.TryGetValue(mark.Key, out var earlier))
+            return new(AppendOutcome.KeyUsed, EarlierRequest: earlier);
         if (known is null)
         {
             var ticket = commit.Row.Static!.TicketId;
-            if (_sessions.Values.FirstOrDefault(s => s.Row.Live && s.Static.TicketId == ticket) is { } other)
+            if (_sessions.Values.FirstOrDefault(s => s.Row.IsActive && s.Static.TicketId == ticket) is { } other)
                 return new(AppendOutcome.TicketBusy, other.Id);
             _sessions[commit.Session.Value] = known = new(commit);
         }

@@ -16,7 +16,8 @@ internal sealed class SimulatedTargets(StoreWeather weather) : ITargetStore
     /// <summary>Who has which target.</summary>
     public IReadOnlyDictionary<string, SessionId> Locks => _locks;
 
-    public async Task<ImmutableArray<TargetLockView>> Take(TenantId tenant, SessionId session, ImmutableArray<string> targets, DateTimeOffset now)
+    public async Task<ImmutableArray<TargetLockView>> AcquireLocksAsync(
+        TenantId tenant, SessionId session, ImmutableArray<string> targets, DateTimeOffset now)
     {
         ImmutableArray<TargetLockView> others = [];
         await Write($"take {string.Join(' ', targets)} for {session}", () =>
@@ -33,29 +34,31 @@ internal sealed class SimulatedTargets(StoreWeather weather) : ITargetStore
         return others;
     }
 
-    public Task<ImmutableArray<TargetLockView>> Holders(TenantId tenant, ImmutableArray<string> targets) =>
+    public Task<ImmutableArray<TargetLockView>> GetLockHoldersAsync(TenantId tenant, ImmutableArray<string> targets) =>
         weather.Read<ImmutableArray<TargetLockView>>(() => [.. targets.Where(_locks.ContainsKey).Select(t => new TargetLockView(t, _locks[t]))]);
 
-    public Task Free(TenantId tenant, SessionId session) => Write($"free the targets of {session}", () =>
+    public Task ReleaseLocksAsync(TenantId tenant, SessionId session) => Write($"free the targets of {session}", () =>
     {
         foreach (var target in _locks.Where(l => l.Value == session).Select(l => l.Key).ToList()) _locks.Remove(target);
     });
 
-    public Task FreeOthers(TenantId tenant, SessionId session, ImmutableArray<string> kept, DateTimeOffset before) =>
-        Write($"free the targets of {session} but {string.Join(' ', kept)}", () =>
+    public Task ReleaseLocksExceptAsync(TenantId tenant, SessionId session, ImmutableArray<string> retainedTargets, DateTimeOffset acquiredBefore) =>
+        Write($"free the targets of {session} but {string.Join(' ', retainedTargets)}", () =>
         {
-            foreach (var target in _locks.Where(l => l.Value == session && !kept.Contains(l.Key)).Select(l => l.Key).ToList()) _locks.Remove(target);
+            foreach (var target in _locks.Where(l => l.Value == session && !retainedTargets.Contains(l.Key)).Select(l => l.Key).ToList())
+                _locks.Remove(target);
         });
 
-    public Task Record(TenantId tenant, ImmutableArray<string> targets, SessionId session, int step, int attempt, DateTimeOffset at) =>
+    public Task RecordAttemptAsync(
+        TenantId tenant, ImmutableArray<string> targets, SessionId session, int step, int attempt, DateTimeOffset timestamp) =>
         Write($"count {session}/{step}/{attempt}", () =>
         {
             foreach (var target in targets)
                 if (!_actions.Any(a => a.Target == target && a.Session == session && a.Step == step && a.Attempt == attempt))
-                    _actions.Add(new(target, session, step, attempt, at));
+                    _actions.Add(new(target, session, step, attempt, timestamp));
         });
 
-    public Task<ImmutableArray<TargetAction>> Since(
+    public Task<ImmutableArray<TargetAction>> GetActionsSinceAsync(
         TenantId tenant,
         ImmutableArray<string> targets,
         DateTimeOffset since,

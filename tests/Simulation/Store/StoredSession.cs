@@ -30,7 +30,7 @@ internal sealed class StoredSession(SessionCommit first)
 
     /// <summary>Every target of its plan, once a command has gone out to one.</summary>
     public IReadOnlyCollection<string> Held =>
-        Happened.Any(e => e is PolicyDecided { AssignmentId: not null, Targets: not null }) ? SessionTargets.Of(Plan) : [];
+        Happened.Any(e => e is PolicyDecided { AssignmentId: not null, Targets: not null }) ? SessionTargetRules.GetPlanTargets(Plan) : [];
 
     /// <summary>Targets on which it may have acted, by what its workers told.</summary>
     public IReadOnlyCollection<string> ActedOn() =>
@@ -44,10 +44,12 @@ internal sealed class StoredSession(SessionCommit first)
         Row = commit.Row;
         foreach (var stored in commit.Events)
         {
-            var happened = SessionEventJson.Decode(stored);
+            var happened = SessionEventSerializer.Deserialize(stored);
             Events.Add(stored);
             Happened.Add(happened);
-            State = State is null ? SessionFold.Begin(Id, _tenant, Plan, (SessionCreated)happened) : SessionFold.Apply(State, happened);
+            State = State is null
+                ? SessionFold.CreateInitialState(Id, _tenant, Plan, (SessionCreated)happened)
+                : SessionFold.ApplyEvent(State, happened);
         }
     }
 }

@@ -20,7 +20,7 @@ internal sealed class PlantedSecrets : IDisposable
                 ])),
         ];
         Forms = new(Values);
-        foreach (var value in Values) _registered.Add(_redactor.Register("cred-simulated", Encoding.UTF8.GetBytes(value)));
+        foreach (var value in Values) _registered.Add(_redactor.RegisterSecret("cred-simulated", Encoding.UTF8.GetBytes(value)));
     }
 
     public ImmutableArray<string> Values { get; }
@@ -28,7 +28,7 @@ internal sealed class PlantedSecrets : IDisposable
     public SecretForms Forms { get; }
 
     /// <summary>A stream of output; what could still become a secret is held back.</summary>
-    public RedactionStream Open() => _redactor.Open();
+    public RedactionStream Open() => _redactor.OpenStream();
 
     public void Dispose()
     {

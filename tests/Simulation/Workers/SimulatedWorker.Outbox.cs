@@ -56,7 +56,7 @@ internal sealed partial class SimulatedWorker
             var grain = host.Someone.GetGrain<IExecutionSession>(session.Value);
             if (run.Strikes(run.Plan.Duplicate)) _ = Again(grain, [.. frames]);
             var over = receiptRules.Over(Id, frames);
-            var receipts = await grain.Report(Id, [.. frames]);
+            var receipts = await grain.ReportFramesAsync(Id, [.. frames]);
             receiptRules.Answered(Id, frames, over, receipts);
             if (IsCutOff || !Lives(life) || Lost("down")) return false;
             return Take(frames, receipts);
@@ -73,7 +73,7 @@ internal sealed partial class SimulatedWorker
         try
         {
             await run.Pause(Latency.Draw(run));
-            await grain.Report(Id, frames);
+            await grain.ReportFramesAsync(Id, frames);
         }
         catch (Exception e)
         {

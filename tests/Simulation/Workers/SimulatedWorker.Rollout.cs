@@ -12,18 +12,18 @@ internal sealed partial class SimulatedWorker
     private async Task<StepReason?> RollOut(HeldAssignment held, CommandFrame command, Rollout rollout, int life, Action<HostProgress> tell)
     {
         if (command.IsRollback) rollout = rollout with { StopAfter = int.MaxValue, Canary = 0 };
-        var schedule = RolloutSchedule.Of(command.Hosts, rollout);
+        var schedule = RolloutSchedule.Create(command.Hosts, rollout);
         var running = new List<string>();
-        while (!schedule.IsOver)
+        while (!schedule.IsComplete)
         {
-            if (held.StopAsked || held.HoldAsked) schedule = schedule.Stop();
-            while (schedule.Next() is (var after, { } host))
+            if (held.StopAsked || held.HoldAsked) schedule = schedule.StopRollout();
+            while (schedule.StartNextHost() is (var after, { } host))
             {
                 await AwaitLease(held, life);
                 if (!Lives(life)) return null;
                 if (held.StopAsked)
                 {
-                    schedule = schedule.Stop();
+                    schedule = schedule.StopRollout();
                     continue;
                 }
 
@@ -41,7 +41,7 @@ internal sealed partial class SimulatedWorker
             running.Remove(ended);
             var isGood = !held.StopAsked && !run.Happens(0.15, "HostFails");
             executions.Rollouts.Ends(command, ended, isGood);
-            schedule = schedule.End(isGood);
+            schedule = schedule.RecordHostResult(isGood);
             tell(
                 new()
                 {
@@ -52,6 +52,6 @@ internal sealed partial class SimulatedWorker
             );
         }
 
-        return schedule.Failed > 0 ? StepReason.ExitCode : schedule.Begun < schedule.Hosts.Length ? StepReason.Cancelled : null;
+        return schedule.FailedCount > 0 ? StepReason.ExitCode : schedule.StartedCount < schedule.Hosts.Length ? StepReason.Cancelled : null;
     }
 }

@@ -119,7 +119,7 @@ internal sealed partial class SimulatedWorker
             while (Lives(life) && IsFrozen) await run.Pause(TimeSpan.FromSeconds(1));
             if (!Lives(life)) return;
             if (held.StopAsked) break;
-            Show(Encoding.UTF8.GetString(at < pieces ? output.Push(Encoding.UTF8.GetBytes(printed.Pieces[at])) : output.End()));
+            Show(Encoding.UTF8.GetString(at < pieces ? output.Append(Encoding.UTF8.GetBytes(printed.Pieces[at])) : output.Complete()));
         }
 
         executions.Ends(command);
@@ -175,7 +175,7 @@ internal sealed partial class SimulatedWorker
     /// <summary>Waits until the orchestrator has been heard within the lease; false when stopped meanwhile (B05).</summary>
     private async Task<bool> HasLease(HeldAssignment held, int life)
     {
-        if (_leaseUntil <= run.Time.GetUtcNow() - (Timing.OfflineAfter - Timing.FailoverGrace)) run.Reach(Situation.ZombieHeldBack);
+        if (_leaseUntil <= run.Time.GetUtcNow() - (Timing.OfflineTimeout - Timing.FailoverGrace)) run.Reach(Situation.ZombieHeldBack);
         await AwaitLease(held, life);
         if (!Lives(life)) return false;
         if (!held.StopAsked) return true;

@@ -21,7 +21,7 @@ internal sealed partial class SimulatedWorker(
     int aside
 )
 {
-    private static readonly WorkerTiming Timing = new();
+    private static readonly WorkerTimingOptions Timing = new();
     private readonly Dice _dice = run.DiceOf(name);
     private WorkerJournal _journal = new();
     private readonly Dictionary<AssignmentId, HeldAssignment> _held = [];
@@ -87,8 +87,8 @@ internal sealed partial class SimulatedWorker(
             try
             {
                 var worker = host.Grains.GetGrain<IAgentWorker>(Name);
-                await worker.Drain(Actor.Worker(Id, new("demo")), "requested by the worker");
-                if ((await worker.Unregister()).Refusal is null && Lives(life))
+                await worker.DrainAsync(Actor.ForWorker(Id, new("demo")), "requested by the worker");
+                if ((await worker.UnregisterAsync()).Refusal is null && Lives(life))
                 {
                     if (_held.Count > 0) run.Reach(Situation.StoppedWhileWaiting);
                     return true;
@@ -158,7 +158,7 @@ internal sealed partial class SimulatedWorker(
         var told = run.Calm || _dice.Chance(0.5);
         _ = connection.Close("socket");
         if (told && host.IsUp && connection.Generation == host.Generation)
-            _ = Quietly(g => g.GetGrain<IAgentWorker>(Name).CloseChannel(connection.Id, "reset"));
+            _ = Quietly(g => g.GetGrain<IAgentWorker>(Name).CloseChannelAsync(connection.Id, "reset"));
     }
 
     /// <summary>Heartbeats, and with them the lease; registers when the host does not know the worker.</summary>
@@ -167,7 +167,7 @@ internal sealed partial class SimulatedWorker(
         while (Lives(life))
         {
             if (!IsFrozen && !IsCutOff) await BeatOnce(life);
-            await run.Pause(Timing.Heartbeat);
+            await run.Pause(Timing.HeartbeatInterval);
         }
     }
 
@@ -177,7 +177,7 @@ internal sealed partial class SimulatedWorker(
         try
         {
             var worker = host.Grains.GetGrain<IAgentWorker>(Name);
-            var reply = await worker.Heartbeat(new()
+            var reply = await worker.RecordHeartbeatAsync(new()
             {
                 WorkerId = Name,
                 CurrentLoad = _held.Count,
@@ -186,7 +186,7 @@ internal sealed partial class SimulatedWorker(
             if (!Lives(life) || IsFrozen || IsCutOff) return;
             if (reply.State is null)
             {
-                if ((await worker.Register(Registration())).Refusal is null) run.Model.Heard(Name, sent);
+                if ((await worker.RegisterWorkerAsync(Registration())).Refusal is null) run.Model.Heard(Name, sent);
                 return;
             }
 
@@ -207,7 +207,7 @@ internal sealed partial class SimulatedWorker(
         while (Lives(life))
         {
             if (!IsFrozen && !IsCutOff) await StayOnce(life);
-            await run.Pause(_connection is null ? _dice.Seconds(0.5, 3) : Timing.Ping);
+            await run.Pause(_connection is null ? _dice.Seconds(0.5, 3) : Timing.PingInterval);
         }
     }
 
@@ -217,7 +217,7 @@ internal sealed partial class SimulatedWorker(
         {
             if (_connection is { IsOpen: true } open && open.Generation == host.Generation)
             {
-                if (!await host.Grains.GetGrain<IAgentWorker>(Name).ChannelAlive(open.Id, 10) && ReferenceEquals(open, _connection)) Hang();
+                if (!await host.Grains.GetGrain<IAgentWorker>(Name).RecordChannelPongAsync(open.Id, 10) && ReferenceEquals(open, _connection)) Hang();
                 return;
             }
 
@@ -239,7 +239,7 @@ internal sealed partial class SimulatedWorker(
         // Kept: the host holds its observers weakly, and when the collector runs is not in the seed.
         _connections.Add(connection);
         var sent = run.Time.GetUtcNow();
-        if ((await worker.Register(Registration())).Refusal is { } unregistered)
+        if ((await worker.RegisterWorkerAsync(Registration())).Refusal is { } unregistered)
         {
             run.Note(Name, $"register: {unregistered.Code}");
             return;
@@ -251,7 +251,7 @@ internal sealed partial class SimulatedWorker(
 
         // In place first: frames may come before the answer.
         _connection = connection;
-        var reply = await worker.OpenChannel(connection.Id, host.Observe<IAgentChannel>(connection), TransportChannel.Websocket);
+        var reply = await worker.OpenChannelAsync(connection.Id, host.Observe<IAgentChannel>(connection), TransportChannel.Websocket);
         run.Note(Name, $"channel {connection.Id}: {reply.Refusal?.Code ?? "open"}");
         if (_channels > 1) run.Reach(Situation.ChannelReplaced);
         if (reply.Refusal is not null) _connection = null;

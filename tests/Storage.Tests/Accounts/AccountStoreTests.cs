@@ -30,9 +30,9 @@ public sealed class AccountStoreTests(StorageFixture fixture) : IClassFixture<St
             CreatedBy = "ada",
         };
 
-        (await Store.Save(new(account.Tenant, 0) { Saved = [account] })).ShouldBeTrue();
+        (await Store.SaveAsync(new(account.Tenant, 0) { Saved = [account] })).ShouldBeTrue();
 
-        var registry = await Store.Load(account.Tenant, default);
+        var registry = await Store.LoadRegistryAsync(account.Tenant, default);
         registry.Revision.ShouldBe(1);
         var loaded = registry.Items["ci"];
         loaded.Tokens.ShouldBe(account.Tokens);
@@ -48,16 +48,16 @@ public sealed class AccountStoreTests(StorageFixture fixture) : IClassFixture<St
     public async Task OlderRevision_Save_ChangesNothing()
     {
         var tenant = new TenantId("fence");
-        await Store.Save(new(tenant, 0) { Saved = [Account("fence", "a") with { Tokens = [Token("f1")] }] });
+        await Store.SaveAsync(new(tenant, 0) { Saved = [Account("fence", "a") with { Tokens = [Token("f1")] }] });
         var entry = new AuditEntry(Noon, "ada", tenant, "account.remove", "a", "ok", null, null);
 
-        (await Store.Save(new(tenant, 0) { Saved = [Account("fence", "b")], Removed = [Account("fence", "a")], Audit = [entry] })).ShouldBeFalse();
-        (await Store.Load(tenant, default)).Items.Keys.ShouldBe(["a"]);
-        (await fixture.Storage.Audit.List(tenant, 10, null, default)).Items.ShouldBeEmpty();
+        (await Store.SaveAsync(new(tenant, 0) { Saved = [Account("fence", "b")], Removed = [Account("fence", "a")], Audit = [entry] })).ShouldBeFalse();
+        (await Store.LoadRegistryAsync(tenant, default)).Items.Keys.ShouldBe(["a"]);
+        (await fixture.Storage.Audit.ListEntriesAsync(tenant, 10, null, default)).Items.ShouldBeEmpty();
 
-        (await Store.Save(new(tenant, 1) { Saved = [Account("fence", "b")], Removed = [Account("fence", "a")], Audit = [entry] })).ShouldBeTrue();
-        (await Store.Load(tenant, default)).Items.Keys.ShouldBe(["b"]);
-        (await fixture.Storage.Audit.List(tenant, 10, null, default)).Items.Length.ShouldBe(1);
+        (await Store.SaveAsync(new(tenant, 1) { Saved = [Account("fence", "b")], Removed = [Account("fence", "a")], Audit = [entry] })).ShouldBeTrue();
+        (await Store.LoadRegistryAsync(tenant, default)).Items.Keys.ShouldBe(["b"]);
+        (await fixture.Storage.Audit.ListEntriesAsync(tenant, 10, null, default)).Items.Length.ShouldBe(1);
         (await fixture.ScalarAsync("SELECT count(*) FROM account_tokens WHERE tenant_id = 'fence'")).ShouldBe(0L);
     }
 
@@ -66,13 +66,13 @@ public sealed class AccountStoreTests(StorageFixture fixture) : IClassFixture<St
     {
         var tenant = new TenantId("tokens");
         var account = Account("tokens", "ci") with { Tokens = [Token("t1"), Token("t2")] };
-        await Store.Save(new(tenant, 0) { Saved = [account] });
-        await Store.SaveUses(new Dictionary<string, DateTimeOffset> { ["hash-t2"] = Noon, ["hash-unknown"] = Noon }, default);
-        await Store.SaveUses(new Dictionary<string, DateTimeOffset> { ["hash-t2"] = Noon.AddMinutes(-1) }, default);
+        await Store.SaveAsync(new(tenant, 0) { Saved = [account] });
+        await Store.SaveTokenLastUsedTimesAsync(new Dictionary<string, DateTimeOffset> { ["hash-t2"] = Noon, ["hash-unknown"] = Noon }, default);
+        await Store.SaveTokenLastUsedTimesAsync(new Dictionary<string, DateTimeOffset> { ["hash-t2"] = Noon.AddMinutes(-1) }, default);
 
-        await Store.Save(new(tenant, 1) { Saved = [account with { Tokens = [Token("t3"), Token("t2")] }] });
+        await Store.SaveAsync(new(tenant, 1) { Saved = [account with { Tokens = [Token("t3"), Token("t2")] }] });
 
-        var tokens = (await Store.Load(tenant, default)).Items["ci"].Tokens;
+        var tokens = (await Store.LoadRegistryAsync(tenant, default)).Items["ci"].Tokens;
         tokens.Select(t => (t.Id, t.Hash, t.LastUsedAt)).ShouldBe([("t3", "hash-t3", null), ("t2", "hash-t2", Noon)]);
         (await fixture.ScalarAsync("SELECT count(*) FROM account_tokens WHERE hash = 'hash-t1'")).ShouldBe(0L);
     }
@@ -82,37 +82,37 @@ public sealed class AccountStoreTests(StorageFixture fixture) : IClassFixture<St
     {
         var tenant = new TenantId("stops");
         var (stop, entry) = (new AgentStop("loop", "ada", Noon), new AuditEntry(Noon, "ada", tenant, "account.agents", "agents", "ok", null, null));
-        await Store.StopAgents(null, entry);
-        await Store.StopAgents(stop, entry);
+        await Store.SetAiAgentStopAsync(null, entry);
+        await Store.SetAiAgentStopAsync(stop, entry);
 
-        (await Store.Save(new(tenant, 0) { Saved = [Account("stops", "a")] })).ShouldBeFalse("the stop is a change too");
-        (await Store.Save(new(tenant, 1) { Saved = [Account("stops", "a")] })).ShouldBeTrue();
-        (await Store.AgentStops(default))[tenant].ShouldBe(stop);
+        (await Store.SaveAsync(new(tenant, 0) { Saved = [Account("stops", "a")] })).ShouldBeFalse("the stop is a change too");
+        (await Store.SaveAsync(new(tenant, 1) { Saved = [Account("stops", "a")] })).ShouldBeTrue();
+        (await Store.GetAiAgentStopsAsync(default))[tenant].ShouldBe(stop);
 
-        await Store.StopAgents(null, entry);
-        (await Store.AgentStops(default)).ShouldNotContainKey(tenant);
-        (await Store.Revisions(default))[tenant].ShouldBe(3);
-        (await fixture.Storage.Audit.List(tenant, 10, null, default)).Items.Length.ShouldBe(2);
+        await Store.SetAiAgentStopAsync(null, entry);
+        (await Store.GetAiAgentStopsAsync(default)).ShouldNotContainKey(tenant);
+        (await Store.GetRevisionsAsync(default))[tenant].ShouldBe(3);
+        (await fixture.Storage.Audit.ListEntriesAsync(tenant, 10, null, default)).Items.Length.ShouldBe(2);
     }
 
     [Fact]
     public async Task Starts_StayWithinEachBudget_AndComeFreeAfterADay()
     {
         var account = Account("starts", "ci") with { StartsPerDay = 3, StartsPerHostPerDay = 1 };
-        await Store.Save(new(account.Tenant, 0) { Saved = [account] });
+        await Store.SaveAsync(new(account.Tenant, 0) { Saved = [account] });
 
-        var first = await Store.TakeStart(account, ["web-1"], Noon);
+        var first = await Store.ReserveSessionStartAsync(account, ["web-1"], Noon);
         first.Id.ShouldNotBeNull();
-        (await Store.TakeStart(account, ["web-2", "web-1"], Noon.AddHours(1))).ShouldBe(new(null, "web-1", Noon.AddDays(1)));
-        (await Store.TakeStart(account, ["web-2"], Noon.AddHours(1))).Id.ShouldNotBeNull();
-        (await Store.TakeStart(account, [], Noon.AddHours(2))).Id.ShouldNotBeNull();
-        (await Store.TakeStart(account, [], Noon.AddHours(3))).ShouldBe(new(null, null, Noon.AddDays(1)));
+        (await Store.ReserveSessionStartAsync(account, ["web-2", "web-1"], Noon.AddHours(1))).ShouldBe(new(null, "web-1", Noon.AddDays(1)));
+        (await Store.ReserveSessionStartAsync(account, ["web-2"], Noon.AddHours(1))).Id.ShouldNotBeNull();
+        (await Store.ReserveSessionStartAsync(account, [], Noon.AddHours(2))).Id.ShouldNotBeNull();
+        (await Store.ReserveSessionStartAsync(account, [], Noon.AddHours(3))).ShouldBe(new(null, null, Noon.AddDays(1)));
 
-        await Store.ReturnStart(account.Tenant, first.Id!.Value);
-        (await Store.TakeStart(account, ["web-1"], Noon.AddHours(4))).Id.ShouldNotBeNull();
-        (await Store.TakeStart(account, ["web-3"], Noon.AddHours(24))).Id.ShouldBeNull();
-        (await Store.TakeStart(account, ["web-3"], Noon.AddHours(25))).Id.ShouldNotBeNull();
-        (await Store.TakeStart(account with { Name = "gone" }, [], Noon)).ShouldBe(new(null));
+        await Store.ReleaseSessionStartAsync(account.Tenant, first.Id!.Value);
+        (await Store.ReserveSessionStartAsync(account, ["web-1"], Noon.AddHours(4))).Id.ShouldNotBeNull();
+        (await Store.ReserveSessionStartAsync(account, ["web-3"], Noon.AddHours(24))).Id.ShouldBeNull();
+        (await Store.ReserveSessionStartAsync(account, ["web-3"], Noon.AddHours(25))).Id.ShouldNotBeNull();
+        (await Store.ReserveSessionStartAsync(account with { Name = "gone" }, [], Noon)).ShouldBe(new(null));
     }
 
     [Fact]
@@ -120,10 +120,11 @@ public sealed class AccountStoreTests(StorageFixture fixture) : IClassFixture<St
     {
         await using var other = await fixture.OpenAsync();
         var account = Account("race", "ci") with { StartsPerDay = 10 };
-        await Store.Save(new(account.Tenant, 0) { Saved = [account] });
+        await Store.SaveAsync(new(account.Tenant, 0) { Saved = [account] });
 
         var starts = await Task.WhenAll(
-            Enumerable.Range(0, 40).Select(n => (n % 2 == 0 ? Store : other.Accounts).TakeStart(account, ImmutableArray<string>.Empty, Noon)));
+            Enumerable.Range(0, 40)
+                .Select(n => (n % 2 == 0 ? Store : other.Accounts).ReserveSessionStartAsync(account, ImmutableArray<string>.Empty, Noon)));
 
         starts.Count(s => s.Id is not null).ShouldBe(10);
     }

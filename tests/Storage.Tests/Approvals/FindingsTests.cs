@@ -18,17 +18,17 @@ public sealed class FindingsTests(StorageFixture fixture) : IClassFixture<Storag
     {
         var tenant = new TenantId("found");
         var create = Create(NewSession(), tenant: tenant);
-        await fixture.Storage.Journal.Append(create);
+        await fixture.Storage.Journal.AppendCommitAsync(create);
         var lines = string.Concat(Enumerable.Range(1, 500).Select(n => $"line {n}\\n"));
         var ended = After(create, Output(0, 1, "stdout", lines), Output(0, 1, "stderr", "disk full\\n"), Output(0, 2, "stdout", "two\\n")) with
         {
             Steps = [Step(1, StepState.Failed, 3), Step(2, StepState.Succeeded, 0)],
         };
-        (await fixture.Storage.Journal.Append(ended)).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await fixture.Storage.Journal.AppendCommitAsync(ended)).Outcome.ShouldBe(AppendOutcome.Committed);
         var approval = Approval(create.Session, 1, tenant);
         approval = approval with { Request = approval.Request with { StepNumbers = [3] } };
-        await fixture.Storage.Approvals.Save(approval, [], []);
-        await fixture.Storage.Approvals.Save(Approval(NewSession(), 1, tenant), [], []);
+        await fixture.Storage.Approvals.SaveApprovalAsync(approval, [], []);
+        await fixture.Storage.Approvals.SaveApprovalAsync(Approval(NewSession(), 1, tenant), [], []);
 
         var found = (await List(tenant, new(Session: create.Session))).ShouldHaveSingleItem().Findings!;
 
@@ -42,7 +42,7 @@ public sealed class FindingsTests(StorageFixture fixture) : IClassFixture<Storag
         (await List(tenant, new())).Length.ShouldBe(2);
         (await List(tenant, new(Session: NewSession()))).ShouldBeEmpty();
 
-        await fixture.Storage.Approvals.Save(approval with { State = ApprovalState.Approved, Version = 2 }, [], []);
+        await fixture.Storage.Approvals.SaveApprovalAsync(approval with { State = ApprovalState.Approved, Version = 2 }, [], []);
         (await List(tenant, new("decided", create.Session))).ShouldHaveSingleItem().Findings.ShouldBeNull();
     }
 
@@ -51,13 +51,13 @@ public sealed class FindingsTests(StorageFixture fixture) : IClassFixture<Storag
     {
         var tenant = new TenantId("again");
         var create = Create(NewSession(), tenant: tenant);
-        await fixture.Storage.Journal.Append(create);
+        await fixture.Storage.Journal.AppendCommitAsync(create);
         var failed = Output(0, 1, "stdout", "") with { EventType = EventTypes.StepFailed, Payload = """{"reason":"exit_code","exit_code":7}""" };
-        await fixture.Storage.Journal.Append(After(create, Output(0, 1, "stderr", "no such host\\n"), failed) with
+        await fixture.Storage.Journal.AppendCommitAsync(After(create, Output(0, 1, "stderr", "no such host\\n"), failed) with
         {
             Steps = [new() { StepNumber = 1, State = StepState.AwaitingApproval, Attempt = 2 }],
         });
-        await fixture.Storage.Approvals.Save(Approval(create.Session, 1, tenant), [], []);
+        await fixture.Storage.Approvals.SaveApprovalAsync(Approval(create.Session, 1, tenant), [], []);
 
         var found = (await List(tenant, new())).ShouldHaveSingleItem().Findings!.Steps.ShouldHaveSingleItem();
 
@@ -69,18 +69,18 @@ public sealed class FindingsTests(StorageFixture fixture) : IClassFixture<Storag
     {
         var tenant = new TenantId("long");
         var create = Create(NewSession(), tenant: tenant);
-        await fixture.Storage.Journal.Append(create);
+        await fixture.Storage.Journal.AppendCommitAsync(create);
         var (one, two) = (Of("web-1", "up\\n"), Of("web-2", "down\\n"));
-        await fixture.Storage.Journal.Append(After(create, one, two, Output(0, 2, "stdout", new string('x', 30_000) + "\\ud83d\\ude00")) with
+        await fixture.Storage.Journal.AppendCommitAsync(After(create, one, two, Output(0, 2, "stdout", new string('x', 30_000) + "\\ud83d\\ude00")) with
         {
             Steps = [Step(1, StepState.Succeeded, null), Step(2, StepState.Succeeded, 0)],
         });
         var approval = Approval(create.Session, 1, tenant);
-        await fixture.Storage.Approvals.Save(approval with { Request = approval.Request with { StepNumbers = [3] } }, [], []);
+        await fixture.Storage.Approvals.SaveApprovalAsync(approval with { Request = approval.Request with { StepNumbers = [3] } }, [], []);
 
         var steps = (await List(tenant, new())).ShouldHaveSingleItem().Findings!.Steps;
 
-        (steps[0].Output.Length, steps[0].HasMore).ShouldBe((ApprovalFindings.MaxText, true));
+        (steps[0].Output.Length, steps[0].HasMore).ShouldBe((ApprovalFindings.MaxStepOutputLength, true));
         steps[0].Output.ShouldEndWith("x\U0001F600");
         steps[1].Output.ShouldBe("web-1: up\nweb-2: down");
 
@@ -92,7 +92,7 @@ public sealed class FindingsTests(StorageFixture fixture) : IClassFixture<Storag
     }
 
     private async Task<ApprovalItem[]> List(TenantId tenant, Queries.ApprovalFilter filter) =>
-        [.. (await fixture.Storage.ApprovalReader.List(tenant, filter, 10, null, default)).Items];
+        [.. (await fixture.Storage.ApprovalReader.ListInboxAsync(tenant, filter, 10, null, default)).Items];
 
     private static StepRow Step(int number, StepState state, int? code) => new()
     {

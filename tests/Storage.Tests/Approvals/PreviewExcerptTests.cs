@@ -31,16 +31,16 @@ public sealed class PreviewExcerptTests
     {
         var (text, isWhole) = Of((null, string.Concat(Enumerable.Range(1, 9000).Select(n => $"+{n}\n"))));
 
-        (text.Length, isWhole).ShouldBe((ApprovalFindings.MaxPreview, false));
+        (text.Length, isWhole).ShouldBe((ApprovalFindings.MaxPreviewLength, false));
         text.ShouldStartWith("+1\n+2\n");
     }
 
     [Fact]
     public void OutputWhoseBeginningWasNotRead_IsMarkedAsTruncated() =>
-        PreviewExcerpt.Of(["""{"data": "+last\n"}"""], bytes: 1_000_000)
+        PreviewExcerptBuilder.BuildExcerpt(["""{"data": "+last\n"}"""], totalBytes: 1_000_000)
             .ShouldBe(("[truncated: the beginning of the output is not shown]\n+last", false));
 
-    private static (string Text, bool IsWhole) Of(params (string? Host, string Data)[] printed) => PreviewExcerpt.Of(
+    private static (string Text, bool IsWhole) Of(params (string? Host, string Data)[] printed) => PreviewExcerptBuilder.BuildExcerpt(
         [.. printed.Select(p => JsonSerializer.Serialize(new Dictionary<string, string?>(StringComparer.Ordinal) { ["data"] = p.Data, ["host"] = p.Host }))],
         printed.Sum(p => p.Data.Length));
 }

@@ -24,9 +24,9 @@ public sealed class ChangeReaderTests(StorageFixture fixture) : IClassFixture<St
         await Write(new("others"), 8, "session.create", "session:9");
         await Write(new("system"), 9, "worker.observe", "w-shared");
 
-        var recent = await fixture.Storage.Changes.Since(tenant, Noon.AddMinutes(1), default);
+        var recent = await fixture.Storage.Changes.GetChangesSinceAsync(tenant, Noon.AddMinutes(1), default);
 
-        recent.IsWhole.ShouldBeTrue();
+        recent.IsComplete.ShouldBeTrue();
         recent.Changes.ShouldBe(
             [
                 new Change("run", "2", Noon.AddMinutes(3)), new("runbook", "disk-full", Noon.AddMinutes(6)),
@@ -42,11 +42,11 @@ public sealed class ChangeReaderTests(StorageFixture fixture) : IClassFixture<St
         for (var n = 0; n < 5; n++) await Write(tenant, n, "host.put", $"h{n}");
         await using var connections = new StorageConnections(role => (fixture.Database.ConnectionStringFor(role), false), new());
 
-        var recent = await new ChangeReader(new(connections), most: 3).Since(tenant, Noon.AddMinutes(-1), default);
+        var recent = await new RecentChangeReader(new(connections), maxRows: 3).GetChangesSinceAsync(tenant, Noon.AddMinutes(-1), default);
 
-        (recent.IsWhole, recent.Changes.Count(c => c.Type == "host")).ShouldBe((false, 3));
+        (recent.IsComplete, recent.Changes.Count(c => c.Type == "host")).ShouldBe((false, 3));
     }
 
     private Task Write(TenantId tenant, int minute, string action, string what, string outcome = "ok") =>
-        fixture.Storage.Audit.Write(new(Noon.AddMinutes(minute), "olga", tenant, action, what, outcome, null, null), default);
+        fixture.Storage.Audit.WriteEntryAsync(new(Noon.AddMinutes(minute), "olga", tenant, action, what, outcome, null, null), default);
 }

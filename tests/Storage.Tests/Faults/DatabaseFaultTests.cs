@@ -13,18 +13,19 @@ public class DatabaseFaultTests
     {
         var seen = new NullReferenceException { Source = "Npgsql" };
 
-        DatabaseFaults.IsDatabase(seen).ShouldBeTrue();
-        DatabaseFaults.Of(seen).ShouldBe(DatabaseFault.Unavailable);
+        DatabaseFaultClassifier.IsDatabaseError(seen).ShouldBeTrue();
+        DatabaseFaultClassifier.ClassifyException(seen).ShouldBe(DatabaseFaultKind.Unavailable);
     }
 
     [Fact]
     public void MistakeOfOurOwn_IsNotPutDownToTheDatabase() =>
-        DatabaseFaults.IsDatabase(new NullReferenceException { Source = "Cavra.Actors.Storage" }).ShouldBeFalse();
+        DatabaseFaultClassifier.IsDatabaseError(new NullReferenceException { Source = "Cavra.Actors.Storage" }).ShouldBeFalse();
 
     [Theory]
     [InlineData(PostgresErrorCodes.CrashShutdown, "Unavailable")]
     [InlineData(PostgresErrorCodes.DiskFull, "Unavailable")]
     [InlineData(PostgresErrorCodes.DeadlockDetected, "Collision")]
     [InlineData(PostgresErrorCodes.CheckViolation, "Rejected")]
-    public void ServersWord_SaysWhatToDoNext(string sqlState, string expected) => DatabaseFaults.Of(sqlState).ToString().ShouldBe(expected);
+    public void ServersWord_SaysWhatToDoNext(string sqlState, string expected) =>
+        DatabaseFaultClassifier.ClassifySqlState(sqlState).ToString().ShouldBe(expected);
 }

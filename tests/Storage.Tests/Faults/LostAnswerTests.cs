@@ -21,7 +21,7 @@ public sealed class LostAnswerTests(StorageFixture fixture) : IClassFixture<Stor
         direct.Host = _proxy.Host;
         _storage = await PostgresStorage.OpenAsync(direct.ConnectionString, new(), _ => null, TimeProvider.System, NullLoggerFactory.Instance);
         // The connection is there and its statements are prepared before anything is cut.
-        for (var n = 0; n < 3; n++) await _storage.Journal.Append(After(await CreatedAsync()));
+        for (var n = 0; n < 3; n++) await _storage.Journal.AppendCommitAsync(After(await CreatedAsync()));
     }
 
     public async ValueTask DisposeAsync()
@@ -35,7 +35,7 @@ public sealed class LostAnswerTests(StorageFixture fixture) : IClassFixture<Stor
     {
         var create = await CreatedAsync();
         _proxy.Arm(CuttingProxy.Cut.BeforeAnswer);
-        (await _storage.Journal.Append(After(create))).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await _storage.Journal.AppendCommitAsync(After(create))).Outcome.ShouldBe(AppendOutcome.Committed);
         _proxy.Cuts.ShouldBe(1);
         await ShouldHoldAsync(create.Session, 5);
     }
@@ -45,7 +45,7 @@ public sealed class LostAnswerTests(StorageFixture fixture) : IClassFixture<Stor
     {
         var create = Create(NewSession(), mark: new($"lost-{Guid.NewGuid()}", "b", "r"));
         _proxy.Arm(CuttingProxy.Cut.BeforeAnswer);
-        (await _storage.Journal.Append(create)).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await _storage.Journal.AppendCommitAsync(create)).Outcome.ShouldBe(AppendOutcome.Committed);
         _proxy.Cuts.ShouldBe(1);
         await ShouldHoldAsync(create.Session, 2);
     }
@@ -55,7 +55,7 @@ public sealed class LostAnswerTests(StorageFixture fixture) : IClassFixture<Stor
     {
         var create = await CreatedAsync();
         _proxy.Arm(CuttingProxy.Cut.BeforeRequest);
-        (await _storage.Journal.Append(After(create))).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await _storage.Journal.AppendCommitAsync(After(create))).Outcome.ShouldBe(AppendOutcome.Committed);
         _proxy.Cuts.ShouldBe(1);
         await ShouldHoldAsync(create.Session, 5);
     }
@@ -66,9 +66,9 @@ public sealed class LostAnswerTests(StorageFixture fixture) : IClassFixture<Stor
         var creates = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => CreatedAsync()));
         // Half of them have lost their fence already.
         foreach (var create in creates.Take(10))
-            (await fixture.Storage.Journal.Append(After(create, 2, "rival"))).Outcome.ShouldBe(AppendOutcome.Committed);
+            (await fixture.Storage.Journal.AppendCommitAsync(After(create, 2, "rival"))).Outcome.ShouldBe(AppendOutcome.Committed);
         _proxy.Arm(CuttingProxy.Cut.BeforeAnswer);
-        var results = await Task.WhenAll(creates.Select(c => _storage.Journal.Append(After(c)).AsTask()));
+        var results = await Task.WhenAll(creates.Select(c => _storage.Journal.AppendCommitAsync(After(c)).AsTask()));
         _proxy.Cuts.ShouldBe(1);
         results.Take(10).ShouldAllBe(r => r.Outcome == AppendOutcome.Conflict);
         results.Skip(10).ShouldAllBe(r => r.Outcome == AppendOutcome.Committed);
@@ -84,7 +84,7 @@ public sealed class LostAnswerTests(StorageFixture fixture) : IClassFixture<Stor
         {
             _proxy.Arm(random.Next(2) == 0 ? CuttingProxy.Cut.BeforeAnswer : CuttingProxy.Cut.BeforeRequest);
             var next = After(last, 1 + random.Next(3), $"turn {n}");
-            (await _storage.Journal.Append(next)).Outcome.ShouldBe(AppendOutcome.Committed);
+            (await _storage.Journal.AppendCommitAsync(next)).Outcome.ShouldBe(AppendOutcome.Committed);
             last = next;
         }
         _proxy.Cuts.ShouldBe(20);
@@ -94,14 +94,14 @@ public sealed class LostAnswerTests(StorageFixture fixture) : IClassFixture<Stor
     private async Task<SessionCommit> CreatedAsync()
     {
         var create = Create(NewSession());
-        (await _storage.Journal.Append(create)).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await _storage.Journal.AppendCommitAsync(create)).Outcome.ShouldBe(AppendOutcome.Committed);
         return create;
     }
 
     private async Task ShouldHoldAsync(SessionId session, long events)
     {
-        (await fixture.Storage.Journal.Load(session))!.Events.Length.ShouldBe((int)events);
-        (await fixture.Storage.Chains.Check(session)).ShouldBeNull();
+        (await fixture.Storage.Journal.LoadHistoryAsync(session))!.Events.Length.ShouldBe((int)events);
+        (await fixture.Storage.ChainVerifier.FindChainBreakAsync(session)).ShouldBeNull();
         (await fixture.ScalarAsync($"SELECT count(*) FROM execution_steps WHERE session_id = {session}")).ShouldBe(3L);
     }
 }

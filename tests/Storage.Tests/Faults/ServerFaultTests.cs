@@ -17,7 +17,7 @@ public sealed class ServerFaultTests : IAsyncLifetime
 {
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(120);
     private readonly string _data = System.IO.Directory.CreateTempSubdirectory("cavra-fault-").FullName;
-    private PrivateCluster? _cluster;
+    private PrivatePostgresCluster? _cluster;
 
     public ValueTask InitializeAsync()
     {
@@ -28,7 +28,7 @@ public sealed class ServerFaultTests : IAsyncLifetime
     public async ValueTask DisposeAsync()
     {
         if (_cluster is not null) await _cluster.DisposeAsync();
-        await PrivateCluster.RemoveAsync(_data, NullLogger.Instance, TimeProvider.System);
+        await PrivatePostgresCluster.StopAndDeleteAsync(_data, NullLogger.Instance, TimeProvider.System);
         System.IO.Directory.Delete(_data, recursive: true);
     }
 
@@ -42,11 +42,11 @@ public sealed class ServerFaultTests : IAsyncLifetime
         var sessions = Enumerable.Range(0, 32).Select(async _ =>
         {
             var last = Create(NewSession());
-            (await storage.Journal.Append(last)).Outcome.ShouldBe(AppendOutcome.Committed);
+            (await storage.Journal.AppendCommitAsync(last)).Outcome.ShouldBe(AppendOutcome.Committed);
             while (!enough.IsCancellationRequested)
             {
                 var next = After(last, 2);
-                (await storage.Journal.Append(next)).Outcome.ShouldBe(AppendOutcome.Committed);
+                (await storage.Journal.AppendCommitAsync(next)).Outcome.ShouldBe(AppendOutcome.Committed);
                 last = next;
                 Interlocked.Increment(ref appended);
             }
@@ -57,7 +57,7 @@ public sealed class ServerFaultTests : IAsyncLifetime
         {
             await UntilAsync(Volatile.Read(ref appended) + 200, () => Volatile.Read(ref appended));
             var restarted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            void Heard(object? sender, PrivateClusterRestartedEventArgs e) => restarted.TrySetResult();
+            void Heard(object? sender, PostgresRestartedEventArgs e) => restarted.TrySetResult();
             _cluster.Restarted += Heard;
             using (var server = Process.GetProcessById(_cluster.ProcessId)) server.Kill();
             await restarted.Task.WaitAsync(Bound);
@@ -68,10 +68,10 @@ public sealed class ServerFaultTests : IAsyncLifetime
 
         foreach (var last in await Task.WhenAll(sessions).WaitAsync(Bound))
         {
-            var stored = (await storage.Journal.Load(last.Session))!.Events;
+            var stored = (await storage.Journal.LoadHistoryAsync(last.Session))!.Events;
             stored.Select(e => e.EventId).ShouldBe(Enumerable.Range(1, (int)last.Events[^1].EventId).Select(n => (long)n));
             stored[^1].Hash.AsSpan().SequenceEqual(last.Events[^1].Hash.AsSpan()).ShouldBeTrue();
-            (await storage.Chains.Check(last.Session)).ShouldBeNull();
+            (await storage.ChainVerifier.FindChainBreakAsync(last.Session)).ShouldBeNull();
         }
     }
 
@@ -81,14 +81,15 @@ public sealed class ServerFaultTests : IAsyncLifetime
         _cluster = await StartAsync(shared: true);
         await using var storage = await OpenAsync(TimeSpan.FromSeconds(1));
         var create = Create(NewSession());
-        await storage.Journal.Append(create);
+        await storage.Journal.AppendCommitAsync(create);
         await StopAsync(_cluster);
 
-        var results = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => storage.Journal.Append(Create(NewSession())).AsTask())).WaitAsync(Bound);
+        var results = await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => storage.Journal.AppendCommitAsync(Create(NewSession())).AsTask()))
+            .WaitAsync(Bound);
         results.ShouldAllBe(r => r.Outcome == AppendOutcome.Unavailable);
-        await Should.ThrowAsync<StoreUnavailableException>(() => storage.Sessions.Head(create.Tenant, create.Session, default));
+        await Should.ThrowAsync<StoreUnavailableException>(() => storage.Sessions.GetSessionHeadAsync(create.Tenant, create.Session, default));
         (
-            await storage.FeatureFlags.Save(
+            await storage.FeatureFlags.SaveFlagAsync(
                 new("f", null, true, "a", DateTimeOffset.UnixEpoch),
                 new(DateTimeOffset.UnixEpoch, "a", new("t"), "b", "c", "ok", null, null)
             )
@@ -105,15 +106,15 @@ public sealed class ServerFaultTests : IAsyncLifetime
         _cluster = await StartAsync(shared: true);
         await using var storage = await OpenAsync(TimeSpan.FromSeconds(1));
         var create = Create(NewSession());
-        await storage.Journal.Append(create);
+        await storage.Journal.AppendCommitAsync(create);
 
         await ExecuteAsync(
             "ALTER DATABASE cavra SET default_transaction_read_only = on",
             "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name LIKE 'cavra/%'"
         );
-        (await storage.Journal.Append(After(create))).Outcome.ShouldBe(AppendOutcome.Unavailable);
+        (await storage.Journal.AppendCommitAsync(After(create))).Outcome.ShouldBe(AppendOutcome.Unavailable);
         await Should.ThrowAsync<StoreUnavailableException>(() =>
-            storage.Audit.Write(new(DateTimeOffset.UnixEpoch, "a", new("t"), "b", "c", "ok", null, null), default)
+            storage.Audit.WriteEntryAsync(new(DateTimeOffset.UnixEpoch, "a", new("t"), "b", "c", "ok", null, null), default)
         );
 
         await ExecuteAsync(
@@ -130,7 +131,7 @@ public sealed class ServerFaultTests : IAsyncLifetime
         _cluster = await StartAsync(shared: true);
         await using var storage = await OpenAsync(TimeSpan.FromSeconds(1));
         var create = Create(NewSession());
-        await storage.Journal.Append(create);
+        await storage.Journal.AppendCommitAsync(create);
         using var disk = SmallDisk.Mount(_cluster);
         await ExecuteAsync(
             $"CREATE TABLESPACE small LOCATION '{disk.Directory}'",
@@ -144,7 +145,7 @@ public sealed class ServerFaultTests : IAsyncLifetime
         full.SqlState.ShouldBe(PostgresErrorCodes.DiskFull);
 
         var big = Output(0, 1, "stdout", Convert.ToHexString(System.Security.Cryptography.RandomNumberGenerator.GetBytes(400_000)));
-        (await storage.Journal.Append(After(create, [.. Enumerable.Repeat(big, 20)]))).Outcome.ShouldBe(AppendOutcome.Unavailable);
+        (await storage.Journal.AppendCommitAsync(After(create, [.. Enumerable.Repeat(big, 20)]))).Outcome.ShouldBe(AppendOutcome.Unavailable);
 
         await ExecuteAsync("DROP TABLE filler", "CHECKPOINT");
         await AfterRecoveryAsync(storage, create);
@@ -152,8 +153,9 @@ public sealed class ServerFaultTests : IAsyncLifetime
         await StopAsync(_cluster);
     }
 
-    private Task<PrivateCluster> StartAsync(bool shared)
-        => PrivateCluster.StartAsync(new() { DataDirectory = _data, Shared = shared, Durable = false }, NullLogger.Instance, TimeProvider.System);
+    private Task<PrivatePostgresCluster> StartAsync(bool shared)
+        => PrivatePostgresCluster.StartAsync(
+            new() { DataDirectory = _data, IsShared = shared, IsDurable = false }, NullLogger.Instance, TimeProvider.System);
 
     private Task<PostgresStorage> OpenAsync(TimeSpan appendTimeout) =>
         PostgresStorage.OpenAsync(
@@ -167,13 +169,13 @@ public sealed class ServerFaultTests : IAsyncLifetime
     private static async Task AfterRecoveryAsync(PostgresStorage storage, SessionCommit create)
     {
         // The session is where it was: the append that was answered as unavailable can be made again.
-        (await storage.Journal.Append(After(create))).Outcome.ShouldBe(AppendOutcome.Committed);
-        (await storage.Journal.Append(Create(NewSession()))).Outcome.ShouldBe(AppendOutcome.Committed);
-        (await storage.Chains.Check(create.Session)).ShouldBeNull();
-        (await storage.Journal.Load(create.Session))!.Events.Length.ShouldBe(5);
+        (await storage.Journal.AppendCommitAsync(After(create))).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await storage.Journal.AppendCommitAsync(Create(NewSession()))).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await storage.ChainVerifier.FindChainBreakAsync(create.Session)).ShouldBeNull();
+        (await storage.Journal.LoadHistoryAsync(create.Session))!.Events.Length.ShouldBe(5);
     }
 
-    private static async Task StopAsync(PrivateCluster cluster)
+    private static async Task StopAsync(PrivatePostgresCluster cluster)
     {
         using var server = Process.GetProcessById(cluster.ProcessId);
         using var kill = Process.Start("kill", ["-INT", $"{cluster.ProcessId}"]);

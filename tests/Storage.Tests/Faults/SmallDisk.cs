@@ -10,7 +10,7 @@ internal sealed class SmallDisk : IDisposable
 
     internal string Directory { get; }
 
-    internal static SmallDisk Mount(PrivateCluster cluster)
+    internal static SmallDisk Mount(PrivatePostgresCluster cluster)
     {
         var directory = Path.Combine(cluster.Home, "small");
         System.IO.Directory.CreateDirectory(directory);

@@ -13,26 +13,26 @@ public sealed class HookStoreTests(StorageFixture fixture) : IClassFixture<Stora
     private IHookStore Store => fixture.Storage.Hooks;
 
     private Task<bool> Save(Hook hook, byte secret) =>
-        Store.Save(new(hook.Tenant, 0) { Saved = [new(hook, [secret])], Audit = [Entry(hook)] });
+        Store.SaveAsync(new(hook.Tenant, 0) { Saved = [new(hook, [secret])], Audit = [Entry(hook)] });
 
     [Fact]
     public async Task OlderVersion_Save_ChangesNothing()
     {
         var hook = Hook("fence");
         (await Save(hook, 1)).ShouldBeTrue();
-        var revision = (await Store.Revisions(default))[hook.Tenant];
+        var revision = (await Store.GetRevisionsAsync(default))[hook.Tenant];
 
         (await Save(hook, 2)).ShouldBeFalse();
         (await Save(hook with { Version = 3 }, 3)).ShouldBeFalse();
-        (await Store.Revisions(default))[hook.Tenant].ShouldBe(revision);
+        (await Store.GetRevisionsAsync(default))[hook.Tenant].ShouldBe(revision);
 
         (await Save(hook with { Version = 2 }, 2)).ShouldBeTrue();
-        var registry = await Store.Load(hook.Tenant, default);
+        var registry = await Store.LoadRegistryAsync(hook.Tenant, default);
         registry.Revision.ShouldNotBe(revision);
-        registry.Revision.ShouldBe((await Store.Revisions(default))[hook.Tenant]);
+        registry.Revision.ShouldBe((await Store.GetRevisionsAsync(default))[hook.Tenant]);
         var stored = registry.Items["fence"];
         (stored.Version, stored.Secret[0], stored.Hook.Tenant).ShouldBe((2, (byte)2, hook.Tenant));
-        (await fixture.Storage.Audit.List(hook.Tenant, 10, null, default)).Items.Length.ShouldBe(2);
+        (await fixture.Storage.Audit.ListEntriesAsync(hook.Tenant, 10, null, default)).Items.Length.ShouldBe(2);
     }
 
     [Fact]
@@ -44,18 +44,18 @@ public sealed class HookStoreTests(StorageFixture fixture) : IClassFixture<Stora
             INSERT INTO hook_deliveries (hook_id, tenant_id, received_at, record, body)
             SELECT 'kept', 'kept', '2026-01-02T11:00:00Z'::timestamptz - n * interval '1 hour',
                 '{"delivery_id": 0, "received_at": "2026-01-02T11:00:00Z"}', ''
-            FROM generate_series({{2 * HookDeliveries.MaxKept}}, 1, -1) n
+            FROM generate_series({{2 * HookDeliveryStore.MaxDeliveriesPerHook}}, 1, -1) n
             """));
 
-        var kept = await Store.Keep("kept", new() { DeliveryId = 0, ReceivedAt = Noon, Body = "b" }, null, new());
+        var kept = await Store.SaveDeliveryAsync("kept", new() { DeliveryId = 0, ReceivedAt = Noon, Body = "b" }, null, new());
 
         var count = (long)(await fixture.ScalarAsync("SELECT count(*) FROM hook_deliveries WHERE hook_id = 'kept'"))!;
         count.ShouldBe(30 * 24, "those of thirty days, which are fewer than may be kept");
-        var page = await Store.Deliveries(hook.Tenant, "kept", 2, null, default);
+        var page = await Store.ListDeliveriesAsync(hook.Tenant, "kept", 2, null, default);
         (page.Items[0].DeliveryId, page.Items[0].Body, page.NextCursor is null).ShouldBe((kept.DeliveryId, "b", false));
-        (await Store.Deliveries(hook.Tenant, "kept", 2, page.NextCursor, default)).Items[0].DeliveryId.ShouldBeLessThan(page.Items[1].DeliveryId);
-        (await Store.Deliveries(new("another"), "kept", 2, null, default)).Items.ShouldBeEmpty();
-        (await Store.Save(new(hook.Tenant, 0) { Removed = [new(hook, [])], Audit = [Entry(hook)] })).ShouldBeTrue();
+        (await Store.ListDeliveriesAsync(hook.Tenant, "kept", 2, page.NextCursor, default)).Items[0].DeliveryId.ShouldBeLessThan(page.Items[1].DeliveryId);
+        (await Store.ListDeliveriesAsync(new("another"), "kept", 2, null, default)).Items.ShouldBeEmpty();
+        (await Store.SaveAsync(new(hook.Tenant, 0) { Removed = [new(hook, [])], Audit = [Entry(hook)] })).ShouldBeTrue();
         (await fixture.ScalarAsync("SELECT count(*) FROM hook_deliveries WHERE hook_id = 'kept'")).ShouldBe(0L);
     }
 
@@ -66,12 +66,12 @@ public sealed class HookStoreTests(StorageFixture fixture) : IClassFixture<Stora
         await Save(hook, 1);
         await fixture.ScalarAsync(string.Create(CultureInfo.InvariantCulture, $$"""
             INSERT INTO hook_deliveries (hook_id, tenant_id, received_at, record, body)
-            SELECT 'many', 'many', '2026-01-02T11:00:00Z', '{}', '' FROM generate_series(1, {{2 * HookDeliveries.MaxKept}})
+            SELECT 'many', 'many', '2026-01-02T11:00:00Z', '{}', '' FROM generate_series(1, {{2 * HookDeliveryStore.MaxDeliveriesPerHook}})
             """));
 
-        await Store.Keep("many", new() { DeliveryId = 0, ReceivedAt = Noon }, null, new());
+        await Store.SaveDeliveryAsync("many", new() { DeliveryId = 0, ReceivedAt = Noon }, null, new());
 
-        (await fixture.ScalarAsync("SELECT count(*) FROM hook_deliveries WHERE hook_id = 'many'")).ShouldBe((long)HookDeliveries.MaxKept);
+        (await fixture.ScalarAsync("SELECT count(*) FROM hook_deliveries WHERE hook_id = 'many'")).ShouldBe((long)HookDeliveryStore.MaxDeliveriesPerHook);
     }
 
     private static Hook Hook(string name) =>

@@ -31,9 +31,9 @@ public sealed class HostStoreTests(StorageFixture fixture) : IClassFixture<Stora
             UpdatedBy = "olga",
         };
 
-        (await Store.Save(new(tenant, 0) { Saved = [host] })).ShouldBeTrue();
+        (await Store.SaveAsync(new(tenant, 0) { Saved = [host] })).ShouldBeTrue();
 
-        var inventory = await Store.Load(tenant, default);
+        var inventory = await Store.LoadRegistryAsync(tenant, default);
         inventory.Revision.ShouldBe(1);
         var loaded = inventory.Items["web-1"];
         loaded.HostKeys.ShouldBe(host.HostKeys);
@@ -46,15 +46,15 @@ public sealed class HostStoreTests(StorageFixture fixture) : IClassFixture<Stora
     public async Task OlderRevision_Save_ChangesNothing()
     {
         var tenant = new TenantId("fence");
-        await Store.Save(new(tenant, 0) { Saved = [Host(tenant, "a"), Host(tenant, "b")] });
+        await Store.SaveAsync(new(tenant, 0) { Saved = [Host(tenant, "a"), Host(tenant, "b")] });
 
-        (await Store.Save(new(tenant, 0) { Saved = [Host(tenant, "c")], Removed = [Host(tenant, "a")], Audit = [Entry(tenant)] })).ShouldBeFalse();
-        (await Store.Load(tenant, default)).Items.Keys.ShouldBe(["a", "b"], ignoreOrder: true);
-        (await fixture.Storage.Audit.List(tenant, 10, null, default)).Items.ShouldBeEmpty();
+        (await Store.SaveAsync(new(tenant, 0) { Saved = [Host(tenant, "c")], Removed = [Host(tenant, "a")], Audit = [Entry(tenant)] })).ShouldBeFalse();
+        (await Store.LoadRegistryAsync(tenant, default)).Items.Keys.ShouldBe(["a", "b"], ignoreOrder: true);
+        (await fixture.Storage.Audit.ListEntriesAsync(tenant, 10, null, default)).Items.ShouldBeEmpty();
 
-        (await Store.Save(new(tenant, 1) { Saved = [Host(tenant, "c")], Removed = [Host(tenant, "a")], Audit = [Entry(tenant)] })).ShouldBeTrue();
-        (await Store.Load(tenant, default)).Items.Keys.ShouldBe(["b", "c"], ignoreOrder: true);
-        (await fixture.Storage.Audit.List(tenant, 10, null, default)).Items.Single().Object.ShouldBe("c");
+        (await Store.SaveAsync(new(tenant, 1) { Saved = [Host(tenant, "c")], Removed = [Host(tenant, "a")], Audit = [Entry(tenant)] })).ShouldBeTrue();
+        (await Store.LoadRegistryAsync(tenant, default)).Items.Keys.ShouldBe(["b", "c"], ignoreOrder: true);
+        (await fixture.Storage.Audit.ListEntriesAsync(tenant, 10, null, default)).Items.Single().Object.ShouldBe("c");
     }
 
     [Fact]
@@ -65,8 +65,8 @@ public sealed class HostStoreTests(StorageFixture fixture) : IClassFixture<Stora
         for (var revision = 0; revision < 10; revision++)
         {
             var results = await Task.WhenAll(
-                Store.Save(new(tenant, revision) { Saved = [Host(tenant, "mine")] }),
-                other.Hosts.Save(new(tenant, revision) { Saved = [Host(tenant, "theirs")] }));
+                Store.SaveAsync(new(tenant, revision) { Saved = [Host(tenant, "mine")] }),
+                other.Hosts.SaveAsync(new(tenant, revision) { Saved = [Host(tenant, "theirs")] }));
             results.Count(won => won).ShouldBe(1);
         }
     }
@@ -75,7 +75,7 @@ public sealed class HostStoreTests(StorageFixture fixture) : IClassFixture<Stora
     public async Task ReaderOfOneTenant_QueryThatForgotTheTenant_SeesOnlyItsOwn()
     {
         foreach (var tenant in new TenantId[] { new("red"), new("blue") })
-            await Store.Save(new(tenant, 0) { Saved = [Host(tenant, $"{tenant.Value}-1")] });
+            await Store.SaveAsync(new(tenant, 0) { Saved = [Host(tenant, $"{tenant.Value}-1")] });
 
         foreach (var table in new[] { "hosts", "host_inventories" })
         {

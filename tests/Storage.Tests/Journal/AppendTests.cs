@@ -31,7 +31,7 @@ public sealed class AppendTests(StorageFixture fixture) : IClassFixture<StorageF
             [
                 new()
                 {
-                    AssignmentId = AssignmentId.For(create.Session, 1),
+                    AssignmentId = AssignmentId.ForSession(create.Session, 1),
                     WorkerId = new("w1"),
                     Attempt = 1,
                     Status = "assigned",
@@ -41,13 +41,13 @@ public sealed class AppendTests(StorageFixture fixture) : IClassFixture<StorageF
             Audit = [new(DateTimeOffset.UnixEpoch, "olga", create.Tenant, "session.start", $"{create.Session}", "ok", null, null)],
             Outbox = [new("session.completed", $"n-{create.Session}", "{}"), new("worker.lost", $"l-{create.Session}", "{}")],
         };
-        (await Journal.Append(create)).Outcome.ShouldBe(AppendOutcome.Committed);
-        (await Journal.Append(next)).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await Journal.AppendCommitAsync(create)).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await Journal.AppendCommitAsync(next)).Outcome.ShouldBe(AppendOutcome.Committed);
 
-        var history = await Journal.Load(create.Session);
+        var history = await Journal.LoadHistoryAsync(create.Session);
         history!.Events.Select(e => e.EventId).ShouldBe([1, 2, 3, 4, 5]);
-        (await Journal.LastSeq(create.Session)).ShouldBe(5);
-        EventChain.Check(history.Tenant, create.Session, history.Events, next.Events[^1].Hash).ShouldBeNull();
+        (await Journal.GetLastSequenceAsync(create.Session)).ShouldBe(5);
+        EventChain.FindFirstBreak(history.Tenant, create.Session, history.Events, next.Events[^1].Hash).ShouldBeNull();
         history.Events[4].Payload.ShouldBe(next.Events[2].Payload);
         history.Events[4].CreatedAt.ShouldBe(next.Events[2].CreatedAt);
         history.Static.ShouldBe(create.Row.Static);
@@ -74,8 +74,8 @@ public sealed class AppendTests(StorageFixture fixture) : IClassFixture<StorageF
     [Fact]
     public async Task NoSuchSession_Load_Null()
     {
-        (await Journal.Load(new(404_404_404))).ShouldBeNull();
-        (await Journal.LastSeq(new(404_404_404))).ShouldBe(0);
+        (await Journal.LoadHistoryAsync(new(404_404_404))).ShouldBeNull();
+        (await Journal.GetLastSequenceAsync(new(404_404_404))).ShouldBe(0);
     }
 
     [Fact]
@@ -83,25 +83,25 @@ public sealed class AppendTests(StorageFixture fixture) : IClassFixture<StorageF
     {
         await using var other = await fixture.OpenAsync();
         var last = Create(NewSession());
-        await Journal.Append(last);
+        await Journal.AppendCommitAsync(last);
         for (var turn = 0; turn < 30; turn++)
         {
             var (a, b) = (After(last, 3, "a"), After(last, 2, "b"));
-            var results = await Task.WhenAll(Journal.Append(a).AsTask(), other.Journal.Append(b).AsTask());
+            var results = await Task.WhenAll(Journal.AppendCommitAsync(a).AsTask(), other.Journal.AppendCommitAsync(b).AsTask());
             results.Select(r => r.Outcome).Order().ShouldBe([AppendOutcome.Committed, AppendOutcome.Conflict]);
             last = results[0].Outcome == AppendOutcome.Committed ? a : b;
         }
-        var events = (await Journal.Load(last.Session))!.Events;
+        var events = (await Journal.LoadHistoryAsync(last.Session))!.Events;
         events.Select(e => e.EventId).ShouldBe(Enumerable.Range(1, events.Length).Select(n => (long)n));
-        EventChain.Check(last.Tenant, last.Session, events, last.Events[^1].Hash).ShouldBeNull();
+        EventChain.FindFirstBreak(last.Tenant, last.Session, events, last.Events[^1].Hash).ShouldBeNull();
     }
 
     [Fact]
     public async Task SameSessionTwiceAtOnce_OneStore_SecondConflicts()
     {
         var create = Create(NewSession());
-        await Journal.Append(create);
-        var results = await Task.WhenAll(Journal.Append(After(create, 1, "a")).AsTask(), Journal.Append(After(create, 1, "b")).AsTask());
+        await Journal.AppendCommitAsync(create);
+        var results = await Task.WhenAll(Journal.AppendCommitAsync(After(create, 1, "a")).AsTask(), Journal.AppendCommitAsync(After(create, 1, "b")).AsTask());
         results.Select(r => r.Outcome).Order().ShouldBe([AppendOutcome.Committed, AppendOutcome.Conflict]);
     }
 
@@ -109,8 +109,8 @@ public sealed class AppendTests(StorageFixture fixture) : IClassFixture<StorageF
     public async Task CreatedBefore_CreateAgain_Conflict()
     {
         var create = Create(NewSession());
-        await Journal.Append(create);
-        (await Journal.Append(create)).Outcome.ShouldBe(AppendOutcome.Conflict);
+        await Journal.AppendCommitAsync(create);
+        (await Journal.AppendCommitAsync(create)).Outcome.ShouldBe(AppendOutcome.Conflict);
     }
 
     [Fact]
@@ -118,19 +118,19 @@ public sealed class AppendTests(StorageFixture fixture) : IClassFixture<StorageF
     {
         await using var other = await fixture.OpenAsync();
         var creates = Enumerable.Range(0, 50).Select(_ => Create(NewSession(), "INC-RACE")).ToList();
-        var results = await Task.WhenAll(creates.Select((c, n) => (n % 2 == 0 ? Journal : other.Journal).Append(c).AsTask()));
+        var results = await Task.WhenAll(creates.Select((c, n) => (n % 2 == 0 ? Journal : other.Journal).AppendCommitAsync(c).AsTask()));
         var winner = creates[Array.FindIndex(results, r => r.Outcome == AppendOutcome.Committed)].Session;
         results.Count(r => r.Outcome == AppendOutcome.Committed).ShouldBe(1);
-        results.Where(r => r.Outcome != AppendOutcome.Committed).ShouldAllBe(r => r.Outcome == AppendOutcome.TicketBusy && r.Other == winner);
+        results.Where(r => r.Outcome != AppendOutcome.Committed).ShouldAllBe(r => r.Outcome == AppendOutcome.TicketBusy && r.OtherSession == winner);
     }
 
     [Fact]
     public async Task TicketOfEndedSession_Create_Committed()
     {
         var first = Create(NewSession(), "INC-AGAIN");
-        await Journal.Append(first);
-        await Journal.Append(After(first, state: SessionState.Completed));
-        (await Journal.Append(Create(NewSession(), "INC-AGAIN"))).Outcome.ShouldBe(AppendOutcome.Committed);
+        await Journal.AppendCommitAsync(first);
+        await Journal.AppendCommitAsync(After(first, state: SessionState.Completed));
+        (await Journal.AppendCommitAsync(Create(NewSession(), "INC-AGAIN"))).Outcome.ShouldBe(AppendOutcome.Committed);
     }
 
     [Fact]
@@ -139,60 +139,61 @@ public sealed class AppendTests(StorageFixture fixture) : IClassFixture<StorageF
         await using var other = await fixture.OpenAsync();
         var mark = new IdempotencyMark("key-50", "body", "POST /api/v1/executions");
         var creates = Enumerable.Range(0, 50).Select(n => Create(NewSession(), $"INC-K{n}", mark: mark)).ToList();
-        var results = await Task.WhenAll(creates.Select((c, n) => (n % 2 == 0 ? Journal : other.Journal).Append(c).AsTask()));
+        var results = await Task.WhenAll(creates.Select((c, n) => (n % 2 == 0 ? Journal : other.Journal).AppendCommitAsync(c).AsTask()));
         var winner = creates[Array.FindIndex(results, r => r.Outcome == AppendOutcome.Committed)].Session;
         results.Count(r => r.Outcome == AppendOutcome.Committed).ShouldBe(1);
         results.Where(r => r.Outcome != AppendOutcome.Committed).ShouldAllBe(
-            r => r.Outcome == AppendOutcome.KeyUsed && r.Earlier!.Session == winner && r.Earlier.Status == 201 && r.Earlier.EventId == 2);
+            r => r.Outcome == AppendOutcome.KeyUsed && r.EarlierRequest!.Session == winner && r.EarlierRequest.Status == 201
+                && r.EarlierRequest.EventId == 2);
     }
 
     [Fact]
     public async Task A03_KeyUsedWithOtherBody_Append_AnswersTheFirstDigest()
     {
         var create = Create(NewSession(), mark: new("key-other", "digest-1", "r"));
-        await Journal.Append(create);
+        await Journal.AppendCommitAsync(create);
         var again = After(create) with { Idempotency = new("key-other", "digest-2", "r") };
-        var result = await Journal.Append(again);
+        var result = await Journal.AppendCommitAsync(again);
         result.Outcome.ShouldBe(AppendOutcome.KeyUsed);
-        result.Earlier!.BodyDigest.ShouldBe("digest-1");
-        (await Journal.Load(create.Session))!.Events.Length.ShouldBe(2);
+        result.EarlierRequest!.BodyDigest.ShouldBe("digest-1");
+        (await Journal.LoadHistoryAsync(create.Session))!.Events.Length.ShouldBe(2);
     }
 
     [Fact]
     public async Task A04_SameKeyInAnotherTenant_Create_Independent()
     {
         var mark = new IdempotencyMark("key-tenants", "b", "r");
-        (await Journal.Append(Create(NewSession(), mark: mark))).Outcome.ShouldBe(AppendOutcome.Committed);
-        (await Journal.Append(Create(NewSession(), tenant: new("other"), mark: mark))).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await Journal.AppendCommitAsync(Create(NewSession(), mark: mark))).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await Journal.AppendCommitAsync(Create(NewSession(), tenant: new("other"), mark: mark))).Outcome.ShouldBe(AppendOutcome.Committed);
     }
 
     [Fact]
     public async Task KeyOlderThanADay_CreateAgain_Committed()
     {
         var mark = new IdempotencyMark("key-old", "b", "r");
-        await Journal.Append(Create(NewSession(), mark: mark));
+        await Journal.AppendCommitAsync(Create(NewSession(), mark: mark));
         await fixture.ScalarAsync("UPDATE idempotency_keys SET created_at = created_at - interval '25 hours' WHERE key = 'key-old'");
-        (await Journal.Append(Create(NewSession(), mark: mark))).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await Journal.AppendCommitAsync(Create(NewSession(), mark: mark))).Outcome.ShouldBe(AppendOutcome.Committed);
     }
 
     [Fact]
     public async Task TicketBusyWithKey_Create_LeavesTheKeyFree()
     {
-        await Journal.Append(Create(NewSession(), "INC-KEYFREE"));
+        await Journal.AppendCommitAsync(Create(NewSession(), "INC-KEYFREE"));
         var mark = new IdempotencyMark("key-free", "b", "r");
-        (await Journal.Append(Create(NewSession(), "INC-KEYFREE", mark: mark))).Outcome.ShouldBe(AppendOutcome.TicketBusy);
-        (await Journal.Append(Create(NewSession(), mark: mark))).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await Journal.AppendCommitAsync(Create(NewSession(), "INC-KEYFREE", mark: mark))).Outcome.ShouldBe(AppendOutcome.TicketBusy);
+        (await Journal.AppendCommitAsync(Create(NewSession(), mark: mark))).Outcome.ShouldBe(AppendOutcome.Committed);
     }
 
     [Fact]
     public async Task OneBadAppendAmongMany_Append_HarmsNoOther()
     {
         var creates = Enumerable.Range(0, 40).Select(_ => Create(NewSession())).ToList();
-        await Task.WhenAll(creates.Select(c => Journal.Append(c).AsTask()));
+        await Task.WhenAll(creates.Select(c => Journal.AppendCommitAsync(c).AsTask()));
         var appends = creates.Select(c => After(c)).ToList();
         // Not JSON: the server refuses the whole statement that carries it.
         appends[17] = appends[17] with { Events = [.. appends[17].Events.Select(e => e with { Payload = "{" })] };
-        var tasks = appends.Select(a => Journal.Append(a).AsTask()).ToList();
+        var tasks = appends.Select(a => Journal.AppendCommitAsync(a).AsTask()).ToList();
         await Should.ThrowAsync<InvalidOperationException>(tasks[17]);
         tasks.RemoveAt(17);
         (await Task.WhenAll(tasks)).ShouldAllBe(r => r.Outcome == AppendOutcome.Committed);
@@ -207,34 +208,34 @@ public sealed class AppendTests(StorageFixture fixture) : IClassFixture<StorageF
         var actor = $"with {bad} inside";
         var commit = Create(NewSession());
         commit = commit with { Events = [.. commit.Events.Select(e => e with { Actor = actor })] };
-        await Should.ThrowAsync<ArgumentException>(async () => await Journal.Append(commit));
+        await Should.ThrowAsync<ArgumentException>(async () => await Journal.AppendCommitAsync(commit));
     }
 
     [Fact]
     public async Task GapInEventIds_Append_RefusedBeforeItIsSent()
     {
         var commit = Create(NewSession(), events: 3);
-        await Should.ThrowAsync<ArgumentException>(async () => await Journal.Append(commit with { Events = commit.Events.RemoveAt(1) }));
+        await Should.ThrowAsync<ArgumentException>(async () => await Journal.AppendCommitAsync(commit with { Events = commit.Events.RemoveAt(1) }));
     }
 
     [Fact]
     public async Task QueueFull_Append_Overloaded()
     {
-        await using var small = await fixture.OpenAsync(new() { AppendQueueLimit = 5 });
+        await using var small = await fixture.OpenAsync(new() { MaxQueuedAppends = 5 });
         // The tenth of them cannot be taken while the first are on their way.
-        var results = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => small.Journal.Append(Create(NewSession())).AsTask()));
+        var results = await Task.WhenAll(Enumerable.Range(0, 200).Select(_ => small.Journal.AppendCommitAsync(Create(NewSession())).AsTask()));
         results.ShouldContain(r => r.Outcome == AppendOutcome.Overloaded);
         results.ShouldContain(r => r.Outcome == AppendOutcome.Committed);
-        (await small.Journal.Append(Create(NewSession()))).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await small.Journal.AppendCommitAsync(Create(NewSession()))).Outcome.ShouldBe(AppendOutcome.Committed);
     }
 
     [Fact]
     public async Task OutputOfManyChunks_Load_KeepsOnlyTheLastOfARun()
     {
         var create = Create(NewSession());
-        await Journal.Append(create);
+        await Journal.AppendCommitAsync(create);
         var started = create.Events[0] with { EventType = EventTypes.StepStarted };
-        await Journal.Append(
+        await Journal.AppendCommitAsync(
             After(
                 create,
                 started,
@@ -245,7 +246,7 @@ public sealed class AppendTests(StorageFixture fixture) : IClassFixture<StorageF
                 Output(0, 2, "stdout", "d")
             )
         );
-        var history = await Journal.Load(create.Session);
+        var history = await Journal.LoadHistoryAsync(create.Session);
         history!.Events.Select(e => e.EventId).ShouldBe([1, 2, 3, 6, 7, 8]);
     }
 }

@@ -10,15 +10,15 @@ namespace Cavra.Actors.Storage.Tests.Journal;
 public sealed partial class CommitPlanTests
 {
     [Theory]
-    [InlineData((int)CommitParts.None)]
-    [InlineData((int)CommitParts.Steps)]
+    [InlineData((int)CommitRowKinds.None)]
+    [InlineData((int)CommitRowKinds.Steps)]
     public async Task PlanMadeForEmptyTables_ReadsOnlyTheRowsOfItsSessions(int parts)
     {
         await using var database = await TestDatabase.CreateAsync();
         await database.ExecuteAsync("VACUUM ANALYZE execution_sessions, execution_steps");
         await using var connections = new StorageConnections(_ => (database.OwnerConnectionString, true), new());
-        await using var connection = await connections.OpenAppendAsync(default);
-        var statement = CommitStatements.For((CommitParts)parts);
+        await using var connection = await connections.OpenAppendConnectionAsync(default);
+        var statement = CommitSqlBuilder.GetCommitSql((CommitRowKinds)parts);
         var nulls = string.Join(", ", Enumerable.Repeat("NULL", statement.Count(c => c == '$')));
         await using var explain = new NpgsqlCommand($"PREPARE p AS {statement}; EXPLAIN (FORMAT YAML) EXECUTE p({nulls})", connection);
 

@@ -56,7 +56,7 @@ internal static class Samples
             Session = session,
             Tenant = owner,
             ExpectedSeq = 0,
-            Events = Events(owner, session, 0, EventChain.Genesis(owner, session), events, "created"),
+            Events = Events(owner, session, 0, EventChain.ComputeGenesisHash(owner, session), events, "created"),
             Plan = Plan(),
             Steps = [.. Plan().Steps.Select(s => new StepRow { StepNumber = s.Number, State = StepState.Pending, Planned = s })],
             Idempotency = mark,
@@ -120,7 +120,7 @@ internal static class Samples
         var seq = before.Events[^1].EventId;
         var sealedEvents = events.Select(e =>
         {
-            var stored = EventChain.Seal(hash, e with { SessionId = before.Session, EventId = ++seq });
+            var stored = EventChain.WithChainHash(hash, e with { SessionId = before.Session, EventId = ++seq });
             hash = stored.Hash;
             return stored;
         }).ToImmutableArray();
@@ -133,7 +133,7 @@ internal static class Samples
         var events = ImmutableArray.CreateBuilder<StoredEvent>(count);
         for (var n = 1; n <= count; n++)
         {
-            var stored = EventChain.Seal(hash, new()
+            var stored = EventChain.WithChainHash(hash, new()
             {
                 SessionId = session,
                 EventId = after + n,

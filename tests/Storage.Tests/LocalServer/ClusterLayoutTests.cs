@@ -6,7 +6,7 @@ public sealed class ClusterLayoutTests
 {
     [Fact]
     public void ShortPath_SocketDirectory_LiesWithTheCluster()
-        => ClusterLayout.ChooseSocketDirectory("/srv/cavra/postgres", null).ShouldBe("/srv/cavra/postgres/run");
+        => PostgresFileLayout.ChooseSocketDirectory("/srv/cavra/postgres", null).ShouldBe("/srv/cavra/postgres/run");
 
     [Theory]
     [InlineData("/srv/with blank/postgres")]
@@ -14,32 +14,32 @@ public sealed class ClusterLayoutTests
     [InlineData("/srv/with'quote/postgres")]
     [InlineData("/srv/grün/postgres")]
     public void AwkwardPath_SocketDirectory_LiesElsewhere(string home)
-        => ClusterLayout.ChooseSocketDirectory(home, null).ShouldStartWith("/tmp/cavra-");
+        => PostgresFileLayout.ChooseSocketDirectory(home, null).ShouldStartWith("/tmp/cavra-");
 
     [Fact]
     public void PathsAroundTheLimit_SocketPath_NeverLongerThan107Bytes()
     {
         for (var length = 60; length < 130; length++)
         {
-            var directory = ClusterLayout.ChooseSocketDirectory("/" + new string('a', length), null);
-            Encoding.UTF8.GetByteCount($"{directory}/.s.PGSQL.5432").ShouldBeLessThanOrEqualTo(ClusterLayout.MaxSocketPathBytes);
+            var directory = PostgresFileLayout.ChooseSocketDirectory("/" + new string('a', length), null);
+            Encoding.UTF8.GetByteCount($"{directory}/.s.PGSQL.5432").ShouldBeLessThanOrEqualTo(PostgresFileLayout.MaxSocketPathBytes);
         }
-        ClusterLayout.ChooseSocketDirectory("/" + new string('a', 88), null).ShouldEndWith("/run");
-        ClusterLayout.ChooseSocketDirectory("/" + new string('a', 89), null).ShouldStartWith("/tmp/");
+        PostgresFileLayout.ChooseSocketDirectory("/" + new string('a', 88), null).ShouldEndWith("/run");
+        PostgresFileLayout.ChooseSocketDirectory("/" + new string('a', 89), null).ShouldStartWith("/tmp/");
     }
 
     [Fact]
     public void TwoLongPaths_SocketDirectories_Differ() =>
-        ClusterLayout
+        PostgresFileLayout
             .ChooseSocketDirectory("/" + new string('a', 200), null)
-            .ShouldNotBe(ClusterLayout.ChooseSocketDirectory("/" + new string('b', 200), null));
+            .ShouldNotBe(PostgresFileLayout.ChooseSocketDirectory("/" + new string('b', 200), null));
 
     [Fact]
     public void FolderMadeUnderAStrictUmask_MakePassable_LetsTheServersUserThrough()
     {
         // Temporary folders have mode 0700, as all of root's have with the umask 077.
         var folder = Directory.CreateTempSubdirectory("cavra-passable-").FullName;
-        ClusterLayout.MakePassable(folder);
+        PostgresFileLayout.CreateTraversableDirectory(folder);
         File.GetUnixFileMode(folder).ShouldBe((UnixFileMode)0b111_001_001);
         Directory.Delete(folder);
     }

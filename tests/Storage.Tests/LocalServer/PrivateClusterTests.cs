@@ -22,7 +22,7 @@ public sealed class PrivateClusterTests : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        await PrivateCluster.RemoveAsync(_data, NullLogger.Instance, TimeProvider.System);
+        await PrivatePostgresCluster.StopAndDeleteAsync(_data, NullLogger.Instance, TimeProvider.System);
         Directory.Delete(_data, recursive: true);
     }
 
@@ -48,7 +48,7 @@ public sealed class PrivateClusterTests : IAsyncLifetime
     public async Task HostKilled_StartAgain_AdoptsTheRunningServer()
     {
         // A shared cluster keeps running, as the server does when its host is killed.
-        var before = await StartAsync(o => o with { Shared = true });
+        var before = await StartAsync(o => o with { IsShared = true });
         await before.DisposeAsync();
         await using var after = await StartAsync();
         after.WasAdopted.ShouldBeTrue();
@@ -140,7 +140,7 @@ public sealed class PrivateClusterTests : IAsyncLifetime
         }
         finally
         {
-            await PrivateCluster.RemoveAsync(deep, NullLogger.Instance, TimeProvider.System);
+            await PrivatePostgresCluster.StopAndDeleteAsync(deep, NullLogger.Instance, TimeProvider.System);
         }
     }
 
@@ -152,7 +152,7 @@ public sealed class PrivateClusterTests : IAsyncLifetime
         {
             await using (var cluster = await StartAsync(o => o with { DataDirectory = closed }))
             {
-                cluster.Note.ShouldNotBeNull().ShouldContain(cluster.Home);
+                cluster.LocationWarning.ShouldNotBeNull().ShouldContain(cluster.Home);
                 cluster.Home.ShouldNotStartWith(closed);
                 await ExecuteAsync(cluster, "CREATE TABLE kept (n int)");
             }
@@ -161,7 +161,7 @@ public sealed class PrivateClusterTests : IAsyncLifetime
         }
         finally
         {
-            await PrivateCluster.RemoveAsync(closed, NullLogger.Instance, TimeProvider.System);
+            await PrivatePostgresCluster.StopAndDeleteAsync(closed, NullLogger.Instance, TimeProvider.System);
         }
     }
 
@@ -179,7 +179,8 @@ public sealed class PrivateClusterTests : IAsyncLifetime
             var error = await Should.ThrowAsync<StorageStartException>(() => StartAsync(o => o with { DataDirectory = copy }));
             error.Code.ShouldBe("database_of_another_directory");
             error.Message.ShouldContain(closed);
-            await Should.ThrowAsync<StorageStartException>(() => PrivateCluster.RemoveAsync(copy, NullLogger.Instance, TimeProvider.System));
+            await Should.ThrowAsync<StorageStartException>(
+                () => PrivatePostgresCluster.StopAndDeleteAsync(copy, NullLogger.Instance, TimeProvider.System));
 
             Directory.Move(closed, moved);
             await using var again = await StartAsync(o => o with { DataDirectory = moved });
@@ -187,7 +188,7 @@ public sealed class PrivateClusterTests : IAsyncLifetime
         }
         finally
         {
-            await PrivateCluster.RemoveAsync(moved, NullLogger.Instance, TimeProvider.System);
+            await PrivatePostgresCluster.StopAndDeleteAsync(moved, NullLogger.Instance, TimeProvider.System);
         }
     }
 
@@ -200,7 +201,7 @@ public sealed class PrivateClusterTests : IAsyncLifetime
         await using (var cluster = await StartAsync(o => o with { DataDirectory = link }))
             (await ScalarAsync(cluster, "SELECT 1")).ShouldBe(1);
         // Its process ends an instant after the file.
-        PostmasterFile.Running(Path.Combine(link, "postgres", "pgdata")).ShouldBeNull();
+        PostmasterPidFile.ReadIfRunning(Path.Combine(link, "postgres", "pgdata")).ShouldBeNull();
     }
 
     [Fact]
@@ -219,15 +220,15 @@ public sealed class PrivateClusterTests : IAsyncLifetime
         await using var again = await StartAsync();
     }
 
-    private Task<PrivateCluster> StartAsync(Func<PrivateClusterOptions, PrivateClusterOptions>? change = null, ILogger? log = null)
+    private Task<PrivatePostgresCluster> StartAsync(Func<PrivatePostgresOptions, PrivatePostgresOptions>? change = null, ILogger? log = null)
     {
-        var options = new PrivateClusterOptions { DataDirectory = _data };
-        return PrivateCluster.StartAsync(change?.Invoke(options) ?? options, log ?? NullLogger.Instance, TimeProvider.System);
+        var options = new PrivatePostgresOptions { DataDirectory = _data };
+        return PrivatePostgresCluster.StartAsync(change?.Invoke(options) ?? options, log ?? NullLogger.Instance, TimeProvider.System);
     }
 
-    private static async Task ExecuteAsync(PrivateCluster cluster, string sql) => await ScalarAsync(cluster, sql);
+    private static async Task ExecuteAsync(PrivatePostgresCluster cluster, string sql) => await ScalarAsync(cluster, sql);
 
-    private static async Task<object?> ScalarAsync(PrivateCluster cluster, string sql)
+    private static async Task<object?> ScalarAsync(PrivatePostgresCluster cluster, string sql)
     {
         await using var connection = new NpgsqlConnection(cluster.OwnerConnectionString + ";Pooling=false");
         await connection.OpenAsync();

@@ -10,15 +10,15 @@ public sealed class ServerBinariesTests
     [InlineData("pg_ctl (PostgreSQL) 9.6.24", 9)]
     [InlineData("something else", null)]
     [InlineData("", null)]
-    public void VersionText_ParseMajor_FindsIt(string output, int? major) => ServerBinaries.ParseMajor(output).ShouldBe(major);
+    public void VersionText_ParseMajor_FindsIt(string output, int? major) => PostgresBinaries.ParseMajorVersion(output).ShouldBe(major);
 
     [Fact]
     public void SeveralVersions_Choose_TakesTheNewest()
-        => ServerBinaries.Choose([new("/a", 15), new("/b", 17), new("/c", 16)], null, null).Directory.ShouldBe("/b");
+        => PostgresBinaries.SelectVersion([new("/a", 15), new("/b", 17), new("/c", 16)], null, null).Directory.ShouldBe("/b");
 
     [Fact]
     public void ExistingCluster_Choose_TakesItsOwnVersion()
-        => ServerBinaries.Choose([new("/a", 15), new("/b", 17)], 15, null).Directory.ShouldBe("/a");
+        => PostgresBinaries.SelectVersion([new("/a", 15), new("/b", 17)], 15, null).Directory.ShouldBe("/a");
 
     [Theory]
     [InlineData(new int[0], null, "server_missing", "postgresql-15")]
@@ -27,7 +27,7 @@ public sealed class ServerBinariesTests
     public void NothingFits_Choose_NamesTheDebianPackage(int[] versions, int? required, string code, string package)
     {
         var error = Should.Throw<StorageStartException>(() =>
-            ServerBinaries.Choose([.. versions.Select(v => new ServerBinaries("/x", v))], required, null)
+            PostgresBinaries.SelectVersion([.. versions.Select(v => new PostgresBinaries("/x", v))], required, null)
         );
         error.Code.ShouldBe(code);
         error.Message.ShouldContain(package);
@@ -35,7 +35,7 @@ public sealed class ServerBinariesTests
 
     [Fact]
     public async Task EmptyFolder_Find_SaysWhatToInstall() =>
-        (await Should.ThrowAsync<StorageStartException>(() => ServerBinaries.FindAsync("/nonexistent", null, default))).Code.ShouldBe(
+        (await Should.ThrowAsync<StorageStartException>(() => PostgresBinaries.FindInstalledAsync("/nonexistent", null, default))).Code.ShouldBe(
             "server_missing"
         );
 }

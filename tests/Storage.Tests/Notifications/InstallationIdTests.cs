@@ -6,8 +6,8 @@ public sealed class InstallationIdTests(StorageFixture fixture) : IClassFixture<
     public async Task HostsOfOneDatabase_ReadTheSameId()
     {
         await using var second = await fixture.OpenAsync();
-        var id = await fixture.Storage.Notifications.InstallationId();
+        var id = await fixture.Storage.Notifications.GetInstallationIdAsync();
         Guid.Parse(id).ShouldNotBe(Guid.Empty);
-        (await second.Notifications.InstallationId()).ShouldBe(id);
+        (await second.Notifications.GetInstallationIdAsync()).ShouldBe(id);
     }
 }

@@ -50,13 +50,13 @@ public sealed class AuditSearchTests(StorageFixture fixture) : IClassFixture<Sto
         await Write(tenant, 0, "olga", "rare", "x", "ok");
         for (var n = 1; n <= 10; n++) await Write(tenant, n, "olga", "usual", "x", "ok");
         await using var connections = new StorageConnections(role => (fixture.Database.ConnectionStringFor(role), false), new());
-        var search = new AuditSearch(new(connections), mostLooked: 4);
+        var search = new AuditLogSearcher(new(connections), maxScanned: 4);
 
-        var first = await search.Search(tenant, new() { Action = "rare" }, 50, null, default);
+        var first = await search.SearchAsync(tenant, new() { Action = "rare" }, 50, null, default);
 
         (first.Items.Length, first.NextCursor is null).ShouldBe((0, false));
-        var second = await search.Search(tenant, new() { Action = "rare" }, 50, first.NextCursor, default);
-        (await search.Search(tenant, new() { Action = "rare" }, 50, second.NextCursor, default)).Items.ShouldHaveSingleItem();
+        var second = await search.SearchAsync(tenant, new() { Action = "rare" }, 50, first.NextCursor, default);
+        (await search.SearchAsync(tenant, new() { Action = "rare" }, 50, second.NextCursor, default)).Items.ShouldHaveSingleItem();
     }
 
     [Theory]
@@ -64,17 +64,17 @@ public sealed class AuditSearchTests(StorageFixture fixture) : IClassFixture<Sto
     [InlineData("MTI")]
     [InlineData("OTk5OTk5OTk5OTk5OTk5OTk5OXwx")]
     public Task CursorOfSomethingElse_IsRefused(string cursor) => Should.ThrowAsync<BadCursorException>(() =>
-        fixture.Storage.AuditSearch.Search(new("demo"), new(), 1, cursor, default));
+        fixture.Storage.AuditSearch.SearchAsync(new("demo"), new(), 1, cursor, default));
 
     private Task Write(TenantId tenant, int minute, string actor, string action, string what, string outcome, string? detail = null) =>
-        fixture.Storage.Audit.Write(new(Noon.AddMinutes(minute), actor, tenant, action, what, outcome, null, null, detail), default);
+        fixture.Storage.Audit.WriteEntryAsync(new(Noon.AddMinutes(minute), actor, tenant, action, what, outcome, null, null, detail), default);
 
     private async Task<List<string>> Find(TenantId tenant, AuditFilter filter, int limit = 50)
     {
         var (found, cursor) = (new List<string>(), (string?)null);
         do
         {
-            var page = await fixture.Storage.AuditSearch.Search(tenant, filter, limit, cursor, default);
+            var page = await fixture.Storage.AuditSearch.SearchAsync(tenant, filter, limit, cursor, default);
             found.AddRange(page.Items.Select(e => e.Action));
             cursor = page.NextCursor;
         }

@@ -13,9 +13,9 @@ public sealed class FairShareTests(StorageFixture fixture) : IClassFixture<Stora
     {
         await using var connections = new StorageConnections(
             role => (fixture.Database.ConnectionStringFor(role), false), new() { ReadConnections = 4, CommandTimeout = TimeSpan.FromSeconds(2) });
-        var reads = new DatabaseReads(connections);
+        var reads = new DatabaseExecutor(connections);
         var held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var greedy = Enumerable.Range(0, 2).Select(_ => reads.AsTenantAsync(new("greedy"), DatabaseReads.Sql("SELECT 1"), async (_, _) =>
+        var greedy = Enumerable.Range(0, 2).Select(_ => reads.QueryAsTenantAsync(new("greedy"), DatabaseExecutor.CreateCommand("SELECT 1"), async (_, _) =>
         {
             await held.Task;
             return 1;
@@ -23,11 +23,12 @@ public sealed class FairShareTests(StorageFixture fixture) : IClassFixture<Stora
 
         await Should.ThrowAsync<StoreUnavailableException>(() => ReadAsync("greedy"));
         (await ReadAsync("modest")).ShouldBe(1);
-        (await fixture.Storage.Journal.Append(Create(NewSession()))).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await fixture.Storage.Journal.AppendCommitAsync(Create(NewSession()))).Outcome.ShouldBe(AppendOutcome.Committed);
         held.SetResult();
         await Task.WhenAll(greedy);
         (await ReadAsync("greedy")).ShouldBe(1);
 
-        Task<int> ReadAsync(string tenant) => reads.AsTenantAsync(new(tenant), DatabaseReads.Sql("SELECT 1"), (_, _) => Task.FromResult(1), default);
+        Task<int> ReadAsync(string tenant) =>
+            reads.QueryAsTenantAsync(new(tenant), DatabaseExecutor.CreateCommand("SELECT 1"), (_, _) => Task.FromResult(1), default);
     }
 }

@@ -13,8 +13,8 @@ public sealed class HousekeepingTests(StorageFixture fixture) : IClassFixture<St
             SELECT 't', 'k' || n, 'r', 'b', 200, now() - CASE WHEN n % 10 = 0 THEN interval '1 hour' ELSE interval '25 hours' END FROM generate_series(1, 12000) n
             """);
         await using var connections = new StorageConnections(role => (fixture.Database.ConnectionStringFor(role), false), new());
-        await using var housekeeping = new Housekeeping(new(connections), new(), TimeProvider.System);
-        (await housekeeping.SweepAsync(default)).ShouldBe(10800);
+        await using var housekeeping = new ExpiredDataCleaner(new(connections), new(), TimeProvider.System);
+        (await housekeeping.DeleteExpiredAsync(default)).ShouldBe(10800);
         (await fixture.ScalarAsync("SELECT count(*) FROM idempotency_keys WHERE tenant_id = 't'")).ShouldBe(1200L);
     }
 
@@ -28,8 +28,8 @@ public sealed class HousekeepingTests(StorageFixture fixture) : IClassFixture<St
                 ('dead', NULL, now() - interval '29 days'), ('long dead', NULL, now() - interval '31 days')) n(key, delivered_at, dead_at)
             """);
         await using var connections = new StorageConnections(role => (fixture.Database.ConnectionStringFor(role), false), new());
-        await using var housekeeping = new Housekeeping(new(connections), new(), TimeProvider.System);
-        await housekeeping.SweepAsync(default);
+        await using var housekeeping = new ExpiredDataCleaner(new(connections), new(), TimeProvider.System);
+        await housekeeping.DeleteExpiredAsync(default);
         (await fixture.ScalarAsync("SELECT string_agg(key, ',' ORDER BY key) FROM outbox WHERE tenant_id = 'sweep'")).ShouldBe("dead,fresh,waits");
     }
 
@@ -43,8 +43,8 @@ public sealed class HousekeepingTests(StorageFixture fixture) : IClassFixture<St
             SELECT 'sweep', 'ci', now() - n * interval '1 hour', '{}' FROM (VALUES (1), (23), (25), (49)) v(n)
             """);
         await using var connections = new StorageConnections(role => (fixture.Database.ConnectionStringFor(role), false), new());
-        await using var housekeeping = new Housekeeping(new(connections), new(), TimeProvider.System);
-        await housekeeping.SweepAsync(default);
+        await using var housekeeping = new ExpiredDataCleaner(new(connections), new(), TimeProvider.System);
+        await housekeeping.DeleteExpiredAsync(default);
         (await fixture.ScalarAsync("SELECT count(*) FROM account_starts WHERE tenant_id = 'sweep'")).ShouldBe(2L);
     }
 }

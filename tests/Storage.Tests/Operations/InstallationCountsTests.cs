@@ -21,17 +21,17 @@ public sealed class InstallationCountsTests(StorageFixture fixture) : IClassFixt
                 ("gone", WorkerState.Offline),
             }
         )
-            await fixture.Storage.Workers.Save(Worker(name, state), []);
+            await fixture.Storage.Workers.SaveWorkerAsync(Worker(name, state), []);
         await Session("busy", SessionState.Executing);
         await Session("busy", SessionState.WaitingForApproval);
         await Session("waits", SessionState.WaitingForApproval);
         await Session("gone", SessionState.Executing);
 
-        var counts = await fixture.Storage.Counts.Read(CancellationToken.None);
+        var counts = await fixture.Storage.Counts.ReadCountsAsync(CancellationToken.None);
 
         counts
             .Where(c => c.Gauge == "workers_registered")
-            .Select(c => (c.Of, c.Value))
+            .Select(c => (c.LabelValue, c.Value))
             .Order()
             .ShouldBe([("assigned", 1), ("executing", 1), ("idle", 1), ("offline", 1)]);
     }
@@ -39,9 +39,9 @@ public sealed class InstallationCountsTests(StorageFixture fixture) : IClassFixt
     private async Task Session(string worker, SessionState state)
     {
         var created = Create(NewSession());
-        await fixture.Storage.Journal.Append(created);
+        await fixture.Storage.Journal.AppendCommitAsync(created);
         var next = After(created, state: state);
-        await fixture.Storage.Journal.Append(next with { Row = next.Row with { WorkerId = new(worker) } });
+        await fixture.Storage.Journal.AppendCommitAsync(next with { Row = next.Row with { WorkerId = new(worker) } });
     }
 
     private static WorkerRecord Worker(string id, WorkerState state) =>

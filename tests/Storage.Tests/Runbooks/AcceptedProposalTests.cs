@@ -20,7 +20,7 @@ public sealed class AcceptedProposalTests(StorageFixture fixture) : IClassFixtur
 
         (await Add("prop-declined", version: 1)).ShouldBe(AppendOutcome.Conflict);
 
-        (await fixture.Storage.Runbooks.Load(Tenant, "prop-declined", null)).ShouldBeNull();
+        (await fixture.Storage.Runbooks.LoadVersionAsync(Tenant, "prop-declined", null)).ShouldBeNull();
         (await State("prop-declined")).ShouldBe(ProposalState.Declined);
     }
 
@@ -54,7 +54,7 @@ public sealed class AcceptedProposalTests(StorageFixture fixture) : IClassFixtur
 
     private async Task<ProposalState> State(string id) => (await fixture.Storage.RunbookProposals.FindAsync(Tenant, id, default))!.State;
 
-    private ValueTask<AppendOutcome> Add(string? proposal, int version, string? runbook = null) => fixture.Storage.Runbooks.Add(
+    private ValueTask<AppendOutcome> Add(string? proposal, int version, string? runbook = null) => fixture.Storage.Runbooks.AddVersionAsync(
         Tenant,
         new(runbook ?? proposal ?? "free", version, "digest", "text", "application/yaml", "{}", Noon, "ada"),
         Entry("runbook.put"),

@@ -23,28 +23,28 @@ public sealed class EarlierFormatTests
         await using var storage = await Open(database);
         var tenant = new TenantId("demo");
 
-        var sessions = (await storage.Sessions.List(tenant, new(), default)).Items;
+        var sessions = (await storage.Sessions.ListSessionsAsync(tenant, new(), default)).Items;
         sessions.ShouldNotBeEmpty();
         foreach (var session in sessions)
             SessionHistoryFold
-                .View((await storage.Journal.Load(session.SessionId)).ShouldNotBeNull())
+                .BuildView((await storage.Journal.LoadHistoryAsync(session.SessionId)).ShouldNotBeNull())
                 .ShouldNotBeNull()
                 .State.ShouldBe(session.State);
 
-        var approvals = await storage.Recovery.OpenApprovals(null, 100);
+        var approvals = await storage.Recovery.ListOpenApprovalsAsync(null, 100);
         approvals.ShouldNotBeEmpty();
         foreach (var id in approvals)
         {
-            var task = (await storage.Approvals.Load(id)).ShouldNotBeNull();
-            (await storage.Approvals.Save(task with { Version = task.Version + 1 }, [], [])).ShouldBe(AppendOutcome.Committed);
+            var task = (await storage.Approvals.LoadApprovalAsync(id)).ShouldNotBeNull();
+            (await storage.Approvals.SaveApprovalAsync(task with { Version = task.Version + 1 }, [], [])).ShouldBe(AppendOutcome.Committed);
         }
 
-        foreach (var worker in await storage.Workers.All())
-            (await storage.Workers.Save(worker with { Version = worker.Version + 1 }, [])).ShouldBe(AppendOutcome.Committed);
-        foreach (var access in await storage.BreakGlass.Open(tenant))
-            (await storage.BreakGlass.Save(access with { Version = access.Version + 1 }, [], [])).ShouldBe(AppendOutcome.Committed);
-        (await storage.Runbooks.Newest(tenant)).ShouldNotBeEmpty();
-        (await storage.Credentials.All(default)).ShouldNotBeEmpty();
+        foreach (var worker in await storage.Workers.ListWorkersAsync())
+            (await storage.Workers.SaveWorkerAsync(worker with { Version = worker.Version + 1 }, [])).ShouldBe(AppendOutcome.Committed);
+        foreach (var access in await storage.BreakGlass.ListOpenItemsAsync(tenant))
+            (await storage.BreakGlass.SaveItemAsync(access with { Version = access.Version + 1 }, [], [])).ShouldBe(AppendOutcome.Committed);
+        (await storage.Runbooks.ListLatestVersionsAsync(tenant)).ShouldNotBeEmpty();
+        (await storage.Credentials.ListForAllTenantsAsync(default)).ShouldNotBeEmpty();
     }
 
     [Theory]
@@ -55,8 +55,8 @@ public sealed class EarlierFormatTests
         await using var database = await Restore(format);
         await using var storage = await Open(database);
         var tenant = new TenantId("demo");
-        var runs = await storage.PastRuns.Page(tenant, default, new(0), 1000, default);
-        var plans = await storage.PastRuns.Plans(tenant, [.. runs.Select(r => r.PlanDigest).Distinct()], default);
+        var runs = await storage.PastSessions.ListSessionsAsync(tenant, default, new(0), 1000, default);
+        var plans = await storage.PastSessions.GetPlansByDigestAsync(tenant, [.. runs.Select(r => r.PlanDigest).Distinct()], default);
 
         var byCommand = Try("[{id: none, effect: deny, reason: Nothing runs., programs: ['*'], profiles: [dev-flex]}]");
         var byPerson = Try("[]\nrequirements: [{id: people, when: requester.kind == 'person', reads: true, deny: No}]");
@@ -67,9 +67,9 @@ public sealed class EarlierFormatTests
 
         PolicyTrialReport Try(string rules)
         {
-            var trial = new PolicyTrial(PolicyData.Load(None + "[]", out _)!, PolicyData.Load(None + rules, out _)!);
-            foreach (var run in runs) trial.Add(run, plans[run.PlanDigest]);
-            return trial.Report(default, isComplete: true);
+            var trial = new PolicyTrialComparer(PolicyData.Load(None + "[]", out _)!, PolicyData.Load(None + rules, out _)!);
+            foreach (var run in runs) trial.AddSession(run, plans[run.PlanDigest]);
+            return trial.BuildReport(default, isComplete: true);
         }
     }
 
@@ -77,5 +77,5 @@ public sealed class EarlierFormatTests
         StoredFormats.RestoreAsync(StoredFormats.All.Single(f => Path.GetFileName(f) == format));
 
     private static Task<PostgresStorage> Open(TestDatabase database) => PostgresStorage.OpenAsync(
-        database.OwnerConnectionString, new(), history => SessionHistoryFold.View(history), TimeProvider.System, NullLoggerFactory.Instance);
+        database.OwnerConnectionString, new(), history => SessionHistoryFold.BuildView(history), TimeProvider.System, NullLoggerFactory.Instance);
 }

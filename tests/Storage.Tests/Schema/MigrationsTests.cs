@@ -22,7 +22,7 @@ public sealed class MigrationsTests
     {
         await using var database = await TestDatabase.CreateAsync();
         await ApplyAsync(database);
-        (await CountAsync(database)).ShouldBe(Migrations.Embedded.Count);
+        (await CountAsync(database)).ShouldBe(SchemaMigrator.EmbeddedMigrations.Count);
     }
 
     [Fact]
@@ -30,7 +30,7 @@ public sealed class MigrationsTests
     {
         await using var database = await TestDatabase.CreateAsync(migrated: false);
         await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(() => ApplyAsync(database))));
-        (await CountAsync(database)).ShouldBe(Migrations.Embedded.Count);
+        (await CountAsync(database)).ShouldBe(SchemaMigrator.EmbeddedMigrations.Count);
     }
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class MigrationsTests
         await using var database = await TestDatabase.CreateAsync(migrated: false);
         var migration = new Migration(1, "0001_bad", "CREATE TABLE kept (a int); SELECT 1/0;", "c");
         var error = await Should.ThrowAsync<StorageStartException>(
-            () => Migrations.ApplyAsync(database.OwnerConnectionString, [migration], NullLogger.Instance, CancellationToken.None));
+            () => SchemaMigrator.ApplyMigrationsAsync(database.OwnerConnectionString, [migration], NullLogger.Instance, CancellationToken.None));
         error.Code.ShouldBe("migration_failed");
         await using var connection = await OpenAsync(database);
         await using var command = new NpgsqlCommand("SELECT to_regclass('kept') IS NULL", connection);
@@ -69,7 +69,8 @@ public sealed class MigrationsTests
     {
         await using var database = await TestDatabase.CreateAsync();
         var absent = new NpgsqlConnectionStringBuilder(database.OwnerConnectionString) { Database = "absent" }.ConnectionString;
-        var error = await Should.ThrowAsync<StorageStartException>(() => Migrations.ApplyAsync(absent, NullLogger.Instance, CancellationToken.None));
+        var error = await Should.ThrowAsync<StorageStartException>(
+            () => SchemaMigrator.ApplyMigrationsAsync(absent, NullLogger.Instance, CancellationToken.None));
         error.Code.ShouldBe("database_missing");
         error.Message.ShouldContain("createdb");
     }
@@ -81,7 +82,7 @@ public sealed class MigrationsTests
     public async Task BadSetting_Apply_SaysWhatToDoWithoutThePassword(string connectionString, string code)
     {
         var error = await Should.ThrowAsync<StorageStartException>(
-            () => Migrations.ApplyAsync(connectionString, NullLogger.Instance, CancellationToken.None));
+            () => SchemaMigrator.ApplyMigrationsAsync(connectionString, NullLogger.Instance, CancellationToken.None));
         error.Code.ShouldBe(code);
         error.ToString().ShouldNotContain("hunter2");
     }
@@ -89,14 +90,14 @@ public sealed class MigrationsTests
     [Fact]
     public void OlderServer_RequireVersion_NamesTheDebianPackage()
     {
-        var error = Should.Throw<StorageStartException>(() => DatabaseCheck.RequireVersion(new Version(13, 4)));
+        var error = Should.Throw<StorageStartException>(() => DatabaseStartupChecker.EnsureSupportedVersion(new Version(13, 4)));
         error.Code.ShouldBe("server_too_old");
         error.Message.ShouldContain("postgresql-15");
-        Should.NotThrow(() => DatabaseCheck.RequireVersion(new Version(15, 0)));
+        Should.NotThrow(() => DatabaseStartupChecker.EnsureSupportedVersion(new Version(15, 0)));
     }
 
     private static Task ApplyAsync(TestDatabase database)
-        => Migrations.ApplyAsync(database.OwnerConnectionString + ";Pooling=false", NullLogger.Instance, CancellationToken.None);
+        => SchemaMigrator.ApplyMigrationsAsync(database.OwnerConnectionString + ";Pooling=false", NullLogger.Instance, CancellationToken.None);
 
     private static async Task<NpgsqlConnection> OpenAsync(TestDatabase database)
     {

@@ -85,8 +85,8 @@ public sealed class OrdinaryLoginTests
     {
         await using var storage = await OpenAsync(database);
         var session = NewSession();
-        (await storage.Journal.Append(Create(session))).Outcome.ShouldBe(Cavra.Actors.Journal.AppendOutcome.Committed);
-        (await storage.Sessions.List(Tenant, new(), default)).Items.ShouldNotBeEmpty();
+        (await storage.Journal.AppendCommitAsync(Create(session))).Outcome.ShouldBe(Cavra.Actors.Journal.AppendOutcome.Committed);
+        (await storage.Sessions.ListSessionsAsync(Tenant, new(), default)).Items.ShouldNotBeEmpty();
         return (string)(await ScalarAsync(storage.WriterConnectionString, "SELECT current_user::text"))!;
     }
 

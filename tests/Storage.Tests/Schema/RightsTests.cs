@@ -55,7 +55,7 @@ public sealed class RightsTests(StorageFixture fixture) : IClassFixture<StorageF
     public async Task Reader_QueryThatForgotTheTenant_SeesOnlyItsOwn(string table)
     {
         foreach (var tenant in new[] { "red", "blue" })
-            await fixture.Storage.Journal.Append(Create(NewSession(), tenant: new(tenant), mark: new($"rls-{table}", "b", "r")) with
+            await fixture.Storage.Journal.AppendCommitAsync(Create(NewSession(), tenant: new(tenant), mark: new($"rls-{table}", "b", "r")) with
             {
                 Audit = [new(DateTimeOffset.UnixEpoch, "a", new(tenant), "x", "y", "ok", null, null)],
             });
@@ -97,10 +97,10 @@ public sealed class RightsTests(StorageFixture fixture) : IClassFixture<StorageF
     {
         // As with CAVRA_DATABASE: one login, a superuser here, that takes on the roles.
         await using var connections = new Connections.StorageConnections(_ => (fixture.Database.OwnerConnectionString, true), new());
-        (await RoleAsync(connections.Reads)).ShouldBe("cavra_app");
-        (await RoleAsync(connections.Reads)).ShouldBe("cavra_app", "a connection that came back from the pool");
-        (await RoleAsync(connections.Store)).ShouldBe("cavra_writer");
-        await using var append = await connections.OpenAppendAsync(default);
+        (await RoleAsync(connections.TenantDataSource)).ShouldBe("cavra_app");
+        (await RoleAsync(connections.TenantDataSource)).ShouldBe("cavra_app", "a connection that came back from the pool");
+        (await RoleAsync(connections.SystemDataSource)).ShouldBe("cavra_writer");
+        await using var append = await connections.OpenAppendConnectionAsync(default);
         await using var command = new NpgsqlCommand("SELECT current_user", append);
         (await command.ExecuteScalarAsync()).ShouldBe("cavra_writer");
     }

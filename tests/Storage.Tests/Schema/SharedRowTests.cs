@@ -30,20 +30,23 @@ public sealed class SharedRowTests
             (await database.ReadAsync($"SELECT {Event} FROM {source} ORDER BY 1")).ShouldBe(events);
         foreach (var source in new[] { "execution_sessions", "session_positions" })
             (await database.ReadAsync($"SELECT {Position} FROM {source} ORDER BY 1")).ShouldBe(positions);
-        foreach (var run in (await storage.Sessions.List(Tenant, new(), default)).Items) (await storage.Chains.Check(run.SessionId)).ShouldBeNull();
+        foreach (var run in (await storage.Sessions.ListSessionsAsync(Tenant, new(), default)).Items)
+            (await storage.ChainVerifier.FindChainBreakAsync(run.SessionId)).ShouldBeNull();
     }
 
     [Fact]
     public async Task BacklogNotYetSplit_EventsAreReadFromEveryPosition_AndTheRestIsSplitInTheBackground()
     {
         await using var database = await StoredFormats.RestoreAsync(StoredFormats.Get(6));
-        var layout = await Migrations.ApplyAsync(database.OwnerConnectionString, Migrations.Embedded, NullLogger.Instance, default);
+        var layout = await SchemaMigrator.ApplyMigrationsAsync(
+            database.OwnerConnectionString, SchemaMigrator.EmbeddedMigrations, NullLogger.Instance, default);
         await database.ExecuteAsync("DELETE FROM shared_row_backlog");
         await using var storage = await OpenAsync(database);
-        var all = await storage.Sessions.Events(Tenant, new(1), 0, 1000, 1 << 20, default);
+        var all = await storage.Sessions.ReadEventsAsync(Tenant, new(1), 0, 1000, 1 << 20, default);
         all.Select(e => e.EventId).ShouldBe(Enumerable.Range(1, all.Length).Select(n => (long)n));
         for (var since = 0; since < all.Length; since++)
-            (await storage.Sessions.Events(Tenant, new(1), since, 1, 1 << 20, default)).ShouldHaveSingleItem().Payload.ShouldBe(all[since].Payload);
+            (await storage.Sessions.ReadEventsAsync(Tenant, new(1), since, 1, 1 << 20, default))
+                .ShouldHaveSingleItem().Payload.ShouldBe(all[since].Payload);
         (await database.ReadAsync(SharedRuns)).ShouldContain("1");
         // Newer runs use up the batches of the start.
         await database.ExecuteAsync($"""
@@ -51,16 +54,16 @@ public sealed class SharedRowTests
                 environment, environment_profile, sandbox_profile, requested_by, created_at, state, live, last_event_seq, head_hash,
                 assignment_retry_count, updated_at)
             SELECT 100 + n, 'other', 't', 'r', 1, 'd', 'p', 'per_step', 'dev', 'dev-flex', 'dev-flex', 'ann', now(), 'completed', false, 0, '', 0, now()
-            FROM generate_series(1, {SharedRowSplitter.MaxRunsPerBatch * SharedRowSplitter.MaxBatchesAtStart}) n;
+            FROM generate_series(1, {PackedEventRowSplitter.MaxSessionsPerBatch * PackedEventRowSplitter.MaxBatchesAtStart}) n;
             INSERT INTO shared_row_backlog SELECT max(session_id) FROM execution_sessions
             """);
 
-        await using var splitter = await SharedRowSplitter.StartAsync(
+        await using var splitter = await PackedEventRowSplitter.StartAsync(
             database.OwnerConnectionString, layout, NullLogger.Instance, TimeProvider.System, default);
         await splitter.Completion.WaitAsync(TimeSpan.FromMinutes(2));
 
         (await database.ReadAsync(SharedRuns)).ShouldBeEmpty();
-        (await storage.Chains.Check(new(1))).ShouldBeNull();
+        (await storage.ChainVerifier.FindChainBreakAsync(new(1))).ShouldBeNull();
     }
 
     [Theory]
@@ -73,7 +76,7 @@ public sealed class SharedRowTests
 
         await using var storage = await OpenAsync(database);
 
-        (await storage.Chains.Check(new(2))).ShouldNotBeNull();
+        (await storage.ChainVerifier.FindChainBreakAsync(new(2))).ShouldNotBeNull();
         (await database.ReadAsync(SharedRuns)).ShouldBe(["2"]);
     }
 
@@ -84,7 +87,7 @@ public sealed class SharedRowTests
         await using var storage = await OpenAsync(database);
         var create = Create(NewSession());
         var next = After(create, 2);
-        await storage.Journal.Append(create);
+        await storage.Journal.AppendCommitAsync(create);
         var (first, second) = (next.Events[0], next.Events[1]);
         var follower = $"{second.EventType}\t1\tsystem\tw1\t{Convert.ToBase64String(second.Hash.AsSpan())}\t{second.Payload}";
         await using var writer = NpgsqlDataSource.Create(database.ConnectionStringFor("cavra_writer") + ";Pooling=false");
@@ -100,8 +103,8 @@ public sealed class SharedRowTests
 
         (await database.ReadAsync("SELECT count(*) || ' ' || count(followers) FROM execution_events")).ShouldBe(["4 0"]);
         (await database.ReadAsync("SELECT last_event_seq || ' ' || has_head FROM session_positions")).ShouldBe(["4 false"]);
-        (await storage.Journal.Append(After(next))).Outcome.ShouldBe(AppendOutcome.Committed);
-        (await storage.Chains.Check(create.Session)).ShouldBeNull();
+        (await storage.Journal.AppendCommitAsync(After(next))).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await storage.ChainVerifier.FindChainBreakAsync(create.Session)).ShouldBeNull();
     }
 
     private static Task<PostgresStorage> OpenAsync(TestDatabase database) =>

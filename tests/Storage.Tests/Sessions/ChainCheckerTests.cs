@@ -6,7 +6,7 @@ namespace Cavra.Actors.Storage.Tests.Sessions;
 public sealed class ChainCheckerTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     [Fact]
-    public async Task Untouched_Check_Holds() => (await fixture.Storage.Chains.Check(await SessionAsync())).ShouldBeNull();
+    public async Task Untouched_Check_Holds() => (await fixture.Storage.ChainVerifier.FindChainBreakAsync(await SessionAsync())).ShouldBeNull();
 
     [Theory]
     [InlineData("UPDATE execution_events SET payload = '{\"note\":\"other\"}' WHERE session_id = {0} AND event_id = 4", 4)]
@@ -28,7 +28,7 @@ public sealed class ChainCheckerTests(StorageFixture fixture) : IClassFixture<St
     {
         var session = await SessionAsync();
         await fixture.ScalarAsync(tampering.Replace("{0}", session.ToString(), StringComparison.Ordinal));
-        var found = await fixture.Storage.Chains.Check(session);
+        var found = await fixture.Storage.ChainVerifier.FindChainBreakAsync(session);
         // The end cut off shows against the head: at the event that should follow the last one there.
         (found?.EventId).ShouldBe(expected, found?.Reason);
     }
@@ -36,8 +36,8 @@ public sealed class ChainCheckerTests(StorageFixture fixture) : IClassFixture<St
     private async Task<Identity.SessionId> SessionAsync()
     {
         var create = Create(NewSession());
-        await fixture.Storage.Journal.Append(create);
-        await fixture.Storage.Journal.Append(After(create, 3));
+        await fixture.Storage.Journal.AppendCommitAsync(create);
+        await fixture.Storage.Journal.AppendCommitAsync(After(create, 3));
         return create.Session;
     }
 }

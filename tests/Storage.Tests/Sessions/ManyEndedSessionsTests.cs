@@ -43,8 +43,9 @@ public sealed class ManyEndedSessionsTests(ManyEndedSessionsTests.History histor
     [MemberData(nameof(Filters))]
     public async Task Filter_List_ReadsNoMoreThanItsPage(string name, SessionFilter filter)
     {
-        SessionQuery.IsWindowed(filter).ShouldBeFalse(name);
-        (await history.PagesRead(SessionQuery.Page("session_id", History.Tenant, filter, SessionFilter.Window))).ShouldBeLessThan(MostPages, name);
+        SessionQueryBuilder.UsesScanWindow(filter).ShouldBeFalse(name);
+        (await history.PagesRead(SessionQueryBuilder.BuildPageCommand("session_id", History.Tenant, filter, SessionFilter.MaxScannedSessions)))
+            .ShouldBeLessThan(MostPages, name);
     }
 
     [Fact]
@@ -58,7 +59,7 @@ public sealed class ManyEndedSessionsTests(ManyEndedSessionsTests.History histor
         };
         foreach (var filter in filters)
         {
-            var read = await history.PagesRead(SessionQuery.Page("session_id", History.Tenant, filter, window: 500));
+            var read = await history.PagesRead(SessionQueryBuilder.BuildPageCommand("session_id", History.Tenant, filter, scanWindow: 500));
             read.ShouldBeLessThan(3 * 500, $"{filter}");
         }
     }
@@ -67,12 +68,12 @@ public sealed class ManyEndedSessionsTests(ManyEndedSessionsTests.History histor
     public async Task TextOlderThanTheWindow_List_IsFoundByTheCursorsOfShortPages()
     {
         var database = history.Storage.Database;
-        var list = new SessionList(database, new PlanCache(database), window: 15_000);
+        var list = new SessionListReader(database, new StoredPlanCache(database), scanWindow: 15_000);
         var filter = new SessionFilter { Text = "inc-7 " };
         var (found, pages) = (new List<long>(), 0);
         do
         {
-            var page = await list.ReadAsync(History.Tenant, filter, default);
+            var page = await list.ReadPageAsync(History.Tenant, filter, default);
             found.AddRange(page.Items.Select(i => i.SessionId.Value));
             filter = filter with { Cursor = page.NextCursor };
             pages++;
@@ -85,12 +86,12 @@ public sealed class ManyEndedSessionsTests(ManyEndedSessionsTests.History histor
     [Fact]
     public async Task PausedBeforeTenThousandOthers_Counts_HasIt()
     {
-        var counts = await history.Storage.Sessions.Counts(History.Tenant, new(), default);
+        var counts = await history.Storage.Sessions.CountByStateAsync(History.Tenant, new(), default);
 
         counts.Items.ShouldContain(new StateCount(SessionState.Paused, 1));
         counts.Items.Where(c => c.State is SessionState.Completed or SessionState.Cancelled).Sum(c => c.Count).ShouldBe(10_000);
         counts.Complete.ShouldBeFalse();
-        (await history.Storage.Sessions.Counts(History.Tenant, new() { RequestedBy = "rare" }, default))
+        (await history.Storage.Sessions.CountByStateAsync(History.Tenant, new() { RequestedBy = "rare" }, default))
             .ShouldSatisfyAllConditions(c => c.Complete.ShouldBeTrue(), c => c.Items.ShouldBe([new(SessionState.Completed, 1)]));
     }
 
@@ -101,10 +102,11 @@ public sealed class ManyEndedSessionsTests(ManyEndedSessionsTests.History histor
         // Sessions that nobody changed for a while are counted without a look at them.
         await history.Vacuum();
 
-        var read = await history.PagesRead(SessionQuery.Histogram(History.Tenant, filter, TimeSpan.FromHours(1), 100_000, SessionFilter.Window));
+        var read = await history.PagesRead(
+            SessionQueryBuilder.BuildHistogramCommand(History.Tenant, filter, TimeSpan.FromHours(1), 100_000, SessionFilter.MaxScannedSessions));
 
         read.ShouldBeLessThan(100);
-        var found = await history.Storage.Sessions.Histogram(History.Tenant, filter, TimeSpan.FromHours(6), default);
+        var found = await history.Storage.Sessions.GetHistogramAsync(History.Tenant, filter, TimeSpan.FromHours(6), default);
         found.CompleteSince.ShouldBe(filter.Since.Value);
         found.Items.Select(i => (i.At, i.Completed)).ShouldBe(Enumerable.Range(0, 4).Select(n => (filter.Since.Value.AddHours(6 * n), 360)));
     }
@@ -112,11 +114,11 @@ public sealed class ManyEndedSessionsTests(ManyEndedSessionsTests.History histor
     [Fact]
     public async Task MoreThanAreCounted_Histogram_SaysSinceWhenItIsComplete()
     {
-        var reader = new SessionHistogramReader(history.Storage.Database, mostEnded: 1000, window: 500);
+        var reader = new SessionHistogramReader(history.Storage.Database, maxFinished: 1000, scanWindow: 500);
         var filter = new SessionFilter { Since = History.Start, Until = History.Start.AddMinutes(Sessions + 1) };
 
-        var all = await reader.ReadAsync(History.Tenant, filter, TimeSpan.FromDays(1), default);
-        var windowed = await reader.ReadAsync(History.Tenant, filter with { Text = "inc-" }, TimeSpan.FromDays(1), default);
+        var all = await reader.ReadHistogramAsync(History.Tenant, filter, TimeSpan.FromDays(1), default);
+        var windowed = await reader.ReadHistogramAsync(History.Tenant, filter with { Text = "inc-" }, TimeSpan.FromDays(1), default);
 
         (all.Items.Sum(i => i.Completed), all.Items.Sum(i => i.Cancelled), all.Items.Sum(i => i.Live)).ShouldBe((1000, 2, 2));
         all.CompleteSince.ShouldBe(History.Start.AddMinutes(Sessions - 1000));
@@ -126,7 +128,8 @@ public sealed class ManyEndedSessionsTests(ManyEndedSessionsTests.History histor
     [Fact]
     public async Task Workers_AreFoundByWhatTheyRunAndWhatTheyRan()
     {
-        var found = (await history.Storage.Sessions.List(History.Tenant, new() { WorkerId = new("w-rare"), WithSteps = false }, default)).Items;
+        var found = (await history.Storage.Sessions.ListSessionsAsync(
+            History.Tenant, new() { WorkerId = new("w-rare"), IncludeSteps = false }, default)).Items;
         found.Select(i => (i.SessionId.Value, i.State)).ShouldBe([(Sessions, SessionState.Executing), (12, SessionState.Completed)]);
         found[0].Steps.ShouldBeEmpty();
     }
@@ -140,8 +143,8 @@ public sealed class ManyEndedSessionsTests(ManyEndedSessionsTests.History histor
     [Fact]
     public async Task NoIndex_HoldsAColumnThatARunningSessionChanges() =>
         (
-            await history.Storage.Database.AsSystemAsync(
-                Storage.Connections.DatabaseReads.Sql(
+            await history.Storage.Database.QueryAsSystemAsync(
+                Storage.Connections.DatabaseExecutor.CreateCommand(
                     """
                     SELECT indexdef FROM pg_indexes WHERE tablename = 'execution_sessions'
                         AND indexdef ~ '[ (](state|reason|worker_id|transport_channel|current_step|last_event_seq|head_hash|assignment_retry_count|updated_at|deadline_at)[ ,)]'
@@ -195,7 +198,7 @@ public sealed class ManyEndedSessionsTests(ManyEndedSessionsTests.History histor
         internal async Task<long> PagesRead(NpgsqlBatchCommand command)
         {
             command.CommandText = "EXPLAIN (ANALYZE, BUFFERS, TIMING OFF, FORMAT JSON) " + command.CommandText;
-            var plan = await Storage.Database.AsTenantAsync(Tenant, command, async (reader, token) =>
+            var plan = await Storage.Database.QueryAsTenantAsync(Tenant, command, async (reader, token) =>
             {
                 await reader.ReadAsync(token);
                 return reader.GetString(0);

@@ -17,10 +17,10 @@ public sealed class ManySessionsTests
         await using var storage = await PostgresStorage.OpenAsync(
             database.OwnerConnectionString, options, _ => null, TimeProvider.System, NullLoggerFactory.Instance);
         var created = Create(NewSession());
-        (await storage.Journal.Append(created)).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await storage.Journal.AppendCommitAsync(created)).Outcome.ShouldBe(AppendOutcome.Committed);
 
         // More than one connection reads within the second that it may take to get it.
-        var read = await Task.WhenAll(Enumerable.Range(0, 10_000).Select(_ => storage.Journal.Load(created.Session)));
+        var read = await Task.WhenAll(Enumerable.Range(0, 10_000).Select(_ => storage.Journal.LoadHistoryAsync(created.Session)));
 
         read.ShouldAllBe(history => history != null);
     }

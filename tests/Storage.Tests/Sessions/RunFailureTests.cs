@@ -43,7 +43,7 @@ public sealed class RunFailureTests(StorageFixture fixture) : IClassFixture<Stor
     {
         var create = await CreatedAsync("unassigned");
         var end = Stored(EventTypes.SessionFailed, null, """{"reason":"failed_assignment","detail":"no worker took it"}""");
-        await fixture.Storage.Journal.Append(After(create, end) with { Row = After(create, 1).Row with { State = SessionState.Failed } });
+        await fixture.Storage.Journal.AppendCommitAsync(After(create, end) with { Row = After(create, 1).Row with { State = SessionState.Failed } });
 
         var listed = await ListedAsync(create.Tenant);
 
@@ -56,7 +56,8 @@ public sealed class RunFailureTests(StorageFixture fixture) : IClassFixture<Stor
     {
         var create = await CreatedAsync("asks");
         var pause = Stored(EventTypes.SessionPaused, null, """{"detail":"step 2 (What is it?) asks"}""");
-        await fixture.Storage.Journal.Append(After(create, pause) with { Row = After(create, 1).Row with { State = SessionState.Paused } });
+        await fixture.Storage.Journal.AppendCommitAsync(
+            After(create, pause) with { Row = After(create, 1).Row with { State = SessionState.Paused } });
 
         var listed = await ListedAsync(create.Tenant);
 
@@ -69,10 +70,10 @@ public sealed class RunFailureTests(StorageFixture fixture) : IClassFixture<Stor
     {
         var create = await CreatedAsync("again");
         var first = Failing(create, Failed(2, "the first"));
-        await fixture.Storage.Journal.Append(first);
+        await fixture.Storage.Journal.AppendCommitAsync(first);
         (await ListedAsync(create.Tenant)).Failure!.Detail.ShouldBe("the first");
 
-        await fixture.Storage.Journal.Append(Failing(first, Failed(2, "the second")));
+        await fixture.Storage.Journal.AppendCommitAsync(Failing(first, Failed(2, "the second")));
 
         (await ListedAsync(create.Tenant)).Failure!.Detail.ShouldBe("the second");
     }
@@ -81,9 +82,10 @@ public sealed class RunFailureTests(StorageFixture fixture) : IClassFixture<Stor
     public async Task ListWithoutSteps_SaysHowFarASessionIs_AndWhereItFailed()
     {
         var create = await CreatedAsync("brief");
-        await fixture.Storage.Journal.Append(Failing(create, Failed(2, "exit code 3, expected 0: the disk is full")));
+        await fixture.Storage.Journal.AppendCommitAsync(Failing(create, Failed(2, "exit code 3, expected 0: the disk is full")));
 
-        var listed = (await fixture.Storage.Sessions.List(create.Tenant, new() { WithSteps = false }, default)).Items.ShouldHaveSingleItem();
+        var listed =
+            (await fixture.Storage.Sessions.ListSessionsAsync(create.Tenant, new() { IncludeSteps = false }, default)).Items.ShouldHaveSingleItem();
 
         listed.Steps.ShouldBeEmpty();
         (listed.Progress!.Steps, listed.Progress.Done).ShouldBe((3, 1));
@@ -97,7 +99,7 @@ public sealed class RunFailureTests(StorageFixture fixture) : IClassFixture<Stor
     public async Task SessionThatRuns_HasNoFailure()
     {
         var create = await CreatedAsync("running");
-        await fixture.Storage.Journal.Append(After(create));
+        await fixture.Storage.Journal.AppendCommitAsync(After(create));
 
         (await ListedAsync(create.Tenant)).Failure.ShouldBeNull();
     }
@@ -105,19 +107,19 @@ public sealed class RunFailureTests(StorageFixture fixture) : IClassFixture<Stor
     private async Task<SessionView> ListAsync(string tenant, params StoredEvent[] events)
     {
         var create = await CreatedAsync(tenant);
-        await fixture.Storage.Journal.Append(Failing(create, events));
+        await fixture.Storage.Journal.AppendCommitAsync(Failing(create, events));
         return await ListedAsync(create.Tenant);
     }
 
     private async Task<SessionCommit> CreatedAsync(string tenant)
     {
         var create = Create(NewSession(), tenant: new TenantId("failures-" + tenant));
-        await fixture.Storage.Journal.Append(create);
+        await fixture.Storage.Journal.AppendCommitAsync(create);
         return create;
     }
 
     private async Task<SessionView> ListedAsync(TenantId tenant) =>
-        (await fixture.Storage.Sessions.List(tenant, new(), default)).Items.ShouldHaveSingleItem();
+        (await fixture.Storage.Sessions.ListSessionsAsync(tenant, new(), default)).Items.ShouldHaveSingleItem();
 
     private static SessionCommit Failing(SessionCommit before, params StoredEvent[] events)
     {

@@ -15,32 +15,32 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
     {
         var create = await CreatedAsync();
         var other = new Identity.TenantId("other");
-        (await Reader.Head(other, create.Session, default)).ShouldBeNull();
-        (await Reader.Events(other, create.Session, 0, 100, default)).ShouldBeEmpty();
-        (await Reader.LiveSession(other, create.Row.Static!.TicketId, default)).ShouldBeNull();
-        (await Reader.List(other, new(), default)).Items.ShouldBeEmpty();
-        (await Reader.ViewAt(other, create.Session, 1, default)).ShouldBeNull();
+        (await Reader.GetSessionHeadAsync(other, create.Session, default)).ShouldBeNull();
+        (await Reader.ReadEventsAsync(other, create.Session, 0, 100, default)).ShouldBeEmpty();
+        (await Reader.FindActiveSessionAsync(other, create.Row.Static!.TicketId, default)).ShouldBeNull();
+        (await Reader.ListSessionsAsync(other, new(), default)).Items.ShouldBeEmpty();
+        (await Reader.GetViewAtEventAsync(other, create.Session, 1, default)).ShouldBeNull();
     }
 
     [Fact]
     public async Task Head_TellsWhatTheEnvelopeNeeds()
     {
         var create = await CreatedAsync();
-        (await Reader.Head(create.Tenant, create.Session, default))
+        (await Reader.GetSessionHeadAsync(create.Tenant, create.Session, default))
             .ShouldBe(new(create.Session, create.Tenant, TargetEnvironment.Dev, "dev-flex", 2, false));
-        (await Reader.LiveSession(create.Tenant, create.Row.Static!.TicketId, default)).ShouldBe(create.Session);
+        (await Reader.FindActiveSessionAsync(create.Tenant, create.Row.Static!.TicketId, default)).ShouldBe(create.Session);
     }
 
     [Fact]
     public async Task Events_SinceAndLimit_GiveTheSliceInOrder()
     {
         var create = await CreatedAsync();
-        await fixture.Storage.Journal.Append(After(create, 700));
-        (await Reader.Events(create.Tenant, create.Session, 3, 600, default))
+        await fixture.Storage.Journal.AppendCommitAsync(After(create, 700));
+        (await Reader.ReadEventsAsync(create.Tenant, create.Session, 3, 600, default))
             .Select(e => e.EventId)
             .ShouldBe(Enumerable.Range(4, 600).Select(n => (long)n));
-        (await Reader.Events(create.Tenant, create.Session, 701, 600, default)).Select(e => e.EventId).ShouldBe([702L]);
-        (await Reader.Events(create.Tenant, create.Session, 9999, 600, default)).ShouldBeEmpty();
+        (await Reader.ReadEventsAsync(create.Tenant, create.Session, 701, 600, default)).Select(e => e.EventId).ShouldBe([702L]);
+        (await Reader.ReadEventsAsync(create.Tenant, create.Session, 9999, 600, default)).ShouldBeEmpty();
     }
 
     [Fact]
@@ -48,10 +48,10 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
     {
         var create = await CreatedAsync();
         var chunk = Output(0, 1, "stdout", new string('x', 32 << 10));
-        await fixture.Storage.Journal.Append(After(create, [.. Enumerable.Repeat(chunk, 300)]));
-        var events = await Reader.Events(create.Tenant, create.Session, 0, 1000, default);
+        await fixture.Storage.Journal.AppendCommitAsync(After(create, [.. Enumerable.Repeat(chunk, 300)]));
+        var events = await Reader.ReadEventsAsync(create.Tenant, create.Session, 0, 1000, default);
         events.Sum(e => (long)e.Payload.Length).ShouldBeInRange(4L << 20, (4L << 20) + (64 << 10));
-        (await Reader.Events(create.Tenant, create.Session, events[^1].EventId, 1000, default))[0].EventId.ShouldBe(events[^1].EventId + 1);
+        (await Reader.ReadEventsAsync(create.Tenant, create.Session, events[^1].EventId, 1000, default))[0].EventId.ShouldBe(events[^1].EventId + 1);
     }
 
     [Fact]
@@ -59,9 +59,9 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
     {
         var create = await CreatedAsync();
         var chunk = Output(0, 1, "stdout", new string('x', 32 << 10));
-        await fixture.Storage.Journal.Append(After(create, [.. Enumerable.Repeat(chunk, 60)]));
+        await fixture.Storage.Journal.AppendCommitAsync(After(create, [.. Enumerable.Repeat(chunk, 60)]));
 
-        var events = await Reader.Events(create.Tenant, create.Session, 0, 500, 256 << 10, default);
+        var events = await Reader.ReadEventsAsync(create.Tenant, create.Session, 0, 500, 256 << 10, default);
 
         events.Sum(e => (long)e.Payload.Length).ShouldBeInRange(256 << 10, (256 << 10) + (64 << 10));
         events.Select(e => e.EventId).ShouldBe(Enumerable.Range(1, events.Length).Select(n => (long)n));
@@ -78,10 +78,10 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
             Microsoft.Extensions.Logging.Abstractions.NullLoggerFactory.Instance
         );
         var create = await CreatedAsync();
-        await fixture.Storage.Journal.Append(After(create, 3));
-        (await storage.Sessions.ViewAt(create.Tenant, create.Session, 4, default))!.LastEventSeq.ShouldBe(4);
-        (await storage.Sessions.ViewAt(create.Tenant, create.Session, 6, default)).ShouldBeNull();
-        (await storage.Sessions.ViewAt(create.Tenant, create.Session, 0, default)).ShouldBeNull();
+        await fixture.Storage.Journal.AppendCommitAsync(After(create, 3));
+        (await storage.Sessions.GetViewAtEventAsync(create.Tenant, create.Session, 4, default))!.LastEventSeq.ShouldBe(4);
+        (await storage.Sessions.GetViewAtEventAsync(create.Tenant, create.Session, 6, default)).ShouldBeNull();
+        (await storage.Sessions.GetViewAtEventAsync(create.Tenant, create.Session, 0, default)).ShouldBeNull();
     }
 
     [Fact]
@@ -92,10 +92,10 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
         for (var n = 0; n < 5; n++)
         {
             var create = Create(NewSession(), tenant: tenant);
-            await fixture.Storage.Journal.Append(create);
+            await fixture.Storage.Journal.AppendCommitAsync(create);
             sessions.Insert(0, create);
         }
-        await fixture.Storage.Journal.Append(
+        await fixture.Storage.Journal.AppendCommitAsync(
             After(sessions[1]) with
             {
                 Steps =
@@ -114,9 +114,9 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
             }
         );
 
-        var first = await Reader.List(tenant, new() { Limit = 2 }, default);
-        var second = await Reader.List(tenant, new() { Limit = 2, Cursor = first.NextCursor }, default);
-        var third = await Reader.List(tenant, new() { Limit = 2, Cursor = second.NextCursor }, default);
+        var first = await Reader.ListSessionsAsync(tenant, new() { Limit = 2 }, default);
+        var second = await Reader.ListSessionsAsync(tenant, new() { Limit = 2, Cursor = first.NextCursor }, default);
+        var third = await Reader.ListSessionsAsync(tenant, new() { Limit = 2, Cursor = second.NextCursor }, default);
         first.Items.Concat(second.Items).Concat(third.Items).Select(v => v.SessionId).ShouldBe(sessions.Select(s => s.Session));
         third.NextCursor.ShouldBeNull();
         var step = first.Items[1].Steps[1];
@@ -142,14 +142,14 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
         var step = Plan().Steps[0] with { Hosts = [.. hosts], Targets = ["shop", .. Enumerable.Range(1, 1000).Select(n => $"host:web-{n}")] };
         var create = Create(NewSession(), tenant: tenant);
         var plan = create.Plan! with { Digest = "plan-fleet", Steps = [step] };
-        await fixture.Storage.Journal.Append(create with
+        await fixture.Storage.Journal.AppendCommitAsync(create with
         {
             Plan = plan,
             Steps = [new StepRow { StepNumber = 1, State = StepState.Pending, Planned = step }],
             Row = create.Row with { Static = create.Row.Static! with { PlanDigest = plan.Digest } },
         });
 
-        var listed = (await Reader.List(tenant, new(), default)).Items.ShouldHaveSingleItem();
+        var listed = (await Reader.ListSessionsAsync(tenant, new(), default)).Items.ShouldHaveSingleItem();
 
         listed.Steps[0].Targets.ShouldBe(["shop"]);
         listed.Steps[0].Hosts.IsDefault.ShouldBeTrue();
@@ -159,9 +159,9 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
     public async Task Output_OfOneHost_HasNothingOfTheOthers()
     {
         var create = await CreatedAsync();
-        await fixture.Storage.Journal.Append(After(create, Of("web-1", "one\\n"), Of("web-2", "two\\n"), Of("web-1", "three\\n")));
+        await fixture.Storage.Journal.AppendCommitAsync(After(create, Of("web-1", "one\\n"), Of("web-2", "two\\n"), Of("web-1", "three\\n")));
 
-        var slice = await Reader.Output(create.Tenant, create.Session, 1, "all", 4, 100, default, "web-1");
+        var slice = await Reader.ReadStepOutputAsync(create.Tenant, create.Session, 1, "all", 4, 100, default, "web-1");
 
         (Encoding.UTF8.GetString(slice.Bytes), slice.Total).ShouldBe(("three\n", 10));
 
@@ -178,11 +178,11 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
         var tenant = new Identity.TenantId("filterer");
         var queued = Create(NewSession(), "INC-Q", tenant);
         var running = Create(NewSession(), "INC-R", tenant);
-        await fixture.Storage.Journal.Append(queued);
-        await fixture.Storage.Journal.Append(running);
-        await fixture.Storage.Journal.Append(After(running));
+        await fixture.Storage.Journal.AppendCommitAsync(queued);
+        await fixture.Storage.Journal.AppendCommitAsync(running);
+        await fixture.Storage.Journal.AppendCommitAsync(After(running));
         async Task Finds(SessionFilter filter, params Identity.SessionId[] expected)
-            => (await Reader.List(tenant, filter, default)).Items.Select(v => v.SessionId).ShouldBe(expected);
+            => (await Reader.ListSessionsAsync(tenant, filter, default)).Items.Select(v => v.SessionId).ShouldBe(expected);
         await Finds(new() { State = SessionState.Executing }, running.Session);
         await Finds(new() { TicketId = "INC-Q" }, queued.Session);
         await Finds(new() { WorkerId = new("w1") }, running.Session);
@@ -206,13 +206,13 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
     [InlineData("AAAA")]
     [InlineData("")]
     public async Task ForeignCursor_List_Refused(string cursor)
-        => await Should.ThrowAsync<BadCursorException>(() => Reader.List(Tenant, new() { Cursor = cursor }, default));
+        => await Should.ThrowAsync<BadCursorException>(() => Reader.ListSessionsAsync(Tenant, new() { Cursor = cursor }, default));
 
     [Fact]
     public async Task Output_SlicesByBytes_AcrossChunksAndStreams()
     {
         var create = await CreatedAsync();
-        await fixture.Storage.Journal.Append(
+        await fixture.Storage.Journal.AppendCommitAsync(
             After(
                 create,
                 Output(0, 1, "stdout", "h\\u00e9llo "),
@@ -229,13 +229,13 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
         (await TextAsync(1, "all", 100, 5)).ShouldBe(("", 18));
         (await TextAsync(3, "all", 0, 5)).ShouldBe(("", 0));
 
-        var tails = await Reader.OutputTails(create.Tenant, create.Session, long.MaxValue, default);
+        var tails = await Reader.GetOutputTailsAsync(create.Tenant, create.Session, long.MaxValue, default);
         tails[1].ShouldBe(new("héllo world\0", "warn\n", 18, true));
         tails[2].ShouldBe(new("two", "", 3, false));
 
         async Task<(string, long)> TextAsync(int step, string stream, long offset, int limit)
         {
-            var slice = await Reader.Output(create.Tenant, create.Session, step, stream, offset, limit, default);
+            var slice = await Reader.ReadStepOutputAsync(create.Tenant, create.Session, step, stream, offset, limit, default);
             return (Encoding.UTF8.GetString(slice.Bytes), slice.Total);
         }
     }
@@ -244,10 +244,10 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
     public async Task LongOutput_OutputTails_KeepsTheLastEightKibibytesOfEachStream()
     {
         var create = await CreatedAsync();
-        await fixture.Storage.Journal.Append(
+        await fixture.Storage.Journal.AppendCommitAsync(
             After(create, [.. Enumerable.Range(0, 50).Select(n => Output(0, 1, "stdout", $"{n:00}" + new string('ä', 500)))])
         );
-        var tail = (await Reader.OutputTails(create.Tenant, create.Session, long.MaxValue, default))[1];
+        var tail = (await Reader.GetOutputTailsAsync(create.Tenant, create.Session, long.MaxValue, default))[1];
         Encoding.UTF8.GetByteCount(tail.StdoutTail).ShouldBeInRange(8191, 8192);
         tail.StdoutTail.ShouldNotContain("\ufffd");
         tail.Bytes.ShouldBe(50 * 1002);
@@ -257,13 +257,13 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
     public async Task A09_SixtyFourWritersAndAReader_ReaderSeesEveryEventInOrder()
     {
         var sessions = Enumerable.Range(0, 64).Select(_ => Create(NewSession())).ToList();
-        await Task.WhenAll(sessions.Select(s => fixture.Storage.Journal.Append(s).AsTask()));
+        await Task.WhenAll(sessions.Select(s => fixture.Storage.Journal.AppendCommitAsync(s).AsTask()));
         var writers = sessions.Select(async last =>
         {
             for (var n = 0; n < 20; n++)
             {
                 var next = After(last, 3);
-                (await fixture.Storage.Journal.Append(next)).Outcome.ShouldBe(AppendOutcome.Committed);
+                (await fixture.Storage.Journal.AppendCommitAsync(next)).Outcome.ShouldBe(AppendOutcome.Committed);
                 last = next;
             }
         }).ToList();
@@ -273,7 +273,7 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
             while (seen.Count < 62)
             {
                 var since = seen.Count == 0 ? 0 : seen[^1];
-                foreach (var stored in await Reader.Events(session.Tenant, session.Session, since, 7, default)) seen.Add(stored.EventId);
+                foreach (var stored in await Reader.ReadEventsAsync(session.Tenant, session.Session, since, 7, default)) seen.Add(stored.EventId);
             }
             seen.ShouldBe(Enumerable.Range(1, 62).Select(n => (long)n));
         }).ToList();
@@ -283,7 +283,7 @@ public sealed class SessionReaderTests(StorageFixture fixture) : IClassFixture<S
     private async Task<SessionCommit> CreatedAsync()
     {
         var create = Create(NewSession());
-        (await fixture.Storage.Journal.Append(create)).Outcome.ShouldBe(AppendOutcome.Committed);
+        (await fixture.Storage.Journal.AppendCommitAsync(create)).Outcome.ShouldBe(AppendOutcome.Committed);
         return create;
     }
 

@@ -33,14 +33,14 @@ public sealed class SharedDatabaseTests : IAsyncLifetime
     {
         using var bouncer = await PgBouncer.StartAsync(_database.OwnerConnectionString, "session");
         await using var storage = await OpenAsync(bouncer.Through(_database.OwnerConnectionString));
-        (await storage.Journal.Append(Create(NewSession()))).Outcome.ShouldBe(Cavra.Actors.Journal.AppendOutcome.Committed);
-        (await storage.Sessions.List(Tenant, new(), default)).Items.ShouldNotBeEmpty();
+        (await storage.Journal.AppendCommitAsync(Create(NewSession()))).Outcome.ShouldBe(Cavra.Actors.Journal.AppendOutcome.Committed);
+        (await storage.Sessions.ListSessionsAsync(Tenant, new(), default)).Items.ShouldNotBeEmpty();
     }
 
     [Fact]
     public async Task SecondSingleHost_Open_RefusedUntilTheFirstHasEnded()
     {
-        var single = new StorageOptions { Cluster = "" };
+        var single = new StorageOptions { ClusterId = "" };
         await using (await OpenAsync(_database.OwnerConnectionString, single))
         {
             var error = await Should.ThrowAsync<StorageStartException>(() => OpenAsync(_database.OwnerConnectionString, single));
@@ -58,15 +58,15 @@ public sealed class SharedDatabaseTests : IAsyncLifetime
     [InlineData("", "Postgres a")]
     public async Task HostsThatWouldNotFindEachOther_Open_Refused(string first, string second)
     {
-        await using (await OpenAsync(_database.OwnerConnectionString, new StorageOptions { Cluster = first }))
+        await using (await OpenAsync(_database.OwnerConnectionString, new StorageOptions { ClusterId = first }))
         {
-            if (first.Length > 0) await (await OpenAsync(_database.OwnerConnectionString, new StorageOptions { Cluster = first })).DisposeAsync();
+            if (first.Length > 0) await (await OpenAsync(_database.OwnerConnectionString, new StorageOptions { ClusterId = first })).DisposeAsync();
             var error = await Should.ThrowAsync<StorageStartException>(
-                () => OpenAsync(_database.OwnerConnectionString, new StorageOptions { Cluster = second }));
+                () => OpenAsync(_database.OwnerConnectionString, new StorageOptions { ClusterId = second }));
             error.Code.ShouldBe("database_in_use");
             error.Message.ShouldContain("CAVRA_CLUSTER__ID");
         }
-        await using var next = await OpenAsync(_database.OwnerConnectionString, new StorageOptions { Cluster = second });
+        await using var next = await OpenAsync(_database.OwnerConnectionString, new StorageOptions { ClusterId = second });
     }
 
     /// <summary>What a host holds as long as it runs must not be what the making of indexes waits for.</summary>
@@ -84,7 +84,7 @@ public sealed class SharedDatabaseTests : IAsyncLifetime
             "UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'execution_sessions_requester_by_time'::regclass", connection);
         (await interrupt.ExecuteNonQueryAsync()).ShouldBe(1);
 
-        await using var storage = await OpenAsync(_database.OwnerConnectionString, new StorageOptions { Cluster = "" });
+        await using var storage = await OpenAsync(_database.OwnerConnectionString, new StorageOptions { ClusterId = "" });
 
         var poller = new Poller(TimeSpan.FromSeconds(60), TimeSpan.FromMilliseconds(50));
         await using var isMade = new NpgsqlCommand(

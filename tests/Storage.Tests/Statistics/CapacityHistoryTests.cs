@@ -13,7 +13,7 @@ public sealed class CapacityHistoryTests(StorageFixture fixture) : IClassFixture
 {
     private static readonly DateTimeOffset Noon = new(2026, 3, 10, 12, 0, 0, TimeSpan.Zero);
 
-    private ICapacityHistory History => fixture.Storage.CapacityHistory;
+    private ICapacityHistoryStore History => fixture.Storage.CapacityHistory;
 
     [Fact]
     public async Task Samples_AreOfTheTenantsWorkersAndQueue_AndGoAfterADay()
@@ -25,15 +25,15 @@ public sealed class CapacityHistoryTests(StorageFixture fixture) : IClassFixture
         await Session(Tenant, "shared", SessionState.Executing);
         await Session(Tenant, "own", SessionState.WaitingForApproval);
         await Session(new("other"), "theirs", SessionState.Executing);
-        for (var queued = 0; queued < 3; queued++) await fixture.Storage.Journal.Append(Create(NewSession()));
+        for (var queued = 0; queued < 3; queued++) await fixture.Storage.Journal.AppendCommitAsync(Create(NewSession()));
 
-        await History.Sample(Noon.AddSeconds(2), default);
-        await History.Sample(Noon.AddSeconds(50), default);
+        await History.RecordSampleAsync(Noon.AddSeconds(2), default);
+        await History.RecordSampleAsync(Noon.AddSeconds(50), default);
 
         (await Samples(Tenant)).ShouldBe([new(Noon, 6, 1, 3)]);
         (await Samples(new("other"))).ShouldBe([new(Noon, 12, 2, 0)]);
 
-        await History.Sample(Noon.AddHours(25).AddMinutes(1), default);
+        await History.RecordSampleAsync(Noon.AddHours(25).AddMinutes(1), default);
         (await Samples(Tenant)).Select(s => s.At).ShouldBe([Noon.AddHours(25)]);
     }
 
@@ -49,18 +49,19 @@ public sealed class CapacityHistoryTests(StorageFixture fixture) : IClassFixture
                 ('f5', 5, 'another', 'w2', 1, 'failed', '2026-03-10 12:00Z', '2026-03-10 12:01Z', 'worker_lost')
             """);
 
-        (await History.Read(new("failing"), Noon.AddHours(-1), default)).Failures
+        (await History.GetHistoryAsync(new("failing"), Noon.AddHours(-1), default)).Failures
             .ShouldBe([new(new("w1"), new(2), Noon.AddMinutes(5), "worker_lost")]);
     }
 
-    private async Task<IReadOnlyList<CapacitySample>> Samples(TenantId tenant) => (await History.Read(tenant, Noon.AddHours(-1), default)).Samples;
+    private async Task<IReadOnlyList<CapacitySample>> Samples(TenantId tenant) =>
+        (await History.GetHistoryAsync(tenant, Noon.AddHours(-1), default)).Samples;
 
     private async Task Session(TenantId tenant, string worker, SessionState state)
     {
         var created = Create(NewSession(), tenant: tenant);
-        await fixture.Storage.Journal.Append(created);
+        await fixture.Storage.Journal.AppendCommitAsync(created);
         var next = After(created, state: state);
-        await fixture.Storage.Journal.Append(next with { Row = next.Row with { WorkerId = new(worker) } });
+        await fixture.Storage.Journal.AppendCommitAsync(next with { Row = next.Row with { WorkerId = new(worker) } });
     }
 
     private async Task Worker(string id, int slots, WorkerState state = WorkerState.Idle, params ImmutableArray<TenantId> tenants)
@@ -82,6 +83,6 @@ public sealed class CapacityHistoryTests(StorageFixture fixture) : IClassFixture
                 Tenants = tenants.IsDefault ? [] : tenants,
             },
         };
-        (await fixture.Storage.Workers.Save(worker, [])).ShouldBe(AppendOutcome.Committed);
+        (await fixture.Storage.Workers.SaveWorkerAsync(worker, [])).ShouldBe(AppendOutcome.Committed);
     }
 }

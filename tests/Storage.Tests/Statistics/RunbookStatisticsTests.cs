@@ -99,7 +99,7 @@ public sealed class RunbookStatisticsTests(StorageFixture fixture) : IClassFixtu
     }
 
     private Task<RunbookStatistics> Read(string runbook) =>
-        fixture.Storage.RunbookStatistics.Read(
+        fixture.Storage.RunbookStatistics.GetStatisticsAsync(
             new("demo"), runbook, Noon.AddDays(-1), [.. Enum.GetValues<TargetEnvironment>()], CancellationToken.None);
 
     // Number, state, version, hours after noon, seconds that it took.

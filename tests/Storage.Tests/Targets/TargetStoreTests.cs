@@ -17,9 +17,9 @@ public sealed class TargetStoreTests(StorageFixture fixture) : IClassFixture<Sto
         (await Take(1, "a", "b")).ShouldBeEmpty();
         (await Take(2, "b", "c")).ShouldBe([new TargetLockView("b", new(1))]);
         (await Take(3, "c")).ShouldBeEmpty();
-        await fixture.Storage.Targets.Free(_tenant, new(1));
+        await fixture.Storage.Targets.ReleaseLocksAsync(_tenant, new(1));
         (await Take(2, "b")).ShouldBeEmpty();
-        (await fixture.Storage.Targets.Holders(_tenant, ["a", "b", "c"])).ShouldBe([new("b", new(2)), new("c", new(3))]);
+        (await fixture.Storage.Targets.GetLockHoldersAsync(_tenant, ["a", "b", "c"])).ShouldBe([new("b", new(2)), new("c", new(3))]);
     }
 
     [Fact]
@@ -27,25 +27,25 @@ public sealed class TargetStoreTests(StorageFixture fixture) : IClassFixture<Sto
     {
         var store = fixture.Storage.Targets;
         (await Take(1, "a", "b")).ShouldBeEmpty();
-        await store.FreeOthers(_tenant, new(1), ["a"], Now.AddSeconds(3));
-        (await store.Holders(_tenant, ["a", "b"])).ShouldBe([new("a", new(1))]);
+        await store.ReleaseLocksExceptAsync(_tenant, new(1), ["a"], Now.AddSeconds(3));
+        (await store.GetLockHoldersAsync(_tenant, ["a", "b"])).ShouldBe([new("a", new(1))]);
 
-        (await store.Take(_tenant, new(2), ["b"], Now.AddSeconds(5))).ShouldBeEmpty();
-        (await store.Take(_tenant, new(1), ["a", "b"], Now.AddSeconds(6))).ShouldBe([new TargetLockView("b", new(2))]);
-        (await store.Holders(_tenant, ["a", "b"])).ShouldBe([new("a", new(1)), new("b", new(2))]);
+        (await store.AcquireLocksAsync(_tenant, new(2), ["b"], Now.AddSeconds(5))).ShouldBeEmpty();
+        (await store.AcquireLocksAsync(_tenant, new(1), ["a", "b"], Now.AddSeconds(6))).ShouldBe([new TargetLockView("b", new(2))]);
+        (await store.GetLockHoldersAsync(_tenant, ["a", "b"])).ShouldBe([new("a", new(1)), new("b", new(2))]);
 
         // A release that arrives late frees nothing that was taken after it was asked for.
-        await store.Free(_tenant, new(2));
-        (await store.Take(_tenant, new(1), ["a", "b"], Now.AddSeconds(7))).ShouldBeEmpty();
-        await store.FreeOthers(_tenant, new(1), ["a"], Now.AddSeconds(3));
-        (await store.Holders(_tenant, ["a", "b"])).Length.ShouldBe(2);
+        await store.ReleaseLocksAsync(_tenant, new(2));
+        (await store.AcquireLocksAsync(_tenant, new(1), ["a", "b"], Now.AddSeconds(7))).ShouldBeEmpty();
+        await store.ReleaseLocksExceptAsync(_tenant, new(1), ["a"], Now.AddSeconds(3));
+        (await store.GetLockHoldersAsync(_tenant, ["a", "b"])).Length.ShouldBe(2);
     }
 
     [Fact]
     public async Task OtherTenant_HasTargetsOfItsOwn()
     {
         (await Take(1, "a")).ShouldBeEmpty();
-        (await fixture.Storage.Targets.Take(new("another"), new(2), ["a"], Now)).ShouldBeEmpty();
+        (await fixture.Storage.Targets.AcquireLocksAsync(new("another"), new(2), ["a"], Now)).ShouldBeEmpty();
     }
 
     [Fact]
@@ -61,7 +61,7 @@ public sealed class TargetStoreTests(StorageFixture fixture) : IClassFixture<Sto
                     .Select(async n =>
                         (
                             Session: n,
-                            Others: await (n % 2 == 0 ? other : fixture.Storage).Targets.Take(
+                            Others: await (n % 2 == 0 ? other : fixture.Storage).Targets.AcquireLocksAsync(
                                 _tenant,
                                 new(n),
                                 n % 3 == 0 ? [.. all.Reverse()] : [.. all],
@@ -71,11 +71,11 @@ public sealed class TargetStoreTests(StorageFixture fixture) : IClassFixture<Sto
                     )
             );
             var winners = answers.Where(a => a.Others.IsEmpty).Select(a => (long)a.Session).ToList();
-            var held = await fixture.Storage.Targets.Holders(_tenant, [.. all]);
+            var held = await fixture.Storage.Targets.GetLockHoldersAsync(_tenant, [.. all]);
             winners.Count.ShouldBeLessThanOrEqualTo(1);
             held.Select(h => h.HeldBySession.Value).Distinct().ShouldBe(winners);
             held.Length.ShouldBe(winners.Count * 3);
-            foreach (var winner in winners) await fixture.Storage.Targets.Free(_tenant, new(winner));
+            foreach (var winner in winners) await fixture.Storage.Targets.ReleaseLocksAsync(_tenant, new(winner));
         }
     }
 
@@ -83,15 +83,15 @@ public sealed class TargetStoreTests(StorageFixture fixture) : IClassFixture<Sto
     public async Task Actions_CountOnce_AndOnlySinceTheInstant()
     {
         var store = fixture.Storage.Targets;
-        await store.Record(_tenant, ["a", "b"], new(1), 2, 1, Now);
-        await store.Record(_tenant, ["a", "b"], new(1), 2, 1, Now.AddMinutes(9));
-        await store.Record(_tenant, ["a"], new(1), 2, 2, Now.AddMinutes(1));
-        await store.Record(new("another"), ["a"], new(2), 1, 1, Now);
-        var found = await store.Since(_tenant, ["a", "b"], Now.AddSeconds(-1), default);
+        await store.RecordAttemptAsync(_tenant, ["a", "b"], new(1), 2, 1, Now);
+        await store.RecordAttemptAsync(_tenant, ["a", "b"], new(1), 2, 1, Now.AddMinutes(9));
+        await store.RecordAttemptAsync(_tenant, ["a"], new(1), 2, 2, Now.AddMinutes(1));
+        await store.RecordAttemptAsync(new("another"), ["a"], new(2), 1, 1, Now);
+        var found = await store.GetActionsSinceAsync(_tenant, ["a", "b"], Now.AddSeconds(-1), default);
         found.Select(a => (a.Target, a.Attempt, a.At)).ShouldBe([("a", 1, Now), ("b", 1, Now), ("a", 2, Now.AddMinutes(1))]);
-        (await store.Since(_tenant, ["a"], Now, default)).ShouldHaveSingleItem().Attempt.ShouldBe(2);
+        (await store.GetActionsSinceAsync(_tenant, ["a"], Now, default)).ShouldHaveSingleItem().Attempt.ShouldBe(2);
     }
 
     private Task<ImmutableArray<TargetLockView>> Take(long session, params string[] targets) =>
-        fixture.Storage.Targets.Take(_tenant, new(session), [.. targets], Now);
+        fixture.Storage.Targets.AcquireLocksAsync(_tenant, new(session), [.. targets], Now);
 }

@@ -51,7 +51,7 @@ public sealed class KilledProcessesTests(ITestOutputHelper output)
 
     private static async Task Kill(RunningInstallation installation, bool api, int? worker)
     {
-        var id = DataDirectory.LocalWorkerId(worker ?? 1);
+        var id = DataDirectory.GetLocalWorkerId(worker ?? 1);
         if (api) RunningInstallation.Signal(installation.Api, "KILL");
         if (worker is not null)
         {

@@ -17,7 +17,7 @@ public sealed partial class StrangerTests(ClusterOfProcesses processes)
     public async Task NoCertificateOrAWorkers_SiloAndGatewayHangUp_AMemberStays()
     {
         var cluster = processes.Running;
-        var folder = cluster.Data.Worker(DataDirectory.LocalWorkerId(1));
+        var folder = cluster.Data.GetWorkerDirectory(DataDirectory.GetLocalWorkerId(1));
         using var worker = Certificate(Path.Combine(folder, "worker.crt"), Path.Combine(folder, "worker.key"));
         using var member = Certificate(cluster.Certificate, cluster.Key);
         // Silos that other tests killed are listed too.

@@ -53,15 +53,15 @@ public sealed class DailyWorkTests
         }
         finally
         {
-            await DemoHosts.RemoveAsync(installation.Data, CancellationToken.None);
+            await DemoHostManager.RemoveAsync(installation.Data, CancellationToken.None);
         }
     }
 
     private static async Task StartHosts(RunningInstallation installation, string environment)
     {
-        var machines = await DemoHosts.StartAsync(installation.Data, CancellationToken.None);
-        using var api = new ApiClient(new ApiTarget(new Uri(installation.Dev.Api), installation.Dev.Tokens["admin"]));
-        await new DemoInventory(api).AddAsync(machines, environment, CancellationToken.None);
+        var machines = await DemoHostManager.StartAsync(installation.Data, CancellationToken.None);
+        using var api = new ApiClient(new ApiConnectionSettings(new Uri(installation.Dev.Api), installation.Dev.Tokens["admin"]));
+        await new DemoInventoryClient(api).RegisterHostsAsync(machines, environment, CancellationToken.None);
     }
 
     /// <summary>The host that did not come back stays out of the balancer, and the run goes on once it is there again.</summary>
@@ -98,7 +98,8 @@ public sealed class DailyWorkTests
 
     private static string FileOf(string runbook) => Path.Combine(WorkingCopy.Root, "runbooks", runbook + ".yaml");
 
-    private static string OnHost(RunningInstallation installation, string host, string path) => Path.Combine(installation.Data.Demo, host, path);
+    private static string OnHost(RunningInstallation installation, string host, string path) =>
+        Path.Combine(installation.Data.DemoDirectory, host, path);
 
     private static IEnumerable<string> Balancer(RunningInstallation installation) =>
         Enumerable.Range(1, 3).Select(n => File.ReadAllText(OnHost(installation, "lb-1", $"etc/lb/backends/web-{n}")).Trim());

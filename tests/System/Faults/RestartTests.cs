@@ -79,7 +79,7 @@ public sealed class RestartTests(ITestOutputHelper output)
 
     private static string Log(RunningInstallation installation)
     {
-        using var file = new FileStream(Path.Combine(installation.Data.Logs, "api.log"), FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+        using var file = new FileStream(Path.Combine(installation.Data.LogsDirectory, "api.log"), FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
         using var reader = new StreamReader(file);
         return reader.ReadToEnd();
     }

@@ -29,7 +29,7 @@ internal sealed class StepHolder : IAsyncDisposable
     private StepHolder(RunningInstallation installation, string id)
     {
         _id = id;
-        var folder = installation.Data.Worker(id);
+        var folder = installation.Data.GetWorkerDirectory(id);
         using var pem = X509Certificate2.CreateFromPemFile(Path.Combine(folder, "worker.crt"), Path.Combine(folder, "worker.key"));
         _tls = new SslClientAuthenticationOptions
         {
@@ -54,7 +54,7 @@ internal sealed class StepHolder : IAsyncDisposable
 
     /// <summary>Starts the workers that the installation has certificates for.</summary>
     public static IReadOnlyList<StepHolder> Start(RunningInstallation installation, int count) =>
-        [.. Enumerable.Range(1, count).Select(n => new StepHolder(installation, DataDirectory.LocalWorkerId(n)))];
+        [.. Enumerable.Range(1, count).Select(n => new StepHolder(installation, DataDirectory.GetLocalWorkerId(n)))];
 
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()

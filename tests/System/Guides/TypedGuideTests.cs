@@ -76,11 +76,11 @@ public sealed partial class TypedGuideTests(UsualInstallation usual) : IDisposab
             Error = output,
             In = TextReader.Null,
             OpenInput = () => new MemoryStream(Encoding.UTF8.GetBytes("what stands before the pipe")),
-            Variable = name => name == "CAVRA_DATA" ? usual.Processes.Data.Root : null,
+            GetVariable = name => name == "CAVRA_DATA" ? usual.Processes.Data.Root : null,
             CurrentDirectory = _folder,
         };
 
-        (await CommandLine.RunAsync(words, context)).ShouldBe(0, $"cavra {command}\n{output}");
+        (await CliApplication.RunAsync(words, context)).ShouldBe(0, $"cavra {command}\n{output}");
 
         if (Token().Match(output.ToString()) is { Success: true } token) _token = token.Value;
         if (words is not ["run", "start", ..]) return;

@@ -21,7 +21,8 @@ internal sealed partial class HistoryChecker
             switch (events[at])
             {
                 case ApprovalResolved { Approved: true } approval:
-                    if (approval.Digest != Gates.Digest(now, approval.StepNumbers, approval.Attempts, approval.Holder))
+                    if (approval.Digest != ApprovalGateEvaluator.ComputeApprovalDigest(
+                        now, approval.StepNumbers, approval.Attempts, approval.AssignedWorker))
                         Violated("I2", $"event {at + 1}: {approval.ApprovalId} is bound to something else than the plan's steps");
                     foreach (var covered in approval.StepNumbers.Zip(approval.Attempts))
                         approved.Add(covered);
@@ -52,7 +53,7 @@ internal sealed partial class HistoryChecker
         var gated =
             decision.Attempt == 1
                 ? planned.Decision.Verdict == Verdict.RequireApproval || plan.Gates.Any(g => g.BeforeStep <= step && g.StepNumbers.Contains(step))
-                : Gates.NeedsHuman(planned);
+                : ApprovalGateEvaluator.RequiresApprovalOnRetry(planned);
         if (gated)
             Violated("I2", $"event {at}: step {step} attempt {decision.Attempt} was sent without its approval");
     }
@@ -121,10 +122,10 @@ internal sealed partial class HistoryChecker
 
             if (
                 events[at] is StepStarted or StepOutput or RunEnded
-                && events[at].By.StartsWith("worker:", StringComparison.Ordinal)
-                && events[at].By != "worker:" + holder
+                && events[at].CausedBy.StartsWith("worker:", StringComparison.Ordinal)
+                && events[at].CausedBy != "worker:" + holder
             )
-                Violated("I6", $"event {at + 1}: {events[at].Type} of {events[at].By} was taken while {holder?.Value ?? "nobody"} had the session");
+                Violated("I6", $"event {at + 1}: {events[at].Type} of {events[at].CausedBy} was taken while {holder?.Value ?? "nobody"} had the session");
             if (events[at] is WorkerLost { Fenced: true }) holder = null;
             // What LoseRun writes after it is the session's own word in the turn of the one who told.
             if (events[at] is WorkerLost { Fenced: true }) at = SkipLoss(events, at);
@@ -133,7 +134,8 @@ internal sealed partial class HistoryChecker
 
     private static int SkipLoss(List<SessionEvent> events, int at)
     {
-        while (at + 1 < events.Count && events[at + 1] is RunEnded { Outcome: StepOutcome.Unknown } && events[at + 1].At == events[at].At) at++;
+        while (at + 1 < events.Count && events[at + 1] is RunEnded { Outcome: StepOutcome.Unknown }
+            && events[at + 1].OccurredAt == events[at].OccurredAt) at++;
         return at;
     }
 

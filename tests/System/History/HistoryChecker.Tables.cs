@@ -61,7 +61,7 @@ internal sealed partial class HistoryChecker
     {
         try
         {
-            return Replayed(SessionFold.Begin(session.Id, session.Tenant, session.Plan, (SessionCreated)events[0]), events);
+            return Replayed(SessionFold.CreateInitialState(session.Id, session.Tenant, session.Plan, (SessionCreated)events[0]), events);
         }
         catch (Exception e) when (e is InvalidOperationException or NullReferenceException or ArgumentException or KeyNotFoundException)
         {
@@ -70,16 +70,16 @@ internal sealed partial class HistoryChecker
         }
     }
 
-    private static Session Replayed(Session begun, IEnumerable<SessionEvent> events) => events.Skip(1).Aggregate(begun, SessionFold.Apply);
+    private static Session Replayed(Session begun, IEnumerable<SessionEvent> events) => events.Skip(1).Aggregate(begun, SessionFold.ApplyEvent);
 
     /// <summary>The read tables are what a replay of the events gives.</summary>
     private void Tables(StoredSession session, Session replayed)
     {
-        var (row, view) = (session.Row, SessionViews.Of(replayed));
-        Same("state", row.State, WireNames<SessionState>.Name(view.State));
-        Same("reason", row.Reason, WireNames<SessionReason>.Name(view.Reason));
+        var (row, view) = (session.Row, SessionViewBuilder.BuildSessionView(replayed));
+        Same("state", row.State, WireNames<SessionState>.GetName(view.State));
+        Same("reason", row.Reason, WireNames<SessionReason>.GetName(view.Reason));
         Same("worker_id", row.WorkerId, view.WorkerId?.Value);
-        Same("transport_channel", row.TransportChannel, WireNames<TransportChannel>.Name(view.TransportChannel));
+        Same("transport_channel", row.TransportChannel, WireNames<TransportChannel>.GetName(view.TransportChannel));
         Same("current_step", row.CurrentStep, view.CurrentStep);
         Same("assignment_retry_count", row.AssignmentRetryCount, view.AssignmentRetryCount);
         Same("started_at", row.StartedAt, view.StartedAt);
@@ -89,9 +89,9 @@ internal sealed partial class HistoryChecker
         {
             var expected = new StepColumns(
                 step.StepNumber,
-                WireNames<StepState>.Name(step.State),
-                WireNames<StepReason>.Name(step.Reason),
-                WireNames<StepOutcome>.Name(step.Outcome),
+                WireNames<StepState>.GetName(step.State),
+                WireNames<StepReason>.GetName(step.Reason),
+                WireNames<StepOutcome>.GetName(step.Outcome),
                 step.Attempt,
                 step.ExitCode,
                 step.ExecutionMs,
@@ -130,7 +130,7 @@ internal sealed partial class HistoryChecker
         }
 
         if (task.Digest != approval.Digest) Violated("I2", $"{task.Id} asks for {task.Digest}, the session waits for {approval.Digest}");
-        if (approval.State is ApprovalState.Approved or ApprovalState.Rejected && task.State != WireNames<ApprovalState>.Name(approval.State))
+        if (approval.State is ApprovalState.Approved or ApprovalState.Rejected && task.State != WireNames<ApprovalState>.GetName(approval.State))
             Violated("tables", $"{task.Id} is {task.State}, the session took it for {approval.State}");
         if (replayed.Ended && task.Undecided) Violated(Left, $"{task.Id} is still open");
     }

@@ -74,7 +74,7 @@ internal sealed partial class HistoryChecker
         List<SessionEvent> events;
         try
         {
-            events = [.. session.Events.Select(e => SessionEventJson.Decode(e.Stored))];
+            events = [.. session.Events.Select(e => SessionEventSerializer.Deserialize(e.Stored))];
         }
         catch (Exception e)
         {
@@ -87,14 +87,14 @@ internal sealed partial class HistoryChecker
         FencesRise(events);
         MovesAreAudited(session, events);
         ApprovalsAreAudited(session);
-        CommandsWereAllowed(SessionFold.Begin(session.Id, session.Tenant, session.Plan, (SessionCreated)events[0]), events);
+        CommandsWereAllowed(SessionFold.CreateInitialState(session.Id, session.Tenant, session.Plan, (SessionCreated)events[0]), events);
         if (Replay(session, events) is { } replayed) Tables(session, replayed);
     }
 
     /// <summary>I3: 1, 2, 3, ..., each hash over the one before, the head is the last.</summary>
     private bool Dense(StoredSession session)
     {
-        if (EventChain.Check(session.Tenant, session.Id, session.Events.Select(e => e.Stored), session.Row.HeadHash) is { } broken)
+        if (EventChain.FindFirstBreak(session.Tenant, session.Id, session.Events.Select(e => e.Stored), session.Row.HeadHash) is { } broken)
             return Violated("I3", $"at event {broken.EventId}: {broken.Reason}");
         if (session.Events.Length != session.Row.LastEventSeq)
             return Violated("I3", $"{session.Events.Length} events, the row says {session.Row.LastEventSeq}");
@@ -106,7 +106,7 @@ internal sealed partial class HistoryChecker
     /// <summary>I4.</summary>
     private bool EndsOnce(StoredSession session, List<SessionEvent> events)
     {
-        var end = events.FindIndex(e => EventTypes.IsFinal(e.Type));
+        var end = events.FindIndex(e => EventTypes.IsTerminalEvent(e.Type));
         if (end >= 0 && end != events.Count - 1)
             return Violated("I4", $"{events[end].Type} is event {end + 1}, then comes {events[end + 1].Type}");
         return session.Row.Live == end < 0

@@ -134,11 +134,11 @@ public sealed class HistoryCheckerTests(FaultInstallation installation)
     /// <summary>Numbered and chained anew, so that only the meaning is wrong.</summary>
     private static StoredSession Sealed(StoredSession whole, ImmutableArray<EventRow> events)
     {
-        var previous = EventChain.Genesis(whole.Tenant, whole.Id);
+        var previous = EventChain.ComputeGenesisHash(whole.Tenant, whole.Id);
         var all = ImmutableArray.CreateBuilder<EventRow>();
         foreach (var row in events)
         {
-            var stored = EventChain.Seal(previous, row.Stored with { EventId = all.Count + 1 });
+            var stored = EventChain.WithChainHash(previous, row.Stored with { EventId = all.Count + 1 });
             previous = stored.Hash;
             all.Add(row with { Stored = stored });
         }

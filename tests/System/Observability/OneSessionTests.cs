@@ -124,7 +124,7 @@ public sealed class OneSessionTests(CredentialInstallation given)
         var poller = new Poller(TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(20));
         await poller.UntilAsync(() =>
         {
-            lines = [.. Lines(given.Installation.Data.Logs, name).Where(l => l["session_id"]?.ToString() == $"{session}")];
+            lines = [.. Lines(given.Installation.Data.LogsDirectory, name).Where(l => l["session_id"]?.ToString() == $"{session}")];
             return complete(lines);
         }, $"the lines of run {session} in {name}");
         return lines;

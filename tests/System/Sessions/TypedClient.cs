@@ -20,10 +20,10 @@ internal static class TypedClient
             Out = output,
             Error = output,
             In = TextReader.Null,
-            Variable = name => name == "CAVRA_DATA" ? data.Root : null,
+            GetVariable = name => name == "CAVRA_DATA" ? data.Root : null,
             CurrentDirectory = folder,
         };
-        return (await CommandLine.RunAsync(words, context), output.ToString());
+        return (await CliApplication.RunAsync(words, context), output.ToString());
     }
 
     /// <summary>What it printed, when all went well.</summary>

@@ -27,7 +27,7 @@ public sealed class InterruptedStartTests : IDisposable
         WorkerSandbox,
     }
 
-    private DataDirectory Data => DataDirectory.From(null, _folder);
+    private DataDirectory Data => DataDirectory.FromConfiguredPath(null, _folder);
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
@@ -53,7 +53,7 @@ public sealed class InterruptedStartTests : IDisposable
 
         await up.WaitForExitAsync(limit.Token);
         Left().ShouldBeEmpty();
-        File.Exists(Data.PidsFile).ShouldBeFalse();
+        File.Exists(Data.PidsFilePath).ShouldBeFalse();
     }
 
     [Fact]
@@ -80,7 +80,7 @@ public sealed class InterruptedStartTests : IDisposable
         using var up = Start();
         using var limit = new CancellationTokenSource(Bound);
         DevFile? dev = null;
-        await new Poller(Bound, TimeSpan.FromMilliseconds(50)).UntilAsync(() => (dev = DevFile.Read(Data.DevFile)) is not null);
+        await new Poller(Bound, TimeSpan.FromMilliseconds(50)).UntilAsync(() => (dev = DevFile.Read(Data.DevFilePath)) is not null);
         using var client = new SessionClient(name => ClientOf(dev!, name));
         await client.Put("rb-system-long", """
             runbook_id: rb-system-long
@@ -108,9 +108,9 @@ public sealed class InterruptedStartTests : IDisposable
     private bool HasCome(Moment moment) => moment switch
     {
         Moment.Database => Directory.Exists(_folder) && Directory.EnumerateFiles(_folder, "postmaster.pid", All).Any(),
-        Moment.Engine => Directory.Exists(Path.Combine(Data.Worker("in-process"), "data", "sandbox", "trial")),
-        Moment.Worker => Directory.Exists(Path.Combine(Data.Worker("local-1"), "data")),
-        _ => Directory.Exists(Path.Combine(Data.Worker("local-1"), "data", "sandbox", "trial")),
+        Moment.Engine => Directory.Exists(Path.Combine(Data.GetWorkerDirectory("in-process"), "data", "sandbox", "trial")),
+        Moment.Worker => Directory.Exists(Path.Combine(Data.GetWorkerDirectory("local-1"), "data")),
+        _ => Directory.Exists(Path.Combine(Data.GetWorkerDirectory("local-1"), "data", "sandbox", "trial")),
     };
 
     private static EnumerationOptions All =>
@@ -120,7 +120,7 @@ public sealed class InterruptedStartTests : IDisposable
     private IEnumerable<string> Left()
     {
         string[] workers = ["in-process", "local-1"];
-        string[] labels = [_folder, .. workers.Select(id => SandboxSetup.LabelFor(Path.Combine(Data.Worker(id), "data")))];
+        string[] labels = [_folder, .. workers.Select(id => SandboxInfrastructure.GetSandboxLabel(Path.Combine(Data.GetWorkerDirectory(id), "data")))];
         var groups = labels[1..].Select(label => $"cavra-*-{label[^8..]}");
         return
         [

@@ -14,15 +14,15 @@ public sealed class OwnIssuerTests(OwnIssuerTests.Installation installation) : I
     public async Task Up_WithAnIssuerOfOnesOwn_RunsAndSaysWhoseTokensCount()
     {
         await _up.LineAsync("your identity provider (CAVRA_JWKS)");
-        DevFile.Read(_up.Data.DevFile).ShouldNotBeNull().Tokens.ShouldBeEmpty();
+        DevFile.Read(_up.Data.DevFilePath).ShouldNotBeNull().Tokens.ShouldBeEmpty();
         _up.HasExited.ShouldBeFalse();
     }
 
     [Fact]
     public async Task DownAndReset_OfACopyMadeWhileItRuns_LeaveTheOriginalRunning()
     {
-        var dev = DevFile.Read(_up.Data.DevFile)!;
-        var pids = PidsFile.Read(_up.Data.PidsFile)!;
+        var dev = DevFile.Read(_up.Data.DevFilePath)!;
+        var pids = PidsFile.Read(_up.Data.PidsFilePath)!;
         var copy = Path.Combine(_up.Folder, "copy");
         // The server writes meanwhile: a file may be gone before it is copied.
         using (var cp = Process.Start("cp", ["-a", _up.Data.Root, copy])) await cp.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(2));
@@ -37,7 +37,7 @@ public sealed class OwnIssuerTests(OwnIssuerTests.Installation installation) : I
         Directory.Exists(copy).ShouldBeFalse();
         int[] ids = [pids.Up, pids.Api, .. pids.Workers, pids.Postgres];
         ids.ShouldAllBe(id => RunningUp.IsAlive(id));
-        PidsFile.Read(_up.Data.PidsFile).ShouldBeEquivalentTo(pids);
+        PidsFile.Read(_up.Data.PidsFilePath).ShouldBeEquivalentTo(pids);
         using var http = new HttpClient();
         (await http.GetAsync(new Uri(dev.Api + "/readyz"))).IsSuccessStatusCode.ShouldBeTrue();
     }
@@ -50,9 +50,9 @@ public sealed class OwnIssuerTests(OwnIssuerTests.Installation installation) : I
         public async ValueTask InitializeAsync()
         {
             var issuer = new DataDirectory(Path.Combine(Up.Folder, "issuer"));
-            issuer.Create();
-            DevelopmentIssuer.LoadOrCreate(issuer).Dispose();
-            Up.Variables["CAVRA_JWKS"] = issuer.Jwks;
+            issuer.EnsureCreated();
+            DevelopmentTokenIssuer.LoadOrCreate(issuer).Dispose();
+            Up.Variables["CAVRA_JWKS"] = issuer.JwksFile;
             Up.Variables["CAVRA_RUNBOOKS"] = RunningInstallation.NoSamples;
             await Up.StartAsync();
         }

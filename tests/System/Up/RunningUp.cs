@@ -18,7 +18,7 @@ internal sealed class RunningUp : IAsyncDisposable
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("cavra-up-").FullName;
 
-    public DataDirectory Data => DataDirectory.From(null, Folder);
+    public DataDirectory Data => DataDirectory.FromConfiguredPath(null, Folder);
 
     /// <summary>Of what is started from now on.</summary>
     public Dictionary<string, string> Variables { get; } = [];

@@ -14,10 +14,10 @@ public sealed class SupervisorTests : IAsyncDisposable
     public async Task Up_ApiAndWorkerKilled_BothRunAgain_AndATermStopsAllOfIt()
     {
         await _up.StartAsync();
-        var first = PidsFile.Read(_up.Data.PidsFile)!;
+        var first = PidsFile.Read(_up.Data.PidsFilePath)!;
         first.Workers.Length.ShouldBe(1);
         first.Postgres.ShouldBeGreaterThan(1);
-        File.GetUnixFileMode(_up.Data.DevFile).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        File.GetUnixFileMode(_up.Data.DevFilePath).ShouldBe(UnixFileMode.UserRead | UnixFileMode.UserWrite);
 
         Kill(first.Workers[0]);
         await _up.LineAsync("worker local-1 restarted");
@@ -29,7 +29,7 @@ public sealed class SupervisorTests : IAsyncDisposable
         {
             try
             {
-                return DevFile.Read(_up.Data.DevFile) is { } api && (await http.GetAsync(new Uri(api.Api + "/readyz"))).IsSuccessStatusCode;
+                return DevFile.Read(_up.Data.DevFilePath) is { } api && (await http.GetAsync(new Uri(api.Api + "/readyz"))).IsSuccessStatusCode;
             }
             catch (HttpRequestException)
             {
@@ -37,17 +37,17 @@ public sealed class SupervisorTests : IAsyncDisposable
                 return false;
             }
         }, "the restarted server to be ready");
-        PidsFile.Read(_up.Data.PidsFile)!.Api.ShouldNotBe(first.Api);
+        PidsFile.Read(_up.Data.PidsFilePath)!.Api.ShouldNotBe(first.Api);
 
         (await _up.RunAsync("runbook", "list", "-o", "json")).Output.ShouldContain("rb-disk-pressure");
         var second = await _up.RunAsync("up");
         second.Code.ShouldBe(1);
         second.Output.ShouldContain("an instance is already running in");
 
-        var last = PidsFile.Read(_up.Data.PidsFile)!;
+        var last = PidsFile.Read(_up.Data.PidsFilePath)!;
         (await _up.EndAsync("TERM")).ShouldBe(0);
-        File.Exists(_up.Data.DevFile).ShouldBeFalse();
-        File.Exists(_up.Data.PidsFile).ShouldBeFalse();
+        File.Exists(_up.Data.DevFilePath).ShouldBeFalse();
+        File.Exists(_up.Data.PidsFilePath).ShouldBeFalse();
         int[] ids = [last.Api, .. last.Workers, last.Postgres];
         ids.Where(RunningUp.IsAlive).ShouldBeEmpty();
     }
@@ -56,19 +56,19 @@ public sealed class SupervisorTests : IAsyncDisposable
     public async Task F01_PostgresKilledThenUpItself_PidsNameTheNewServerAndDownStopsWhatIsLeft()
     {
         await _up.StartAsync();
-        var first = PidsFile.Read(_up.Data.PidsFile)!.Postgres;
+        var first = PidsFile.Read(_up.Data.PidsFilePath)!.Postgres;
         // As on a full disk: the file cannot be written, and what dies is started again all the same.
-        var worker = PidsFile.Read(_up.Data.PidsFile)!.Workers[0];
-        File.Delete(_up.Data.PidsFile);
-        Directory.CreateDirectory(_up.Data.PidsFile);
+        var worker = PidsFile.Read(_up.Data.PidsFilePath)!.Workers[0];
+        File.Delete(_up.Data.PidsFilePath);
+        Directory.CreateDirectory(_up.Data.PidsFilePath);
         Kill(worker);
         await _up.LineAsync("worker local-1 restarted");
-        Directory.Delete(_up.Data.PidsFile);
-        await RunningUp.Poller.UntilAsync(() => PidsFile.Read(_up.Data.PidsFile)?.Workers is [var again] && again != worker);
+        Directory.Delete(_up.Data.PidsFilePath);
+        await RunningUp.Poller.UntilAsync(() => PidsFile.Read(_up.Data.PidsFilePath)?.Workers is [var again] && again != worker);
         Kill(first);
         await RunningUp.Poller.UntilAsync(() =>
-            PidsFile.Read(_up.Data.PidsFile) is { Postgres: > 1 } now && now.Postgres != first && RunningUp.IsAlive(now.Postgres));
-        var pids = PidsFile.Read(_up.Data.PidsFile)!;
+            PidsFile.Read(_up.Data.PidsFilePath) is { Postgres: > 1 } now && now.Postgres != first && RunningUp.IsAlive(now.Postgres));
+        var pids = PidsFile.Read(_up.Data.PidsFilePath)!;
 
         await _up.EndAsync("KILL");
         var down = await _up.RunAsync("down");
@@ -76,7 +76,7 @@ public sealed class SupervisorTests : IAsyncDisposable
         down.Output.ShouldContain("left over from an `up` that was killed");
         int[] ids = [pids.Api, .. pids.Workers, pids.Postgres];
         ids.Where(RunningUp.IsAlive).ShouldBeEmpty();
-        File.Exists(_up.Data.PidsFile).ShouldBeFalse();
+        File.Exists(_up.Data.PidsFilePath).ShouldBeFalse();
     }
 
     private static void Kill(int pid)

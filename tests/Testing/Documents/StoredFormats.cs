@@ -57,8 +57,9 @@ public static class StoredFormats
         var rows = Directory.GetFiles(folder, "rows-*.sql").Single();
         var last = int.Parse(Path.GetFileNameWithoutExtension(rows).Split('-')[1], CultureInfo.InvariantCulture);
         var database = await TestDatabase.CreateAsync(migrated: false);
-        await Migrations.ApplyAsync(
-            database.OwnerConnectionString, [.. Migrations.Embedded.Where(m => m.Version <= last)], NullLogger.Instance, CancellationToken.None);
+        await SchemaMigrator.ApplyMigrationsAsync(
+            database.OwnerConnectionString, [.. SchemaMigrator.EmbeddedMigrations.Where(m => m.Version <= last)], NullLogger.Instance,
+            CancellationToken.None);
         // Rows come table by table, whatever refers to what.
         await database.ExecuteAsync("SET session_replication_role = replica;" + await File.ReadAllTextAsync(rows));
         await database.ExecuteAsync(Numbers);

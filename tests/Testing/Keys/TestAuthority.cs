@@ -9,16 +9,16 @@ namespace Cavra.Actors.Testing.Keys;
 public static class TestAuthority
 {
     /// <summary>Reads the folder's CA; makes it when it is absent.</summary>
-    public static WorkerAuthority LoadOrCreate(DataDirectory data, TimeProvider time)
+    public static WorkerCertificateAuthority LoadOrCreate(DataDirectory data, TimeProvider time)
     {
-        if (WorkerAuthority.Load(data) is { } known) return known;
-        data.Create();
-        var made = WorkerAuthority.Create(time.GetUtcNow());
-        var exported = new byte[WorkerAuthority.ExportLimit];
-        var length = made.Export(exported);
+        if (WorkerCertificateAuthority.LoadLegacyCa(data) is { } known) return known;
+        data.EnsureCreated();
+        var made = WorkerCertificateAuthority.Create(time.GetUtcNow());
+        var exported = new byte[WorkerCertificateAuthority.MaxExportBytes];
+        var length = made.ExportWithPrivateKey(exported);
         var key = exported[(sizeof(int) + BinaryPrimitives.ReadInt32BigEndian(exported))..length];
-        PrivateFile.Write(data.WorkerAuthorityKey, PemEncoding.WriteString("PRIVATE KEY", key) + "\n");
-        PrivateFile.Write(data.WorkerAuthorityCertificate, made.CertificatePem);
+        PrivateFile.WriteAtomically(data.LegacyWorkerCaKeyFile, PemEncoding.WriteString("PRIVATE KEY", key) + "\n");
+        PrivateFile.WriteAtomically(data.WorkerCaCertificateFile, made.CertificatePem);
         return made;
     }
 }

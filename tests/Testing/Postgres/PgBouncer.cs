@@ -38,7 +38,7 @@ public sealed class PgBouncer : IDisposable
             default_pool_size = 40
             """);
         // It refuses root, as PostgreSQL does.
-        var argv = ServerIdentity.Resolve().Wrap("/usr/sbin/pgbouncer", "-q", settings);
+        var argv = PostgresOsUser.ResolveUser().BuildCommandLine("/usr/sbin/pgbouncer", "-q", settings);
         var start = new ProcessStartInfo(argv[0], argv.Skip(1))
         {
             UseShellExecute = false,

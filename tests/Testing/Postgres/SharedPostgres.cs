@@ -17,10 +17,10 @@ internal sealed class SharedPostgres
     private static readonly Lock Gate = new();
     private static Task<SharedPostgres>? instance;
     private static Task<SharedPostgres>? newer;
-    private readonly PrivateCluster _cluster;
+    private readonly PrivatePostgresCluster _cluster;
     private readonly string _template;
 
-    private SharedPostgres(PrivateCluster cluster, string template)
+    private SharedPostgres(PrivatePostgresCluster cluster, string template)
     {
         _cluster = cluster;
         _template = template;
@@ -37,7 +37,7 @@ internal sealed class SharedPostgres
         lock (Gate) return newer ??= Task.Run(StartNewerAsync);
     }
 
-    internal string ConnectionString(string role, string database) => _cluster.ConnectionString(role, database);
+    internal string ConnectionString(string role, string database) => _cluster.GetConnectionString(role, database);
 
     internal async Task CreateDatabaseAsync(string name, bool migrated)
         => await ExecuteAsync($"CREATE DATABASE {name} TEMPLATE {(migrated ? _template : "template0")}");
@@ -73,17 +73,17 @@ internal sealed class SharedPostgres
     {
         Directory.CreateDirectory(Path.Combine(directory, "users"));
         await File.WriteAllTextAsync(Path.Combine(directory, "users", $"{Environment.ProcessId}"), "");
-        var options = new PrivateClusterOptions
+        var options = new PrivatePostgresOptions
         {
             DataDirectory = directory,
-            Shared = true,
-            Durable = false,
+            IsShared = true,
+            IsDurable = false,
             MaxConnections = 400,
             BinaryDirectory = programs,
         };
-        var cluster = await PrivateCluster.StartAsync(options, NullLogger.Instance, TimeProvider.System);
+        var cluster = await PrivatePostgresCluster.StartAsync(options, NullLogger.Instance, TimeProvider.System);
         if (!cluster.WasAdopted) StartWatchdog(directory, cluster.Home);
-        return new SharedPostgres(cluster, "template_" + Migrations.Fingerprint);
+        return new SharedPostgres(cluster, "template_" + SchemaMigrator.Fingerprint);
     }
 
     private async Task EnsureTemplateAsync()
@@ -96,7 +96,7 @@ internal sealed class SharedPostgres
         await ExecuteAsync("DROP DATABASE IF EXISTS template_draft WITH (FORCE)");
         await ExecuteAsync("CREATE DATABASE template_draft TEMPLATE template0");
         var draft = ConnectionString("cavra_owner", "template_draft") + ";Pooling=false";
-        await Migrations.ApplyAsync(draft, NullLogger.Instance, CancellationToken.None);
+        await SchemaMigrator.ApplyMigrationsAsync(draft, NullLogger.Instance, CancellationToken.None);
         // As the first host of an empty database does.
         await using (var source = NpgsqlDataSource.Create(draft))
         await using (var raise = source.CreateCommand($"UPDATE installation SET format_level = {FormatLevel.Newest}"))

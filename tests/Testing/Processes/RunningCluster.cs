@@ -43,7 +43,7 @@ public sealed class RunningCluster : IAsyncDisposable
     }
 
     /// <summary>The data directory that all share; removed at the end.</summary>
-    public DataDirectory Data => DataDirectory.From(null, _folder);
+    public DataDirectory Data => DataDirectory.FromConfiguredPath(null, _folder);
 
     /// <summary>The certificate that the hosts show each other.</summary>
     public string Certificate => Path.Combine(Certificates, "cluster.crt");
@@ -65,7 +65,7 @@ public sealed class RunningCluster : IAsyncDisposable
     /// <summary>Process of a host by its name among the cluster's: api, api-2, silo-1, silo-2, database, engine-1; or redis.</summary>
     public int Pid(string name)
     {
-        var pids = PidsFile.Read(Data.PidsFile)!;
+        var pids = PidsFile.Read(Data.PidsFilePath)!;
         if (name == "redis") return pids.Redis;
         // The other API hosts first, then the silos, the database and the engines.
         string[] hosts = Hosts.Count > 1 ? ["api-2", "silo-1", "silo-2", "database", "engine-1"] : ["silo-1", "silo-2", "database", "engine-1"];
@@ -95,7 +95,7 @@ public sealed class RunningCluster : IAsyncDisposable
             await cluster.Said("Cavra Actors is running.");
             DevFile[] hosts =
             [
-                .. new[] { DataDirectory.DefaultHost, "api-2" }.Select(h => DevFile.Read(cluster.Data.DevFileOf(h))).OfType<DevFile>(),
+                .. new[] { DataDirectory.DefaultServerName, "api-2" }.Select(h => DevFile.Read(cluster.Data.GetDevFilePath(h))).OfType<DevFile>(),
             ];
             (cluster.Hosts, cluster.Tokens, cluster.Database) = ([.. hosts.Select(h => new Uri(h.Api))], hosts[0].Tokens, hosts[0].Database);
             return cluster;
@@ -129,7 +129,7 @@ public sealed class RunningCluster : IAsyncDisposable
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
         await Until($"{name} to restart", async () =>
         {
-            if (Pid(name) == former || DevFile.Read(Data.DevFileOf(name)) is not { } dev) return false;
+            if (Pid(name) == former || DevFile.Read(Data.GetDevFilePath(name)) is not { } dev) return false;
             try
             {
                 using var answer = await http.GetAsync(new Uri(dev.Api + "/readyz"));
@@ -145,7 +145,8 @@ public sealed class RunningCluster : IAsyncDisposable
     /// <summary>What a host has logged.</summary>
     public string Log(string host)
     {
-        using var log = new StreamReader(new FileStream(Path.Combine(Data.Logs, host + ".log"), FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+        using var log = new StreamReader(
+            new FileStream(Path.Combine(Data.LogsDirectory, host + ".log"), FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
         return log.ReadToEnd();
     }
 

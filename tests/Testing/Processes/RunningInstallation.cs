@@ -103,7 +103,7 @@ public sealed class RunningInstallation : IAsyncDisposable
         try
         {
             await installation.StartApi();
-            for (var n = 1; n <= started; n++) installation.StartWorker(DataDirectory.LocalWorkerId(n), workerArguments);
+            for (var n = 1; n <= started; n++) installation.StartWorker(DataDirectory.GetLocalWorkerId(n), workerArguments);
         }
         catch
         {
@@ -117,14 +117,14 @@ public sealed class RunningInstallation : IAsyncDisposable
     /// <summary>Starts the API host (again) on the same ports and waits until it is ready.</summary>
     public async Task StartApi()
     {
-        File.Delete(Data.DevFile);
+        File.Delete(Data.DevFilePath);
         Api = Launch("ApiHost", "api", new() { ["CAVRA_API_PORT"] = $"{_apiPort}", ["CAVRA_AGENT_PORT"] = $"{_agentPort}" }, []);
         using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
         var poller = new Poller(StartBound, TimeSpan.FromMilliseconds(50)) { DescribeState = () => LogTail("api") };
         await poller.UntilAsync(async () =>
         {
             if (Api.HasExited) throw new InvalidOperationException($"the API host ended with {Api.ExitCode}:\n{LogTail("api")}");
-            if (DevFile.Read(Data.DevFile) is not { } dev || !await IsReady(http, dev)) return false;
+            if (DevFile.Read(Data.DevFilePath) is not { } dev || !await IsReady(http, dev)) return false;
             Dev = dev;
             (_apiPort, _agentPort) = (new Uri(dev.Api).Port, new Uri(dev.Agent).Port);
             return true;
@@ -134,7 +134,7 @@ public sealed class RunningInstallation : IAsyncDisposable
     /// <summary>Starts a worker (again).</summary>
     public Process StartWorker(string id, params string[] arguments)
     {
-        var keys = Data.Worker(id);
+        var keys = Data.GetWorkerDirectory(id);
         return Workers[id] = Launch(
             "WorkerAgent",
             id,
@@ -159,7 +159,7 @@ public sealed class RunningInstallation : IAsyncDisposable
                 "--segment",
                 "local",
                 "--log",
-                Path.Combine(Data.Logs, id + ".log"),
+                Path.Combine(Data.LogsDirectory, id + ".log"),
                 .. arguments,
             ]
         );
@@ -170,7 +170,7 @@ public sealed class RunningInstallation : IAsyncDisposable
     {
         var folder = Directory.CreateDirectory(Path.Combine(Data.Root, $"{id}-{user}")).FullName;
         string[] files = ["worker.crt", "worker.key", "ca.crt"];
-        foreach (var file in files) File.Copy(Path.Combine(Data.Worker(id), file), Path.Combine(folder, file));
+        foreach (var file in files) File.Copy(Path.Combine(Data.GetWorkerDirectory(id), file), Path.Combine(folder, file));
         using (var give = Process.Start("chown", ["-R", $"{user}:{user}", folder])) give.WaitForExit();
         return Workers[id] = Launch("WorkerAgent", id, new() { ["HOME"] = folder, ["TMPDIR"] = folder }, [
             "--name", id, "--api", Dev.Agent, "--cert", $"{folder}/worker.crt", "--key", $"{folder}/worker.key", "--ca", $"{folder}/ca.crt",

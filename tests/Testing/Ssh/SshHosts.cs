@@ -15,9 +15,10 @@ public sealed class SshHosts : IAsyncDisposable
     private static readonly TimeSpan Bound = TimeSpan.FromSeconds(60);
     private readonly string _folder;
     private readonly IDisposable _owner;
-    private readonly MachineGroup _group;
+    private readonly DemoHostGroup _group;
 
-    private SshHosts(string folder, IDisposable owner) => (_folder, _owner, _group) = (folder, owner, new MachineGroup(folder) { IsTied = true });
+    private SshHosts(string folder, IDisposable owner) =>
+        (_folder, _owner, _group) = (folder, owner, new DemoHostGroup(folder) { StopsOnExit = true });
 
     /// <summary>The hosts in the order in which they were asked for.</summary>
     public IReadOnlyList<SshHost> All { get; private set; } = [];
@@ -26,7 +27,7 @@ public sealed class SshHosts : IAsyncDisposable
     public string KeyFile => _group.KeyFile;
 
     /// <summary>Settings for <c>ssh -F</c>, by which the hosts are known by name.</summary>
-    public string SshConfiguration => MachineLogin.ConfigurationOf(_folder);
+    public string SshConfiguration => DemoSshConfigWriter.GetConfigPath(_folder);
 
     /// <summary>A host by its name.</summary>
     public SshHost this[string name] => All.Single(h => h.Name == name);
@@ -41,7 +42,7 @@ public sealed class SshHosts : IAsyncDisposable
         try
         {
             var machines = await hosts._group.StartAsync([.. setups.Select(MachineOf)], CancellationToken.None);
-            hosts.All = [.. machines.Select(m => new SshHost(m.Name, m.Address, m.HostKey, hosts._group.Root(m.Name)))];
+            hosts.All = [.. machines.Select(m => new SshHost(m.Name, m.Address, m.HostKey, hosts._group.GetRootDirectory(m.Name)))];
             return hosts;
         }
         catch
@@ -79,23 +80,23 @@ public sealed class SshHosts : IAsyncDisposable
         var first = this[name].Address;
         var network = first[..(first.LastIndexOf('.') + 1)];
         string[] addresses = [.. Enumerable.Range(FirstNumber + All.Count, count).Select(number => $"{network}{number}")];
-        var place = $"--net=/proc/{MachineProcess.Find(_group.Root(name))}/ns/net";
+        var place = $"--net=/proc/{DemoHostProcessManager.FindProcessId(_group.GetRootDirectory(name))}/ns/net";
         foreach (var address in addresses)
-            await SystemProgram.RunAsync("nsenter", [place, "ip", "address", "add", address + "/24", "dev", "eth0"], CancellationToken.None);
+            await SystemProgramRunner.RunAsync("nsenter", [place, "ip", "address", "add", address + "/24", "dev", "eth0"], CancellationToken.None);
         return addresses;
     }
 
     /// <summary>Ends a host at once, as a power cut does. Its files stay.</summary>
-    public Task Kill(string name) => _group.EndAsync(name, CancellationToken.None);
+    public Task Kill(string name) => _group.KillHostAsync(name, CancellationToken.None);
 
     /// <summary>Starts a host again that was killed.</summary>
-    public Task Restart(string name) => _group.RestartAsync(name, CancellationToken.None);
+    public Task Restart(string name) => _group.RestartHostAsync(name, CancellationToken.None);
 
     /// <summary>Gives a host another key and starts it again. <see cref="SshHost.HostKey"/> stays the former one.</summary>
     public async Task ChangeHostKey(string name)
     {
         await Kill(name);
-        await MachineFiles.CreateHostKeyAsync(_group.Root(name), name, CancellationToken.None);
+        await DemoHostRootBuilder.CreateHostKeyAsync(_group.GetRootDirectory(name), name, CancellationToken.None);
         await Restart(name);
     }
 
@@ -107,17 +108,17 @@ public sealed class SshHosts : IAsyncDisposable
         _owner.Dispose();
     }
 
-    private static MachineSetup MachineOf(SshHostSetup setup, int index) => new(setup.Name, FirstNumber + index)
+    private static DemoHostOptions MachineOf(SshHostSetup setup, int index) => new(setup.Name, FirstNumber + index)
     {
         ShellDelay = setup.ShellDelay,
         Banner = setup.Banner,
         ProfileOutput = setup.ProfileOutput,
         Shell = setup.Shell,
         FullDisks = setup.HasFullDisks ? ["/data", "/tmp"] : [],
-        HasWeb = setup.HasWeb,
-        Sshd = setup.Sshd,
+        HasWebServer = setup.HasWeb,
+        ExtraSshdConfig = setup.Sshd,
         Sudoers = setup.Sudoers,
-        Doas = setup.Doas,
+        DoasConfig = setup.Doas,
         Password = setup.Password,
     };
 
@@ -130,14 +131,14 @@ public sealed class SshHosts : IAsyncDisposable
 
     // Between a folder's creation and its lock nobody else may look.
     private static Task<IDisposable> HoldFolders() =>
-        MachineLock.TakeAsync(Path.Combine(Path.GetTempPath(), FolderPrefix + "lock"), CancellationToken.None);
+        DemoHostFileLock.AcquireAsync(Path.Combine(Path.GetTempPath(), FolderPrefix + "lock"), CancellationToken.None);
 
     private static async Task<SshHosts> CreateFolder()
     {
         using var held = await HoldFolders();
         await SweepAsync();
         var folder = Directory.CreateTempSubdirectory(FolderPrefix).FullName;
-        return new SshHosts(folder, MachineLock.TryTake(OwnerLock(folder))!);
+        return new SshHosts(folder, DemoHostFileLock.TryAcquire(OwnerLock(folder))!);
     }
 
     // Hosts end with the program that made them; its folder and its bridge stay when it was killed.
@@ -145,9 +146,9 @@ public sealed class SshHosts : IAsyncDisposable
     {
         foreach (var folder in Directory.GetDirectories(Path.GetTempPath(), FolderPrefix + "*"))
         {
-            using var owner = MachineLock.TryTake(OwnerLock(folder));
+            using var owner = DemoHostFileLock.TryAcquire(OwnerLock(folder));
             if (owner is null) continue;
-            await new MachineGroup(folder).RemoveAsync(CancellationToken.None);
+            await new DemoHostGroup(folder).RemoveAsync(CancellationToken.None);
             File.Delete(OwnerLock(folder));
         }
     }

@@ -18,9 +18,9 @@ public sealed class SshHostsFactAttribute : FactAttribute
     {
         try
         {
-            MachineGroup.CheckNeeds();
+            DemoHostGroup.EnsurePrerequisites();
         }
-        catch (MachineException e)
+        catch (DemoHostException e)
         {
             return e.Message;
         }

@@ -28,7 +28,7 @@ public sealed class EvaluatedPolicyTests : IDisposable
             _file,
             $"version: 1\ntrusted_folders: [/bin]\nshell_builtins: [echo]\nallow: []\nrules: [{{id: own.rule, effect: {effect}, reason: Not here., programs: [echo]}}]\n"
         );
-        var policy = new EvaluatedPolicy(PolicyDataSource.Open(_file, TimeProvider.System));
+        var policy = new WorkerStepPolicyEvaluator(PolicyDataProvider.Open(_file, TimeProvider.System));
         var step = StandIn.Step(1, "echo x") with
         {
             Decision = new PolicyDecision
@@ -40,7 +40,7 @@ public sealed class EvaluatedPolicyTests : IDisposable
             },
         };
         var assignment = StandIn.Assignment(1, step) with { ValidationMode = ValidationMode.PerStep };
-        var refusal = policy.Refusal(assignment, step, isRollback: false);
+        var refusal = policy.GetDenialReason(assignment, step, isRollback: false);
         (refusal is not null).ShouldBe(isRefused, refusal);
         if (isRefused)
             refusal.ShouldNotBeNull().ShouldContain("Not here.");
@@ -57,10 +57,11 @@ public sealed class EvaluatedPolicyTests : IDisposable
         var step = planned with
         {
             Rollback = new RollbackAction(new StepCommand { Argv = [rollback], Shell = true }, 60, ["failure"]),
-            Decision = planned.Decision with { Rules = [new RuleHit(RuleHit.Reads, "It only reads.")] },
+            Decision = planned.Decision with { Rules = [new RuleHit(RuleHit.ReadOnlyRuleId, "It only reads.")] },
         };
 
-        var refusal = new EvaluatedPolicy(PolicyDataSource.Open(null, TimeProvider.System)).Refusal(StandIn.Assignment(1, step), step, isRollback);
+        var refusal = new WorkerStepPolicyEvaluator(PolicyDataProvider.Open(null, TimeProvider.System))
+            .GetDenialReason(StandIn.Assignment(1, step), step, isRollback);
 
         if (expected is null)
             refusal.ShouldBeNull();
@@ -76,7 +77,8 @@ public sealed class EvaluatedPolicyTests : IDisposable
             Preview = new PlannedPreview(new StepCommand { Argv = ["psql", "-c", "\\! id"] }, [], "steps.preview_1.effect"),
         };
 
-        new EvaluatedPolicy(PolicyDataSource.Open(null, TimeProvider.System)).Refusal(StandIn.Assignment(1, step), step, isRollback: false)
+        new WorkerStepPolicyEvaluator(PolicyDataProvider.Open(null, TimeProvider.System))
+            .GetDenialReason(StandIn.Assignment(1, step), step, isRollback: false)
             .ShouldNotBeNull().ShouldStartWith("the preview of step 1 is denied");
     }
 
@@ -87,15 +89,15 @@ public sealed class EvaluatedPolicyTests : IDisposable
         const string Strict = """
             {version: 1, trusted_folders: [/bin], shell_builtins: [echo], allow: [], rules: [{id: own, effect: deny, reason: No., programs: [echo]}]}
             """;
-        var source = PolicyDataSource.Open(null, TimeProvider.System);
-        var (policy, step) = (new EvaluatedPolicy(source), StandIn.Step(1, "echo x"));
+        var source = PolicyDataProvider.Open(null, TimeProvider.System);
+        var (policy, step) = (new WorkerStepPolicyEvaluator(source), StandIn.Step(1, "echo x"));
         var assignment = StandIn.Assignment(1, step);
-        policy.Refusal(assignment, step, isRollback: false).ShouldBeNull();
+        policy.GetDenialReason(assignment, step, isRollback: false).ShouldBeNull();
 
-        source.Accept(new[] { assignment.TenantId }.ToFrozenDictionary(tenant => tenant, _ => PolicyData.Load(Strict, out var _)!), null);
+        source.SetTenantPolicies(new[] { assignment.TenantId }.ToFrozenDictionary(tenant => tenant, _ => PolicyData.Load(Strict, out var _)!), null);
 
-        policy.Refusal(assignment, step, isRollback: false).ShouldNotBeNull().ShouldContain("No.");
-        policy.Refusal(assignment with { TenantId = new("other") }, step, isRollback: false).ShouldBeNull();
+        policy.GetDenialReason(assignment, step, isRollback: false).ShouldNotBeNull().ShouldContain("No.");
+        policy.GetDenialReason(assignment with { TenantId = new("other") }, step, isRollback: false).ShouldBeNull();
     }
 
     [Fact]
@@ -105,7 +107,7 @@ public sealed class EvaluatedPolicyTests : IDisposable
             _file,
             "version: 1\ntrusted_folders: [/bin]\nshell_builtins: [echo]\nallow: []\nrules: [{id: own.rule, effect: approval, reason: Not here., programs: [echo]}]\n"
         );
-        var policy = new EvaluatedPolicy(PolicyDataSource.Open(_file, TimeProvider.System));
+        var policy = new WorkerStepPolicyEvaluator(PolicyDataProvider.Open(_file, TimeProvider.System));
         var step = StandIn.Step(1, "echo x") with
         {
             Decision = new PolicyDecision
@@ -115,6 +117,7 @@ public sealed class EvaluatedPolicyTests : IDisposable
                 Revision = "r1",
             },
         };
-        policy.Refusal(StandIn.Assignment(1, step) with { ValidationMode = ValidationMode.FinalOnly }, step, isRollback: false).ShouldNotBeNull();
+        policy.GetDenialReason(StandIn.Assignment(1, step) with { ValidationMode = ValidationMode.FinalOnly }, step, isRollback: false)
+            .ShouldNotBeNull();
     }
 }

@@ -25,15 +25,16 @@ public sealed class StepRunnerTests : IDisposable
     public async Task CommandThatCannotStart_StandsInTheJournalBeforeItIsTold()
     {
         using var journal = StepJournal.Open(_folder);
-        using var outbox = new Outbox();
+        using var outbox = new FrameOutbox();
         var assignment = StandIn.Assignment(1, StandIn.Step(1, "true"));
         var command = StandIn.Command(assignment, 1);
-        using var run = new ActiveRun(new StepKey(assignment.AssignmentId, 1, 1, false));
+        using var run = new ActiveStepExecution(new StepKey(assignment.AssignmentId, 1, 1, false));
 
-        await Runner(journal, outbox, new NoopStepExecutor(), _ => Task.CompletedTask).Run(assignment, step: null, command, run);
+        await Runner(journal, outbox, new NoopStepExecutor(), _ => Task.CompletedTask).RunAndReportAsync(assignment, step: null, command, run);
 
-        (await outbox.Take(CancellationToken.None)).OfType<StepResultFrame>().ShouldHaveSingleItem().Reason.ShouldBe(StepReason.DigestMismatch);
-        journal.Find(run.Key).ShouldNotBeNull().Progress.ShouldBe(StepProgress.Ended);
+        (await outbox.ReadNextBatchAsync(CancellationToken.None)).OfType<StepResultFrame>()
+            .ShouldHaveSingleItem().Reason.ShouldBe(StepReason.DigestMismatch);
+        journal.FindStep(run.Key).ShouldNotBeNull().Progress.ShouldBe(StepProgress.Ended);
     }
 
     /// <summary>A step on hosts starts one command after the other. The session may have gone on with another worker meanwhile.</summary>
@@ -41,9 +42,9 @@ public sealed class StepRunnerTests : IDisposable
     public async Task B05_LeaseThatLapsesDuringAStep_HoldsItsNextCommandBack()
     {
         using var journal = StepJournal.Open(_folder);
-        using var outbox = new Outbox();
+        using var outbox = new FrameOutbox();
         var assignment = StandIn.Assignment(1, StandIn.Step(1, "true"));
-        using var run = new ActiveRun(new StepKey(assignment.AssignmentId, 1, 1, false));
+        using var run = new ActiveStepExecution(new StepKey(assignment.AssignmentId, 1, 1, false));
         var (asked, answer) = (new TaskCompletionSource(), new TaskCompletionSource());
         var wasHeldBack = false;
         var executor = new TwoCommands(async next =>
@@ -61,27 +62,27 @@ public sealed class StepRunnerTests : IDisposable
             return answer.Task;
         });
 
-        await runner.Run(assignment, assignment.RunbookSteps[0], StandIn.Command(assignment, 1), run).WaitAsync(StandIn.Generous);
+        await runner.RunAndReportAsync(assignment, assignment.RunbookSteps[0], StandIn.Command(assignment, 1), run).WaitAsync(StandIn.Generous);
 
         wasHeldBack.ShouldBeTrue();
     }
 
-    private StepRunner Runner(StepJournal journal, Outbox outbox, IStepExecutor executor, Func<CancellationToken, Task> heartbeat)
+    private StepRunner Runner(StepJournal journal, FrameOutbox outbox, IStepExecutor executor, Func<CancellationToken, Task> heartbeat)
     {
         var server = new InMemoryServer(new StandIn());
-        var folders = new WorkFolders(_folder, TimeProvider.System);
-        var lease = new Lease(_clock);
+        var folders = new WorkFolderManager(_folder, TimeProvider.System);
+        var lease = new WorkerStartLease(_clock);
         lease.Renew(_clock.GetTimestamp(), TimeSpan.FromSeconds(45));
         return new(
             journal,
             outbox,
             executor,
-            new CommandCheck(new WorkerId("worker-1"), AgentFixture.Policy, new RecomputedDigest(), new WritablePaths([])),
-            new LeasedCredentials(new WorkerId("worker-1"), server, null, TimeProvider.System, NullLogger<LeasedCredentials>.Instance),
-            new GivenFiles(server, folders),
+            new StepCommandValidator(new WorkerId("worker-1"), AgentFixture.Policy, new WorkerStepDigestCalculator(), new WritablePathValidator([])),
+            new LeasedCredentialSource(new WorkerId("worker-1"), server, null, TimeProvider.System, NullLogger<LeasedCredentialSource>.Instance),
+            new StepFileTransferService(server, folders),
             RedactionRules.BuiltIn,
             folders,
-            new StepTurns(1),
+            new StepConcurrencyLimiter(1),
             lease,
             async cancellationToken =>
             {
@@ -96,14 +97,14 @@ public sealed class StepRunnerTests : IDisposable
     /// <summary>Starts two commands; <paramref name="between"/> asks whether the second one may run.</summary>
     private sealed class TwoCommands(Func<Func<Task>, Task> between) : IStepExecutor
     {
-        public async Task<StepEnd> Run(StepRun step, IStepObserver observer, CancellationToken cancellationToken)
+        public async Task<StepExecutionResult> RunStepAsync(StepExecution step, IStepObserver observer, CancellationToken cancellationToken)
         {
-            await observer.Starting();
-            await observer.AwaitLease();
-            await between(observer.AwaitLease);
+            await observer.OnStartingAsync();
+            await observer.WaitForLeaseAsync();
+            await between(observer.WaitForLeaseAsync);
             return new() { Outcome = StepOutcome.Succeeded, ExitCode = 0 };
         }
 
-        public Task End(string workFolder) => Task.CompletedTask;
+        public Task ReleaseSessionResourcesAsync(string workFolder) => Task.CompletedTask;
     }
 }

@@ -16,8 +16,8 @@ public sealed class WorkFoldersTests : IDisposable
     {
         var folder = Directory.CreateDirectory(Path.Combine(_folder, "asg-1-1")).FullName;
 
-        WorkFolders.Make(folder, StepUser.DefaultId);
+        WorkFolderManager.CreateFolder(folder, StepUser.DefaultId);
 
-        FileFacts.Of(folder).User.ShouldBe(StepUser.DefaultId);
+        LinuxFileStatus.FromPath(folder).UserId.ShouldBe(StepUser.DefaultId);
     }
 }

@@ -14,17 +14,17 @@ public abstract class AgentFixture : IAsyncLifetime
 
     internal StandIn Orchestrator { get; private set; } = new();
 
-    internal Agent? Agent { get; private set; }
+    internal WorkerRuntime? Agent { get; private set; }
 
-    internal static EvaluatedPolicy Policy => new(PolicyDataSource.Open(null, TimeProvider.System));
+    internal static WorkerStepPolicyEvaluator Policy => new(PolicyDataProvider.Open(null, TimeProvider.System));
 
     /// <summary>The worker's clock.</summary>
     internal SteppedClock? Stepped { get; set; }
 
     /// <summary>How digests are computed again, where it is not as always.</summary>
-    internal IStepDigest? Digests { get; set; }
+    internal IStepDigestCalculator? Digests { get; set; }
 
-    internal AgentOptions Options => new()
+    internal WorkerAgentOptions Options => new()
     {
         Name = "worker-1",
         DataFolder = Path.Combine(Folder, "data"),
@@ -41,16 +41,16 @@ public abstract class AgentFixture : IAsyncLifetime
         Directory.Delete(Folder, recursive: true);
     }
 
-    internal async Task<InMemoryServer> Start(Func<AgentOptions, AgentOptions>? change = null)
+    internal async Task<InMemoryServer> Start(Func<WorkerAgentOptions, WorkerAgentOptions>? change = null)
     {
         var server = new InMemoryServer(Orchestrator);
         await Start(server, change);
         return server;
     }
 
-    internal async Task Start(IAgentServer server, Func<AgentOptions, AgentOptions>? change = null)
+    internal async Task Start(IOrchestratorClient server, Func<WorkerAgentOptions, WorkerAgentOptions>? change = null)
     {
-        Agent = await Agent.Start(
+        Agent = await WorkerRuntime.StartAsync(
             change is null ? Options : change(Options),
             server,
             Policy,

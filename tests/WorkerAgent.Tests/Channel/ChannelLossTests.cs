@@ -71,7 +71,7 @@ public sealed class ChannelLossTests : AgentFixture
             last = await Orchestrator.Next<StepOutputFrame>();
         while (last.StreamSeq < 100);
         await Orchestrator.Heartbeats.Reader.ReadAsync();
-        Orchestrator.All.OfType<StepOutputFrame>().Count().ShouldBeLessThanOrEqualTo(Outbox.RunFrames);
+        Orchestrator.All.OfType<StepOutputFrame>().Count().ShouldBeLessThanOrEqualTo(FrameOutbox.MaxUnackedOutputFrames);
         Orchestrator.All.OfType<StepResultFrame>().ShouldBeEmpty();
         Orchestrator.AcknowledgesOutput = true;
         await Orchestrator.Cut();

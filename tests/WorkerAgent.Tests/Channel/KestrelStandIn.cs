@@ -27,9 +27,9 @@ internal sealed class KestrelStandIn : IAsyncDisposable
 
     internal Uri Address => new(_app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First());
 
-    internal static async Task<KestrelStandIn> Start(StandIn standIn, WorkerAuthority authority, bool batch)
+    internal static async Task<KestrelStandIn> Start(StandIn standIn, WorkerCertificateAuthority authority, bool batch)
     {
-        var issued = authority.IssueServer([], DateTimeOffset.UtcNow);
+        var issued = authority.IssueServerCertificate([], DateTimeOffset.UtcNow);
         using var pem = X509Certificate2.CreateFromPem(issued.CertificatePem, issued.KeyPem);
         var certificate = X509CertificateLoader.LoadPkcs12(pem.Export(X509ContentType.Pkcs12), null);
         var builder = WebApplication.CreateSlimBuilder();
@@ -40,7 +40,7 @@ internal sealed class KestrelStandIn : IAsyncDisposable
                     {
                         ServerCertificate = certificate,
                         ClientCertificateMode = ClientCertificateMode.RequireCertificate,
-                        ClientCertificateValidation = (client, _, _) => WorkerCertificate.Read(client) is not null,
+                        ClientCertificateValidation = (client, _, _) => WorkerCertificateSubject.FromCertificate(client) is not null,
                     }
                 )));
         var app = builder.Build();
@@ -100,17 +100,17 @@ internal sealed class KestrelStandIn : IAsyncDisposable
             }
 
             using var socket = await http.WebSockets.AcceptWebSocketAsync(batch ? FrameCodec.BatchProtocol : null);
-            await using var link = new WebSocketAgentLink(socket, problem => Assert.Fail(problem));
+            await using var link = new WebSocketWorkerLink(socket, problem => Assert.Fail(problem));
             try
             {
                 await standIn.Serve(link, _over.Token);
             }
-            catch (Exception error) when (error is AgentServerException or OperationCanceledException or WebSocketException)
+            catch (Exception error) when (error is OrchestratorClientException or OperationCanceledException or WebSocketException)
             {
                 // The worker is gone, or the test cut the channel.
             }
         });
     }
 
-    private static string? Name(HttpContext http) => WorkerCertificate.Read(http.Connection.ClientCertificate!)?.WorkerId;
+    private static string? Name(HttpContext http) => WorkerCertificateSubject.FromCertificate(http.Connection.ClientCertificate!)?.WorkerId;
 }

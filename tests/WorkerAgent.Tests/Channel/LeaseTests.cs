@@ -8,7 +8,7 @@ public sealed class LeaseTests
     public void B05_Lease_LapsesByTheWorkersOwnClock()
     {
         var clock = new SteppedClock();
-        var lease = new Lease(clock);
+        var lease = new WorkerStartLease(clock);
         lease.IsHeld.ShouldBeFalse();
         var sentAt = clock.GetTimestamp();
         clock.Step(TimeSpan.FromSeconds(10));
@@ -23,8 +23,8 @@ public sealed class LeaseTests
     [Fact]
     public void D09_Backoff_SpreadsAndIsBounded()
     {
-        var backoff = new Backoff(new Random(1));
-        var waits = Enumerable.Range(0, 40).Select(_ => backoff.Next()).ToList();
+        var backoff = new JitteredBackoff(new Random(1));
+        var waits = Enumerable.Range(0, 40).Select(_ => backoff.GetNextDelay()).ToList();
         waits.ShouldAllBe(wait => wait >= TimeSpan.Zero && wait <= TimeSpan.FromSeconds(15));
         waits[0].ShouldBeLessThanOrEqualTo(TimeSpan.FromMilliseconds(200));
         waits.Skip(10).Distinct().Count().ShouldBeGreaterThan(20);

@@ -8,25 +8,25 @@ namespace Cavra.Actors.WorkerAgent.Tests.Channel;
 public sealed class OutboxTests
 {
     private static readonly SessionId Session = new(7);
-    private static readonly AssignmentId Assignment = AssignmentId.For(Session, 1);
+    private static readonly AssignmentId Assignment = AssignmentId.ForSession(Session, 1);
 
     [Fact]
     public async Task AssignmentOver_BeforeItsFailedPreflightLeft_TheOrchestratorStillHearsWhy()
     {
-        using var outbox = new Outbox();
-        outbox.AddSoon(new AssignmentAckFrame { SessionId = Session, AssignmentId = Assignment, Accepted = true });
-        outbox.Add(new PreflightFrame { SessionId = Session, AssignmentId = Assignment, Ok = false });
-        outbox.Forget(Assignment);
+        using var outbox = new FrameOutbox();
+        outbox.EnqueueDeferred(new AssignmentAckFrame { SessionId = Session, AssignmentId = Assignment, Accepted = true });
+        outbox.Enqueue(new PreflightFrame { SessionId = Session, AssignmentId = Assignment, Ok = false });
+        outbox.DiscardAssignmentFrames(Assignment);
 
-        var sent = await outbox.Take(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(30));
+        var sent = await outbox.ReadNextBatchAsync(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(30));
         sent.Select(frame => frame.GetType()).ShouldBe([typeof(AssignmentAckFrame), typeof(PreflightFrame)]);
     }
 
     [Fact]
     public async Task AssignmentOver_WhatNobodyWaitsForIsDropped()
     {
-        using var outbox = new Outbox();
-        outbox.Add(
+        using var outbox = new FrameOutbox();
+        outbox.Enqueue(
             new PreflightFrame
             {
                 SessionId = Session,
@@ -34,7 +34,7 @@ public sealed class OutboxTests
                 Ok = true,
             }
         );
-        outbox.Add(
+        outbox.Enqueue(
             new StepStartedFrame
             {
                 SessionId = Session,
@@ -42,7 +42,7 @@ public sealed class OutboxTests
                 StepNumber = 1,
             }
         );
-        outbox.Add(
+        outbox.Enqueue(
             new StepResultFrame
             {
                 SessionId = Session,
@@ -52,8 +52,9 @@ public sealed class OutboxTests
                 Status = Cavra.Actors.Sessions.StepOutcome.Failed,
             }
         );
-        outbox.Forget(Assignment);
+        outbox.DiscardAssignmentFrames(Assignment);
 
-        (await outbox.Take(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(30))).ShouldHaveSingleItem().ShouldBeOfType<StepResultFrame>();
+        (await outbox.ReadNextBatchAsync(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(30))).ShouldHaveSingleItem()
+            .ShouldBeOfType<StepResultFrame>();
     }
 }

@@ -53,7 +53,7 @@ public sealed class RecordedFramesTests : AgentFixture
             var refused = new List<string>();
             var batch = Encoding.UTF8.GetBytes($"{later.ToJsonString()}\n{frame.ToJsonString()}");
 
-            FrameCodec.Read(batch, batch: true, refused.Add).ShouldHaveSingleItem();
+            FrameCodec.ReadFrames(batch, isBatch: true, refused.Add).ShouldHaveSingleItem();
 
             refused.ShouldHaveSingleItem().ShouldNotBeEmpty();
         }
@@ -80,7 +80,7 @@ public sealed class RecordedFramesTests : AgentFixture
 
     private static AgentFrame Read(JsonObject frame)
     {
-        var read = FrameCodec.Read(Encoding.UTF8.GetBytes(frame.ToJsonString()), batch: false, problem =>
+        var read = FrameCodec.ReadFrames(Encoding.UTF8.GetBytes(frame.ToJsonString()), isBatch: false, problem =>
             throw new ShouldAssertException($"{problem}: {frame.ToJsonString()}")
         );
         return read.ShouldHaveSingleItem();
@@ -89,7 +89,7 @@ public sealed class RecordedFramesTests : AgentFixture
     private static JsonObject Written(AgentFrame frame)
     {
         var buffer = new ArrayBufferWriter<byte>();
-        FrameCodec.Write(buffer, frame);
+        FrameCodec.WriteFrame(buffer, frame);
         return JsonNode.Parse(buffer.WrittenSpan)!.AsObject();
     }
 

@@ -22,7 +22,7 @@ public sealed class SessionOnWorkerTests : AgentFixture
         await Orchestrator.Assign(StandIn.Assignment(2, step with { Decision = step.Decision with { Verdict = Verdict.RequireApproval } }));
 
         // At once, and without asking for the lock that the worker has on it.
-        using var journal = OwnedFd.Open(Path.Combine(Folder, "data", "journal"), 0);
+        using var journal = FileDescriptorHelper.OpenFile(Path.Combine(Folder, "data", "journal"), 0);
         var content = new byte[64 * 1024];
         Encoding.UTF8.GetString(content, 0, RandomAccess.Read(journal, content, 0)).ShouldContain("asg-2-1");
     }
@@ -141,11 +141,11 @@ public sealed class SessionOnWorkerTests : AgentFixture
         result.Detail.ShouldNotBeNull().ShouldNotContain(FaultyDigest.Fault);
     }
 
-    private sealed class FaultyDigest : IStepDigest
+    private sealed class FaultyDigest : IStepDigestCalculator
     {
         internal const string Fault = "a fault of the program";
 
-        public string? Compute(AssignFrame assignment, PlannedStep step, bool isRollback) => throw new InvalidOperationException(Fault);
+        public string? ComputeDigest(AssignFrame assignment, PlannedStep step, bool isRollback) => throw new InvalidOperationException(Fault);
     }
 
     [Fact]
@@ -198,7 +198,7 @@ public sealed class SessionOnWorkerTests : AgentFixture
         var assignment = StandIn.Assignment(1, StandIn.Step(1, "touch ran"));
         await Orchestrator.Assign(assignment);
         var step = assignment.RunbookSteps[0];
-        var first = ApprovalBinding.Token(assignment.TenantId, assignment.SessionId, new("worker-1"), 1, 1, step.Digest, step.Decision.Revision);
+        var first = ApprovalBinding.ComputeToken(assignment.TenantId, assignment.SessionId, new("worker-1"), 1, 1, step.Digest, step.Decision.Revision);
         await Orchestrator.Send(StandIn.Command(assignment, 1) with { ApprovalToken = first });
         (await Orchestrator.Next<StepResultFrame>()).Status.ShouldBe(StepOutcome.Succeeded);
         await Orchestrator.Send(StandIn.Command(assignment, 1, attempt: 2) with { ApprovalToken = first });
@@ -212,7 +212,7 @@ public sealed class SessionOnWorkerTests : AgentFixture
         var assignment = StandIn.Assignment(1, StandIn.Step(1, "touch ran"));
         await Orchestrator.Assign(assignment);
         var step = assignment.RunbookSteps[0];
-        var other = ApprovalBinding.Token(assignment.TenantId, assignment.SessionId, new("worker-2"), 1, 1, step.Digest, step.Decision.Revision);
+        var other = ApprovalBinding.ComputeToken(assignment.TenantId, assignment.SessionId, new("worker-2"), 1, 1, step.Digest, step.Decision.Revision);
         await Orchestrator.Send(StandIn.Command(assignment, 1) with { ApprovalToken = other });
         (await Orchestrator.Next<StepResultFrame>()).Reason.ShouldBe(StepReason.DigestMismatch);
     }
@@ -292,7 +292,7 @@ public sealed class SessionOnWorkerTests : AgentFixture
         await Orchestrator.Send(StandIn.Command(former, 1));
         await Orchestrator.Next<StepResultFrame>();
         await Orchestrator.Send(StandIn.Cancel(former) with { KeepFiles = keepFiles });
-        var present = former with { AssignmentId = AssignmentId.For(former.SessionId, 2), Attempt = 2 };
+        var present = former with { AssignmentId = AssignmentId.ForSession(former.SessionId, 2), Attempt = 2 };
         await Orchestrator.Assign(present);
         await Orchestrator.Send(StandIn.Command(present, 2));
         await Orchestrator.Next<StepResultFrame>();
@@ -308,7 +308,7 @@ public sealed class SessionOnWorkerTests : AgentFixture
         await Orchestrator.Assign(assignment);
         await Orchestrator.Send(StandIn.Command(assignment, 1));
         await Orchestrator.Next<StepStartedFrame>();
-        var draining = Agent!.Drain(CancellationToken.None);
+        var draining = Agent!.DrainAsync(CancellationToken.None);
         Orchestrator.Drained.ShouldBeTrue();
         await Orchestrator.Send(StandIn.Assignment(2, StandIn.Step(1, "true")));
         (await Orchestrator.Next<AssignmentAckFrame>()).Reason.ShouldBe("draining");

@@ -20,7 +20,7 @@ internal sealed class StandIn
     private readonly Channel<AgentFrame> _received = System.Threading.Channels.Channel.CreateUnbounded<AgentFrame>();
     private readonly Lock _lock = new();
     private readonly List<AgentFrame> _all = [];
-    private TaskCompletionSource<IAgentLink> _connected = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource<IWorkerLink> _connected = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _messages;
 
     internal bool Acknowledges { get; set; } = true;
@@ -78,8 +78,8 @@ internal sealed class StandIn
     }
 
     /// <summary>What a run gets; nothing unless a test says so.</summary>
-    internal Func<CredentialRun, GrantedLeases> Grants { get; set; } =
-        run => throw new AgentServerException("stale_assignment", $"no credentials for step {run.StepNumber}");
+    internal Func<CredentialRun, GrantedLeaseCollection> Grants { get; set; } =
+        run => throw new OrchestratorClientException("stale_assignment", $"no credentials for step {run.StepNumber}");
 
     /// <summary>News of leases as they came.</summary>
     internal Channel<LeaseNote> Notes { get; } = System.Threading.Channels.Channel.CreateUnbounded<LeaseNote>();
@@ -87,12 +87,12 @@ internal sealed class StandIn
     /// <summary>Happens before news is taken.</summary>
     internal Action<LeaseNote> OnNote { get; set; } = _ => { };
 
-    internal AgentTiming Register(AgentRegistration registration)
+    internal WorkerTimingSettings Register(AgentRegistration registration)
     {
         Registration = registration;
         Registrations++;
         Knows = true;
-        return new AgentTiming(TimeSpan.FromMilliseconds(300), TimeSpan.FromSeconds(45), FailoverGrace);
+        return new WorkerTimingSettings(TimeSpan.FromMilliseconds(300), TimeSpan.FromSeconds(45), FailoverGrace);
     }
 
     internal bool Unregister()
@@ -110,7 +110,7 @@ internal sealed class StandIn
         return new HeartbeatReply(Knows ? WorkerState.Idle : null, Revoked, MayStart);
     }
 
-    internal Task<GrantedLeases> LeaseCredentials(CredentialRun run) => Task.FromResult(Grants(run));
+    internal Task<GrantedLeaseCollection> LeaseCredentials(CredentialRun run) => Task.FromResult(Grants(run));
 
     internal Task NoteLeases(CredentialRun run, ImmutableArray<LeaseNote> notes)
     {
@@ -134,21 +134,21 @@ internal sealed class StandIn
     }
 
     /// <summary>Serves one channel until it ends.</summary>
-    internal async Task Serve(IAgentLink link, CancellationToken cancellationToken)
+    internal async Task Serve(IWorkerLink link, CancellationToken cancellationToken)
     {
         _connected.TrySetResult(link);
-        while (await link.Receive(cancellationToken) is { IsEmpty: false } frames)
+        while (await link.ReceiveFramesAsync(cancellationToken) is { IsEmpty: false } frames)
             foreach (var frame in frames)
                 await Take(link, frame, cancellationToken);
     }
 
-    internal Task<IAgentLink> Connected() => _connected.Task.WaitAsync(Generous);
+    internal Task<IWorkerLink> Connected() => _connected.Task.WaitAsync(Generous);
 
     /// <summary>Cuts the channel; the next <see cref="Connected"/> waits for a new one.</summary>
     internal async Task Cut()
     {
         var link = await Connected();
-        _connected = new TaskCompletionSource<IAgentLink>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _connected = new TaskCompletionSource<IWorkerLink>(TaskCreationOptions.RunContinuationsAsynchronously);
         await link.DisposeAsync();
     }
 
@@ -162,7 +162,7 @@ internal sealed class StandIn
                 _assigned.Remove(cancel.AssignmentId);
         }
 
-        await (await Connected()).Send(
+        await (await Connected()).SendFramesAsync(
             [frame with { MessageId = frame.MessageId ?? $"down-{Interlocked.Increment(ref _messages)}" }],
             CancellationToken.None
         );
@@ -190,7 +190,7 @@ internal sealed class StandIn
         .Where(frame => frame.AssignmentId == command.AssignmentId && frame.StepNumber == command.StepNumber && frame.Attempt == command.Attempt)
         .DistinctBy(frame => frame.StreamSeq).OrderBy(frame => frame.StreamSeq).Select(frame => frame.Data));
 
-    private async Task Take(IAgentLink link, AgentFrame frame, CancellationToken cancellationToken)
+    private async Task Take(IWorkerLink link, AgentFrame frame, CancellationToken cancellationToken)
     {
         lock (_lock)
         {
@@ -215,13 +215,13 @@ internal sealed class StandIn
             _ => null,
         };
         if (answer is not null)
-            await link.Send([answer], cancellationToken);
+            await link.SendFramesAsync([answer], cancellationToken);
     }
 
     internal static AssignFrame Assignment(int session, params PlannedStep[] steps) => new()
     {
         SessionId = new SessionId(session),
-        AssignmentId = AssignmentId.For(new SessionId(session), 1),
+        AssignmentId = AssignmentId.ForSession(new SessionId(session), 1),
         Attempt = 1,
         TenantId = new TenantId("demo"),
         TicketId = "INC-1",
@@ -250,7 +250,7 @@ internal sealed class StandIn
     private static PlannedStep Sealed(PlannedStep step)
     {
         var origin = new StepOrigin("rb-test", 1, "rd", EnvironmentProfile.DevFlex);
-        return step with { Digest = StepDigest.Of(step, origin), RollbackDigest = StepDigest.OfRollback(step, origin) };
+        return step with { Digest = StepDigest.ComputeForStep(step, origin), RollbackDigest = StepDigest.ComputeForRollback(step, origin) };
     }
 
     internal static CommandFrame Command(AssignFrame assignment, int step, int attempt = 1) => new()
@@ -271,7 +271,7 @@ internal sealed class StandIn
 }
 
 /// <summary>The stand-in without a network.</summary>
-internal sealed class InMemoryServer(StandIn standIn) : IAgentServer
+internal sealed class InMemoryServer(StandIn standIn) : IOrchestratorClient
 {
     private readonly CancellationTokenSource _over = new();
 
@@ -279,78 +279,78 @@ internal sealed class InMemoryServer(StandIn standIn) : IAgentServer
 
     public bool Reachable { get; set; } = true;
 
-    public Task<AgentTiming> Register(AgentRegistration registration, CancellationToken cancellationToken)
+    public Task<WorkerTimingSettings> RegisterWorkerAsync(AgentRegistration registration, CancellationToken cancellationToken)
     {
         ThrowIfAway();
         return Task.FromResult(standIn.Register(registration));
     }
 
-    public Task<HeartbeatReply> Heartbeat(AgentHeartbeat heartbeat, CancellationToken cancellationToken)
+    public Task<HeartbeatReply> SendHeartbeatAsync(AgentHeartbeat heartbeat, CancellationToken cancellationToken)
     {
         ThrowIfAway();
         return Task.FromResult(standIn.Heartbeat(heartbeat));
     }
 
-    public Task<IAgentLink> Connect(CancellationToken cancellationToken)
+    public Task<IWorkerLink> OpenChannelAsync(CancellationToken cancellationToken)
     {
         ThrowIfAway();
-        var (agent, host) = InMemoryAgentLink.Pair();
+        var (agent, host) = InMemoryWorkerLink.CreatePair();
         _ = standIn.Serve(host, _over.Token);
-        return Task.FromResult<IAgentLink>(agent);
+        return Task.FromResult<IWorkerLink>(agent);
     }
 
-    public Task<GrantedLeases> LeaseCredentials(CredentialRun run, CancellationToken cancellationToken)
+    public Task<GrantedLeaseCollection> LeaseCredentialsAsync(CredentialRun run, CancellationToken cancellationToken)
     {
         ThrowIfAway();
         return standIn.LeaseCredentials(run);
     }
 
-    public Task NoteLeases(CredentialRun run, ImmutableArray<LeaseNote> notes, CancellationToken cancellationToken)
+    public Task ReportLeaseOutcomesAsync(CredentialRun run, ImmutableArray<LeaseNote> notes, CancellationToken cancellationToken)
     {
         ThrowIfAway();
         return standIn.NoteLeases(run, notes);
     }
 
-    public Task<ImmutableArray<string>> CertifyLogin(CertificateRequest request, CancellationToken cancellationToken) =>
-        throw new AgentServerException("not_found", "no host takes certificates here");
+    public Task<ImmutableArray<string>> RequestSshCertificatesAsync(CertificateRequest request, CancellationToken cancellationToken) =>
+        throw new OrchestratorClientException("not_found", "no host takes certificates here");
 
-    public Task<byte[]> LoadFile(SessionId session, string sha256, CancellationToken cancellationToken)
+    public Task<byte[]> DownloadInputFileAsync(SessionId session, string sha256, CancellationToken cancellationToken)
     {
         ThrowIfAway();
         return standIn.Files.TryGetValue(sha256, out var content)
             ? Task.FromResult(content)
-            : throw new AgentServerException("not_found", "no such file");
+            : throw new OrchestratorClientException("not_found", "no such file");
     }
 
-    public Task<KeptFileRoom> RoomForFiles(SessionId session, CancellationToken cancellationToken)
+    public Task<KeptFileRoom> GetArtifactQuotaAsync(SessionId session, CancellationToken cancellationToken)
     {
         ThrowIfAway();
         standIn.AfterListing?.Invoke();
         return Task.FromResult(new KeptFileRoom(standIn.KeptRoom, "CAVRA_KEPT_FILES__FILE"));
     }
 
-    public Task<KeptFileStand> KeepFile(SessionId session, KeptFilePiece piece, CancellationToken cancellationToken)
+    public Task<ArtifactUploadStatus> UploadArtifactChunkAsync(SessionId session, ArtifactUploadChunk piece, CancellationToken cancellationToken)
     {
         ThrowIfAway();
         var file = standIn.Kept.GetOrAdd(piece.Sha256, _ => new MemoryStream());
         lock (file)
         {
             if (piece.Offset == file.Length) file.Write(piece.Content.Span);
-            if (!piece.Content.IsEmpty && standIn.LostAnswers-- > 0) throw new AgentServerException("unreachable", "the answer was lost");
+            if (!piece.Content.IsEmpty && standIn.LostAnswers-- > 0) throw new OrchestratorClientException("unreachable", "the answer was lost");
             var isWhole = piece.Content.IsEmpty && file.Length == piece.Size;
             return isWhole && Convert.ToHexStringLower(System.Security.Cryptography.SHA256.HashData(file.ToArray())) != piece.Sha256
-                ? throw new AgentServerException("digest_mismatch", "another content")
-                : Task.FromResult(new KeptFileStand(file.Length, isWhole));
+                ? throw new OrchestratorClientException("digest_mismatch", "another content")
+                : Task.FromResult(new ArtifactUploadStatus(file.Length, isWhole));
         }
     }
 
-    public Task Drain(CancellationToken cancellationToken)
+    public Task DrainWorkerAsync(CancellationToken cancellationToken)
     {
         standIn.Drained = true;
         return Task.CompletedTask;
     }
 
-    public Task<bool> Unregister(CancellationToken cancellationToken) => Task.FromResult(standIn.Unregister());
+    public Task<bool> UnregisterWorkerAsync(CancellationToken cancellationToken) => Task.FromResult(standIn.Unregister());
 
     public async ValueTask DisposeAsync()
     {
@@ -361,6 +361,6 @@ internal sealed class InMemoryServer(StandIn standIn) : IAgentServer
     private void ThrowIfAway()
     {
         if (!Reachable)
-            throw new AgentServerException("unreachable", "the test took the orchestrator away");
+            throw new OrchestratorClientException("unreachable", "the test took the orchestrator away");
     }
 }

@@ -11,7 +11,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Channel;
 /// <summary>The same worker over the real wire.</summary>
 public sealed class WebSocketChannelTests : AgentFixture
 {
-    private WorkerAuthority _authority = null!;
+    private WorkerCertificateAuthority _authority = null!;
     private KestrelStandIn? _server;
 
     public override ValueTask InitializeAsync()
@@ -57,8 +57,8 @@ public sealed class WebSocketChannelTests : AgentFixture
     {
         _server = await KestrelStandIn.Start(Orchestrator, _authority, batch: true);
         await using var server = Client("worker-2");
-        var error = await Should.ThrowAsync<AgentServerException>(() =>
-            server.Register(
+        var error = await Should.ThrowAsync<OrchestratorClientException>(() =>
+            server.RegisterWorkerAsync(
                 new()
                 {
                     WorkerId = "worker-1",
@@ -69,7 +69,7 @@ public sealed class WebSocketChannelTests : AgentFixture
                 CancellationToken.None
             )
         );
-        (error.Code, error.IsFinal).ShouldBe(("worker_mismatch", true));
+        (error.Code, error.IsPermanent).ShouldBe(("worker_mismatch", true));
     }
 
     [Fact]
@@ -78,8 +78,8 @@ public sealed class WebSocketChannelTests : AgentFixture
         using var other = TestAuthority.LoadOrCreate(new DataDirectory(Path.Combine(Folder, "other")), TimeProvider.System);
         _server = await KestrelStandIn.Start(Orchestrator, other, batch: true);
         await using var server = Client("worker-1");
-        var error = await Should.ThrowAsync<AgentServerException>(() =>
-            server.Register(
+        var error = await Should.ThrowAsync<OrchestratorClientException>(() =>
+            server.RegisterWorkerAsync(
                 new()
                 {
                     WorkerId = "worker-1",
@@ -101,10 +101,11 @@ public sealed class WebSocketChannelTests : AgentFixture
         // Port 1 is nobody's.
         await using var server = Client("worker-1", new Uri("https://127.0.0.1:1"));
         var registration = new AgentRegistration { WorkerId = "worker-1", Capabilities = [], NetworkSegment = "x", Environments = [] };
-        (await Should.ThrowAsync<AgentServerException>(() => server.Register(registration, CancellationToken.None))).Code.ShouldBe("unreachable");
+        (await Should.ThrowAsync<OrchestratorClientException>(() => server.RegisterWorkerAsync(registration, CancellationToken.None))).Code.ShouldBe(
+            "unreachable");
 
-        await server.Register(registration, CancellationToken.None);
-        await using var link = await server.Connect(CancellationToken.None);
+        await server.RegisterWorkerAsync(registration, CancellationToken.None);
+        await using var link = await server.OpenChannelAsync(CancellationToken.None);
 
         Orchestrator.Registrations.ShouldBe(1);
     }
@@ -113,7 +114,7 @@ public sealed class WebSocketChannelTests : AgentFixture
     public async Task Unregister_OverTheWire_Leaves()
     {
         await StartOverTheWire(batch: true);
-        await Agent!.Drain(CancellationToken.None).WaitAsync(StandIn.Generous);
+        await Agent!.DrainAsync(CancellationToken.None).WaitAsync(StandIn.Generous);
         Orchestrator.Unregistered.Task.IsCompleted.ShouldBeTrue();
     }
 
@@ -126,9 +127,9 @@ public sealed class WebSocketChannelTests : AgentFixture
     public void Frame_ThatIsNone_IsRefusedAndTheOthersCount(string bad)
     {
         var problems = new List<string>();
-        var frames = FrameCodec.Read(
+        var frames = FrameCodec.ReadFrames(
             System.Text.Encoding.UTF8.GetBytes(bad + "\n{\"type\":\"ack\",\"message_id\":\"m\",\"more\":1}\n"),
-            batch: true,
+            isBatch: true,
             problems.Add
         );
         frames.OfType<AckFrame>().Single().MessageId.ShouldBe("m");
@@ -141,13 +142,13 @@ public sealed class WebSocketChannelTests : AgentFixture
         await Start(Client("worker-1"));
     }
 
-    private HttpAgentServer Client(string certificateOf, params Uri[] before)
+    private HttpOrchestratorClient Client(string certificateOf, params Uri[] before)
     {
-        var issued = _authority.IssueWorker(certificateOf, WorkerAuthority.EveryTenant, DateTimeOffset.UtcNow);
+        var issued = _authority.IssueWorkerCertificate(certificateOf, WorkerCertificateAuthority.AllTenants, DateTimeOffset.UtcNow);
         var (certificate, key) = (Path.Combine(Folder, "client.crt"), Path.Combine(Folder, "client.key"));
         File.WriteAllText(certificate, issued.CertificatePem);
         File.WriteAllText(key, issued.KeyPem);
-        using var files = new CertificateFiles(
+        using var files = new CertificateFileMonitor(
             "worker",
             certificate,
             key,
@@ -155,7 +156,7 @@ public sealed class WebSocketChannelTests : AgentFixture
             TimeProvider.System,
             _ => null
         );
-        return new HttpAgentServer("worker-1", [.. before, _server!.Address], files.ForClient(), TimeSpan.FromSeconds(5), problem =>
+        return new HttpOrchestratorClient("worker-1", [.. before, _server!.Address], files.CreateTlsClientOptions(), TimeSpan.FromSeconds(5), problem =>
             Assert.Fail(problem)
         );
     }

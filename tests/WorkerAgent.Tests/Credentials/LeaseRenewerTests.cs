@@ -21,7 +21,7 @@ public sealed class LeaseRenewerTests : IAsyncLifetime, IDisposable
     private VaultServer _vault = null!;
     private VaultAuthenticator _client = null!;
     private readonly ConcurrentQueue<LeaseNote> _notes = new();
-    private LeaseRenewer? _renewer;
+    private CredentialLeaseManager? _renewer;
 
     private List<LeaseNote> Notes => [.. _notes];
 
@@ -37,7 +37,7 @@ public sealed class LeaseRenewerTests : IAsyncLifetime, IDisposable
             ["ROLE_ID"] = VaultServer.RoleId,
             ["SECRET_ID_FILE"] = secretId
         };
-        _client = new VaultAuthenticator(VaultOptions.Read(settings.GetValueOrDefault)!, _time);
+        _client = new VaultAuthenticator(VaultOptions.FromSettings(settings.GetValueOrDefault)!, _time);
     }
 
     public void Dispose()
@@ -97,7 +97,7 @@ public sealed class LeaseRenewerTests : IAsyncLifetime, IDisposable
         await Begin(ttl: 20, startRenewing: false);
         _time.AdvanceTo(_time.GetUtcNow().AddSeconds(21));
 
-        await _renewer!.End(treeGone: true, failure: null);
+        await _renewer!.ReleaseLeasesAsync(processesExited: true, failure: null);
 
         _renewer.DescribeExpiry()!.ShouldStartWith("credential cred-db: the credential's Vault lease expired");
     }
@@ -117,7 +117,7 @@ public sealed class LeaseRenewerTests : IAsyncLifetime, IDisposable
         await Begin(ttl: 300);
         await RunFor(TimeSpan.FromSeconds(130));
 
-        await _renewer!.End(treeGone: true, failure: null);
+        await _renewer!.ReleaseLeasesAsync(processesExited: true, failure: null);
 
         _vault.Renewals.Single().Value.ShouldBe(2);
         _time.NextDue.ShouldBeNull();
@@ -131,7 +131,7 @@ public sealed class LeaseRenewerTests : IAsyncLifetime, IDisposable
         (_vault.MayRevokeLeases, _vault.HoldsRevocationQueue) = (mayRevokeLeases, true);
         await Begin(ttl: 300);
 
-        await _renewer!.End(treeGone: true, failure: null);
+        await _renewer!.ReleaseLeasesAsync(processesExited: true, failure: null);
 
         Notes[^1].News.ShouldBe(told);
         _vault.Leases.IsEmpty.ShouldBe(mayRevokeLeases);
@@ -140,11 +140,11 @@ public sealed class LeaseRenewerTests : IAsyncLifetime, IDisposable
 
     private async Task Begin(int ttl, bool startRenewing = true)
     {
-        var granted = new GrantedLeases();
-        var id = CredentialLease.IdOf(Run.AssignmentId, Run.StepNumber, Run.Attempt, Run.IsRollback, "cred-db");
+        var granted = new GrantedLeaseCollection();
+        var id = CredentialLease.CreateLeaseId(Run.AssignmentId, Run.StepNumber, Run.Attempt, Run.IsRollback, "cred-db");
         granted.Add(new GrantedLease(id, "cred-db", ttl, CredentialSource.VaultDatabase, null) { VaultMount = "database", VaultPath = "app-rw" });
-        _renewer = new LeaseRenewer(new("worker-1"), Run, granted, new InMemoryServer(_orchestrator), _client, _time, NullLogger.Instance);
-        await _renewer.Fetch(CancellationToken.None);
+        _renewer = new CredentialLeaseManager(new("worker-1"), Run, granted, new InMemoryServer(_orchestrator), _client, _time, NullLogger.Instance);
+        await _renewer.FetchVaultSecretsAsync(CancellationToken.None);
         if (startRenewing) _renewer.StartRenewing();
     }
 

@@ -88,7 +88,7 @@ public sealed partial class LeasedStepTests
     public async Task AStepsTtl_ShortensTheDatabaseUser_BeforeTheStepStarts()
     {
         await StartWithVaultAsync();
-        Orchestrator.Grants = run => Of(run, Database(run, "cred-db") with { TtlS = 150 });
+        Orchestrator.Grants = run => Of(run, Database(run, "cred-db") with { TtlSeconds = 150 });
         await Command(Step(WaitForGo, DatabaseUse));
 
         (await Orchestrator.NextNote(LeaseChange.Leased)).TtlS.ShouldBe(150);
@@ -181,7 +181,7 @@ public sealed partial class LeasedStepTests
             + (mayRevokeLeases ? RealVault.Allow("sys/leases/revoke", "update") : ""));
         _secretIdFile = settings["SECRET_ID_FILE"]!;
         Orchestrator.Grants = run => Of(run, Database(run, "cred-db"));
-        await Start(options => options with { Vault = VaultOptions.Read(settings.GetValueOrDefault) });
+        await Start(options => options with { Vault = VaultOptions.FromSettings(settings.GetValueOrDefault) });
     }
 
     private async Task<string> TakeCopiedPasswordAsync()

@@ -51,7 +51,7 @@ public sealed partial class LeasedStepTests(RealVault vault) : AgentFixture, ICl
     [Fact]
     public async Task E09_TheLease_IsOverBeforeTheResultIsTold_AndTheValueIsWiped()
     {
-        GrantedLeases? given = null;
+        GrantedLeaseCollection? given = null;
         Orchestrator.Grants = run => given = Local(run, "cred-a", Secret);
         var resultsWhenRevoked = -1;
         Orchestrator.OnNote = note =>
@@ -124,16 +124,16 @@ public sealed partial class LeasedStepTests(RealVault vault) : AgentFixture, ICl
     private Task Go() => File.WriteAllTextAsync(Path.Combine(WorkFolder(1), "go"), "");
 
     private static string LeaseId(CredentialRun run, string id) =>
-        CredentialLease.IdOf(run.AssignmentId, run.StepNumber, run.Attempt, run.IsRollback, id);
+        CredentialLease.CreateLeaseId(run.AssignmentId, run.StepNumber, run.Attempt, run.IsRollback, id);
 
-    private static GrantedLeases Of(CredentialRun run, params GrantedLease[] items)
+    private static GrantedLeaseCollection Of(CredentialRun run, params GrantedLease[] items)
     {
-        var leases = new GrantedLeases();
+        var leases = new GrantedLeaseCollection();
         foreach (var item in items) leases.Add(item);
         return leases;
     }
 
-    private static GrantedLeases Local(CredentialRun run, string id, string value)
+    private static GrantedLeaseCollection Local(CredentialRun run, string id, string value)
     {
         var secret = SecretBuffer.Create(Encoding.UTF8.GetByteCount(value));
         Encoding.UTF8.GetBytes(value, secret.GetSpan());

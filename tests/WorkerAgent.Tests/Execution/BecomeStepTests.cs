@@ -109,7 +109,7 @@ public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Mach
     [InlineData]
     public async Task ShownLine_AllowsExactlyThatCommand(params string[] arguments)
     {
-        var line = AllowingLine.Of(BecomeMethod.Sudo, "deploy", "root", "/usr/bin/printf", arguments).ShouldNotBeNull();
+        var line = SudoRuleFormatter.FormatRule(BecomeMethod.Sudo, "deploy", "root", "/usr/bin/printf", arguments).ShouldNotBeNull();
         await File.WriteAllTextAsync(Path.Combine(machines.Hosts["lines"].Root, "etc/sudoers"), line + "\n");
         async Task<StepReason?> Reason(params string[] words) => (await Run("lines", ["printf", .. words])).End.Reason;
 
@@ -191,7 +191,7 @@ public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Mach
     private async Task<string> Left(string host, string text) =>
         (await machines.Hosts.Run(host, $"cat /proc/[0-9]*/cmdline | tr '\\0' '\\n' | grep -c '[^ ]*{text[..^1]}[{text[^1]}]$'")).Output.Trim();
 
-    private async Task<(StepEnd End, string Output)> Run(
+    private async Task<(StepExecutionResult End, string Output)> Run(
         string host, ImmutableArray<string> argv, bool shell = false, string? account = "root", string? rollbackAccount = null,
         bool isRollback = false, bool hasSecret = false, TimeSpan? timeout = null, Func<Task>? atFirstOutput = null,
         CancellationToken cancellationToken = default)
@@ -205,7 +205,7 @@ public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Mach
         };
         var step = HostStep.Of([planned], argv, sandbox.NewWorkFolder(), key);
         var output = new Told(atFirstOutput);
-        var run = sandbox.Executor().Run(step with
+        var run = sandbox.Executor().RunStepAsync(step with
         {
             Command = new StepCommand { Argv = argv, Shell = shell },
             Planned = step.Planned! with
@@ -265,11 +265,11 @@ public sealed class BecomeStepTests(SandboxFixture sandbox, BecomeStepTests.Mach
 
         internal string Text => _text.ToString();
 
-        public Task Starting() => Task.CompletedTask;
+        public Task OnStartingAsync() => Task.CompletedTask;
 
-        public Task AwaitLease() => Task.CompletedTask;
+        public Task WaitForLeaseAsync() => Task.CompletedTask;
 
-        public async ValueTask Output(OutputChunk chunk, CancellationToken cancellationToken)
+        public async ValueTask OnOutputAsync(OutputChunk chunk, CancellationToken cancellationToken)
         {
             if (chunk.Type != "stdout")
                 return;

@@ -35,7 +35,7 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
         {
             Planned = step.Planned! with { Credentials = [new CredentialUse("cred-secret", "SECRET", 60)], Files = [given] },
             SecretEnvironment = [new SecretVariable("SECRET", Encoding.UTF8.GetBytes(Secret))],
-            Files = [new StepFile(given, file)],
+            Files = [new StepInputFile(given, file)],
         });
 
         (end.Outcome, end.ExitCode).ShouldBe((StepOutcome.Failed, 3), end.Detail);
@@ -63,7 +63,7 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
         var (end, _) = await Run("open", ["seq 3 >kept-1.txt; echo b >kept-2.txt; echo c >other"], step => step with
         {
             Planned = step.Planned! with { Keep = ["kept-*.txt"] },
-            Keeper = new FileKeeper(new InMemoryServer(orchestrator), new SessionId(1), ["kept-*.txt"], place, TimeProvider.System),
+            Uploader = new ArtifactUploader(new InMemoryServer(orchestrator), new SessionId(1), ["kept-*.txt"], place, TimeProvider.System),
         });
 
         end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail);
@@ -103,7 +103,7 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
         foreach (var change in new Func<SshCertificate, SshCertificate>[]
         {
             c => c with { ValidUntil = c.ValidFrom.AddMinutes(1) },
-            c => c with { Sources = "192.0.2.0/24" },
+            c => c with { SourceAddresses = "192.0.2.0/24" },
             c => c with { Principals = ["deploy", "deploy@other"] },
         })
         {
@@ -120,7 +120,7 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
     [SshHostsFact]
     public async Task ScriptThatNobodyApproved_IsRefusedByTheHost()
     {
-        var (end, output) = await Run("open", ["touch /tmp/ran"], change: c => c with { Command = ApprovedScript.Launcher("true") });
+        var (end, output) = await Run("open", ["touch /tmp/ran"], change: c => c with { ForcedCommand = CertificateScriptBuilder.BuildForcedCommand("true") });
 
         (end.Outcome, end.Reason, output).ShouldBe((StepOutcome.NotRun, StepReason.DigestMismatch, ""), end.Detail);
         end.Detail.ShouldNotBeNull().ShouldEndWith("open: rejected the script because the certificate allows only the approved script. Nothing was run on the host");
@@ -130,7 +130,7 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
     [SshHostsFact]
     public async Task WhileTheCaIsChanged_HostsThatKnowEitherOne_AreReached()
     {
-        using var other = SshAuthority.Create();
+        using var other = SshCertificateAuthority.Create();
         (await Run("open", ["echo ran"], signing: [other, machines.Authority])).Output.ShouldBe("ran\n");
         (await Run("open", ["echo ran"], signing: [machines.Authority, other])).Output.ShouldBe("ran\n");
         (await Run("open", ["echo ran"], signing: [other])).End.Reason.ShouldBe(StepReason.Unreachable);
@@ -150,10 +150,10 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
         var folder = Directory.CreateTempSubdirectory("cavra-").FullName;
         using var pair = SshKeyPair.Create();
         var key = Path.Combine(folder, "key");
-        await File.WriteAllBytesAsync(key, pair.PrivateFile.ToArray());
+        await File.WriteAllBytesAsync(key, pair.PrivateKeyFile.ToArray());
         File.SetUnixFileMode(key, UnixFileMode.UserRead);
-        var certificate = Machines.Certificate("open", ApprovedScript.Launcher("echo approved"));
-        await File.WriteAllTextAsync(key + "-cert.pub", machines.Authority.Sign(certificate, pair.PublicKey));
+        var certificate = Machines.Certificate("open", CertificateScriptBuilder.BuildForcedCommand("echo approved"));
+        await File.WriteAllTextAsync(key + "-cert.pub", machines.Authority.SignCertificate(certificate, pair.PublicKey));
         string[] options =
         [
             "-i", key, "-o", "IdentitiesOnly=yes", "-o", "ControlMaster=auto", "-o", $"ControlPath={folder}/c", "-o", "ControlPersist=10",
@@ -167,7 +167,8 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
         Directory.Delete(folder, recursive: true);
     }
 
-    private static StepRun OnHost(StepRun step, PlannedHost host) => step with { Hosts = [host], Planned = step.Planned! with { Hosts = [host] } };
+    private static StepExecution OnHost(StepExecution step, PlannedHost host) =>
+        step with { Hosts = [host], Planned = step.Planned! with { Hosts = [host] } };
 
     /// <summary>During a rolling upgrade, an API host of the previous release allows only its own version of the script.</summary>
     [SshHostsFact]
@@ -177,39 +178,42 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
             "open", ["id", "-un"], step => step with { Planned = step.Planned! with { Become = "root" } }, isScript: false,
             change: certificate => certificate with
             {
-                Command = certificate.Command!.Remove(certificate.Command.IndexOf("case \" ", StringComparison.Ordinal) + 7, 65),
+                ForcedCommand = certificate.ForcedCommand!.Remove(certificate.ForcedCommand.IndexOf("case \" ", StringComparison.Ordinal) + 7, 65),
             });
 
         output.ShouldBe("root\n", end.Detail);
     }
 
-    private async Task<(StepEnd End, string Output)> Run(
-        string host, ImmutableArray<string> argv, Func<StepRun, StepRun>? with = null, bool isScript = true,
-        Func<SshCertificate, SshCertificate>? change = null, IReadOnlyList<SshAuthority>? signing = null,
+    private async Task<(StepExecutionResult End, string Output)> Run(
+        string host, ImmutableArray<string> argv, Func<StepExecution, StepExecution>? with = null, bool isScript = true,
+        Func<SshCertificate, SshCertificate>? change = null, IReadOnlyList<SshCertificateAuthority>? signing = null,
         Func<Task>? atFirstOutput = null,
         CancellationToken stop = default)
     {
         var step = HostStep.Of([machines.Planned(host)], argv, sandbox.NewWorkFolder(), []);
         step = step with { Command = new StepCommand { Argv = argv, Shell = isScript } };
         var run = new CredentialRun { SessionId = new(1), AssignmentId = new("asg"), StepNumber = 1, Attempt = 1 };
-        StepRun? planned = null;
-        using var certificates = new LoginCertificates(run, (request, _) =>
+        StepExecution? planned = null;
+        using var certificates = new LoginCertificateProvider(run, (request, _) =>
         {
             var target = planned!.Hosts[0];
-            var login = target.Way.Single(h => h.Name == request.Login);
-            var call = request.Call == CertifiedCall.Files ? KeepingCall.Of(planned.Planned!, target, request.Nonce)
+            var login = target.ConnectionChain.Single(h => h.Name == request.Login);
+            var call = request.Call == CertifiedCall.Files ? ArtifactFetchCallBuilder.CreateCall(planned.Planned!, target, request.Nonce)
                 : new ConnectorCall(planned.Planned!, planned.Command, target, request.Nonce) { Become = planned.Planned!.Become };
-            var certificate = Machines.Certificate(login.Name, SshConnector.ForcedCommand(call, login)) with { MayForward = login != target };
+            var certificate = Machines.Certificate(
+                login.Name, SshConnector.GetForcedCommand(call, login)) with
+            { AllowsPortForwarding = login != target };
             certificate = change?.Invoke(certificate) ?? certificate;
-            return Task.FromResult((signing ?? [machines.Authority]).Select(a => a.Sign(certificate, request.PublicKey)).ToImmutableArray());
+            return Task.FromResult(
+                (signing ?? [machines.Authority]).Select(a => a.SignCertificate(certificate, request.PublicKey)).ToImmutableArray());
         }, TimeProvider.System);
-        step = step with { Certificates = certificates, Credentials = [certificates.Key] };
+        step = step with { Certificates = certificates, Credentials = [certificates.PrivateKeyFile] };
         planned = with?.Invoke(step) ?? step;
         var output = new RecordingObserver
         {
             OnOutput = (chunk, _) => new(chunk.Type == "stdout" && atFirstOutput is not null ? atFirstOutput() : Task.CompletedTask),
         };
-        var end = await sandbox.Executor().Run(planned, output, stop).WaitAsync(HostStep.Limit, CancellationToken.None);
+        var end = await sandbox.Executor().RunStepAsync(planned, output, stop).WaitAsync(HostStep.Limit, CancellationToken.None);
         return (end, output.Text("stdout"));
     }
 
@@ -221,7 +225,7 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
 
         internal SshHosts Hosts => _hosts!;
 
-        internal SshAuthority Authority { get; } = SshAuthority.Create();
+        internal SshCertificateAuthority Authority { get; } = SshCertificateAuthority.Create();
 
         internal PlannedHost Planned(string name) => HostStep.Planned(Hosts[name]) with
         {
@@ -237,7 +241,7 @@ public sealed class CertificateStepTests(SandboxFixture sandbox, CertificateStep
             Principals = ["deploy", "deploy@" + host],
             ValidFrom = DateTimeOffset.UtcNow.AddMinutes(-5),
             ValidUntil = DateTimeOffset.UtcNow.AddMinutes(5),
-            Command = command,
+            ForcedCommand = command,
         };
 
         /// <summary>As <c>cavra host ca</c> says; sshd reads the file at each login.</summary>

@@ -8,5 +8,5 @@ public sealed class ConnectorClientTests
 {
     [Fact]
     public void ConnectorWhoseClientIsTheWorkersProgram_HasOne() =>
-        ConnectorProgram.Clients.Keys.ShouldBe(StepConnectorTable.All.OfType<ClientConnector>().Select(c => c.Name), ignoreOrder: true);
+        ConnectorProgram.Clients.Keys.ShouldBe(StepConnectorRegistry.All.OfType<RemoteClientConnector>().Select(c => c.Name), ignoreOrder: true);
 }

@@ -38,7 +38,7 @@ public sealed class HostConnectionTests(SandboxFixture sandbox, HostConnectionTe
 
         var client = Clients(session).ShouldHaveSingleItem();
         Directory.GetFileSystemEntries($"/proc/{client}/root/run/cavra/credentials").ShouldBeEmpty();
-        await executor.End(session);
+        await executor.ReleaseSessionResourcesAsync(session);
 
         Clients(session).ShouldBeEmpty();
     }
@@ -54,8 +54,8 @@ public sealed class HostConnectionTests(SandboxFixture sandbox, HostConnectionTe
 
         clock.Fire();
 
-        using var watch = ProcessWatch.TryOpen(client);
-        (watch?.WaitGone(HostStep.Limit) ?? true).ShouldBeTrue();
+        using var watch = ProcessFdHandle.OpenIfExists(client);
+        (watch?.WaitForExit(HostStep.Limit) ?? true).ShouldBeTrue();
     }
 
     [SshHostsFact]
@@ -66,7 +66,7 @@ public sealed class HostConnectionTests(SandboxFixture sandbox, HostConnectionTe
         await Run(executor, session, "true");
         var other = HostStep.Of([machine.Planned], ["true"], session, "no key at all\n"u8.ToArray());
 
-        var end = await executor.Run(other, new RecordingObserver(), CancellationToken.None).WaitAsync(HostStep.Limit);
+        var end = await executor.RunStepAsync(other, new RecordingObserver(), CancellationToken.None).WaitAsync(HostStep.Limit);
 
         (end.Outcome, end.Reason).ShouldBe((StepOutcome.NotRun, StepReason.Unreachable), end.Detail);
     }
@@ -79,7 +79,7 @@ public sealed class HostConnectionTests(SandboxFixture sandbox, HostConnectionTe
         var observer = new RecordingObserver { OnLease = () => ++asked == 1 ? Task.CompletedTask : stop.CancelAsync() };
         var step = HostStep.Of([machine.Planned, machine.Planned with { Name = "next" }], ["echo", "ran"], sandbox.NewWorkFolder(), machine.Key);
 
-        var end = await sandbox.Executor().Run(step, observer, stop.Token).WaitAsync(HostStep.Limit);
+        var end = await sandbox.Executor().RunStepAsync(step, observer, stop.Token).WaitAsync(HostStep.Limit);
 
         (end.Reason, asked, observer.Text("stdout")).ShouldBe((StepReason.Cancelled, 2, "ran\n"), end.Detail);
     }
@@ -97,7 +97,7 @@ public sealed class HostConnectionTests(SandboxFixture sandbox, HostConnectionTe
         };
         var step = HostStep.Of([machine.Planned], ["sh", "-c", script], sandbox.NewWorkFolder(), machine.Key);
 
-        var end = await sandbox.Executor(time: new HastyClock()).Run(step, observer, CancellationToken.None).WaitAsync(HostStep.Limit);
+        var end = await sandbox.Executor(time: new HastyClock()).RunStepAsync(step, observer, CancellationToken.None).WaitAsync(HostStep.Limit);
 
         (end.Outcome, observer.Text("stdout").Length).ShouldBe((StepOutcome.Succeeded, length), end.Detail);
     }
@@ -124,7 +124,7 @@ public sealed class HostConnectionTests(SandboxFixture sandbox, HostConnectionTe
         var host = machine.Planned with { Address = gateway, Port = ((IPEndPoint)silent.LocalEndpoint).Port };
         using var stop = new CancellationTokenSource();
         var step = HostStep.Of([host], ["true"], sandbox.NewWorkFolder(), machine.Key);
-        var running = sandbox.Executor().Run(step, new RecordingObserver(), stop.Token);
+        var running = sandbox.Executor().RunStepAsync(step, new RecordingObserver(), stop.Token);
         using var asked = await silent.AcceptTcpClientAsync(CancellationToken.None).AsTask().WaitAsync(HostStep.Limit);
 
         await stop.CancelAsync();
@@ -133,11 +133,11 @@ public sealed class HostConnectionTests(SandboxFixture sandbox, HostConnectionTe
         (end.Outcome, end.Reason).ShouldBe((StepOutcome.NotRun, StepReason.Cancelled), end.Detail);
     }
 
-    private async Task<StepEnd> Run(SandboxStepExecutor executor, string session, params string[] argv)
+    private async Task<StepExecutionResult> Run(SandboxStepExecutor executor, string session, params string[] argv)
     {
         var observer = new RecordingObserver();
         var step = HostStep.Of([machine.Planned], [.. argv], session, machine.Key);
-        var end = await executor.Run(step, observer, CancellationToken.None).WaitAsync(HostStep.Limit);
+        var end = await executor.RunStepAsync(step, observer, CancellationToken.None).WaitAsync(HostStep.Limit);
         end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail);
         return end with { StdoutTail = observer.Text("stdout") };
     }
@@ -152,12 +152,13 @@ public sealed class HostConnectionTests(SandboxFixture sandbox, HostConnectionTe
     /// <summary>Clients that hold a connection of a session: those that have its folder.</summary>
     private static int[] Clients(string session)
     {
-        var folder = FileFacts.Of(session);
+        var folder = LinuxFileStatus.FromPath(session);
         var numbers = Directory.GetDirectories("/proc").Select(Path.GetFileName).Where(name => int.TryParse(name, out _));
         return [.. numbers.Select(name => int.Parse(name!)).Where(IsClient).Where(pid => IsSame(Facts($"/proc/{pid}/root/work"), folder))];
     }
 
-    private static bool IsSame(FileFacts? one, FileFacts other) => one is { } seen && (seen.Device, seen.Node) == (other.Device, other.Node);
+    private static bool IsSame(LinuxFileStatus? one, LinuxFileStatus other) =>
+        one is { } seen && (seen.Device, seen.Inode) == (other.Device, other.Inode);
 
     private static bool IsClient(int pid)
     {
@@ -171,11 +172,11 @@ public sealed class HostConnectionTests(SandboxFixture sandbox, HostConnectionTe
         }
     }
 
-    private static FileFacts? Facts(string path)
+    private static LinuxFileStatus? Facts(string path)
     {
         try
         {
-            return FileFacts.Of(path);
+            return LinuxFileStatus.FromPath(path);
         }
         catch (System.ComponentModel.Win32Exception)
         {

@@ -25,24 +25,24 @@ internal static class HostStep
     };
 
     /// <summary>Packs the folder and makes the step run its playbook on all hosts at once.</summary>
-    internal static StepRun ConvertToPlaybook(StepRun step, string folder)
+    internal static StepExecution ConvertToPlaybook(StepExecution step, string folder)
     {
-        var archive = PackedFolder.Pack(folder, InputFile.MaxBytes);
+        var archive = DirectoryPacker.CreateTarArchive(folder, InputFile.MaxBytes);
         var packed = folder + ".tar";
         File.WriteAllBytes(packed, archive);
-        var file = new InputFile(InputFile.OfStep, "playbooks.tar", archive.Length, Convert.ToHexStringLower(SHA256.HashData(archive)));
+        var file = new InputFile(InputFile.StepFolderInputName, "playbooks.tar", archive.Length, Convert.ToHexStringLower(SHA256.HashData(archive)));
         return step with
         {
             Planned = step.Planned! with { Connector = "ansible", Files = [file], Rollout = new Rollout(step.Hosts.Length, 1, 0) },
-            Files = [new StepFile(file, packed)],
+            Files = [new StepInputFile(file, packed)],
         };
     }
 
     /// <summary>A step that goes from host to host, whatever fails.</summary>
-    internal static StepRun Of(ImmutableArray<PlannedHost> hosts, ImmutableArray<string> argv, string workFolder, byte[] key)
+    internal static StepExecution Of(ImmutableArray<PlannedHost> hosts, ImmutableArray<string> argv, string workFolder, byte[] key)
     {
         var command = new StepCommand { Argv = argv };
-        return new StepRun
+        return new StepExecution
         {
             Command = command,
             Planned = new PlannedStep
@@ -59,7 +59,7 @@ internal static class HostStep
                 Rollout = new Rollout(1, hosts.Length, 0),
             },
             Hosts = hosts,
-            Profile = SandboxProfile.Find("dev-flex")!,
+            Profile = SandboxProfile.FindByName("dev-flex")!,
             WorkFolder = workFolder,
             Timeout = Limit,
             Credentials = [new CredentialFile("cred-key", key)],

@@ -203,15 +203,15 @@ public sealed class HttpStepTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         (look.Outcome, look.ExitCode).ShouldBe((StepOutcome.Failed, 1), look.Detail);
     }
 
-    private Task<(StepEnd End, RecordingObserver Seen)> Run(params string[] words) => Run(CancellationToken.None, words);
+    private Task<(StepExecutionResult End, RecordingObserver Seen)> Run(params string[] words) => Run(CancellationToken.None, words);
 
-    private async Task<(StepEnd End, RecordingObserver Seen)> Run(CancellationToken stop, params string[] words)
+    private async Task<(StepExecutionResult End, RecordingObserver Seen)> Run(CancellationToken stop, params string[] words)
     {
         var command = new StepCommand { Argv = [.. words] };
         var observer = new RecordingObserver();
         var secret = "s3cret"u8.ToArray();
         var address = new Uri(words[1]);
-        var run = new StepRun
+        var run = new StepExecution
         {
             Command = command,
             Planned = new PlannedStep
@@ -225,14 +225,14 @@ public sealed class HttpStepTests(SandboxFixture sandbox) : IClassFixture<Sandbo
                 Decision = new PolicyDecision { Verdict = Verdict.Allow, Reason = "", Revision = "" },
                 Digest = "",
             },
-            Profile = SandboxProfile.Find("dev-flex")!,
+            Profile = SandboxProfile.FindByName("dev-flex")!,
             WorkFolder = _folder,
             Timeout = TimeSpan.FromMinutes(1),
             Network = [$"{address.Host}:{address.Port}"],
             SecretEnvironment = [new SecretVariable("TOKEN", secret)],
         };
-        using var masked = run.Redactor.Register("token", secret);
-        return (await sandbox.Executor("127.0.0.0/8").Run(run, observer, stop).WaitAsync(SandboxFixture.Generous), observer);
+        using var masked = run.Redactor.RegisterSecret("token", secret);
+        return (await sandbox.Executor("127.0.0.0/8").RunStepAsync(run, observer, stop).WaitAsync(SandboxFixture.Generous), observer);
     }
 
     private static async Task<WebApplication> Serve(RequestDelegate answer, X509Certificate2? certificate = null)

@@ -26,7 +26,7 @@ public sealed class JumpHostTests(SandboxFixture sandbox, JumpHostTests.Machines
         first.Outcome.ShouldBe(StepOutcome.Succeeded, first.Detail);
         next.Outcome.ShouldBe(StepOutcome.Succeeded, next.Detail);
         (machines.Logins("busy") - before).ShouldBe(1);
-        await executor.End(session);
+        await executor.ReleaseSessionResourcesAsync(session);
     }
 
     [SshHostsFact]
@@ -61,7 +61,7 @@ public sealed class JumpHostTests(SandboxFixture sandbox, JumpHostTests.Machines
         (end.Outcome, end.Reason).ShouldBe((StepOutcome.NotRun, StepReason.Unreachable), end.Detail);
         end.Detail.ShouldNotBeNull().ShouldContain("its jump host busy: deploy@");
         end.Detail.ShouldContain("Permission denied");
-        await executor.End(session);
+        await executor.ReleaseSessionResourcesAsync(session);
     }
 
     [SshHostsFact]
@@ -96,7 +96,8 @@ public sealed class JumpHostTests(SandboxFixture sandbox, JumpHostTests.Machines
     private static ImmutableArray<PlannedHost> Same(PlannedHost host) =>
         [.. Enumerable.Range(1, Many).Select(number => host with { Name = $"{host.Name}-{number}" })];
 
-    private async Task<StepEnd> Run(SandboxStepExecutor executor, ImmutableArray<PlannedHost> hosts, string session, byte[]? jumpKey = null)
+    private async Task<StepExecutionResult> Run(
+        SandboxStepExecutor executor, ImmutableArray<PlannedHost> hosts, string session, byte[]? jumpKey = null)
     {
         var step = HostStep.Of(hosts, ["true"], session, machines.Key);
         step = step with
@@ -104,7 +105,7 @@ public sealed class JumpHostTests(SandboxFixture sandbox, JumpHostTests.Machines
             Planned = step.Planned! with { Rollout = new Rollout(hosts.Length, hosts.Length, 0) },
             Credentials = [.. step.Credentials, new("cred-jump", jumpKey ?? machines.Key)],
         };
-        return await executor.Run(step, new RecordingObserver(), CancellationToken.None).WaitAsync(HostStep.Limit);
+        return await executor.RunStepAsync(step, new RecordingObserver(), CancellationToken.None).WaitAsync(HostStep.Limit);
     }
 
     /// <summary>The hosts of these tests.</summary>

@@ -35,8 +35,8 @@ public sealed class KeepPatternTests : IDisposable
             var oracle = $"shopt -s globstar; for f in {word}; do if [[ -f $f && /$f != */./* && /$f != */../* ]]; then echo \"$f\"; fi; done";
             var expected = (await RunAsync("bash", oracle)).Distinct().ToList();
 
-            Files.Where(file => KeptFile.Fits(pattern, file)).ShouldBe(expected, ignoreOrder: true, pattern);
-            StepFolder.Find(_folder, [pattern]).Select(file => file.Name).ShouldBe(expected, ignoreOrder: true, pattern);
+            Files.Where(file => KeptFile.MatchesPattern(pattern, file)).ShouldBe(expected, ignoreOrder: true, pattern);
+            WorkFolderScanner.FindArtifacts(_folder, [pattern]).Select(file => file.Name).ShouldBe(expected, ignoreOrder: true, pattern);
             (await RunAsync("sh", BuildScript(pattern))).Select(line => line["0 ./".Length..]).Distinct()
                 .ShouldBe(expected, ignoreOrder: true, pattern);
         }
@@ -55,7 +55,7 @@ public sealed class KeepPatternTests : IDisposable
             Decision = new() { Verdict = Verdict.Allow, Reason = "", Revision = "" },
             Keep = [pattern, "**/none"],
         };
-        return KeepingCall.Of(step, null!, "").Command.Argv[0];
+        return ArtifactFetchCallBuilder.CreateCall(step, null!, "").Command.Argv[0];
     }
 
     private async Task<string[]> RunAsync(string shell, string script)

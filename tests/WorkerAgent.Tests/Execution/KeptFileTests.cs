@@ -25,9 +25,9 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         var (end, said) = await Run(Script, ["numbers.txt", "logs/*.log"]);
 
         end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail);
-        end.KeptFiles.Select(f => f.Name).ShouldBe(["numbers.txt", "logs/a.log", "logs/b.log"]);
-        var numbers = end.KeptFiles[0];
-        numbers.Size.ShouldBeGreaterThan(2 * KeptFile.PieceBytes);
+        end.Artifacts.Select(f => f.Name).ShouldBe(["numbers.txt", "logs/a.log", "logs/b.log"]);
+        var numbers = end.Artifacts[0];
+        numbers.Size.ShouldBeGreaterThan(2 * KeptFile.ChunkBytes);
         Stored(numbers).ShouldBe(string.Concat(Enumerable.Range(1, 400_000).Select(n => $"{n}\n")));
         said.Text("status").ShouldContain($"saved artifact numbers.txt, 2689 kB, SHA-256 {numbers.Sha256}");
     }
@@ -49,7 +49,7 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
 
         (end.Outcome, end.Reason).ShouldBe((StepOutcome.Failed, StepReason.ExpectationFailed));
         end.Detail!.ShouldContain(why);
-        end.KeptFiles.IsDefault.ShouldBeTrue();
+        end.Artifacts.IsDefault.ShouldBeTrue();
         _orchestrator.Kept.ShouldBeEmpty();
     }
 
@@ -61,7 +61,7 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         var (end, said) = await Run($"echo x >a.log; {script}", ["a.log", "dump.gz"], timeoutSeconds: reason == StepReason.Timeout ? 3 : 60);
 
         (end.Outcome, end.Reason).ShouldBe((StepOutcome.Failed, reason));
-        Stored(end.KeptFiles.ShouldHaveSingleItem()).ShouldBe("x\n");
+        Stored(end.Artifacts.ShouldHaveSingleItem()).ShouldBe("x\n");
         said.Text("status").ShouldContain("keep: no file matches 'dump.gz'");
     }
 
@@ -83,7 +83,7 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
 
         end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail);
         _orchestrator.LostAnswers.ShouldBeLessThan(0);
-        Stored(end.KeptFiles.Single()).Length.ShouldBe((int)end.KeptFiles.Single().Size);
+        Stored(end.Artifacts.Single()).Length.ShouldBe((int)end.Artifacts.Single().Size);
     }
 
     [Theory]
@@ -128,13 +128,13 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         without.Outcome.ShouldBe(StepOutcome.Failed);
         without.Detail!.ShouldContain("web-1: the step did not create the regular file a.txt");
 
-        async Task<(StepEnd, RecordingObserver)> OnHosts(string script, ImmutableArray<string> keep)
+        async Task<(StepExecutionResult, RecordingObserver)> OnHosts(string script, ImmutableArray<string> keep)
         {
             var observer = new RecordingObserver();
             var step = HostStep.Of(hosts, [script], sandbox.NewWorkFolder(), key);
             var command = new StepCommand { Argv = [script], Shell = true };
-            step = step with { Command = command, Planned = step.Planned! with { Command = command, Keep = keep }, Keeper = Keeper(keep) };
-            return (await sandbox.Executor().Run(step, observer, default).WaitAsync(HostStep.Limit), observer);
+            step = step with { Command = command, Planned = step.Planned! with { Command = command, Keep = keep }, Uploader = Keeper(keep) };
+            return (await sandbox.Executor().RunStepAsync(step, observer, default).WaitAsync(HostStep.Limit), observer);
         }
     }
 
@@ -172,13 +172,13 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         unlisted.Outcome.ShouldBe(StepOutcome.Failed);
         unlisted.Detail!.ShouldContain("line break");
 
-        async Task<(StepEnd End, RecordingObserver Said)> RunAsync(string keep)
+        async Task<(StepExecutionResult End, RecordingObserver Said)> RunAsync(string keep)
         {
             const string Script = "rm -f *.log; for name in grown shrunk truncated replaced moved; do echo first line >$name.log; done";
             var (observer, command) = (new RecordingObserver(), new StepCommand { Argv = [Script], Shell = true });
             var step = HostStep.Of([HostStep.Planned(machines.All[0])], [Script], sandbox.NewWorkFolder(), key);
-            step = step with { Command = command, Planned = step.Planned! with { Command = command, Keep = [keep] }, Keeper = Keeper([keep]) };
-            return (await sandbox.Executor().Run(step, observer, default).WaitAsync(HostStep.Limit), observer);
+            step = step with { Command = command, Planned = step.Planned! with { Command = command, Keep = [keep] }, Uploader = Keeper([keep]) };
+            return (await sandbox.Executor().RunStepAsync(step, observer, default).WaitAsync(HostStep.Limit), observer);
         }
     }
 
@@ -187,32 +187,32 @@ public sealed class KeptFileTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     {
         var (end, _) = await Run("echo old >a.log; mv a.log a.log.1; echo longer >a.log; : >a.log", ["a.log*"]);
 
-        end.KeptFiles.Select(file => (file.Name, Stored(file))).ShouldBe([("a.log", ""), ("a.log.1", "old\n")]);
+        end.Artifacts.Select(file => (file.Name, Stored(file))).ShouldBe([("a.log", ""), ("a.log.1", "old\n")]);
     }
 
     private string Stored(KeptFile file) => Encoding.UTF8.GetString(_orchestrator.Kept[file.Sha256].ToArray());
 
-    private FileKeeper Keeper(ImmutableArray<string> keep) =>
+    private ArtifactUploader Keeper(ImmutableArray<string> keep) =>
         new(new InMemoryServer(_orchestrator), new SessionId(1), keep, Path.Combine(sandbox.NewWorkFolder() + "-kept", "files"), TimeProvider.System);
 
-    private async Task<(StepEnd End, RecordingObserver Said)> Run(
+    private async Task<(StepExecutionResult End, RecordingObserver Said)> Run(
         string script, ImmutableArray<string> keep, string? later = null, int timeoutSeconds = 60)
     {
         var observer = new RecordingObserver();
         using var redactor = new Redactor(RedactionRules.BuiltIn);
-        using var secret = redactor.Register("cred-db", "hunter2-hunter2"u8);
-        var step = new StepRun
+        using var secret = redactor.RegisterSecret("cred-db", "hunter2-hunter2"u8);
+        var step = new StepExecution
         {
             Command = new StepCommand { Argv = [script], Shell = true },
             Planned = Planned(script),
-            Profile = SandboxProfile.Find("dev-flex")!,
+            Profile = SandboxProfile.FindByName("dev-flex")!,
             WorkFolder = sandbox.NewWorkFolder(),
             Timeout = TimeSpan.FromSeconds(timeoutSeconds),
             Redactor = redactor,
-            Keeper = keep.IsEmpty ? null : Keeper(keep),
-            Later = later is null ? [] : [Planned(later)],
+            Uploader = keep.IsEmpty ? null : Keeper(keep),
+            LaterSteps = later is null ? [] : [Planned(later)],
         };
-        return (await sandbox.Executor().Run(step, observer, default).WaitAsync(SandboxFixture.Generous), observer);
+        return (await sandbox.Executor().RunStepAsync(step, observer, default).WaitAsync(SandboxFixture.Generous), observer);
     }
 
     private static PlannedStep Planned(string script) => new()

@@ -13,37 +13,37 @@ public sealed class MarkedStreamTests
     {
         for (var cut = 1; cut < Sent.Length; cut++)
         {
-            await using var marked = new MarkedStream(new Pieces(Sent, cut), new OutputMarks("begin-1\n", "end-1 "));
+            await using var marked = new RemoteOutputStream(new Pieces(Sent, cut), new CommandOutputMarkers("begin-1\n", "end-1 "));
             using var read = new StreamReader(marked);
 
             (await read.ReadToEndAsync()).ShouldBe("out en end-0 put\n", $"cut at {cut}");
-            (marked.Began, marked.ExitCode, marked.Said).ShouldBe((true, 7, "Welcome to web-1\n"));
+            (marked.HasStarted, marked.ExitCode, marked.Preamble).ShouldBe((true, 7, "Welcome to web-1\n"));
         }
     }
 
     [Fact]
     public async Task Connection_ThatNeverReachedTheShell_KeepsWhatTheClientSaid()
     {
-        await using var marked = new MarkedStream(
+        await using var marked = new RemoteOutputStream(
             new Pieces("ssh: connect to host: Connection refused\n", 4096),
-            new OutputMarks("begin-1\n", "end-1 ")
+            new CommandOutputMarkers("begin-1\n", "end-1 ")
         );
         using var read = new StreamReader(marked);
 
         (await read.ReadToEndAsync()).ShouldBeEmpty();
-        (marked.Began, marked.ExitCode).ShouldBe((false, null));
-        marked.Said.ShouldStartWith("ssh: connect");
+        (marked.HasStarted, marked.ExitCode).ShouldBe((false, null));
+        marked.Preamble.ShouldStartWith("ssh: connect");
     }
 
     [Fact]
     public async Task Connection_ThatBroke_GivesAllOutputAndNoCode()
     {
-        await using var marked = new MarkedStream(new Pieces("begin-1\nhalf en", 3), new OutputMarks("begin-1\n", "end-1 "));
+        await using var marked = new RemoteOutputStream(new Pieces("begin-1\nhalf en", 3), new CommandOutputMarkers("begin-1\n", "end-1 "));
         using var read = new StreamReader(marked);
 
         (await read.ReadToEndAsync()).ShouldBe("half en");
         marked.ExitCode.ShouldBeNull();
-        await marked.Ended;
+        await marked.ExitReceived;
     }
 
     /// <summary>A stream that gives so many bytes at a time.</summary>

@@ -12,10 +12,10 @@ public sealed class OrderedPipesTests
     [Fact]
     public async Task Error_WrittenAfterOutput_ComesAfterIt_ThoughItIsReadFirst()
     {
-        var (output, error) = (OwnedFd.Pipe(), OwnedFd.Pipe());
-        OwnedFd.Write(output.Write, "printed"u8);
-        OwnedFd.Write(error.Write, "failed"u8);
-        var (first, second) = OrderedPipes.Of(Reader(output.Read), Reader(error.Read));
+        var (output, error) = (FileDescriptorHelper.CreatePipe(), FileDescriptorHelper.CreatePipe());
+        FileDescriptorHelper.WriteAllBytes(output.Write, "printed"u8);
+        FileDescriptorHelper.WriteAllBytes(error.Write, "failed"u8);
+        var (first, second) = OutputPipeSequencer.WrapStreams(Reader(output.Read), Reader(error.Read));
 
         var failed = Read(second);
         failed.IsCompleted.ShouldBeFalse();
@@ -32,20 +32,21 @@ public sealed class OrderedPipesTests
     [Fact]
     public async Task Error_WithoutOutput_WaitsForNothing()
     {
-        var (output, error) = (OwnedFd.Pipe(), OwnedFd.Pipe());
-        var (first, second) = OrderedPipes.Of(Reader(output.Read), Reader(error.Read));
+        var (output, error) = (FileDescriptorHelper.CreatePipe(), FileDescriptorHelper.CreatePipe());
+        var (first, second) = OutputPipeSequencer.WrapStreams(Reader(output.Read), Reader(error.Read));
         var printed = Read(first);
 
-        OwnedFd.Write(error.Write, "failed"u8);
+        FileDescriptorHelper.WriteAllBytes(error.Write, "failed"u8);
 
         (await Read(second)).ShouldBe("failed");
-        OwnedFd.Write(output.Write, "printed"u8);
+        FileDescriptorHelper.WriteAllBytes(output.Write, "printed"u8);
         (await printed).ShouldBe("printed");
         output.Write.Dispose();
         error.Write.Dispose();
     }
 
-    private static AnonymousPipeClientStream Reader(Microsoft.Win32.SafeHandles.SafeFileHandle read) => new(PipeDirection.In, OwnedFd.AsPipe(read));
+    private static AnonymousPipeClientStream Reader(Microsoft.Win32.SafeHandles.SafeFileHandle read) =>
+        new(PipeDirection.In, FileDescriptorHelper.ToPipeHandle(read));
 
     private static async Task<string> Read(Stream stream)
     {

@@ -15,24 +15,24 @@ public sealed class OutputTests
         long shown = 0;
         var largest = 0;
         var status = "";
-        await using var pump = new OutputPump(
+        await using var pump = new StepOutputPump(
             (chunk, _) =>
             {
                 var bytes = Encoding.UTF8.GetByteCount(chunk.Data);
                 largest = Math.Max(largest, bytes);
-                shown += chunk.Type == OutputPump.Status ? 0 : bytes;
-                status += chunk.Type == OutputPump.Status ? chunk.Data : "";
+                shown += chunk.Type == StepOutputPump.StatusChunkType ? 0 : bytes;
+                status += chunk.Type == StepOutputPump.StatusChunkType ? chunk.Data : "";
                 return ValueTask.CompletedTask;
             },
             TimeProvider.System,
             limit,
             CancellationToken.None);
         var before = GC.GetTotalMemory(forceFullCollection: true);
-        await pump.Pump(new RepeatedStream((byte)'x', size), Stream("stdout"));
-        pump.Truncated.ShouldBeTrue();
+        await pump.PumpStreamAsync(new RepeatedStream((byte)'x', size), Stream("stdout"));
+        pump.IsTruncated.ShouldBeTrue();
         status.ShouldStartWith("output limit of 8388608 bytes reached");
         shown.ShouldBeInRange(limit * 15 / 16, limit);
-        largest.ShouldBeLessThanOrEqualTo(OutputPump.ChunkBytes);
+        largest.ShouldBeLessThanOrEqualTo(StepOutputPump.ChunkBytes);
         (GC.GetTotalMemory(forceFullCollection: true) - before).ShouldBeLessThan(16L * 1024 * 1024);
     }
 
@@ -109,7 +109,7 @@ public sealed class OutputTests
         {
             var shown = new StringBuilder();
             var stream = Stream("stdout", secret);
-            shown.Append(stream.Push(bytes.AsSpan(0, at))).Append(stream.Push(bytes.AsSpan(at))).Append(stream.End());
+            shown.Append(stream.ProcessBytes(bytes.AsSpan(0, at))).Append(stream.ProcessBytes(bytes.AsSpan(at))).Append(stream.FlushFinal());
             shown.ToString().ShouldBe("before *** after");
         }
 
@@ -125,8 +125,8 @@ public sealed class OutputTests
                 var stream = Stream("stdout", "abcd", "abcdefgh", "xabc", "cdef");
                 var shown = new StringBuilder();
                 foreach (var piece in Encoding.ASCII.GetBytes(text).Chunk(size))
-                    shown.Append(stream.Push(piece));
-                shown.Append(stream.End());
+                    shown.Append(stream.ProcessBytes(piece));
+                shown.Append(stream.FlushFinal());
                 foreach (var secret in new[] { "abcd", "xabc", "cdef" })
                     shown.ToString().ShouldNotContain(secret);
             }
@@ -149,19 +149,19 @@ public sealed class OutputTests
     {
         var release = new TaskCompletionSource();
         var first = new TaskCompletionSource();
-        await using var pump = new OutputPump(
+        await using var pump = new StepOutputPump(
             async (_, _) =>
             {
                 first.TrySetResult();
                 await release.Task;
             },
             TimeProvider.System,
-            OutputPump.DefaultLimitBytes,
+            StepOutputPump.DefaultLimitBytes,
             CancellationToken.None);
         var source = new RepeatedStream((byte)'x', 10 * 1024 * 1024);
-        var pumping = pump.Pump(source, Stream("stdout"));
+        var pumping = pump.PumpStreamAsync(source, Stream("stdout"));
         await first.Task.WaitAsync(TimeSpan.FromSeconds(30));
-        source.Served.ShouldBeLessThanOrEqualTo(3 * OutputPump.ChunkBytes);
+        source.Served.ShouldBeLessThanOrEqualTo(3 * StepOutputPump.ChunkBytes);
         release.SetResult();
         await pumping.WaitAsync(TimeSpan.FromSeconds(30));
         source.Served.ShouldBe(10 * 1024 * 1024);
@@ -176,22 +176,22 @@ public sealed class OutputTests
         const string secret = "s3cr3t-value";
         var clock = new FiredClock();
         var shown = new Dictionary<string, string> { ["stdout"] = "", ["stderr"] = "" };
-        await using var pump = new OutputPump(
+        await using var pump = new StepOutputPump(
             (chunk, _) =>
             {
                 shown[chunk.Type] += chunk.Data;
                 return ValueTask.CompletedTask;
             },
             clock,
-            OutputPump.DefaultLimitBytes,
+            StepOutputPump.DefaultLimitBytes,
             CancellationToken.None);
         // Each write waits until it was read.
         var options = new PipeOptions(pauseWriterThreshold: 1, resumeWriterThreshold: 1);
         var (output, error) = (new Pipe(options), new Pipe(options));
         using var redactor = Redactor(secret);
         var pumping = Task.WhenAll(
-            pump.Pump(output.Reader.AsStream(), new OutputStream("stdout", 1024, redactor.Open())),
-            pump.Pump(error.Reader.AsStream(), new OutputStream("stderr", 1024, redactor.Open())));
+            pump.PumpStreamAsync(output.Reader.AsStream(), new RedactingOutputDecoder("stdout", 1024, redactor.OpenStream())),
+            pump.PumpStreamAsync(error.Reader.AsStream(), new RedactingOutputDecoder("stderr", 1024, redactor.OpenStream())));
         foreach (var b in Encoding.UTF8.GetBytes($"a {secret} ::set-env x {secret}, fee"))
         {
             await output.Writer.WriteAsync(new[] { b });
@@ -210,7 +210,7 @@ public sealed class OutputTests
     public async Task E01_LimitWithinASecret_ShowsNothingOfIt()
     {
         var shown = new StringBuilder();
-        await using var pump = new OutputPump(
+        await using var pump = new StepOutputPump(
             (chunk, _) =>
             {
                 shown.Append(chunk.Data);
@@ -219,7 +219,7 @@ public sealed class OutputTests
             TimeProvider.System,
             20,
             CancellationToken.None);
-        await pump.Pump(new SlicedStream(Encoding.UTF8.GetBytes("before the s3cr3t-value after"), 3), Stream("stdout", "s3cr3t-value"));
+        await pump.PumpStreamAsync(new SlicedStream(Encoding.UTF8.GetBytes("before the s3cr3t-value after"), 3), Stream("stdout", "s3cr3t-value"));
         shown.ToString().ShouldStartWith("before the ");
         shown.ToString().ShouldNotContain("s3");
     }
@@ -227,43 +227,43 @@ public sealed class OutputTests
     private static async Task<(string Shown, bool IsTruncated)> PumpWithin(long limit, string written)
     {
         var shown = new StringBuilder();
-        await using var pump = new OutputPump(
+        await using var pump = new StepOutputPump(
             (chunk, _) =>
             {
-                shown.Append(chunk.Type == OutputPump.Status ? "" : chunk.Data);
+                shown.Append(chunk.Type == StepOutputPump.StatusChunkType ? "" : chunk.Data);
                 return ValueTask.CompletedTask;
             },
             TimeProvider.System,
             limit,
             CancellationToken.None);
-        await pump.Pump(new SlicedStream(Encoding.UTF8.GetBytes(written), 1000), Stream("stdout"));
-        return (shown.ToString(), pump.Truncated);
+        await pump.PumpStreamAsync(new SlicedStream(Encoding.UTF8.GetBytes(written), 1000), Stream("stdout"));
+        return (shown.ToString(), pump.IsTruncated);
     }
 
     private static Redactor Redactor(params string[] secrets)
     {
         var redactor = new Redactor(RedactionRules.BuiltIn);
         foreach (var secret in secrets)
-            redactor.Register("c", Encoding.UTF8.GetBytes(secret));
+            redactor.RegisterSecret("c", Encoding.UTF8.GetBytes(secret));
         return redactor;
     }
 
-    private static OutputStream Stream(string type, params string[] secrets) => new(type, 1024, Redactor(secrets).Open());
+    private static RedactingOutputDecoder Stream(string type, params string[] secrets) => new(type, 1024, Redactor(secrets).OpenStream());
 
     private static async Task<string> Pump(int readSize, byte[] bytes, params string[] secrets)
     {
         var shown = new StringBuilder();
-        await using var pump = new OutputPump(
+        await using var pump = new StepOutputPump(
             (chunk, _) =>
             {
-                Encoding.UTF8.GetByteCount(chunk.Data).ShouldBeLessThanOrEqualTo(OutputPump.ChunkBytes);
+                Encoding.UTF8.GetByteCount(chunk.Data).ShouldBeLessThanOrEqualTo(StepOutputPump.ChunkBytes);
                 shown.Append(chunk.Data);
                 return ValueTask.CompletedTask;
             },
             TimeProvider.System,
-            OutputPump.DefaultLimitBytes,
+            StepOutputPump.DefaultLimitBytes,
             CancellationToken.None);
-        await pump.Pump(new SlicedStream(bytes, readSize), Stream("stdout", secrets));
+        await pump.PumpStreamAsync(new SlicedStream(bytes, readSize), Stream("stdout", secrets));
         return shown.ToString();
     }
 }

@@ -91,12 +91,12 @@ public sealed class OwnProgramTests(SandboxFixture sandbox) : IClassFixture<Sand
         json.Text("stdout").ShouldBe("[{\"id\":1,\"empty\":false}]\n");
     }
 
-    private async Task<(StepEnd End, RecordingObserver Seen)> Run(string connector, string[] reaches, params string[] words)
+    private async Task<(StepExecutionResult End, RecordingObserver Seen)> Run(string connector, string[] reaches, params string[] words)
     {
         var command = new StepCommand { Argv = [.. words] };
         var observer = new RecordingObserver();
         var secret = "s3cret"u8.ToArray();
-        var run = new StepRun
+        var run = new StepExecution
         {
             Command = command,
             Planned = new PlannedStep
@@ -110,14 +110,14 @@ public sealed class OwnProgramTests(SandboxFixture sandbox) : IClassFixture<Sand
                 Decision = new PolicyDecision { Verdict = Verdict.Allow, Reason = "", Revision = "" },
                 Digest = "",
             },
-            Profile = SandboxProfile.Find("dev-flex")!,
+            Profile = SandboxProfile.FindByName("dev-flex")!,
             WorkFolder = sandbox.NewWorkFolder(),
             Timeout = TimeSpan.FromMinutes(1),
             Network = [.. reaches.Select(address => new Uri(address)).Select(address => $"{address.Host}:{address.Port}")],
             SecretEnvironment = [new SecretVariable("TOKEN", secret)],
         };
-        using var masked = run.Redactor.Register("token", secret);
-        return (await sandbox.Executor("127.0.0.0/8").Run(run, observer, CancellationToken.None).WaitAsync(SandboxFixture.Generous), observer);
+        using var masked = run.Redactor.RegisterSecret("token", secret);
+        return (await sandbox.Executor("127.0.0.0/8").RunStepAsync(run, observer, CancellationToken.None).WaitAsync(SandboxFixture.Generous), observer);
     }
 
     private async Task<WebApplication> Tools(Func<string, string> close)
@@ -142,6 +142,6 @@ public sealed class OwnProgramTests(SandboxFixture sandbox) : IClassFixture<Sand
     {
         await using var client = await McpClient.CreateAsync(new HttpClientTransport(new() { Endpoint = new Uri(address) }));
         var tool = (await client.ListToolsAsync()).ShouldHaveSingleItem().ProtocolTool;
-        return ToolDefinition.Of(tool.Name, tool.Description, tool.InputSchema);
+        return McpToolDigest.ComputeDigest(tool.Name, tool.Description, tool.InputSchema);
     }
 }

@@ -71,7 +71,7 @@ public sealed partial class PlaybookStepTests
         GetResult(said, "web-2").State.ShouldBe(StepState.Succeeded);
     }
 
-    private static StepRun AddJumpKey(StepRun step) =>
+    private static StepExecution AddJumpKey(StepExecution step) =>
         step with { Credentials = [.. step.Credentials, new CredentialFile("cred-jump", step.Credentials[0].Content)] };
 
     private PlannedHost CreateJumpHost() => HostStep.Planned(machines.Hosts["other"]) with { KeyCredential = "cred-jump" };

@@ -185,9 +185,9 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
         (await machines.Hosts.Run("web-1", "ls /tmp")).Output.ShouldNotContain("second");
     }
 
-    private async Task<(StepEnd End, RecordingObserver Said)> Run(
+    private async Task<(StepExecutionResult End, RecordingObserver Said)> Run(
         string play, ImmutableArray<string> command, ImmutableArray<PlannedHost> hosts = default, (string Name, string Text)? other = null,
-        Func<StepRun, StepRun>? change = null, string? folder = null, CancellationToken stop = default)
+        Func<StepExecution, StepExecution>? change = null, string? folder = null, CancellationToken stop = default)
     {
         var observer = new RecordingObserver();
         folder ??= CreateFolder();
@@ -198,7 +198,7 @@ public sealed partial class PlaybookStepTests(SandboxFixture sandbox, PlaybookSt
         var step = HostStep.Of(acted, command, sandbox.NewWorkFolder(), await File.ReadAllBytesAsync(machines.Hosts.KeyFile, CancellationToken.None));
         step = HostStep.ConvertToPlaybook(step, folder);
         step = change?.Invoke(step) ?? step;
-        return (await sandbox.Executor().Run(step, observer, stop).WaitAsync(Generous, CancellationToken.None), observer);
+        return (await sandbox.Executor().RunStepAsync(step, observer, stop).WaitAsync(Generous, CancellationToken.None), observer);
     }
 
     private string CreateFolder(params (string Name, string Text)[] files)

@@ -20,7 +20,8 @@ public sealed class PreviewStepTests(SandboxFixture sandbox) : IClassFixture<San
         var step = With(HostStep.Of([], ["sh", "-c", "echo changed"], sandbox.NewWorkFolder(), []), $"echo {now}; date +%N", [new(Found, Digest("as it was\n"))]);
         var said = new RecordingObserver();
 
-        var end = await sandbox.Executor().Run(step with { Planned = step.Planned! with { Connector = null, Hosts = default } }, said, default);
+        var end = await sandbox.Executor()
+            .RunStepAsync(step with { Planned = step.Planned! with { Connector = null, Hosts = default } }, said, default);
 
         end.Outcome.ShouldBe(outcome, end.Detail);
         end.Reason.ShouldBe(outcome == StepOutcome.NotRun ? StepReason.DigestMismatch : null);
@@ -33,7 +34,7 @@ public sealed class PreviewStepTests(SandboxFixture sandbox) : IClassFixture<San
     {
         var step = With(HostStep.Of([], ["true"], sandbox.NewWorkFolder(), []), "yes | head -c 2000000", [new(Found, "a")]);
 
-        var end = await sandbox.Executor().Run(
+        var end = await sandbox.Executor().RunStepAsync(
             step with { Planned = step.Planned! with { Connector = null, Hosts = default } }, new RecordingObserver(), default);
 
         end.Outcome.ShouldBe(StepOutcome.NotRun);
@@ -51,16 +52,16 @@ public sealed class PreviewStepTests(SandboxFixture sandbox) : IClassFixture<San
         step = step with { Planned = step.Planned! with { HostValues = [.. hosts.Select(h => new HostValues(h.Name, seen))] } };
         (await machines.Run("host-2", "touch /var/tmp/new")).ExitCode.ShouldBe(0);
 
-        var end = await sandbox.Executor().Run(step, new RecordingObserver(), default).WaitAsync(HostStep.Limit);
+        var end = await sandbox.Executor().RunStepAsync(step, new RecordingObserver(), default).WaitAsync(HostStep.Limit);
 
         end.Detail!.ShouldContain("failed on 1 of 2 hosts (host-2)");
         (await machines.Run("host-1", "ls /tmp/done")).ExitCode.ShouldBe(0);
         (await machines.Run("host-2", "ls /tmp/done")).ExitCode.ShouldNotBe(0);
     }
 
-    private static string Digest(string text) => StepOutputReader.Read(new("effect", null, null, null) { Ignore = ["^[0-9]+$"] }, text, out _)!;
+    private static string Digest(string text) => StepOutputReader.ExtractValue(new("effect", null, null, null) { Ignore = ["^[0-9]+$"] }, text, out _)!;
 
-    private static StepRun With(StepRun step, string preview, ImmutableArray<NamedValue> seen) => step with
+    private static StepExecution With(StepExecution step, string preview, ImmutableArray<NamedValue> seen) => step with
     {
         Planned = step.Planned! with
         {

@@ -20,15 +20,15 @@ internal sealed class RecordingObserver : IStepObserver
 
     internal string Text(string type) => string.Concat(_chunks.Where(chunk => chunk.Type == type).Select(chunk => chunk.Data));
 
-    public async Task Starting()
+    public async Task OnStartingAsync()
     {
         await OnStarting();
         Started.TrySetResult();
     }
 
-    public Task AwaitLease() => OnLease();
+    public Task WaitForLeaseAsync() => OnLease();
 
-    public async ValueTask Output(OutputChunk chunk, CancellationToken cancellationToken)
+    public async ValueTask OnOutputAsync(OutputChunk chunk, CancellationToken cancellationToken)
     {
         _chunks.Enqueue(chunk);
         await OnOutput(chunk, cancellationToken);

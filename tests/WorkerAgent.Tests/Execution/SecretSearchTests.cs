@@ -75,8 +75,8 @@ public sealed class SecretSearchTests
     private static string? Search(byte[] file, long minBudget = 1L << 30)
     {
         using var redactor = new Redactor(RedactionRules.BuiltIn);
-        redactor.Register("cred-db", Encoding.UTF8.GetBytes(Secret));
-        return new SecretSearch(redactor, CancellationToken.None) { MinBudget = minBudget }.FindProblem(new MemoryStream(file));
+        redactor.RegisterSecret("cred-db", Encoding.UTF8.GetBytes(Secret));
+        return new ArtifactSecretScanner(redactor, CancellationToken.None) { MinUnpackBudget = minBudget }.ScanFile(new MemoryStream(file));
     }
 
     private static byte[] Pack(string layers, string text) =>

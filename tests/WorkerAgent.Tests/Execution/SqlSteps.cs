@@ -66,7 +66,7 @@ public sealed class SqlSteps : IAsyncLifetime
     {
         var command = new StepCommand { Argv = [.. words] };
         var observer = new RecordingObserver();
-        var run = new StepRun
+        var run = new StepExecution
         {
             Command = command,
             Planned = new PlannedStep
@@ -80,13 +80,13 @@ public sealed class SqlSteps : IAsyncLifetime
                 Decision = new PolicyDecision { Verdict = Verdict.Allow, Reason = "", Revision = "" },
                 Digest = "",
             },
-            Profile = SandboxProfile.Find("dev-flex")!,
+            Profile = SandboxProfile.FindByName("dev-flex")!,
             WorkFolder = _sandbox.NewWorkFolder(),
             Timeout = limit,
             Network = [new Uri(words.First(word => word.Contains("://", StringComparison.Ordinal))).Authority.Split('@')[^1]],
             Credentials = MariaDb.Authority is { } authority ? [new CredentialFile("authority", authority)] : [],
         };
-        var end = await _sandbox.Executor("127.0.0.0/8").Run(run, observer, stop).WaitAsync(2 * Long);
+        var end = await _sandbox.Executor("127.0.0.0/8").RunStepAsync(run, observer, stop).WaitAsync(2 * Long);
         return new SqlEnd(end.Outcome, end.Reason, end.Detail, observer.Text("stdout"), observer.Text("stderr"));
     }
 

@@ -150,7 +150,7 @@ public sealed class SshStepTests(SandboxFixture sandbox, SshStepTests.Machines m
 
     private ImmutableArray<PlannedHost> Of(params string[] names) => [.. names.Select(name => HostStep.Planned(machines.Hosts[name]))];
 
-    private async Task<(StepEnd End, Told Output)> Run(
+    private async Task<(StepExecutionResult End, Told Output)> Run(
         ImmutableArray<PlannedHost> hosts,
         ImmutableArray<string> argv,
         bool shell = false,
@@ -165,9 +165,9 @@ public sealed class SshStepTests(SandboxFixture sandbox, SshStepTests.Machines m
         {
             Command = new StepCommand { Argv = argv, Shell = shell },
             SecretEnvironment = [new SecretVariable("SECRET", "a'b\"c"u8.ToArray())],
-            IsHeld = isHeld ?? (static () => false),
+            IsPauseRequested = isHeld ?? (static () => false),
         };
-        var run = sandbox.Executor().Run(step, output, cancellationToken);
+        var run = sandbox.Executor().RunStepAsync(step, output, cancellationToken);
         return (await run.WaitAsync(Generous, CancellationToken.None), output);
     }
 
@@ -205,11 +205,11 @@ public sealed class SshStepTests(SandboxFixture sandbox, SshStepTests.Machines m
 
         internal string Text(string host) => string.Concat(_chunks.Where(c => c.Host == host && c.Type == "stdout").Select(c => c.Data));
 
-        public Task Starting() => Task.CompletedTask;
+        public Task OnStartingAsync() => Task.CompletedTask;
 
-        public Task AwaitLease() => Task.CompletedTask;
+        public Task WaitForLeaseAsync() => Task.CompletedTask;
 
-        public async ValueTask Output(OutputChunk chunk, CancellationToken cancellationToken)
+        public async ValueTask OnOutputAsync(OutputChunk chunk, CancellationToken cancellationToken)
         {
             _chunks.Add(chunk);
             if (chunk.Type == "stdout" && Interlocked.Exchange(ref _next, null) is { } act)

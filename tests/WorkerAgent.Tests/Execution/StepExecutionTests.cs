@@ -21,7 +21,7 @@ public sealed class StepExecutionTests(SandboxFixture sandbox) : IClassFixture<S
         end.ExitCode.ShouldBe(0);
         observer.Text("stdout").ShouldBe("out\n/work\n");
         observer.Text("stderr").ShouldBe("err\n");
-        observer.Chunks.Select(chunk => chunk.Seq).ShouldBe(Enumerable.Range(1, observer.Chunks.Count).Select(i => (long)i));
+        observer.Chunks.Select(chunk => chunk.SequenceNumber).ShouldBe(Enumerable.Range(1, observer.Chunks.Count).Select(i => (long)i));
         end.LastStreamSeq.ShouldBe(observer.Chunks.Count);
         end.StdoutTail.ShouldBe("out\n/work\n");
     }
@@ -134,7 +134,7 @@ public sealed class StepExecutionTests(SandboxFixture sandbox) : IClassFixture<S
     public async Task Expect_OfWordsThatAreMasked_IsMet()
     {
         using var redactor = new Redactor(RedactionRules.BuiltIn);
-        using var secret = redactor.Register("cred-dev", "postgres"u8);
+        using var secret = redactor.RegisterSecret("cred-dev", "postgres"u8);
         var observer = new RecordingObserver();
 
         var end = await Run(
@@ -209,7 +209,7 @@ public sealed class StepExecutionTests(SandboxFixture sandbox) : IClassFixture<S
     public async Task Journal_CannotTakeTheStart_StepNeverRuns()
     {
         var step = Step("touch /work/ran");
-        var observer = new RecordingObserver { OnStarting = () => throw new JournalException("disk full") };
+        var observer = new RecordingObserver { OnStarting = () => throw new StepJournalException("disk full") };
         var end = await Run(step, observer);
         (end.Outcome, end.Reason).ShouldBe((StepOutcome.NotRun, StepReason.SandboxError));
         end.Detail.ShouldBe("journal: disk full");
@@ -229,12 +229,12 @@ public sealed class StepExecutionTests(SandboxFixture sandbox) : IClassFixture<S
     [Fact]
     public async Task Profile_WithAMissingControl_IsRefusedByName()
     {
-        var machine = new MachineControls(sandbox.Machine.Found.SetItem(SandboxControls.Mac, (false, "none")));
+        var machine = new MachineSandboxSupport(sandbox.Machine.DetectedControls.SetItem(SandboxControlNames.Mac, (false, "none")));
         var executor = sandbox.Executor(machine: machine);
-        var end = await executor.Run(Step("true", "prod-critical"), new RecordingObserver(), CancellationToken.None);
+        var end = await executor.RunStepAsync(Step("true", "prod-critical"), new RecordingObserver(), CancellationToken.None);
         (end.Outcome, end.Reason).ShouldBe((StepOutcome.NotRun, StepReason.SandboxError));
         end.Detail.ShouldBe("sandbox.mac: none");
-        (await executor.Run(Step("true", "prod-standard"), new RecordingObserver(), CancellationToken.None)).Outcome.ShouldBe(StepOutcome.Succeeded);
+        (await executor.RunStepAsync(Step("true", "prod-standard"), new RecordingObserver(), CancellationToken.None)).Outcome.ShouldBe(StepOutcome.Succeeded);
     }
 
     [Fact]
@@ -261,14 +261,14 @@ public sealed class StepExecutionTests(SandboxFixture sandbox) : IClassFixture<S
         }
     }
 
-    private StepRun Step(string script, string profile = "dev-flex") => new()
+    private StepExecution Step(string script, string profile = "dev-flex") => new()
     {
         Command = new StepCommand { Argv = [script], Shell = true },
-        Profile = SandboxProfile.Find(profile)!,
+        Profile = SandboxProfile.FindByName(profile)!,
         WorkFolder = sandbox.NewWorkFolder(),
         Timeout = TimeSpan.FromMinutes(1),
     };
 
-    private Task<StepEnd> Run(StepRun step, RecordingObserver observer, CancellationToken cancellationToken = default) =>
-        sandbox.Executor().Run(step, observer, cancellationToken).WaitAsync(SandboxFixture.Generous, CancellationToken.None);
+    private Task<StepExecutionResult> Run(StepExecution step, RecordingObserver observer, CancellationToken cancellationToken = default) =>
+        sandbox.Executor().RunStepAsync(step, observer, cancellationToken).WaitAsync(SandboxFixture.Generous, CancellationToken.None);
 }

@@ -49,7 +49,7 @@ public sealed class SudoVariantTests(SandboxFixture sandbox, SudoVariantTests.Ma
     {
         await AllowAsync(host, Mixed);
 
-        StepEnd[] ends =
+        StepExecutionResult[] ends =
         [
             (await RunAsync(host, ["id"], "wrong")).End,
             (await RunAsync(host, ["whoami"], Password)).End,
@@ -137,19 +137,19 @@ public sealed class SudoVariantTests(SandboxFixture sandbox, SudoVariantTests.Ma
     [InlineData("two words")]
     [InlineData("")]
     public void ArgumentThatSudoRsCannotMatch_GetsNoLine(string argument) =>
-        AllowingLine.Of(BecomeMethod.Sudo, "deploy", "root", "/usr/bin/ls", ["-l", argument], isSudoRs: true).ShouldBeNull();
+        SudoRuleFormatter.FormatRule(BecomeMethod.Sudo, "deploy", "root", "/usr/bin/ls", ["-l", argument], isSudoRs: true).ShouldBeNull();
 
-    private static StepRun AddSecret(StepRun step) => step with
+    private static StepExecution AddSecret(StepExecution step) => step with
     {
         Planned = step.Planned! with { Credentials = [new CredentialUse("cred-secret", "RELEASE", 60)] },
         SecretEnvironment = [new SecretVariable("RELEASE", "value"u8.ToArray())],
     };
 
-    private static StepRun AddFile(StepRun step, StepFile file) =>
+    private static StepExecution AddFile(StepExecution step, StepInputFile file) =>
         step with { Planned = step.Planned! with { Files = [file.Input] }, Files = [file] };
 
     /// <summary>Ansible sends a module through a pipe and runs a raw command in a terminal. The password prompt differs between the two.</summary>
-    private StepRun AddPlaybook(StepRun step)
+    private StepExecution AddPlaybook(StepExecution step)
     {
         var folder = Directory.CreateDirectory(sandbox.NewWorkFolder() + "-playbooks").FullName;
         File.WriteAllText(Path.Combine(folder, "site.yml"), """
@@ -163,12 +163,12 @@ public sealed class SudoVariantTests(SandboxFixture sandbox, SudoVariantTests.Ma
         return HostStep.ConvertToPlaybook(step, folder);
     }
 
-    private StepFile CreateInputFile()
+    private StepInputFile CreateInputFile()
     {
         var path = sandbox.NewWorkFolder() + ".txt";
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         File.WriteAllText(path, "a,b\n");
-        return new StepFile(new InputFile("list", "list.txt", 4, Convert.ToHexStringLower(SHA256.HashData("a,b\n"u8))), path);
+        return new StepInputFile(new InputFile("list", "list.txt", 4, Convert.ToHexStringLower(SHA256.HashData("a,b\n"u8))), path);
     }
 
     private Task AllowAsync(string host, string sudoers)
@@ -178,9 +178,9 @@ public sealed class SudoVariantTests(SandboxFixture sandbox, SudoVariantTests.Ma
         return File.WriteAllTextAsync(Path.Combine(machines.Hosts[host].Root, "etc/sudoers"), sudoers + "\n");
     }
 
-    private async Task<(StepEnd End, string Output)> RunAsync(
+    private async Task<(StepExecutionResult End, string Output)> RunAsync(
         string host, ImmutableArray<string> argv, string? password, bool isScript = false, string account = "root",
-        Func<StepRun, StepRun>? change = null)
+        Func<StepExecution, StepExecution>? change = null)
     {
         var planned = HostStep.Planned(machines.Hosts[host]) with { BecomeCredential = password is null ? null : "cred-sudo" };
         var step = HostStep.Of([planned], argv, sandbox.NewWorkFolder(), await File.ReadAllBytesAsync(machines.Hosts.KeyFile));
@@ -191,7 +191,7 @@ public sealed class SudoVariantTests(SandboxFixture sandbox, SudoVariantTests.Ma
             Credentials = [.. step.Credentials, new CredentialFile("cred-sudo", Encoding.UTF8.GetBytes(password ?? "unused"))],
         };
         var observer = new RecordingObserver();
-        var end = await sandbox.Executor().Run(change?.Invoke(step) ?? step, observer, CancellationToken.None).WaitAsync(HostStep.Limit);
+        var end = await sandbox.Executor().RunStepAsync(change?.Invoke(step) ?? step, observer, CancellationToken.None).WaitAsync(HostStep.Limit);
         return (end, observer.Text("stdout"));
     }
 

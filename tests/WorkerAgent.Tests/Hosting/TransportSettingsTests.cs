@@ -10,16 +10,16 @@ public sealed class TransportSettingsTests
     [Fact]
     public void OrleansTransport_NeedsNoApi_AndConfinesSteps()
     {
-        var settings = WorkerSettings.Read([.. GrainClient, "--gateway", "silo-1:30000, [fd00::1]:30001", "--key", "w.key"], "/srv");
+        var settings = WorkerProcessSettings.Load([.. GrainClient, "--gateway", "silo-1:30000, [fd00::1]:30001", "--key", "w.key"], "/srv");
 
         settings.Gateways.ShouldBe([new DnsEndPoint("silo-1", 30000), new DnsEndPoint("fd00::1", 30001)]);
-        settings.Agent.GatewayPorts.ShouldBe([30000, 30001]);
-        settings.Agent.PrivatePaths.ShouldContain("/srv/w.key");
+        settings.Options.GatewayPorts.ShouldBe([30000, 30001]);
+        settings.Options.PrivatePaths.ShouldContain("/srv/w.key");
     }
 
     [Fact]
     public void DefaultTransport_IsTheWebSocket() =>
-        WorkerSettings.Read(["--name", "w", "--api", "https://x:1", "--gateway", "silo-1:30000"], "/srv").Gateways.ShouldBeEmpty();
+        WorkerProcessSettings.Load(["--name", "w", "--api", "https://x:1", "--gateway", "silo-1:30000"], "/srv").Gateways.ShouldBeEmpty();
 
     [Theory]
     [InlineData("--transport orleans needs --gateway")]
@@ -32,5 +32,5 @@ public sealed class TransportSettingsTests
     [InlineData("--host-access services cannot be combined", "--gateway", "silo-1:30000", "--host-access", "services")]
     [InlineData("is inside /usr, which steps can read", "--gateway", "silo-1:30000", "--key", "/usr/local/etc/worker.key")]
     public void InvalidOrUnconfinableSettings_AreRejected(string expected, params string[] arguments) =>
-        Should.Throw<AgentStartException>(() => WorkerSettings.Read([.. GrainClient, .. arguments], "/srv")).Message.ShouldContain(expected);
+        Should.Throw<WorkerStartupException>(() => WorkerProcessSettings.Load([.. GrainClient, .. arguments], "/srv")).Message.ShouldContain(expected);
 }

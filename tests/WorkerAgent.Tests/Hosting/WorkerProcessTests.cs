@@ -17,7 +17,7 @@ public sealed class WorkerProcessTests : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-worker-").FullName;
     private readonly List<Process> _processes = [];
-    private WorkerAuthority _authority = null!;
+    private WorkerCertificateAuthority _authority = null!;
     private StandIn _orchestrator = new();
     private KestrelStandIn? _server;
     private string _address = "";
@@ -25,7 +25,7 @@ public sealed class WorkerProcessTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         _authority = TestAuthority.LoadOrCreate(new DataDirectory(Path.Combine(_folder, "installation")), TimeProvider.System);
-        _authority.Enroll(Path.Combine(_folder, "keys"), "worker-1", WorkerAuthority.EveryTenant, DateTimeOffset.UtcNow);
+        _authority.EnrollWorker(Path.Combine(_folder, "keys"), "worker-1", WorkerCertificateAuthority.AllTenants, DateTimeOffset.UtcNow);
         _server = await KestrelStandIn.Start(_orchestrator, _authority, batch: true);
         _address = _server.Address.ToString();
     }
@@ -127,7 +127,7 @@ public sealed class WorkerProcessTests : IAsyncLifetime
         var load = 1;
         while (load > 0)
             load = (await _orchestrator.Heartbeats.Reader.ReadAsync(limit.Token)).CurrentLoad;
-        var present = former with { AssignmentId = AssignmentId.For(former.SessionId, 2), Attempt = 2 };
+        var present = former with { AssignmentId = AssignmentId.ForSession(former.SessionId, 2), Attempt = 2 };
         await _orchestrator.Assign(present);
         await _orchestrator.Send(StandIn.Command(present, 2));
         (await _orchestrator.Next<StepResultFrame>()).Stdout.ShouldBe("kept\n");
@@ -184,7 +184,7 @@ public sealed class WorkerProcessTests : IAsyncLifetime
     [InlineData("TERM")]
     public async Task Ended_WhileItTriesItsFirstSandbox_LeavesNoProcess(string signal)
     {
-        var label = SandboxSetup.LabelFor(Path.Combine(_folder, "data"));
+        var label = SandboxInfrastructure.GetSandboxLabel(Path.Combine(_folder, "data"));
         var worker = StartWorker();
         // Made right before the first sandbox is started, which lives for a part of a second.
         var poller = new Poller(StandIn.Generous, TimeSpan.FromMilliseconds(1));
@@ -313,7 +313,7 @@ public sealed class WorkerProcessTests : IAsyncLifetime
 
     private IEnumerable<string> Sandboxes()
     {
-        var label = SandboxSetup.LabelFor(Path.Combine(_folder, "data"));
+        var label = SandboxInfrastructure.GetSandboxLabel(Path.Combine(_folder, "data"));
         return Process.GetProcesses().Where(process => Mentions(process.Id, label)).Select(process => $"process {process.Id}");
     }
 

@@ -11,7 +11,7 @@ public sealed class WorkerSettingsTests
     [Fact]
     public void Arguments_AreRead()
     {
-        var settings = WorkerSettings.Read(
+        var settings = WorkerProcessSettings.Load(
             [
                 "--name",
                 "w-1",
@@ -29,11 +29,11 @@ public sealed class WorkerSettingsTests
             ],
             "/tmp/here"
         );
-        settings.Agent.DataFolder.ShouldBe("/tmp/here/d");
-        settings.Agent.Capabilities.ShouldBe(["shell", "postgres"]);
-        settings.Agent.Environments.ShouldBe([TargetEnvironment.Dev, TargetEnvironment.Prod]);
-        (settings.Agent.MaxConcurrency, settings.Agent.NoopExecutor, settings.Agent.Segment).ShouldBe((8, true, "local"));
-        settings.Certificate.ShouldBe("/tmp/here/.cavra/workers/w-1/worker.crt");
+        settings.Options.DataFolder.ShouldBe("/tmp/here/d");
+        settings.Options.Capabilities.ShouldBe(["shell", "postgres"]);
+        settings.Options.Environments.ShouldBe([TargetEnvironment.Dev, TargetEnvironment.Prod]);
+        (settings.Options.MaxConcurrency, settings.Options.UseNoopExecutor, settings.Options.Segment).ShouldBe((8, true, "local"));
+        settings.CertificatePath.ShouldBe("/tmp/here/.cavra/workers/w-1/worker.crt");
     }
 
     [Theory]
@@ -53,7 +53,7 @@ public sealed class WorkerSettingsTests
         "--bench-noop-executor"
     )]
     public void Arguments_ThatAreWrong_AreNamed(string expected, params string[] args) =>
-        Should.Throw<AgentStartException>(() => WorkerSettings.Read(args, "/tmp")).Message.ShouldContain(expected);
+        Should.Throw<WorkerStartupException>(() => WorkerProcessSettings.Load(args, "/tmp")).Message.ShouldContain(expected);
 
     [Fact]
     public async Task Start_WithoutBubblewrap_SaysWhatToInstall()
@@ -61,14 +61,15 @@ public sealed class WorkerSettingsTests
         var folder = Directory.CreateTempSubdirectory("cavra-start-");
         try
         {
-            var options = new AgentOptions
+            var options = new WorkerAgentOptions
             {
                 Name = "w",
                 DataFolder = folder.FullName,
-                Bubblewrap = "/no/such/bwrap",
+                BubblewrapPath = "/no/such/bwrap",
             };
-            var error = await Should.ThrowAsync<AgentStartException>(() =>
-                Agent.Start(options, new InMemoryServer(new StandIn()), AgentFixture.Policy, TimeProvider.System, NullLoggerFactory.Instance)
+            var error = await Should.ThrowAsync<WorkerStartupException>(() =>
+                WorkerRuntime.StartAsync(
+                    options, new InMemoryServer(new StandIn()), AgentFixture.Policy, TimeProvider.System, NullLoggerFactory.Instance)
             );
             error.Message.ShouldContain("apt-get install bubblewrap");
         }
@@ -84,16 +85,17 @@ public sealed class WorkerSettingsTests
         var folder = Directory.CreateTempSubdirectory("cavra-start-");
         try
         {
-            var options = new AgentOptions { Name = "w", DataFolder = folder.FullName };
-            await using var first = await Agent.Start(
+            var options = new WorkerAgentOptions { Name = "w", DataFolder = folder.FullName };
+            await using var first = await WorkerRuntime.StartAsync(
                 options,
                 new InMemoryServer(new StandIn()),
                 AgentFixture.Policy,
                 TimeProvider.System,
                 NullLoggerFactory.Instance
             );
-            var error = await Should.ThrowAsync<AgentStartException>(() =>
-                Agent.Start(options, new InMemoryServer(new StandIn()), AgentFixture.Policy, TimeProvider.System, NullLoggerFactory.Instance)
+            var error = await Should.ThrowAsync<WorkerStartupException>(() =>
+                WorkerRuntime.StartAsync(
+                    options, new InMemoryServer(new StandIn()), AgentFixture.Policy, TimeProvider.System, NullLoggerFactory.Instance)
             );
             error.Message.ShouldContain("--data");
         }
@@ -115,7 +117,7 @@ public sealed class WorkerSettingsTests
             ["VAULT:SERVER:SECRET_ID_FILE"] = "/etc/server-secret-id",
         }).Build();
 
-        var hidden = AgentSettings.Read(configuration, "w-1", "/tmp/here").PrivatePaths;
+        var hidden = WorkerAgentOptionsReader.Read(configuration, "w-1", "/tmp/here").PrivatePaths;
 
         hidden.ShouldContain("/tmp/here/vault.key");
         hidden.ShouldContain("/etc/server-secret-id");
@@ -130,8 +132,8 @@ public sealed class WorkerSettingsTests
             File.WriteAllText(Path.Combine(folder.FullName, "patterns"), "fine: CORP-[0-9]{4}\nbad: x+\n");
             File.WriteAllText(Path.Combine(folder.FullName, "worker.json"), """{"Redaction": {"Patterns": "patterns"}}""");
             Should
-                .Throw<AgentStartException>(() =>
-                    WorkerSettings.Read(["--name", "w", "--api", "https://127.0.0.1:1", "--config", "worker.json"], folder.FullName)
+                .Throw<WorkerStartupException>(() =>
+                    WorkerProcessSettings.Load(["--name", "w", "--api", "https://127.0.0.1:1", "--config", "worker.json"], folder.FullName)
                 )
                 .Message.ShouldContain("CAVRA_REDACTION__PATTERNS: patterns: redaction patterns: line 2: ");
         }

@@ -15,9 +15,9 @@ public sealed class EarlierJournalTests
             File.Copy(Path.Combine(format, "journal"), Path.Combine(folder, "journal"));
             using (var journal = StepJournal.Open(folder))
             {
-                journal.Assignments().Select(a => a.SessionId.Value).ShouldBe([2, 3], ignoreOrder: true, format);
-                journal.Assignments().ShouldAllBe(a => !journal.Plan(a.PlanDigest!)!.Value.IsDefaultOrEmpty);
-                journal.Steps().Where(s => s.Progress == StepProgress.Started).Select(s => s.Session.Value).ShouldBe([3], format);
+                journal.GetActiveAssignments().Select(a => a.SessionId.Value).ShouldBe([2, 3], ignoreOrder: true, format);
+                journal.GetActiveAssignments().ShouldAllBe(a => !journal.FindPlanSteps(a.PlanDigest!)!.Value.IsDefaultOrEmpty);
+                journal.GetStepExecutions().Where(s => s.Progress == StepProgress.Started).Select(s => s.Session.Value).ShouldBe([3], format);
             }
 
             Directory.Delete(folder, recursive: true);

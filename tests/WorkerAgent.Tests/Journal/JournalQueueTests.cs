@@ -5,32 +5,32 @@ namespace Cavra.Actors.WorkerAgent.Tests.Journal;
 
 public sealed class JournalQueueTests
 {
-    private readonly JournalQueue _queue = new();
+    private readonly JournalWriteQueue _queue = new();
 
     [Fact]
     public void NobodyWaitsForIt_ComesSoonAllTheSame_InItsOrder()
     {
         for (var n = 1; n <= 3; n++)
-            _queue.Add(Line(n, isAwaited: false));
+            _queue.Enqueue(Line(n, isAwaited: false));
 
-        Numbers(_queue.Take([])!).ShouldBe([1, 2, 3]);
+        Numbers(_queue.DequeueAll([])!).ShouldBe([1, 2, 3]);
     }
 
     [Fact]
     public async Task MoreThanMayWait_AreHeldUpUntilTheWriterHasTakenSome_AndNoneIsLost()
     {
-        const int all = (3 * JournalQueue.Most) + 1;
+        const int all = (3 * JournalWriteQueue.Capacity) + 1;
         var writers = Task.WhenAll(Enumerable.Range(0, 4).Select(writer => Task.Run(() =>
         {
             for (var n = writer; n < all; n += 4)
-                _queue.Add(Line(n, isAwaited: n % 7 == 0));
+                _queue.Enqueue(Line(n, isAwaited: n % 7 == 0));
         })));
 
         var taken = new List<int>();
         while (taken.Count < all)
         {
-            var batch = _queue.Take([])!;
-            batch.Count.ShouldBeInRange(1, JournalQueue.Most);
+            var batch = _queue.DequeueAll([])!;
+            batch.Count.ShouldBeInRange(1, JournalWriteQueue.Capacity);
             taken.AddRange(Numbers(batch));
         }
 
@@ -42,16 +42,16 @@ public sealed class JournalQueueTests
     [Fact]
     public void Closed_GivesWhatItHas_AndTakesNothingMore()
     {
-        _queue.Add(Line(1, isAwaited: false));
+        _queue.Enqueue(Line(1, isAwaited: false));
         _queue.Close();
 
-        Should.Throw<ObjectDisposedException>(() => _queue.Add(Line(2, isAwaited: true)));
-        Numbers(_queue.Take([])!).ShouldBe([1]);
-        _queue.Take([]).ShouldBeNull();
+        Should.Throw<ObjectDisposedException>(() => _queue.Enqueue(Line(2, isAwaited: true)));
+        Numbers(_queue.DequeueAll([])!).ShouldBe([1]);
+        _queue.DequeueAll([]).ShouldBeNull();
     }
 
-    private static JournalEntry Line(int number, bool isAwaited) =>
-        new(new StartedRecord(new StepKey(AssignmentId.For(new SessionId(1), 1), number, 1, false)), [], isAwaited, new());
+    private static PendingJournalWrite Line(int number, bool isAwaited) =>
+        new(new StartedRecord(new StepKey(AssignmentId.ForSession(new SessionId(1), 1), number, 1, false)), [], isAwaited, new());
 
-    private static IEnumerable<int> Numbers(List<JournalEntry> batch) => batch.Select(entry => ((StartedRecord)entry.Record).Key.Step);
+    private static IEnumerable<int> Numbers(List<PendingJournalWrite> batch) => batch.Select(entry => ((StartedRecord)entry.Record).Key.Step);
 }

@@ -10,7 +10,7 @@ namespace Cavra.Actors.WorkerAgent.Tests.Journal;
 public sealed class StepJournalTests : IDisposable
 {
     private static readonly SessionId Session = new(7);
-    private static readonly AssignmentId Assignment = AssignmentId.For(Session, 1);
+    private static readonly AssignmentId Assignment = AssignmentId.ForSession(Session, 1);
     private readonly string _folder = Directory.CreateTempSubdirectory("cavra-journal-").FullName;
 
     private string JournalPath => Path.Combine(_folder, "journal");
@@ -31,14 +31,14 @@ public sealed class StepJournalTests : IDisposable
         foreach (var (line, expected) in lines.Zip(Enum.GetValues<StepProgress>()))
         {
             using (var journal = StepJournal.Open(_folder))
-                await journal.Append(line);
+                await journal.AppendRecordAsync(line);
             using var again = StepJournal.Open(_folder);
-            again.Find(key)!.Progress.ShouldBe(expected);
+            again.FindStep(key)!.Progress.ShouldBe(expected);
         }
 
         using var last = StepJournal.Open(_folder);
-        last.Find(key)!.Result!.Stdout.ShouldBe("line\n\u2028\"\\");
-        last.Find(new StepKey(Assignment, 1, 1, true)).ShouldBeNull();
+        last.FindStep(key)!.Result!.Stdout.ShouldBe("line\n\u2028\"\\");
+        last.FindStep(new StepKey(Assignment, 1, 1, true)).ShouldBeNull();
     }
 
     [Fact]
@@ -47,16 +47,16 @@ public sealed class StepJournalTests : IDisposable
         var key = new StepKey(Assignment, 1, 1, false);
         using (var journal = StepJournal.Open(_folder))
         {
-            await journal.Append(new IntentRecord(key, Session, "d") { Hosts = ["web-1", "web-2", "web-3"] });
-            await journal.Append(new StartedRecord(key));
+            await journal.AppendRecordAsync(new IntentRecord(key, Session, "d") { Hosts = ["web-1", "web-2", "web-3"] });
+            await journal.AppendRecordAsync(new StartedRecord(key));
             foreach (var host in new[] { "web-1", "web-2" })
-                await journal.Append(new HostsRecord(key, [new HostProgress { Host = host, State = StepState.Running }]));
+                await journal.AppendRecordAsync(new HostsRecord(key, [new HostProgress { Host = host, State = StepState.Running }]));
             var ended = new HostProgress { Host = "web-2", State = StepState.Succeeded, Outcome = StepOutcome.Succeeded, ExitCode = 0 };
-            await journal.Append(new HostsRecord(key, [ended]));
+            await journal.AppendRecordAsync(new HostsRecord(key, [ended]));
         }
 
         using var again = StepJournal.Open(_folder);
-        var result = StepReports.Unknown(again.Find(key)!);
+        var result = StepFrameFactory.CreateUnknownResult(again.FindStep(key)!);
 
         result.Hosts.Select(host => (host.Host, host.State, host.Outcome)).ShouldBe(
         [
@@ -71,12 +71,12 @@ public sealed class StepJournalTests : IDisposable
     {
         using var journal = StepJournal.Open(_folder);
         var key = new StepKey(Assignment, 1, 1, false);
-        var earlier = journal.Append(new IntentRecord(key, Session, "d"), isAwaited: false);
-        var released = journal.Append(new ReleasedRecord(Assignment), isAwaited: false);
+        var earlier = journal.AppendRecordAsync(new IntentRecord(key, Session, "d"), isAwaited: false);
+        var released = journal.AppendRecordAsync(new ReleasedRecord(Assignment), isAwaited: false);
         journal.IsReleased(Assignment).ShouldBeTrue();
         await Task.WhenAll(earlier, released);
         journal.IsReleased(Assignment).ShouldBeTrue();
-        journal.Find(key).ShouldBeNull();
+        journal.FindStep(key).ShouldBeNull();
     }
 
     [Fact]
@@ -84,8 +84,8 @@ public sealed class StepJournalTests : IDisposable
     {
         using (var journal = StepJournal.Open(_folder))
         {
-            await journal.Append(new IntentRecord(new StepKey(Assignment, 1, 1, false), Session, "d"));
-            await journal.Append(new StartedRecord(new StepKey(Assignment, 1, 1, false)));
+            await journal.AppendRecordAsync(new IntentRecord(new StepKey(Assignment, 1, 1, false), Session, "d"));
+            await journal.AppendRecordAsync(new StartedRecord(new StepKey(Assignment, 1, 1, false)));
         }
 
         var whole = await File.ReadAllBytesAsync(JournalPath);
@@ -95,7 +95,7 @@ public sealed class StepJournalTests : IDisposable
         {
             await File.WriteAllBytesAsync(JournalPath, whole[..cut]);
             using var journal = StepJournal.Open(_folder);
-            journal.Find(new StepKey(Assignment, 1, 1, false))!.Progress.ShouldBe(StepProgress.Intended);
+            journal.FindStep(new StepKey(Assignment, 1, 1, false))!.Progress.ShouldBe(StepProgress.Intended);
         }
     }
 
@@ -104,18 +104,18 @@ public sealed class StepJournalTests : IDisposable
     {
         using (var journal = StepJournal.Open(_folder))
             foreach (var step in Enumerable.Range(1, 3))
-                await journal.Append(new IntentRecord(new StepKey(Assignment, step, 1, false), Session, "d"));
+                await journal.AppendRecordAsync(new IntentRecord(new StepKey(Assignment, step, 1, false), Session, "d"));
         var bytes = await File.ReadAllBytesAsync(JournalPath);
         bytes[40] ^= 1;
         await File.WriteAllBytesAsync(JournalPath, bytes);
-        Should.Throw<JournalException>(() => StepJournal.Open(_folder)).Message.ShouldContain("line 1 of the journal is damaged");
+        Should.Throw<StepJournalException>(() => StepJournal.Open(_folder)).Message.ShouldContain("line 1 of the journal is damaged");
     }
 
     [Fact]
     public void SecondWorker_OnTheSameFolder_IsRefused()
     {
         using var first = StepJournal.Open(_folder);
-        Should.Throw<JournalException>(() => StepJournal.Open(_folder));
+        Should.Throw<StepJournalException>(() => StepJournal.Open(_folder));
     }
 
     [Fact]
@@ -124,15 +124,15 @@ public sealed class StepJournalTests : IDisposable
         var running = new StepKey(Assignment, 1, 1, false);
         using (var journal = StepJournal.Open(_folder, maximumBytes: 600 * 1024))
         {
-            await journal.Append(new IntentRecord(running, Session, "d"));
-            await journal.Append(new StartedRecord(running));
+            await journal.AppendRecordAsync(new IntentRecord(running, Session, "d"));
+            await journal.AppendRecordAsync(new StartedRecord(running));
             await FillWith(journal);
-            await Should.ThrowAsync<JournalException>(() => journal.Append(new StartedRecord(new StepKey(Assignment, 2, 1, false))));
-            await journal.Append(new EndedRecord(running, Result(1)));
+            await Should.ThrowAsync<StepJournalException>(() => journal.AppendRecordAsync(new StartedRecord(new StepKey(Assignment, 2, 1, false))));
+            await journal.AppendRecordAsync(new EndedRecord(running, Result(1)));
         }
 
         using var again = StepJournal.Open(_folder);
-        again.Find(running)!.Progress.ShouldBe(StepProgress.Ended);
+        again.FindStep(running)!.Progress.ShouldBe(StepProgress.Ended);
     }
 
     [Fact]
@@ -143,18 +143,18 @@ public sealed class StepJournalTests : IDisposable
         var running = new StepKey(Assignment, 1, 1, false);
         using (var journal = StepJournal.Open(disk.Path))
         {
-            await Should.ThrowAsync<JournalException>(() => journal.Append(new StartedRecord(running)));
+            await Should.ThrowAsync<StepJournalException>(() => journal.AppendRecordAsync(new StartedRecord(running)));
             disk.Resize("4m");
-            await journal.Append(new IntentRecord(running, Session, "d"));
-            await journal.Append(new StartedRecord(running));
+            await journal.AppendRecordAsync(new IntentRecord(running, Session, "d"));
+            await journal.AppendRecordAsync(new StartedRecord(running));
             disk.Fill();
             await FillWith(journal);
-            await Should.ThrowAsync<JournalException>(() => journal.Append(new StartedRecord(new StepKey(Assignment, 2, 1, false))));
-            await journal.Append(new EndedRecord(running, Result(1)));
+            await Should.ThrowAsync<StepJournalException>(() => journal.AppendRecordAsync(new StartedRecord(new StepKey(Assignment, 2, 1, false))));
+            await journal.AppendRecordAsync(new EndedRecord(running, Result(1)));
         }
 
         using var again = StepJournal.Open(disk.Path);
-        again.Find(running)!.Result!.Status.ShouldBe(StepOutcome.Succeeded);
+        again.FindStep(running)!.Result!.Status.ShouldBe(StepOutcome.Succeeded);
     }
 
     [Fact]
@@ -168,16 +168,16 @@ public sealed class StepJournalTests : IDisposable
             {
                 for (var step = 1; step <= each; step++)
                 {
-                    var key = new StepKey(AssignmentId.For(new SessionId(writer), 1), step, 1, false);
-                    _ = journal.Append(new IntentRecord(key, new SessionId(writer), "d"));
-                    await journal.Append(new StartedRecord(key));
-                    await journal.Append(new EndedRecord(key, Result(step)));
+                    var key = new StepKey(AssignmentId.ForSession(new SessionId(writer), 1), step, 1, false);
+                    _ = journal.AppendRecordAsync(new IntentRecord(key, new SessionId(writer), "d"));
+                    await journal.AppendRecordAsync(new StartedRecord(key));
+                    await journal.AppendRecordAsync(new EndedRecord(key, Result(step)));
                 }
             })).WaitAsync(TimeSpan.FromSeconds(60));
         }
 
         using var again = StepJournal.Open(_folder);
-        again.Steps().Count(step => step.Progress == StepProgress.Ended).ShouldBe(writers * each);
+        again.GetStepExecutions().Count(step => step.Progress == StepProgress.Ended).ShouldBe(writers * each);
     }
 
     [Fact]
@@ -186,27 +186,27 @@ public sealed class StepJournalTests : IDisposable
         var live = new StepKey(Assignment, 1, 1, false);
         using (var journal = StepJournal.Open(_folder))
         {
-            await journal.Append(new AssignedRecord(Frame(Assignment)));
-            await journal.Append(new IntentRecord(live, Session, "d"));
-            await journal.Append(new StartedRecord(live));
+            await journal.AppendRecordAsync(new AssignedRecord(Frame(Assignment)));
+            await journal.AppendRecordAsync(new IntentRecord(live, Session, "d"));
+            await journal.AppendRecordAsync(new StartedRecord(live));
             var big = Result(1) with { Stdout = new string('x', 8000) };
             for (var session = 100; session < 2700; session++)
             {
-                var key = new StepKey(AssignmentId.For(new SessionId(session), 1), 1, 1, false);
-                _ = journal.Append(new AssignedRecord(Frame(key.Assignment)));
-                _ = journal.Append(new IntentRecord(key, new SessionId(session), "d"));
-                _ = journal.Append(new EndedRecord(key, big));
-                await journal.Append(new ReleasedRecord(key.Assignment));
+                var key = new StepKey(AssignmentId.ForSession(new SessionId(session), 1), 1, 1, false);
+                _ = journal.AppendRecordAsync(new AssignedRecord(Frame(key.Assignment)));
+                _ = journal.AppendRecordAsync(new IntentRecord(key, new SessionId(session), "d"));
+                _ = journal.AppendRecordAsync(new EndedRecord(key, big));
+                await journal.AppendRecordAsync(new ReleasedRecord(key.Assignment));
             }
 
             new FileInfo(JournalPath).Length.ShouldBeLessThan(17L * 1024 * 1024);
         }
 
         using var again = StepJournal.Open(_folder);
-        again.Find(live)!.Progress.ShouldBe(StepProgress.Started);
-        again.Assignments().Select(frame => frame.AssignmentId).ShouldBe([Assignment]);
-        again.IsReleased(AssignmentId.For(new SessionId(150), 1)).ShouldBeTrue();
-        again.Steps().Length.ShouldBe(1);
+        again.FindStep(live)!.Progress.ShouldBe(StepProgress.Started);
+        again.GetActiveAssignments().Select(frame => frame.AssignmentId).ShouldBe([Assignment]);
+        again.IsReleased(AssignmentId.ForSession(new SessionId(150), 1)).ShouldBeTrue();
+        again.GetStepExecutions().Length.ShouldBe(1);
     }
 
     private static async Task FillWith(StepJournal journal)
@@ -218,7 +218,7 @@ public sealed class StepJournalTests : IDisposable
             for (var session = 1000; !full; session++)
                 full = !await TryAppend(
                     journal,
-                    new AssignedRecord(Frame(AssignmentId.For(new SessionId(session), 1)) with { TicketId = new string('t', text) })
+                    new AssignedRecord(Frame(AssignmentId.ForSession(new SessionId(session), 1)) with { TicketId = new string('t', text) })
                 );
         }
 
@@ -231,10 +231,10 @@ public sealed class StepJournalTests : IDisposable
     {
         try
         {
-            await journal.Append(record).WaitAsync(TimeSpan.FromSeconds(30));
+            await journal.AppendRecordAsync(record).WaitAsync(TimeSpan.FromSeconds(30));
             return true;
         }
-        catch (JournalException)
+        catch (StepJournalException)
         {
             return false;
         }

@@ -130,7 +130,7 @@ public sealed partial class JsonLinesTests : IDisposable
     }
 
     private static ILoggerFactory Open(string file, string? level = null) =>
-        WorkerLogs.Open("worker-1", file, new ConfigurationBuilder().AddInMemoryCollection([new("LOG_LEVEL", level)]).Build());
+        WorkerLoggingSetup.CreateLoggerFactory("worker-1", file, new ConfigurationBuilder().AddInMemoryCollection([new("LOG_LEVEL", level)]).Build());
 
     private sealed class Speechless
     {

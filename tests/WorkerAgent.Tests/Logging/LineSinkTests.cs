@@ -10,10 +10,10 @@ public class LineSinkTests
     {
         const int Threads = 4, Each = 2_000;
         var target = new Target();
-        using (var sink = new LineSink(target.Write, target))
+        using (var sink = new BufferedLogLineSink(target.Write, target))
             Parallel.For(0, Threads, new ParallelOptions { MaxDegreeOfParallelism = Threads }, thread =>
             {
-                for (var n = 0; n < Each; n++) sink.Add(Record(thread, n, "x"));
+                for (var n = 0; n < Each; n++) sink.EnqueueLine(Record(thread, n, "x"));
             });
 
         var lines = target.Lines();
@@ -29,17 +29,17 @@ public class LineSinkTests
     public async Task TargetTakesNothing_NobodyWaits_AndALineSaysHowManyWereDropped()
     {
         var text = new string('x', 8_000);
-        var emitted = (LineSink.MostWaiting / text.Length) + 100;
+        var emitted = (BufferedLogLineSink.MaxBufferedBytes / text.Length) + 100;
         using var taken = new ManualResetEventSlim();
         var target = new Target { Open = taken };
-        using (var sink = new LineSink(target.Write, target))
+        using (var sink = new BufferedLogLineSink(target.Write, target))
         {
-            sink.Add(Record(0, 0, text));
+            sink.EnqueueLine(Record(0, 0, text));
             await target.Reached.Task.WaitAsync(TimeSpan.FromSeconds(30));
-            for (var n = 1; n < emitted; n++) sink.Add(Record(0, n, text));
+            for (var n = 1; n < emitted; n++) sink.EnqueueLine(Record(0, n, text));
             taken.Set();
             await target.Written.Task.WaitAsync(TimeSpan.FromSeconds(30));
-            sink.Add(Record(0, emitted++, "after"));
+            sink.EnqueueLine(Record(0, emitted++, "after"));
         }
 
         var lines = target.Lines();
@@ -54,11 +54,11 @@ public class LineSinkTests
     {
         using var taken = new ManualResetEventSlim();
         var target = new Target { Open = taken };
-        using (var sink = new LineSink(target.Write, target))
+        using (var sink = new BufferedLogLineSink(target.Write, target))
         {
-            sink.Add(Record(0, 0, "first"));
+            sink.EnqueueLine(Record(0, 0, "first"));
             await target.Reached.Task.WaitAsync(TimeSpan.FromSeconds(30));
-            sink.Add(Record(0, 1, "last"));
+            sink.EnqueueLine(Record(0, 1, "last"));
         }
 
         target.IsClosed.ShouldBeFalse();
@@ -75,14 +75,14 @@ public class LineSinkTests
         var folder = Directory.CreateTempSubdirectory("cavra-log-").FullName;
         var path = Path.Combine(folder, "api.log");
         File.CreateSymbolicLink(path, "/dev/full");
-        using var file = new LogFile(path);
+        using var file = new RollingLogFile(path);
         var refused = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using (var sink = new LineSink(Append, file))
+        using (var sink = new BufferedLogLineSink(Append, file))
         {
-            sink.Add(Record(0, 0, "lost"));
+            sink.EnqueueLine(Record(0, 0, "lost"));
             await refused.Task.WaitAsync(TimeSpan.FromSeconds(30));
             File.Delete(path);
-            sink.Add(Record(0, 1, "kept"));
+            sink.EnqueueLine(Record(0, 1, "kept"));
         }
 
         var lines = File.ReadAllLines(path).Select(l => JsonDocument.Parse(l).RootElement).ToList();
@@ -94,7 +94,7 @@ public class LineSinkTests
         {
             try
             {
-                file.Append(lines);
+                file.AppendLines(lines);
             }
             catch (IOException)
             {

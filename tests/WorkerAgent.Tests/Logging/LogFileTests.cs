@@ -13,9 +13,9 @@ public sealed class LogFileTests : IDisposable
     [Fact]
     public void AtItsLimit_TheNewestKeepsTheName_AndTheOldestGoes()
     {
-        using (var file = new LogFile(Name, limitBytes: 4, kept: 3))
+        using (var file = new RollingLogFile(Name, maxBytes: 4, maxFileCount: 3))
             foreach (var line in (string[])["one\n", "two\n", "three\n", "four\n"])
-                file.Append(System.Text.Encoding.UTF8.GetBytes(line));
+                file.AppendLines(System.Text.Encoding.UTF8.GetBytes(line));
 
         Directory.GetFiles(_folder).Select(Path.GetFileName).Order().ShouldBe(["api.1.log", "api.2.log", "api.log"]);
         File.ReadAllText(Name).ShouldBe("four\n");
@@ -27,9 +27,9 @@ public sealed class LogFileTests : IDisposable
     [Fact]
     public void OpenedAgainAtItsLimit_BeginsANewFile_AndGoesOn()
     {
-        using (var file = new LogFile(Name, limitBytes: 4, kept: 2)) file.Append("one\n"u8);
-        using (var file = new LogFile(Name, limitBytes: 4, kept: 2))
-            foreach (var line in (string[])["2\n", "3\n", "4\n", "5\n"]) file.Append(System.Text.Encoding.UTF8.GetBytes(line));
+        using (var file = new RollingLogFile(Name, maxBytes: 4, maxFileCount: 2)) file.AppendLines("one\n"u8);
+        using (var file = new RollingLogFile(Name, maxBytes: 4, maxFileCount: 2))
+            foreach (var line in (string[])["2\n", "3\n", "4\n", "5\n"]) file.AppendLines(System.Text.Encoding.UTF8.GetBytes(line));
 
         File.ReadAllText(Name).ShouldBe("4\n5\n");
         File.ReadAllText(Path.Combine(_folder, "api.1.log")).ShouldBe("2\n3\n");
@@ -39,8 +39,8 @@ public sealed class LogFileTests : IDisposable
     [Fact]
     public void OpenedAgain_GoesOnWhereItEnded()
     {
-        using (var file = new LogFile(Name)) file.Append("one\n"u8);
-        using (var file = new LogFile(Name)) file.Append("two\n"u8);
+        using (var file = new RollingLogFile(Name)) file.AppendLines("one\n"u8);
+        using (var file = new RollingLogFile(Name)) file.AppendLines("two\n"u8);
 
         File.ReadAllText(Name).ShouldBe("one\ntwo\n");
     }
@@ -49,14 +49,14 @@ public sealed class LogFileTests : IDisposable
     [Fact]
     public void RenamedOrCutShortByOthers_GoesOn()
     {
-        using var file = new LogFile(Name);
-        file.Append("one\n"u8);
+        using var file = new RollingLogFile(Name);
+        file.AppendLines("one\n"u8);
         File.Move(Name, Name + ".1");
-        file.Append("two\n"u8);
+        file.AppendLines("two\n"u8);
         File.ReadAllText(Name).ShouldBe("two\n");
 
         using (var cut = new FileStream(Name, FileMode.Truncate, FileAccess.Write, FileShare.ReadWrite)) cut.Flush();
-        file.Append("three\n"u8);
+        file.AppendLines("three\n"u8);
 
         File.ReadAllText(Name).ShouldBe("three\n");
     }

@@ -26,9 +26,9 @@ internal sealed class LogFolder : IDisposable
     internal ServerLogs Open(string section, string process = "api", params KeyValuePair<string, string?>[] variables)
     {
         WriteSettings(section);
-        return ServerLogs.Open(
+        return ServerLogs.Create(
             new ConfigurationBuilder().AddJsonFile(SettingsFile).AddInMemoryCollection(variables).Build(),
-            new("cavra-api", process) { File = Path.Combine(Root, process + ".log"), FlushTimeout = FlushTimeout });
+            new("cavra-api", process) { FilePath = Path.Combine(Root, process + ".log"), FlushTimeout = FlushTimeout });
     }
 
     internal string Read(string name = "api.log") => Path.Combine(Root, name) is var path && File.Exists(path) ? File.ReadAllText(path) : "";

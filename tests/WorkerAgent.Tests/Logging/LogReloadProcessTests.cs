@@ -28,7 +28,7 @@ public sealed class LogReloadProcessTests : IDisposable
     public async Task Sighup_ReloadsLevelsAndSinks_SurvivesABadFile_AndSigtermFlushes(string launcher)
     {
         using var authority = TestAuthority.LoadOrCreate(new DataDirectory(Path.Combine(_folder.Root, "installation")), TimeProvider.System);
-        authority.Enroll(Path.Combine(_folder.Root, "keys"), "worker-1", WorkerAuthority.EveryTenant, DateTimeOffset.UtcNow);
+        authority.EnrollWorker(Path.Combine(_folder.Root, "keys"), "worker-1", WorkerCertificateAuthority.AllTenants, DateTimeOffset.UtcNow);
         await using var server = await KestrelStandIn.Start(new StandIn(), authority, batch: true);
         await using var seq = await LogServerStandIn.StartAsync();
         _folder.WriteSettings("");
@@ -68,8 +68,8 @@ public sealed class LogReloadProcessTests : IDisposable
     public void SettingsFile_IsHiddenFromSteps()
     {
         _folder.WriteSettings("");
-        WorkerSettings.Read(["--name", "worker-1", "--api", "https://127.0.0.1:1", "--config", "settings.json"], _folder.Root)
-            .Agent.PrivatePaths.ShouldContain(_folder.SettingsFile);
+        WorkerProcessSettings.Load(["--name", "worker-1", "--api", "https://127.0.0.1:1", "--config", "settings.json"], _folder.Root)
+            .Options.PrivatePaths.ShouldContain(_folder.SettingsFile);
     }
 
     private static async Task SignalAsync(Process process, string signal)

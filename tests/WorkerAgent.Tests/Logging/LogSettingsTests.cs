@@ -73,11 +73,11 @@ public sealed class LogSettingsTests : IDisposable
                 "MinimumLevel": {"Default": "Error", "Override": {"Cavra.Actors.Dispatch": "Debug"}},
                 "WriteTo": [{"Name": "File", "Args": {"path": "ROOT/added.log"}}]
                 """);
-            logs.Reload();
+            logs.ReloadSettings();
             log.LogDebug("during");
             other.LogWarning("other");
             _folder.WriteSettings("");
-            logs.Reload();
+            logs.ReloadSettings();
             log.LogDebug("after");
             other.LogInformation("last");
         }
@@ -93,10 +93,10 @@ public sealed class LogSettingsTests : IDisposable
         _folder.WriteSettings("");
         var configuration = new ConfigurationBuilder().AddJsonFile(_folder.SettingsFile).AddEnvironmentVariables("CAVRA_UNUSED_").Build();
         configuration["Serilog:MinimumLevel:Override:Sample"] = "Debug";
-        using var logs = ServerLogs.Open(configuration, new("cavra-api", "api"));
+        using var logs = ServerLogs.Create(configuration, new("cavra-api", "api"));
         File.WriteAllText(_folder.SettingsFile, """{"Other": "new", "Serilog": {"MinimumLevel": {"Override": {"Sample": "Error"}}}}""");
 
-        logs.Reload();
+        logs.ReloadSettings();
 
         logs.CreateLogger("Sample").IsEnabled(LogLevel.Debug).ShouldBeTrue();
         configuration["Other"].ShouldBeNull();
@@ -113,7 +113,7 @@ public sealed class LogSettingsTests : IDisposable
         {
             if (content is null) File.Delete(_folder.SettingsFile);
             else File.WriteAllText(_folder.SettingsFile, content);
-            logs.Reload();
+            logs.ReloadSettings();
             logs.CreateLogger("Sample").LogDebug("still logged");
         }
 

@@ -16,11 +16,12 @@ public sealed class AppArmorTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     {
         var program = Script(parser);
 
-        AppArmor.Text(program).Contains("  userns,\n", StringComparison.Ordinal).ShouldBe(namesNamespaces);
+        AppArmorProfileManager.BuildProfileText(program).Contains("  userns,\n", StringComparison.Ordinal).ShouldBe(namesNamespaces);
     }
 
     [ParserFact]
-    public void Text_ParsesWithTheParserOfThisMachine() => AppArmor.Reads(AppArmor.Parser!, AppArmor.Text()).ShouldBeTrue();
+    public void Text_ParsesWithTheParserOfThisMachine() =>
+        AppArmorProfileManager.CanParseProfile(AppArmorProfileManager.ParserPath!, AppArmorProfileManager.BuildProfileText()).ShouldBeTrue();
 
     /// <summary>On this kernel a label that does not exist stops the start: so it is seen that there was one, whatever the profile.</summary>
     [Theory]
@@ -30,11 +31,11 @@ public sealed class AppArmorTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     [InlineData("dev-flex")]
     public async Task Bubblewrap_IsLabelled_ForEveryProfile(string profile)
     {
-        var bubblewrap = MachineControls.FindProgram("bwrap", null)!;
-        var launcher = new SandboxLauncher(
-            bubblewrap, sandbox.NewWorkFolder(), null, StepUser.For(StepUser.DefaultId), appArmorProfile: "cavra_no_such_profile");
+        var bubblewrap = MachineSandboxSupport.FindProgram("bwrap", null)!;
+        var launcher = new BubblewrapSandboxLauncher(
+            bubblewrap, sandbox.NewWorkFolder(), null, StepUser.CreateIfRoot(StepUser.DefaultId), appArmorProfile: "cavra_no_such_profile");
 
-        var error = await Should.ThrowAsync<SandboxException>(() => launcher.Start(sandbox.Request(profile, "true"), CancellationToken.None));
+        var error = await Should.ThrowAsync<SandboxException>(() => launcher.StartSandboxAsync(sandbox.Request(profile, "true"), CancellationToken.None));
 
         error.Message.ShouldContain("identity or location");
     }
@@ -44,10 +45,10 @@ public sealed class AppArmorTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     {
         var setting = Path.Combine(sandbox.NewWorkFolder(), "restrict");
         File.WriteAllText(setting, "1\n");
-        AppArmor.NamespaceAdvice(setting).ShouldContain("--apparmor-profile | apparmor_parser -r");
+        AppArmorProfileManager.GetUserNamespaceAdvice(setting).ShouldContain("--apparmor-profile | apparmor_parser -r");
         File.WriteAllText(setting, "0\n");
-        AppArmor.NamespaceAdvice(setting).ShouldBeEmpty();
-        AppArmor.NamespaceAdvice(setting + "-missing").ShouldBeEmpty();
+        AppArmorProfileManager.GetUserNamespaceAdvice(setting).ShouldBeEmpty();
+        AppArmorProfileManager.GetUserNamespaceAdvice(setting + "-missing").ShouldBeEmpty();
     }
 
     [Theory]
@@ -58,7 +59,7 @@ public sealed class AppArmorTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     [InlineData("echo bubblewrap 0.11.0", null)]
     public async Task OldBubblewrap_IsRefused_WithItsVersion(string script, string? problem)
     {
-        var said = await BubblewrapVersion.Problem(Script(script));
+        var said = await BubblewrapVersionChecker.CheckVersionAsync(Script(script));
 
         if (problem is null)
             said.ShouldBeNull();
@@ -79,6 +80,6 @@ public sealed class AppArmorTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     [AttributeUsage(AttributeTargets.Method)]
     private sealed class ParserFactAttribute : FactAttribute
     {
-        public ParserFactAttribute() => Skip = AppArmor.Parser is null ? "needs apparmor_parser (package apparmor)" : null;
+        public ParserFactAttribute() => Skip = AppArmorProfileManager.ParserPath is null ? "needs apparmor_parser (package apparmor)" : null;
     }
 }

@@ -8,17 +8,17 @@ namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 public sealed class CgroupScopeTests : IDisposable
 {
     private readonly ManualTimeProvider _time = new();
-    private readonly CgroupTree? _tree = CgroupTree.Open($"{CgroupTree.LabelFor(Environment.ProcessId)}-{Guid.NewGuid():N}").Tree;
+    private readonly CgroupHierarchy? _tree = CgroupHierarchy.CreateIfSupported($"{CgroupHierarchy.GetFolderName(Environment.ProcessId)}-{Guid.NewGuid():N}").Tree;
 
-    public void Dispose() => _tree?.Close();
+    public void Dispose() => _tree?.RemoveFolders();
 
     [Fact]
     public async Task E10_GroupThatEmptiesLate_IsRemoved_AsLongAsItsProcessesMayTake()
     {
         var (scope, held) = Held();
-        var clearing = Task.Run(() => scope.Clear(_time));
+        var clearing = Task.Run(() => scope.TryKillAndRemoveAsync(_time));
 
-        await Pass(SandboxedProcess.EmptyLimit - TimeSpan.FromSeconds(1), clearing);
+        await Pass(SandboxedProcess.KillTimeout - TimeSpan.FromSeconds(1), clearing);
         clearing.IsCompleted.ShouldBeFalse("the processes have a second left");
         foreach (var folder in held) Directory.Delete(folder);
         await Pass(TimeSpan.FromSeconds(1), clearing);
@@ -30,19 +30,19 @@ public sealed class CgroupScopeTests : IDisposable
     public async Task E10_GroupThatDoesNotEmpty_IsSaid()
     {
         var (scope, held) = Held();
-        var clearing = Task.Run(() => scope.Clear(_time));
+        var clearing = Task.Run(() => scope.TryKillAndRemoveAsync(_time));
 
-        await Pass(SandboxedProcess.EmptyLimit + TimeSpan.FromSeconds(1), clearing);
+        await Pass(SandboxedProcess.KillTimeout + TimeSpan.FromSeconds(1), clearing);
 
         (await clearing).ShouldBeFalse();
         foreach (var folder in held) Directory.Delete(folder);
         scope.TryRemove().ShouldBeTrue();
     }
 
-    private (CgroupScope Scope, string[] Held) Held()
+    private (StepCgroupScope Scope, string[] Held) Held()
     {
         Assert.SkipWhen(_tree is null, "control groups are not writable");
-        var scope = CgroupScope.Create(_tree, "step-1", SandboxProfile.Find("prod-critical")!.Limits);
+        var scope = StepCgroupScope.Create(_tree, "step-1", SandboxProfile.FindByName("prod-critical")!.Limits);
         string[] held = [.. _tree.Folders.Values.Distinct().Select(folder => $"{folder}/step-1/held")];
         foreach (var folder in held) Directory.CreateDirectory(folder);
         return (scope, held);

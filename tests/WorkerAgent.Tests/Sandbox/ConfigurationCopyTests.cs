@@ -81,7 +81,7 @@ public sealed class ConfigurationCopyTests : IDisposable
         File.Exists(Copy() + "/hosts").ShouldBeTrue();
     }
 
-    private string Copy() => ConfigurationCopy.Make(Path.Combine(_folder, "data"), _root);
+    private string Copy() => SandboxEtcBuilder.BuildEtcFolder(Path.Combine(_folder, "data"), _root);
 
     private void Lay(string path, string text)
     {

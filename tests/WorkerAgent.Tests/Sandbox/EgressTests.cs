@@ -124,13 +124,13 @@ public sealed class EgressTests(SandboxFixture sandbox) : IClassFixture<SandboxF
             [IPAddress.Loopback],
             [IPAddress.Parse("10.0.0.9"), IPAddress.Parse("169.254.169.254")],
         ]);
-        var resolver = new TargetResolver(EgressRules.Default, (_, _) => Task.FromResult(answers.Dequeue()));
-        var resolved = await resolver.Resolve(["db:5432"], CancellationToken.None);
-        resolved.Pinned.ShouldBe([new PinnedTarget("db", IPAddress.Parse("10.0.0.9"), 5432)]);
-        TargetResolver.Hosts(resolved.Pinned).ShouldStartWith("10.0.0.9 db\n");
+        var resolver = new NetworkTargetResolver(EgressAddressPolicy.Default, (_, _) => Task.FromResult(answers.Dequeue()));
+        var resolved = await resolver.ResolveTargetsAsync(["db:5432"], CancellationToken.None);
+        resolved.Pinned.ShouldBe([new PinnedNetworkTarget("db", IPAddress.Parse("10.0.0.9"), 5432)]);
+        NetworkTargetResolver.BuildHostsFile(resolved.Pinned).ShouldStartWith("10.0.0.9 db\n");
         for (var i = 0; i < 2; i++)
-            (await Should.ThrowAsync<SandboxException>(() => resolver.Resolve(["db:5432"], CancellationToken.None))).Control.ShouldBe(
-                SandboxControls.EgressByList
+            (await Should.ThrowAsync<SandboxException>(() => resolver.ResolveTargetsAsync(["db:5432"], CancellationToken.None))).Control.ShouldBe(
+                SandboxControlNames.EgressByList
             );
     }
 
@@ -144,7 +144,8 @@ public sealed class EgressTests(SandboxFixture sandbox) : IClassFixture<SandboxF
             .GetAllNetworkInterfaces()
             .SelectMany(face => face.GetIPProperties().UnicastAddresses)
             .Select(own => own.Address)
-            .FirstOrDefault(address => address.AddressFamily == AddressFamily.InterNetwork && EgressRules.Default.Refusal(address) is null);
+            .FirstOrDefault(
+                address => address.AddressFamily == AddressFamily.InterNetwork && EgressAddressPolicy.Default.GetDenialReason(address) is null);
 
     private int Listen(IPAddress? at = null, string greeting = "hello")
     {
@@ -179,12 +180,12 @@ public sealed class EgressTests(SandboxFixture sandbox) : IClassFixture<SandboxF
         return observer.Text("stdout").Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 
-    private Task<StepEnd> Run(ImmutableArray<string> network, string script, string allow, RecordingObserver? observer = null) =>
-        sandbox.Executor(allow).Run(
-            new StepRun
+    private Task<StepExecutionResult> Run(ImmutableArray<string> network, string script, string allow, RecordingObserver? observer = null) =>
+        sandbox.Executor(allow).RunStepAsync(
+            new StepExecution
             {
                 Command = new StepCommand { Argv = [script], Shell = true },
-                Profile = SandboxProfile.Find("prod-standard")!,
+                Profile = SandboxProfile.FindByName("prod-standard")!,
                 WorkFolder = sandbox.NewWorkFolder(),
                 Timeout = TimeSpan.FromMinutes(1),
                 Network = network,

@@ -20,12 +20,12 @@ public sealed class ExhaustedProcessTests
     [Fact]
     public void ProcessThatCannotBeLookedAt_IsNotTakenForOneThatHasEnded()
     {
-        using (ProcessWatch.TryOpen(Environment.ProcessId))
+        using (ProcessFdHandle.OpenIfExists(Environment.ProcessId))
         {
             // What the runtime loads for it is loaded now.
         }
 
-        Should.Throw<Win32Exception>(() => WithoutFreeDescriptors(() => ProcessWatch.TryOpen(Environment.ProcessId)?.Dispose()))
+        Should.Throw<Win32Exception>(() => WithoutFreeDescriptors(() => ProcessFdHandle.OpenIfExists(Environment.ProcessId)?.Dispose()))
             .NativeErrorCode.ShouldBe(TooManyFiles);
     }
 
@@ -38,16 +38,16 @@ public sealed class ExhaustedProcessTests
         using var inside = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         inside.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         inside.Listen(1);
-        await using var proxy = new EgressProxy([(inside, new PinnedTarget("target.invalid", IPAddress.Loopback, ((IPEndPoint)target.LocalEndpoint).Port))]);
+        await using var proxy = new EgressProxy([(inside, new PinnedNetworkTarget("target.invalid", IPAddress.Loopback, ((IPEndPoint)target.LocalEndpoint).Port))]);
         using var step = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
 
         WithoutFreeDescriptors(() =>
         {
             step.Connect(inside.LocalEndPoint!);
-            SpinWait.SpinUntil(() => proxy.Problem is not null, SandboxFixture.Generous).ShouldBeTrue();
+            SpinWait.SpinUntil(() => proxy.LastError is not null, SandboxFixture.Generous).ShouldBeTrue();
         });
 
-        proxy.Problem.ShouldStartWith("the proxy cannot accept the step's network connections right now: ");
+        proxy.LastError.ShouldStartWith("the proxy cannot accept the step's network connections right now: ");
         using var reached = await target.AcceptSocketAsync().WaitAsync(SandboxFixture.Generous);
         await step.SendAsync("hello"u8.ToArray());
         var received = new byte[5];

@@ -15,10 +15,10 @@ public sealed class GatewayPortTests(SandboxFixture sandbox) : IClassFixture<San
     [InlineData("[::ffff:127.0.0.1]")]
     public void Preflight_RejectsThePort_EvenInAnAllowedNetwork(string host)
     {
-        var targets = new TargetResolver(EgressRules.Parse("127.0.0.0/8")!) { GatewayPorts = [GatewayPort] };
+        var targets = new NetworkTargetResolver(EgressAddressPolicy.Parse("127.0.0.0/8")!) { GatewayPorts = [GatewayPort] };
 
-        targets.Refusal($"{host}:{GatewayPort}").ShouldNotBeNull().ShouldContain("the cluster's gateway");
-        targets.Refusal($"{host}:{GatewayPort + 1}").ShouldBeNull();
+        targets.ValidateTarget($"{host}:{GatewayPort}").ShouldNotBeNull().ShouldContain("the cluster's gateway");
+        targets.ValidateTarget($"{host}:{GatewayPort + 1}").ShouldBeNull();
     }
 
     [Theory]
@@ -26,17 +26,17 @@ public sealed class GatewayPortTests(SandboxFixture sandbox) : IClassFixture<San
     [InlineData(true)]
     public async Task Launcher_RejectsThePort_DirectlyAndThroughAJumpHost(bool throughJumpHost)
     {
-        var launcher = new SandboxLauncher(sandbox.Launcher.Program, sandbox.NewWorkFolder(), null, sandbox.Launcher.User)
+        var launcher = new BubblewrapSandboxLauncher(sandbox.Launcher.ProgramPath, sandbox.NewWorkFolder(), null, sandbox.Launcher.User)
         {
             GatewayPorts = [GatewayPort],
         };
-        var target = new PinnedTarget("silo", IPAddress.Loopback, GatewayPort)
+        var target = new PinnedNetworkTarget("silo", IPAddress.Loopback, GatewayPort)
         {
-            Through = throughJumpHost ? _ => throw new InvalidOperationException("The jump host must not be used.") : null,
+            OpenTunnel = throughJumpHost ? _ => throw new InvalidOperationException("The jump host must not be used.") : null,
         };
         var request = sandbox.Request("prod-standard", "/bin/true") with { Network = [target] };
 
-        var error = await Should.ThrowAsync<SandboxException>(() => launcher.Start(request, CancellationToken.None));
+        var error = await Should.ThrowAsync<SandboxException>(() => launcher.StartSandboxAsync(request, CancellationToken.None));
 
         error.Message.ShouldContain("silo:30000 uses the port of the cluster's gateway");
     }

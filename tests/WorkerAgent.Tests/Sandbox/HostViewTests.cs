@@ -46,7 +46,7 @@ public sealed class HostViewTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         {
             var (key, shared) = (Path.Combine(data, "key"), Directory.CreateDirectory(Path.Combine(data, "shared")).FullName);
             await File.WriteAllTextAsync(key, "secret");
-            var launcher = new SandboxLauncher(sandbox.Launcher.Program, sandbox.NewWorkFolder(), null, sandbox.Launcher.User, [key]);
+            var launcher = new BubblewrapSandboxLauncher(sandbox.Launcher.ProgramPath, sandbox.NewWorkFolder(), null, sandbox.Launcher.User, [key]);
 
             var ran = await SandboxFixture.Run(
                 launcher, Request($"cat {key}; touch {data}/new || echo closed; echo kept >{shared}/note") with { Writable = [shared] });
@@ -68,7 +68,7 @@ public sealed class HostViewTests(SandboxFixture sandbox) : IClassFixture<Sandbo
         {
             await File.WriteAllTextAsync(Path.Combine(data, "key"), "secret");
             var link = Directory.CreateSymbolicLink($"/tmp/{Path.GetFileName(data)}", data).FullName;
-            var launcher = new SandboxLauncher(sandbox.Launcher.Program, sandbox.NewWorkFolder(), null, sandbox.Launcher.User, [link]);
+            var launcher = new BubblewrapSandboxLauncher(sandbox.Launcher.ProgramPath, sandbox.NewWorkFolder(), null, sandbox.Launcher.User, [link]);
 
             var ran = await SandboxFixture.Run(launcher, Request($"cat {data}/key || echo hidden"));
 
@@ -89,11 +89,11 @@ public sealed class HostViewTests(SandboxFixture sandbox) : IClassFixture<Sandbo
     [RootFact("steps of a worker of root have users of their own")]
     public async Task HostView_OfTwoSteps_HasTwoUsers()
     {
-        var first = await sandbox.Launcher.Start(Request("sleep 60"), CancellationToken.None);
+        var first = await sandbox.Launcher.StartSandboxAsync(Request("sleep 60"), CancellationToken.None);
         first.Release();
         try
         {
-            var other = await Run($"ls /proc/{first.HostPid} >/dev/null && cat /proc/{first.HostPid}/environ");
+            var other = await Run($"ls /proc/{first.InitPid} >/dev/null && cat /proc/{first.InitPid}/environ");
 
             other.ExitCode.ShouldNotBe(0);
             other.Output.ShouldBeEmpty();

@@ -12,9 +12,9 @@ public class OwnerMapsTests
     [RootFact("a worker that is not root maps nobody")]
     public async Task OwnersNamespaceIsMade_ItsProcessesAreGone()
     {
-        var maps = new OwnerMaps(MachineControls.FindProgram("bwrap", null)!, StepUser.For(StepUser.DefaultId)!, "cavra-owner-map");
+        var maps = new IdMapNamespaceCache(MachineSandboxSupport.FindProgram("bwrap", null)!, StepUser.CreateIfRoot(StepUser.DefaultId)!, "cavra-owner-map");
 
-        using var made = await maps.Of(RareOwner, RareOwner);
+        using var made = await maps.GetOrCreateNamespaceAsync(RareOwner, RareOwner);
 
         made.IsInvalid.ShouldBeFalse();
         Directory.EnumerateDirectories("/proc").Where(IsMaker).ShouldBeEmpty();

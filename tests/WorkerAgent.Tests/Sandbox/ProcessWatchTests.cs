@@ -11,12 +11,12 @@ public sealed class ProcessWatchTests
     public async Task OtherChildrenThatEndMeanwhile_DoNotCutTheWaitShort()
     {
         using var awaited = Process.Start(new ProcessStartInfo("cat") { RedirectStandardInput = true, UseShellExecute = false })!;
-        using var watch = ProcessWatch.TryOpen(awaited.Id).ShouldNotBeNull();
+        using var watch = ProcessFdHandle.OpenIfExists(awaited.Id).ShouldNotBeNull();
         var waiting = Task.Factory.StartNew(
             () =>
             {
                 Thread.CurrentThread.Name = "test-waits";
-                return watch.WaitGone(SandboxFixture.Generous);
+                return watch.WaitForExit(SandboxFixture.Generous);
             },
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
@@ -42,13 +42,13 @@ public sealed class ProcessWatchTests
     public void WatchThatWasLetGo_IsGone()
     {
         using var ended = Process.Start(new ProcessStartInfo("cat") { RedirectStandardInput = true, UseShellExecute = false })!;
-        var watch = ProcessWatch.TryOpen(ended.Id).ShouldNotBeNull();
+        var watch = ProcessFdHandle.OpenIfExists(ended.Id).ShouldNotBeNull();
         ended.StandardInput.Close();
-        watch.WaitGone(SandboxFixture.Generous).ShouldBeTrue();
+        watch.WaitForExit(SandboxFixture.Generous).ShouldBeTrue();
 
         watch.Dispose();
 
-        watch.WaitGone(TimeSpan.Zero).ShouldBeTrue();
+        watch.WaitForExit(TimeSpan.Zero).ShouldBeTrue();
     }
 
     // Not before it sleeps in the kernel: only there a signal can end the call.

@@ -74,11 +74,12 @@ public sealed class ReadOnlyPathTests(SandboxFixture sandbox) : IClassFixture<Sa
     private async Task<RecordingObserver> RunAsync(PlannedStep step)
     {
         var assignment = StandIn.Assignment(1, step);
-        var check = new CommandCheck(new WorkerId("worker-1"), new AllowingPolicy(), new RecomputedDigest(), new WritablePaths([]));
-        var (run, refused) = check.Judge(assignment, assignment.RunbookSteps[0], StandIn.Command(assignment, 1), sandbox.NewWorkFolder());
+        var check = new StepCommandValidator(new WorkerId("worker-1"), new AllowingPolicy(), new WorkerStepDigestCalculator(), new WritablePathValidator([]));
+        var (run, refused) = check.ValidateAndPrepare(
+            assignment, assignment.RunbookSteps[0], StandIn.Command(assignment, 1), sandbox.NewWorkFolder());
         run.ShouldNotBeNull(refused?.Detail);
         var output = new RecordingObserver();
-        var end = await sandbox.Executor().Run(run, output, CancellationToken.None).WaitAsync(SandboxFixture.Generous);
+        var end = await sandbox.Executor().RunStepAsync(run, output, CancellationToken.None).WaitAsync(SandboxFixture.Generous);
         end.Outcome.ShouldBe(StepOutcome.Succeeded, end.Detail + output.Text("stderr"));
         return output;
     }
@@ -86,6 +87,6 @@ public sealed class ReadOnlyPathTests(SandboxFixture sandbox) : IClassFixture<Sa
     /// <summary>A stand-in for a policy that misjudges a command as read-only.</summary>
     private sealed class AllowingPolicy : IStepPolicy
     {
-        public string? Refusal(AssignFrame assignment, PlannedStep step, bool isRollback) => null;
+        public string? GetDenialReason(AssignFrame assignment, PlannedStep step, bool isRollback) => null;
     }
 }

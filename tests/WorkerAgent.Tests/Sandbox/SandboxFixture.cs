@@ -11,47 +11,47 @@ namespace Cavra.Actors.WorkerAgent.Tests.Sandbox;
 public sealed class SandboxFixture : IAsyncLifetime
 {
     internal static readonly TimeSpan Generous = TimeSpan.FromSeconds(30);
-    private CgroupTree? _cgroups;
+    private CgroupHierarchy? _cgroups;
 
     internal string Folder { get; } = Directory.CreateTempSubdirectory("cavra-sandbox-").FullName;
 
-    internal SandboxLauncher Launcher { get; private set; } = null!;
+    internal BubblewrapSandboxLauncher Launcher { get; private set; } = null!;
 
-    internal MachineControls Machine { get; private set; } = null!;
+    internal MachineSandboxSupport Machine { get; private set; } = null!;
 
-    internal ControlProofs Proofs { get; private set; } = null!;
+    internal SandboxVerifier Proofs { get; private set; } = null!;
 
     internal bool HasCgroups => _cgroups is not null;
 
     public async ValueTask InitializeAsync()
     {
-        (_cgroups, var detail) = CgroupTree.Open(CgroupTree.LabelFor(Environment.ProcessId) + "-" + Guid.NewGuid().ToString("N")[..8]);
-        var bubblewrap = MachineControls.FindProgram("bwrap", Environment.GetEnvironmentVariable("PATH"));
+        (_cgroups, var detail) = CgroupHierarchy.CreateIfSupported(CgroupHierarchy.GetFolderName(Environment.ProcessId) + "-" + Guid.NewGuid().ToString("N")[..8]);
+        var bubblewrap = MachineSandboxSupport.FindProgram("bwrap", Environment.GetEnvironmentVariable("PATH"));
         bubblewrap.ShouldNotBeNull("these tests need bubblewrap: apt-get install bubblewrap");
-        var mac = AppArmor.Prepare();
-        Launcher = new SandboxLauncher(
+        var mac = AppArmorProfileManager.EnsureProfilesLoaded();
+        Launcher = new BubblewrapSandboxLauncher(
             bubblewrap,
             Folder,
             _cgroups,
-            StepUser.For(StepUser.DefaultId),
+            StepUser.CreateIfRoot(StepUser.DefaultId),
             [Path.Combine(Folder, "private")],
-            mac.Ok ? AppArmor.SandboxProfile : null
+            mac.Ok ? AppArmorProfileManager.SandboxProfileName : null
         );
-        Machine = await MachineControls.Probe(Launcher, detail, _cgroups is not null, mac, macAssumed: true, NewWorkFolder(), "cavra-trial");
-        Proofs = new ControlProofs(
+        Machine = await MachineSandboxSupport.DetectControlsAsync(Launcher, detail, _cgroups is not null, mac, macAssumed: true, NewWorkFolder(), "cavra-trial");
+        Proofs = new SandboxVerifier(
             Launcher,
             NewWorkFolder(),
             "cavra-probe",
-            AppArmor.IsActive,
+            AppArmorProfileManager.IsEnabled,
             HasCgroups,
-            ControlProofs.DefaultMaxAge,
+            SandboxVerifier.DefaultMaxAge,
             TimeProvider.System
         );
     }
 
     public ValueTask DisposeAsync()
     {
-        _cgroups?.Close();
+        _cgroups?.RemoveFolders();
         Directory.Delete(Folder, recursive: true);
         return ValueTask.CompletedTask;
     }
@@ -60,7 +60,7 @@ public sealed class SandboxFixture : IAsyncLifetime
 
     internal SandboxRequest Request(string profile, params string[] argv) => new()
     {
-        Profile = SandboxProfile.Find(profile)!,
+        Profile = SandboxProfile.FindByName(profile)!,
         Argv = [.. argv],
         WorkFolder = NewWorkFolder(),
         Label = "cavra-test",
@@ -68,9 +68,9 @@ public sealed class SandboxFixture : IAsyncLifetime
 
     /// <summary>An executor over this machine.</summary>
     /// <param name="allow">Addresses that listed targets may have beyond the rule.</param>
-    internal SandboxStepExecutor Executor(string allow = "", MachineControls? machine = null, TimeProvider? time = null) =>
+    internal SandboxStepExecutor Executor(string allow = "", MachineSandboxSupport? machine = null, TimeProvider? time = null) =>
         new(
-            new CommandProcess(Launcher, new TargetResolver(EgressRules.Parse(allow)!), time ?? TimeProvider.System, "cavra-test"),
+            new StepCommandRunner(Launcher, new NetworkTargetResolver(EgressAddressPolicy.Parse(allow)!), time ?? TimeProvider.System, "cavra-test"),
             machine ?? Machine,
             Proofs,
             TimeProvider.System);
@@ -79,16 +79,16 @@ public sealed class SandboxFixture : IAsyncLifetime
 
     internal Task<Ran> Run(SandboxRequest request) => Run(Launcher, request);
 
-    internal static async Task<Ran> Run(SandboxLauncher launcher, SandboxRequest request)
+    internal static async Task<Ran> Run(BubblewrapSandboxLauncher launcher, SandboxRequest request)
     {
-        var process = await launcher.Start(request, CancellationToken.None);
-        if (process.HostPid is not null)
+        var process = await launcher.StartSandboxAsync(request, CancellationToken.None);
+        if (process.InitPid is not null)
             process.Release();
         using var output = new StreamReader(process.Output);
         using var error = new StreamReader(process.Error);
         var texts = await Task.WhenAll(output.ReadToEndAsync(), error.ReadToEndAsync()).WaitAsync(Generous);
         var exit = await process.Completion.WaitAsync(Generous);
-        exit.TreeEmpty.ShouldBeTrue();
+        exit.AllProcessesExited.ShouldBeTrue();
         return new Ran(exit.ExitCode, texts[0], texts[1]);
     }
 

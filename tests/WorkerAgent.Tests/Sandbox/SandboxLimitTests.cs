@@ -33,13 +33,13 @@ public sealed class SandboxLimitTests(SandboxFixture sandbox) : IClassFixture<Sa
     public async Task E08_FileBomb_IsCutOff()
     {
         var ran = await sandbox.Run("prod-critical", "/bin/sh", "-c", "head -c 400M /dev/zero >/tmp/big; stat -c %s /tmp/big");
-        long.Parse(ran.Output).ShouldBeLessThanOrEqualTo(SandboxProfile.Find("prod-critical")!.Limits.TemporaryBytes);
+        long.Parse(ran.Output).ShouldBeLessThanOrEqualTo(SandboxProfile.FindByName("prod-critical")!.Limits.TemporaryBytes);
     }
 
     [Fact]
     public async Task Limits_AreSeenInside()
     {
-        var limits = SandboxProfile.Find("prod-critical")!.Limits;
+        var limits = SandboxProfile.FindByName("prod-critical")!.Limits;
         var ran = await sandbox.Run("prod-critical", "/bin/sh", "-c", "ulimit -n; ulimit -c");
         ran.Output.Split('\n')[..2].ShouldBe([limits.OpenFiles.ToString(), "0"]);
     }
@@ -82,20 +82,20 @@ public sealed class SandboxLimitTests(SandboxFixture sandbox) : IClassFixture<Sa
     public async Task E03_CredentialInTheEnvironment_IsNotOnTheHostSideOfTheSandbox()
     {
         var request = sandbox.Request("prod-critical", "sleep", "20");
-        var process = await sandbox.Launcher.Start(
+        var process = await sandbox.Launcher.StartSandboxAsync(
             request with
             {
                 Environment = request.Environment.Add("PGPASSWORD", "hidden-value"),
             },
             CancellationToken.None
         );
-        var first = process.HostPid!.Value;
+        var first = process.InitPid!.Value;
         var outer = int.Parse(File.ReadAllLines($"/proc/{first}/status").First(line => line.StartsWith("PPid:", StringComparison.Ordinal))[5..]);
         foreach (var pid in new[] { first, outer })
             foreach (var file in new[] { "environ", "cmdline" })
                 File.ReadAllText($"/proc/{pid}/{file}").ShouldNotContain("hidden-value");
         process.Kill();
-        (await process.Completion.WaitAsync(SandboxFixture.Generous)).TreeEmpty.ShouldBeTrue();
+        (await process.Completion.WaitAsync(SandboxFixture.Generous)).AllProcessesExited.ShouldBeTrue();
         await process.Output.DisposeAsync();
         await process.Error.DisposeAsync();
     }
@@ -120,7 +120,7 @@ public sealed class SandboxLimitTests(SandboxFixture sandbox) : IClassFixture<Sa
     [InlineData("/run/systemd/private")]
     [InlineData("/srv/app/.ssh")]
     [InlineData("/dev/null")]
-    public void Writable_ThatIsNotAPlainFolder_IsRefused(string path) => new WritablePaths([]).Refusal(path).ShouldNotBeNull();
+    public void Writable_ThatIsNotAPlainFolder_IsRefused(string path) => new WritablePathValidator([]).ValidatePath(path).ShouldNotBeNull();
 
     [Fact]
     public void Writable_ThroughALinkOrTheWorkersData_IsRefused()
@@ -128,21 +128,21 @@ public sealed class SandboxLimitTests(SandboxFixture sandbox) : IClassFixture<Sa
         using var folder = new Scratch();
         Directory.CreateDirectory(folder.Path + "/real/inner");
         Directory.CreateSymbolicLink(folder.Path + "/link", folder.Path + "/real");
-        var paths = new WritablePaths([folder.Path + "/real"]);
-        paths.Refusal(folder.Path + "/link/inner").ShouldNotBeNull().ShouldContain("symbolic link");
-        paths.Refusal(folder.Path + "/real").ShouldNotBeNull();
-        paths.Refusal(folder.Path + "/real/inner").ShouldNotBeNull();
-        paths.Refusal(folder.Path).ShouldNotBeNull();
-        new WritablePaths([]).Refusal(folder.Path + "/real/inner").ShouldBeNull();
+        var paths = new WritablePathValidator([folder.Path + "/real"]);
+        paths.ValidatePath(folder.Path + "/link/inner").ShouldNotBeNull().ShouldContain("symbolic link");
+        paths.ValidatePath(folder.Path + "/real").ShouldNotBeNull();
+        paths.ValidatePath(folder.Path + "/real/inner").ShouldNotBeNull();
+        paths.ValidatePath(folder.Path).ShouldNotBeNull();
+        new WritablePathValidator([]).ValidatePath(folder.Path + "/real/inner").ShouldBeNull();
     }
 
     [Fact]
     public void Writable_ThatHoldsSomeonesKeys_IsRefused()
     {
         using var home = new Scratch();
-        new WritablePaths([]).Refusal(home.Path).ShouldBeNull();
+        new WritablePathValidator([]).ValidatePath(home.Path).ShouldBeNull();
         Directory.CreateDirectory(home.Path + "/.ssh");
-        new WritablePaths([]).Refusal(home.Path).ShouldNotBeNull().ShouldContain("keys");
+        new WritablePathValidator([]).ValidatePath(home.Path).ShouldNotBeNull().ShouldContain("keys");
     }
 
     [Fact]
@@ -155,18 +155,18 @@ public sealed class SandboxLimitTests(SandboxFixture sandbox) : IClassFixture<Sa
             System.Net.Sockets.ProtocolType.Unspecified
         );
         door.Bind(new System.Net.Sockets.UnixDomainSocketEndPoint(folder.Path + "/door"));
-        new WritablePaths([]).Refusal(folder.Path + "/door").ShouldNotBeNull().ShouldContain("neither a directory nor a file");
+        new WritablePathValidator([]).ValidatePath(folder.Path + "/door").ShouldNotBeNull().ShouldContain("neither a directory nor a file");
     }
 
     [Fact]
     public async Task Orphans_OfADeadWorker_AreKilled()
     {
         var label = "cavra-test-orphan-" + Guid.NewGuid().ToString("N");
-        var process = await sandbox.Launcher.Start(sandbox.Request("dev-flex", "sleep", "60") with { Label = label }, CancellationToken.None);
+        var process = await sandbox.Launcher.StartSandboxAsync(sandbox.Request("dev-flex", "sleep", "60") with { Label = label }, CancellationToken.None);
         process.Release();
-        OrphanSweep.Run(label).ShouldBeGreaterThan(0);
-        (await process.Completion.WaitAsync(SandboxFixture.Generous)).ShouldBe(new SandboxExit(null, true));
-        OrphanSweep.Run(label).ShouldBe(0);
+        OrphanedSandboxKiller.KillByLabel(label).ShouldBeGreaterThan(0);
+        (await process.Completion.WaitAsync(SandboxFixture.Generous)).ShouldBe(new SandboxExitStatus(null, true));
+        OrphanedSandboxKiller.KillByLabel(label).ShouldBe(0);
         await process.Output.DisposeAsync();
         await process.Error.DisposeAsync();
     }
@@ -175,7 +175,7 @@ public sealed class SandboxLimitTests(SandboxFixture sandbox) : IClassFixture<Sa
     public async Task Gate_WhoseOpenerDies_StaysShut()
     {
         var request = sandbox.Request("dev-flex", "touch", "/work/ran");
-        var process = await sandbox.Launcher.Start(request, CancellationToken.None);
+        var process = await sandbox.Launcher.StartSandboxAsync(request, CancellationToken.None);
         process.Kill();
         await process.Completion.WaitAsync(SandboxFixture.Generous);
         File.Exists(Path.Combine(request.WorkFolder, "ran")).ShouldBeFalse();

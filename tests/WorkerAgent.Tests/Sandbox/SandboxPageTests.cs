@@ -12,44 +12,44 @@ public sealed class SandboxPageTests
 {
     private static readonly (string Control, string How)[] Controls =
     [
-        (SandboxControls.Namespaces, "Separate user, PID, IPC, UTS, mount, network and cgroup namespaces"),
+        (SandboxControlNames.Namespaces, "Separate user, PID, IPC, UTS, mount, network and cgroup namespaces"),
         (
-            SandboxControls.UidMapping,
+            SandboxControlNames.UidMapping,
             $"Runs as UID {StepUser.DefaultId} (`CAVRA_SANDBOX__UID`) if the worker is root, otherwise as the worker's user. "
-                + $"The UID inside the sandbox is {BubblewrapArguments.InnerUser}"
+                + $"The UID inside the sandbox is {BubblewrapArgumentBuilder.SandboxUserId}"
         ),
         (
-            SandboxControls.Seccomp,
+            SandboxControlNames.Seccomp,
             "A system call filter. Its deny list blocks mounts, namespaces, ptrace, bpf, keys, io_uring, kernel modules, "
                 + "file handles, TIOCSTI, setuid modes, and socket families other than unix, inet and netlink. "
                 + "Its allow list also blocks every unlisted system call"
         ),
         (
-            SandboxControls.ReadOnlyRoot,
+            SandboxControlNames.ReadOnlyRoot,
             "Read-only /usr and a minimal copy of /etc. No other files on the machine are visible, except the step's `writable` paths"
         ),
         (
-            SandboxControls.EphemeralFiles,
+            SandboxControlNames.EphemeralFiles,
             "/tmp, /var/tmp and /dev/shm are in memory and have size limits. `/work` is kept until the run finishes"
         ),
-        (SandboxControls.NoCapabilities, "The step has no Linux capabilities and cannot gain privileges. Every mount is nosuid"),
+        (SandboxControlNames.NoCapabilities, "The step has no Linux capabilities and cannot gain privileges. Every mount is nosuid"),
         (
-            SandboxControls.Limits,
+            SandboxControlNames.Limits,
             "Per-process limits on open files, file size, processes and locked memory. Core dumps are disabled"
         ),
-        (SandboxControls.CleanEnvironment, "The step receives only PATH, HOME, LANG, TERM, its credential variables, stdin, stdout and stderr"),
-        (SandboxControls.NoEgress, "No network access. Steps cannot use `network`"),
+        (SandboxControlNames.CleanEnvironment, "The step receives only PATH, HOME, LANG, TERM, its credential variables, stdin, stdout and stderr"),
+        (SandboxControlNames.NoEgress, "No network access. Steps cannot use `network`"),
         (
-            SandboxControls.EgressByList,
+            SandboxControlNames.EgressByList,
             $"Network access only through a proxy for each host and port in `network`, with up to {EgressProxy.MaxConnections} connections"
         ),
         (
-            SandboxControls.Cgroup,
+            SandboxControlNames.Cgroup,
             "Process, memory and CPU limits for the whole process tree, which is killed when the step finishes"
         ),
         (
-            SandboxControls.Mac,
-            $"AppArmor profile `{AppArmor.StepProfile}`. If it is [loaded](../guides/workers.md#requirements), it applies in all profiles"
+            SandboxControlNames.Mac,
+            $"AppArmor profile `{AppArmorProfileManager.StepProfileName}`. If it is [loaded](../guides/workers.md#requirements), it applies in all profiles"
         ),
     ];
 
@@ -58,12 +58,13 @@ public sealed class SandboxPageTests
 
     [Fact]
     public void EveryControl_IsExplained() =>
-        SandboxProfile.Names.SelectMany(name => SandboxProfile.Find(name)!.Controls).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)
+        SandboxProfile.Names.SelectMany(name => SandboxProfile.FindByName(name)!.Controls).Distinct(StringComparer.Ordinal)
+            .Order(StringComparer.Ordinal)
             .ShouldBe(Controls.Select(control => control.Control).Order(StringComparer.Ordinal));
 
     private static string Page()
     {
-        var profiles = SandboxProfile.Names.Select(name => SandboxProfile.Find(name)!).ToList();
+        var profiles = SandboxProfile.Names.Select(name => SandboxProfile.FindByName(name)!).ToList();
         var page = new StringBuilder();
         page.Append(
             """
@@ -95,7 +96,7 @@ public sealed class SandboxPageTests
                 .AppendJoin(" | ", profiles.Select(profile => Place(profile, control)))
                 .Append(CultureInfo.InvariantCulture, $" | {how} |\n");
         Row(page, profiles, "System call filter", profile => profile.Seccomp == SeccompKind.AllowList ? "allow list" : "deny list");
-        Row(page, profiles, "Verified before each step", profile => profile.Proven ? "yes" : "");
+        Row(page, profiles, "Verified before each step", profile => profile.RequiresProbe ? "yes" : "");
         Row(page, profiles, "Max processes", profile => $"{profile.Limits.Processes}");
         Row(page, profiles, "Max memory", profile => Bytes(profile.Limits.MemoryBytes));
         Row(page, profiles, "Max CPUs", profile => $"{profile.Limits.CpuPercent / 100.0:0.#}");
@@ -112,7 +113,7 @@ public sealed class SandboxPageTests
 
             - The probes have passed since the machine last booted.
             - They ran with the current `bwrap` binary.
-            - They passed within the last {ControlProofs.DefaultMaxAge.TotalMinutes:0} minutes (`CAVRA_SANDBOX__PROOF_MAX_AGE`).
+            - They passed within the last {SandboxVerifier.DefaultMaxAge.TotalMinutes:0} minutes (`CAVRA_SANDBOX__PROOF_MAX_AGE`).
 
             The worker repeats the probes in the background. If a probe is too slow to respond, the worker retries it within seconds.
 
@@ -120,11 +121,11 @@ public sealed class SandboxPageTests
             |---|---|---|---|
 
             """);
-        foreach (var probe in ProbeTable.All)
-            page.Append(CultureInfo.InvariantCulture, $"| {probe.Threat} | `{probe.Control}` | `{probe.Name}` | {probe.Tries} |\n");
+        foreach (var probe in SandboxProbeCatalog.All)
+            page.Append(CultureInfo.InvariantCulture, $"| {probe.Threat} | `{probe.Control}` | `{probe.Name}` | {probe.Description} |\n");
         page.Append(
             CultureInfo.InvariantCulture,
-            $"| Exhaust the machine's resources | `{SandboxControls.Cgroup}` | `{ProbeTable.CgroupProbe}` | "
+            $"| Exhaust the machine's resources | `{SandboxControlNames.Cgroup}` | `{SandboxProbeCatalog.CgroupProbeName}` | "
                 + $"Checks from outside that the sandbox is in its cgroups and that their limits are set |\n"
         );
         page.Append(
@@ -166,7 +167,7 @@ public sealed class SandboxPageTests
         page.Append(CultureInfo.InvariantCulture, $"| {name} | ").AppendJoin(" | ", profiles.Select(value)).Append(" | |\n");
 
     private static string Place(SandboxProfile profile, string control) =>
-        profile.Required.Contains(control) ? "yes" : profile.Wanted.Contains(control) ? "if available" : "";
+        profile.Required.Contains(control) ? "yes" : profile.Optional.Contains(control) ? "if available" : "";
 
     private static string Bytes(long bytes)
     {

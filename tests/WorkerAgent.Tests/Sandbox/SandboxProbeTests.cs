@@ -19,18 +19,18 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
     [Theory, MemberData(nameof(Profiles))]
     public async Task E08_EveryProbe_IsStopped(string profile)
     {
-        var found = SandboxProfile.Find(profile)!;
-        var proof = await sandbox.Proofs.Renew(found);
-        proof.Results.Where(result => result.Broken is not null).ShouldBeEmpty();
+        var found = SandboxProfile.FindByName(profile)!;
+        var proof = await sandbox.Proofs.RefreshVerificationAsync(found);
+        proof.Results.Where(result => result.Failure is not null).ShouldBeEmpty();
         proof.Results.Select(result => result.Name).ShouldBe(Expected(found));
     }
 
     [Fact]
     public void E08_EveryDemandedControl_HasAProbe()
     {
-        foreach (var profile in SandboxProfile.Names.Select(name => SandboxProfile.Find(name)!))
-            foreach (var control in profile.Required.Where(control => control != SandboxControls.Cgroup))
-                ProbeTable.Of(profile).Select(probe => probe.Control).ShouldContain(control);
+        foreach (var profile in SandboxProfile.Names.Select(name => SandboxProfile.FindByName(name)!))
+            foreach (var control in profile.Required.Where(control => control != SandboxControlNames.Cgroup))
+                SandboxProbeCatalog.GetProbesForProfile(profile).Select(probe => probe.Control).ShouldContain(control);
     }
 
     /// <summary>Without a sandbox the probes must find the way out: this is what makes a green proof mean something (fail closed).</summary>
@@ -38,19 +38,20 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
     public async Task E08_WithoutASandbox_ProbesGoThrough()
     {
         var before = Environment.MachineName;
-        var surroundings = new ProbeSurroundings(100_000, 1, "none", 0, Environment.ProcessId, Mac: true);
-        var start = new ProcessStartInfo(WorkerBinary.Argv(WorkerBinary.Runtime, WorkerBinary.Folder)[0])
+        var surroundings = new SandboxProbeContext(100_000, 1, "none", 0, Environment.ProcessId, RequiresMac: true);
+        var start = new ProcessStartInfo(WorkerExecutable.BuildArgv(WorkerExecutable.RuntimeFolder, WorkerExecutable.ProgramFolder)[0])
         {
             RedirectStandardOutput = true,
             UseShellExecute = false,
-            ArgumentList = { WorkerBinary.Argv(WorkerBinary.Runtime, WorkerBinary.Folder)[1], SandboxProbe.Verb, "prod-critical" },
+            ArgumentList = { WorkerExecutable.BuildArgv(
+                WorkerExecutable.RuntimeFolder, WorkerExecutable.ProgramFolder)[1], SandboxProbeProgram.ModeArgument, "prod-critical" },
         };
-        foreach (var argument in (surroundings with { Processes = 4 }).ToArguments())
+        foreach (var argument in (surroundings with { MaxProcesses = 4 }).ToArguments())
             start.ArgumentList.Add(argument);
         using var process = Process.Start(start)!;
         var output = await process.StandardOutput.ReadToEndAsync().WaitAsync(SandboxFixture.Generous);
         Environment.MachineName.ShouldBe(before);
-        var results = SandboxProbe.Read(SandboxProfile.Find("prod-critical")!, output).ToList();
+        var results = SandboxProbeProgram.ParseResults(SandboxProfile.FindByName("prod-critical")!, output).ToList();
         foreach (
             var name in new[]
             {
@@ -70,18 +71,18 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
                 "setuid",
             }
         )
-            results.Single(result => result.Name == name).Broken.ShouldNotBeNull(name);
+            results.Single(result => result.Name == name).Failure.ShouldNotBeNull(name);
     }
 
     /// <summary>On a busy machine the runtime may want a thread for its compiler when the probe has taken the last one. Here it does.</summary>
     [Fact]
     public async Task ProbeThatFillsTheProcessTable_ComesToItsEnd_WheneverTheRuntimeCompiles()
     {
-        var surroundings = new ProbeSurroundings(SandboxProfile.Find("dev-flex")!.Limits.Processes, 1, "none", 0, Environment.ProcessId, Mac: false);
-        var (argv, tools) = WorkerBinary.InSandbox([SandboxProbe.Verb, "dev-flex", .. surroundings.ToArguments()]);
-        var environment = WorkerBinary.Environment.Add("DOTNET_TC_BackgroundWorkerTimeoutMs", "0").Add("DOTNET_TC_CallCountingDelayMs", "1");
+        var surroundings = new SandboxProbeContext(SandboxProfile.FindByName("dev-flex")!.Limits.Processes, 1, "none", 0, Environment.ProcessId, RequiresMac: false);
+        var (argv, tools) = WorkerExecutable.BuildSandboxCommand([SandboxProbeProgram.ModeArgument, "dev-flex", .. surroundings.ToArguments()]);
+        var environment = WorkerExecutable.EnvironmentVariables.Add("DOTNET_TC_BackgroundWorkerTimeoutMs", "0").Add("DOTNET_TC_CallCountingDelayMs", "1");
 
-        var ran = await sandbox.Run(sandbox.Request("dev-flex", [.. argv]) with { Tools = tools, Environment = environment });
+        var ran = await sandbox.Run(sandbox.Request("dev-flex", [.. argv]) with { ReadOnlyMounts = tools, Environment = environment });
 
         ran.ExitCode.ShouldBe(0, ran.Error);
         ran.Output.ShouldContain("fork_bomb\tstopped");
@@ -90,16 +91,16 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
     [Fact]
     public void Proof_OfARunThatSaidNothing_IsBroken()
     {
-        var profile = SandboxProfile.Find("prod-critical")!;
-        SandboxProbe.Read(profile, "").ShouldAllBe(result => result.Broken != null);
-        SandboxProbe.Read(profile, "root_write\tstopped\n").ShouldAllBe(result => result.Broken != null || result.Name == "root_write");
+        var profile = SandboxProfile.FindByName("prod-critical")!;
+        SandboxProbeProgram.ParseResults(profile, "").ShouldAllBe(result => result.Failure != null);
+        SandboxProbeProgram.ParseResults(profile, "root_write\tstopped\n").ShouldAllBe(result => result.Failure != null || result.Name == "root_write");
     }
 
     [Fact]
     public async Task Proof_OlderThanItsLimit_IsTakenAgain()
     {
         var time = new Channel.SteppedClock();
-        var proofs = new ControlProofs(
+        var proofs = new SandboxVerifier(
             sandbox.Launcher,
             sandbox.NewWorkFolder(),
             "cavra-probe",
@@ -108,51 +109,51 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
             TimeSpan.FromMinutes(10),
             time
         );
-        var profile = SandboxProfile.Find("prod-standard")!;
-        proofs.Fresh(profile).ShouldBeNull();
-        var first = await proofs.Prove(profile);
-        proofs.Fresh(profile).ShouldBeSameAs(first);
+        var profile = SandboxProfile.FindByName("prod-standard")!;
+        proofs.GetValidCachedResult(profile).ShouldBeNull();
+        var first = await proofs.VerifyProfileAsync(profile);
+        proofs.GetValidCachedResult(profile).ShouldBeSameAs(first);
         time.Step(TimeSpan.FromMinutes(9));
-        (await proofs.Prove(profile)).ShouldBeSameAs(first);
+        (await proofs.VerifyProfileAsync(profile)).ShouldBeSameAs(first);
         time.Step(TimeSpan.FromMinutes(2));
-        proofs.Fresh(profile).ShouldBeNull();
-        (await proofs.Prove(profile)).ShouldNotBeSameAs(first);
+        proofs.GetValidCachedResult(profile).ShouldBeNull();
+        (await proofs.VerifyProfileAsync(profile)).ShouldNotBeSameAs(first);
     }
 
     /// <summary>As on an overloaded machine. A slow probe is no broken sandbox, and no proof of a whole one.</summary>
     [Fact]
     public async Task Proof_ThatDoesNotEndInTime_IsNotKnownYet_AndNoStepStarts()
     {
-        var proofs = new ControlProofs(
+        var proofs = new SandboxVerifier(
             sandbox.Launcher, sandbox.NewWorkFolder(), "cavra-probe", false, sandbox.HasCgroups, TimeSpan.FromMinutes(10), new HurriedClock());
-        var profile = SandboxProfile.Find("prod-standard")!;
+        var profile = SandboxProfile.FindByName("prod-standard")!;
 
-        var broken = (await proofs.Prove(profile, CancellationToken.None)).Broken.ShouldNotBeNull();
+        var broken = (await proofs.VerifyProfileWithRetryAsync(profile, CancellationToken.None)).FirstFailure.ShouldNotBeNull();
 
-        broken.IsOpen.ShouldBeTrue(broken.Broken);
-        broken.Broken.ShouldNotBeNull().ShouldStartWith("not known yet: ");
-        proofs.Fresh(profile).ShouldBeNull();
+        broken.IsInconclusive.ShouldBeTrue(broken.Failure);
+        broken.Failure.ShouldNotBeNull().ShouldStartWith("not known yet: ");
+        proofs.GetValidCachedResult(profile).ShouldBeNull();
     }
 
     [Fact]
     public void Probe_ThatWentThroughBeforeTheTimeWasOver_IsBroken()
     {
-        var profile = SandboxProfile.Find("prod-critical")!;
-        var proof = new ControlProof([.. SandboxProbe.Read(profile, "root_write\tstopped\nhost_files\tread /etc/shadow\n")], 0, "");
+        var profile = SandboxProfile.FindByName("prod-critical")!;
+        var proof = new SandboxVerificationResult([.. SandboxProbeProgram.ParseResults(profile, "root_write\tstopped\nhost_files\tread /etc/shadow\n")], 0, "");
 
-        proof.Broken.ShouldNotBeNull().ShouldBe(new ProbeResult("host_files", SandboxControls.ReadOnlyRoot, "read /etc/shadow"));
+        proof.FirstFailure.ShouldNotBeNull().ShouldBe(new SandboxProbeResult("host_files", SandboxControlNames.ReadOnlyRoot, "read /etc/shadow"));
     }
 
     [Fact]
     public async Task Proof_OfACgroupThatIsNotThere_RefusesItsControlByName()
     {
-        var launcher = new SandboxLauncher(
-            MachineControls.FindProgram("bwrap", null)!,
+        var launcher = new BubblewrapSandboxLauncher(
+            MachineSandboxSupport.FindProgram("bwrap", null)!,
             sandbox.NewWorkFolder(),
             null,
-            StepUser.For(StepUser.DefaultId)
+            StepUser.CreateIfRoot(StepUser.DefaultId)
         );
-        var proofs = new ControlProofs(
+        var proofs = new SandboxVerifier(
             launcher,
             sandbox.NewWorkFolder(),
             "cavra-probe",
@@ -161,10 +162,10 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
             TimeSpan.FromMinutes(10),
             TimeProvider.System
         );
-        var profile = SandboxProfile.Find("prod-standard")!;
-        var broken = (await proofs.Prove(profile)).Broken.ShouldNotBeNull();
-        (broken.Name, broken.Control).ShouldBe((ProbeTable.CgroupProbe, SandboxControls.Cgroup));
-        new MachineControls(sandbox.Machine.Found.SetItem(SandboxControls.Cgroup, (false, "none"))).Provided.ShouldBe([
+        var profile = SandboxProfile.FindByName("prod-standard")!;
+        var broken = (await proofs.VerifyProfileAsync(profile)).FirstFailure.ShouldNotBeNull();
+        (broken.Name, broken.Control).ShouldBe((SandboxProbeCatalog.CgroupProbeName, SandboxControlNames.Cgroup));
+        new MachineSandboxSupport(sandbox.Machine.DetectedControls.SetItem(SandboxControlNames.Cgroup, (false, "none"))).SupportedProfiles.ShouldBe([
             "staging-standard",
             "dev-flex",
         ]);
@@ -189,8 +190,8 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
                 $"{user}",
                 "--clear-groups",
                 "--no-new-privs",
-                .. WorkerBinary.Argv(WorkerBinary.Runtime, WorkerBinary.Folder),
-                SandboxReport.Verb,
+                .. WorkerExecutable.BuildArgv(WorkerExecutable.RuntimeFolder, WorkerExecutable.ProgramFolder),
+                SandboxCheckCommand.ModeArgument,
                 folder,
             ];
             foreach (var argument in arguments)
@@ -221,7 +222,7 @@ public sealed class SandboxProbeTests(SandboxFixture sandbox) : IClassFixture<Sa
 
     private static IEnumerable<string> Expected(SandboxProfile profile)
     {
-        var names = ProbeTable.Of(profile).Select(probe => probe.Name);
-        return profile.Required.Contains(SandboxControls.Cgroup) ? names.Append(ProbeTable.CgroupProbe) : names;
+        var names = SandboxProbeCatalog.GetProbesForProfile(profile).Select(probe => probe.Name);
+        return profile.Required.Contains(SandboxControlNames.Cgroup) ? names.Append(SandboxProbeCatalog.CgroupProbeName) : names;
     }
 }

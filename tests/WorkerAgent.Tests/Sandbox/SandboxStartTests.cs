@@ -25,7 +25,7 @@ public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<Sa
             request with { Credentials = [new CredentialFile("a\0b", default)] },
         ];
         foreach (var bad in hostile)
-            (await Should.ThrowAsync<SandboxException>(() => sandbox.Launcher.Start(bad, CancellationToken.None))).Control.ShouldBe("start");
+            (await Should.ThrowAsync<SandboxException>(() => sandbox.Launcher.StartSandboxAsync(bad, CancellationToken.None))).Control.ShouldBe("start");
     }
 
     [Fact]
@@ -35,12 +35,12 @@ public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<Sa
         Directory.CreateDirectory(folder.Path + "/inner");
         var path = folder.Path + "/given";
         Directory.CreateDirectory(path);
-        new WritablePaths([]).Refusal(path).ShouldBeNull();
+        new WritablePathValidator([]).ValidatePath(path).ShouldBeNull();
         // Whoever may write the folder above puts something else in its place.
         Directory.Delete(path);
         Directory.CreateSymbolicLink(path, "/etc");
         var error = await Should.ThrowAsync<SandboxException>(() =>
-            sandbox.Launcher.Start(sandbox.Request("dev-flex", "true") with { Writable = [path] }, CancellationToken.None)
+            sandbox.Launcher.StartSandboxAsync(sandbox.Request("dev-flex", "true") with { Writable = [path] }, CancellationToken.None)
         );
         error.Control.ShouldBe("files");
     }
@@ -52,7 +52,7 @@ public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<Sa
         using var cancel = new CancellationTokenSource();
         await cancel.CancelAsync();
         await Should.ThrowAsync<SandboxException>(() =>
-            sandbox.Launcher.Start(sandbox.Request("dev-flex", "sleep", "60") with { Label = label }, cancel.Token)
+            sandbox.Launcher.StartSandboxAsync(sandbox.Request("dev-flex", "sleep", "60") with { Label = label }, cancel.Token)
         );
         Processes(label).ShouldBe(0);
     }
@@ -60,9 +60,9 @@ public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<Sa
     [Fact]
     public async Task KillAndRelease_AfterTheEnd_HitNobody()
     {
-        var process = await sandbox.Launcher.Start(sandbox.Request("dev-flex", "true"), CancellationToken.None);
+        var process = await sandbox.Launcher.StartSandboxAsync(sandbox.Request("dev-flex", "true"), CancellationToken.None);
         process.Kill();
-        (await process.Completion.WaitAsync(SandboxFixture.Generous)).TreeEmpty.ShouldBeTrue();
+        (await process.Completion.WaitAsync(SandboxFixture.Generous)).AllProcessesExited.ShouldBeTrue();
         // The numbers of its descriptors are other files' by now.
         var others = Enumerable.Range(0, 64).Select(_ => File.OpenRead("/dev/null")).ToList();
         process.Release();
@@ -74,14 +74,14 @@ public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<Sa
 
     [Fact]
     public void NulInAnArgument_StartsNothing() =>
-        Should.Throw<ArgumentException>(() => SpawnCall.Start("/bin/true", ["true", "a\0b"], [], [], new ThreadIdentityScope()));
+        Should.Throw<ArgumentException>(() => PosixSpawnInvoker.SpawnProcess("/bin/true", ["true", "a\0b"], [], [], new ThreadIdentityScope()));
 
     [Fact]
     public async Task Step_OfARootWorker_IsNobodyOutside()
     {
-        var process = await sandbox.Launcher.Start(sandbox.Request("prod-critical", "sleep", "30"), CancellationToken.None);
+        var process = await sandbox.Launcher.StartSandboxAsync(sandbox.Request("prod-critical", "sleep", "30"), CancellationToken.None);
         process.Release();
-        var status = File.ReadAllLines($"/proc/{process.HostPid}/status");
+        var status = File.ReadAllLines($"/proc/{process.InitPid}/status");
         foreach (var field in new[] { "Uid:", "Gid:" })
             status.Single(line => line.StartsWith(field, StringComparison.Ordinal)).Split('\t')[1..].ShouldAllBe(id => id != "0");
         status.Single(line => line.StartsWith("Groups:", StringComparison.Ordinal)).ShouldNotContain(" 0 ");
@@ -107,8 +107,8 @@ public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<Sa
                 $"id -u; echo x >{folder.Path}/made && echo made; cat {folder.Path}/others 2>/dev/null || echo closed; chmod 4755 {folder.Path}/made 2>/dev/null || echo no setuid";
             var ran = await sandbox.Run(sandbox.Request("prod-standard", "/bin/sh", "-c", script) with { Writable = [folder.Path] });
             ran.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries)
-                .ShouldBe([$"{BubblewrapArguments.InnerUser}", "made", "closed", "no setuid"]);
-            FileFacts.Of(folder.Path + "/made").User.ShouldBe(owner);
+                .ShouldBe([$"{BubblewrapArgumentBuilder.SandboxUserId}", "made", "closed", "no setuid"]);
+            LinuxFileStatus.FromPath(folder.Path + "/made").UserId.ShouldBe(owner);
             File.GetUnixFileMode(folder.Path + "/made").ShouldNotBe(UnixFileMode.SetUser);
         }
     }
@@ -161,7 +161,8 @@ public sealed class SandboxStartTests(SandboxFixture sandbox) : IClassFixture<Sa
     {
         var marker = "hidden-" + Guid.NewGuid().ToString("N");
         var request = sandbox.Request("dev-flex", "sleep", "30");
-        var holder = await sandbox.Launcher.Start(request with { Environment = request.Environment.Add("SECRET", marker) }, CancellationToken.None);
+        var holder = await sandbox.Launcher.StartSandboxAsync(
+            request with { Environment = request.Environment.Add("SECRET", marker) }, CancellationToken.None);
         holder.Release();
         // The bracket keeps the search's own arguments from being found.
         var ran = await sandbox.Run(

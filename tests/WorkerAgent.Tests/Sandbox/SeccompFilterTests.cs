@@ -28,12 +28,12 @@ public sealed class SeccompFilterTests
     public void TableRows_AreAnsweredAsTheySay(Architecture architecture, SeccompKind kind)
     {
         var run = Filter(architecture, kind);
-        foreach (var call in SeccompCalls.Denied.Where(call => call.Number(architecture) >= 0))
-            run(call.Number(architecture), []).ShouldBe(Permission, call.Name);
-        foreach (var call in SeccompCalls.Absent)
-            run(call.Number(architecture), []).ShouldBe(NoSuchCall, call.Name);
-        foreach (var call in SeccompCalls.Allowed.Where(call => call.Number(architecture) >= 0 && call.Name is not ("socket" or "socketpair")))
-            run(call.Number(architecture), []).ShouldBe(Allow, call.Name);
+        foreach (var call in SeccompSyscallTable.Denied.Where(call => call.GetNumber(architecture) >= 0))
+            run(call.GetNumber(architecture), []).ShouldBe(Permission, call.Name);
+        foreach (var call in SeccompSyscallTable.Unimplemented)
+            run(call.GetNumber(architecture), []).ShouldBe(NoSuchCall, call.Name);
+        foreach (var call in SeccompSyscallTable.Allowed.Where(call => call.GetNumber(architecture) >= 0 && call.Name is not ("socket" or "socketpair")))
+            run(call.GetNumber(architecture), []).ShouldBe(Allow, call.Name);
         foreach (var unknown in new[] { 600, 1000 })
             run(unknown, []).ShouldBe(kind == SeccompKind.AllowList ? NoSuchCall : Allow);
     }
@@ -41,7 +41,7 @@ public sealed class SeccompFilterTests
     [Theory, MemberData(nameof(Filters))]
     public void AnotherNumbering_Kills(Architecture architecture, SeccompKind kind)
     {
-        var program = SeccompFilter.Build(architecture, kind);
+        var program = SeccompFilterBuilder.Build(architecture, kind);
         Run(program, 1, 0x40000003, []).ShouldBe(Kill);
         if (architecture == Architecture.X64)
         {
@@ -54,7 +54,7 @@ public sealed class SeccompFilterTests
     public void Arguments_Decide(Architecture architecture, SeccompKind kind)
     {
         var run = Filter(architecture, kind);
-        int Number(string name) => SeccompCalls.Find(name).Number(architecture);
+        int Number(string name) => SeccompSyscallTable.GetByName(name).GetNumber(architecture);
         foreach (var flag in new ulong[] { 0x00020000, 0x02000000, 0x04000000, 0x08000000, 0x10000000, 0x20000000, 0x40000000 })
             run(Number("clone"), [flag | 17]).ShouldBe(Permission);
         run(Number("clone"), [0x003d0f00]).ShouldBe(Allow);
@@ -80,14 +80,14 @@ public sealed class SeccompFilterTests
 
     [Fact]
     public void NoCall_IsBothAllowedAndDenied() =>
-        SeccompCalls
+        SeccompSyscallTable
             .Allowed.Select(call => call.Name)
-            .Intersect(SeccompCalls.Denied.Concat(SeccompCalls.Absent).Select(call => call.Name))
+            .Intersect(SeccompSyscallTable.Denied.Concat(SeccompSyscallTable.Unimplemented).Select(call => call.Name))
             .ShouldBeEmpty();
 
     private static Func<int, ulong[], uint> Filter(Architecture architecture, SeccompKind kind)
     {
-        var program = SeccompFilter.Build(architecture, kind);
+        var program = SeccompFilterBuilder.Build(architecture, kind);
         return (number, arguments) => Run(program, number, architecture == Architecture.X64 ? 0xC000003E : 0xC00000B7, arguments);
     }
 

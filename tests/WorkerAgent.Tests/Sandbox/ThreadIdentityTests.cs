@@ -18,16 +18,16 @@ public sealed class ThreadIdentityTests(SandboxFixture sandbox) : IClassFixture<
     [RootFact("no other worker takes another identity")]
     public async Task SandboxIsMade_NoThreadOfTheWorker_IsElsewhereOrSomeoneElse()
     {
-        var process = await sandbox.Launcher.Start(sandbox.Request("dev-flex", "sleep", "30"), CancellationToken.None);
+        var process = await sandbox.Launcher.StartSandboxAsync(sandbox.Request("dev-flex", "sleep", "30"), CancellationToken.None);
         try
         {
-            var sockets = await NetworkNamespace.Listen(
-                process.HostPid!.Value,
+            var sockets = await NamespaceListenerFactory.ListenInSandboxAsync(
+                process.InitPid!.Value,
                 [new IPEndPoint(IPAddress.Loopback, 9), new IPEndPoint(IPAddress.Parse("10.9.8.7"), 9)]
             );
             sockets.ForEach(socket => socket.Dispose());
             // What the spawner's thread makes is what the process is.
-            var made = await Spawner.Shared.Run(() => OnNewThread(() => Describe("thread-self")));
+            var made = await ProcessSpawnerThread.Shared.RunOnThreadAsync(() => OnNewThread(() => Describe("thread-self")));
             made.Facts.ShouldBe(Describe($"self/task/{Environment.ProcessId}").Facts);
             await NobodyStaysElsewhere();
         }
@@ -44,7 +44,7 @@ public sealed class ThreadIdentityTests(SandboxFixture sandbox) : IClassFixture<
     public async Task StartThatFails_LeavesTheSpawnerWhatItWas()
     {
         await Should.ThrowAsync<System.ComponentModel.Win32Exception>(() =>
-            Spawner.Shared.Start("/no/such/program", ["x"], [], [], StepUser.For(StepUser.DefaultId))
+            ProcessSpawnerThread.Shared.SpawnProcessAsync("/no/such/program", ["x"], [], [], StepUser.CreateIfRoot(StepUser.DefaultId))
         );
         await NobodyStaysElsewhere();
     }

@@ -55,7 +55,7 @@ public sealed class ReadOnlyEnforcementTests(SqlSteps sql)
         await sql.Ask(CreateView);
         using var bouncer = await PgBouncer.StartAsync(sql.OwnerConnectionString, mode);
         using var door = new TcpDoor(bouncer.SocketPath);
-        StepRun Create(string query) => CreateStep(connector, command, sql.PostgresBy(door), query);
+        StepExecution Create(string query) => CreateStep(connector, command, sql.PostgresBy(door), query);
 
         if (mode == "transaction" || connector is null)
         {
@@ -80,7 +80,7 @@ public sealed class ReadOnlyEnforcementTests(SqlSteps sql)
         using var bouncer = await PgBouncer.StartAsync(sql.OwnerConnectionString, "session");
         using var link = Process.Start("ln", [bouncer.SocketPath, $"{host.Root}/var/backups/.s.PGSQL.5432"]);
         await link.WaitForExitAsync().WaitAsync(HostStep.Limit);
-        StepRun Create(params string[] argv) => HostStep.Of([HostStep.Planned(host)], [.. argv], sql.Sandbox.NewWorkFolder(), key);
+        StepExecution Create(params string[] argv) => HostStep.Of([HostStep.Planned(host)], [.. argv], sql.Sandbox.NewWorkFolder(), key);
 
         await AssertWriteIsRefusedAsync(
             query => Create("/usr/bin/psql", "-XAt", "-h", "/var/backups", "-U", owner.Username!, "-d", owner.Database!, "-c", query), "read-only transaction");
@@ -89,7 +89,7 @@ public sealed class ReadOnlyEnforcementTests(SqlSteps sql)
         (await RunAsync(Create("sqlite3", "new.db", "select * from sqlite_master"), enforce: false)).Outcome.ShouldBe(StepOutcome.Succeeded);
     }
 
-    private async Task AssertWriteIsRefusedAsync(Func<string, StepRun> createStep, string error)
+    private async Task AssertWriteIsRefusedAsync(Func<string, StepExecution> createStep, string error)
     {
         var refused = await RunAsync(createStep("select * from next_ticket"), enforce: true);
         var read = await RunAsync(createStep("select 42"), enforce: true);
@@ -103,24 +103,24 @@ public sealed class ReadOnlyEnforcementTests(SqlSteps sql)
         unrestricted.Outcome.ShouldBe(StepOutcome.Succeeded, unrestricted.StderrTail);
     }
 
-    private async Task<StepEnd> RunAsync(StepRun step, bool enforce)
+    private async Task<StepExecutionResult> RunAsync(StepExecution step, bool enforce)
     {
         var planned = step.Planned! with { EnforceReadOnly = enforce };
         var observer = new RecordingObserver();
-        var run = step with { Planned = planned, Command = ReadOnlyEnforcement.Apply(planned, step.Command) };
-        var end = await sql.Sandbox.Executor(step.Hosts.IsEmpty ? "127.0.0.0/8" : "").Run(run, observer, CancellationToken.None).WaitAsync(2 * SqlSteps.Long);
+        var run = step with { Planned = planned, Command = ReadOnlyStepEnforcer.RestrictCommand(planned, step.Command) };
+        var end = await sql.Sandbox.Executor(step.Hosts.IsEmpty ? "127.0.0.0/8" : "").RunStepAsync(run, observer, CancellationToken.None).WaitAsync(2 * SqlSteps.Long);
         return end with { StdoutTail = observer.Text("stdout"), StderrTail = observer.Text("stderr") + end.Detail };
     }
 
-    private StepRun CreateStep(string? connector, string template, string address, string query)
+    private StepExecution CreateStep(string? connector, string template, string address, string query)
     {
         var port = new Uri(address).Port.ToString(CultureInfo.InvariantCulture);
         var text = template.Replace("ADDRESS", address, StringComparison.Ordinal).Replace("PORT", port, StringComparison.Ordinal)
             .Replace("QUERY", query, StringComparison.Ordinal);
-        var command = AdHocRunbook.Typed(text) is ({ } words, _)
+        var command = AdHocRunbookBuilder.ParseCommandText(text) is ({ } words, _)
             ? new StepCommand { Argv = [.. words] }
             : new StepCommand { Argv = [text], Shell = true };
-        return new StepRun
+        return new StepExecution
         {
             Command = command,
             Planned = new PlannedStep
@@ -134,7 +134,7 @@ public sealed class ReadOnlyEnforcementTests(SqlSteps sql)
                 Decision = new PolicyDecision { Verdict = Verdict.Allow, Reason = "", Revision = "" },
                 Digest = "",
             },
-            Profile = SandboxProfile.Find("dev-flex")!,
+            Profile = SandboxProfile.FindByName("dev-flex")!,
             WorkFolder = sql.Sandbox.NewWorkFolder(),
             Timeout = SqlSteps.Long,
             Network = [$"127.0.0.1:{port}"],

@@ -66,7 +66,7 @@ public sealed class SqlDifferentialTests(SqlSteps sql, ITestOutputHelper output)
         statements.ShouldAllBe(statement => !IsReadOnly(database, statement));
     }
 
-    private static bool IsReadOnly(DifferentialDatabase database, string statement) => ReadingProof.IsReadOnly(
+    private static bool IsReadOnly(DifferentialDatabase database, string statement) => ReadOnlyStepAnalyzer.IsReadOnly(
         new PolicyQuestion { Profile = EnvironmentProfile.DevFlex, Command = new StepCommand { Argv = [.. database.CreateCommand(statement)] } },
         PolicyData.Default);
 

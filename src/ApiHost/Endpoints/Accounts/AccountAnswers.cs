@@ -18,7 +18,7 @@ internal sealed record NewTokenAnswer(string Secret, string Id, DateTimeOffset E
 internal sealed record AgentStopAnswer(bool Stopped, string? Reason, string? By, DateTimeOffset? At)
 {
     /// <summary>Creates the response for the active stop. Null means that AI agents are not stopped.</summary>
-    public static AgentStopAnswer Of(AgentStop? stop) => new(stop is not null, stop?.Reason, stop?.By, stop?.At);
+    public static AgentStopAnswer FromStop(AgentStop? stop) => new(stop is not null, stop?.Reason, stop?.By, stop?.At);
 }
 
 /// <summary>The caller's identity and, for a service account, its limits.</summary>

@@ -1,8 +1,111 @@
+using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Approvals;
+using Cavra.Actors.Approvals;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Subjects;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Approvals;
 
-internal static class ApprovalEndpoints
+/// <summary>
+/// Handles <c>GET /api/v1/approvals</c>. Lists approvals by time until expiry and reports whether the caller may vote on each.
+/// </summary>
+internal sealed class ApprovalEndpoints(
+    IApprovalReader reader, ISubjectDirectory directory, VoteAuthorizer voteAuthorizer, ServiceAccountAuthorizer accountLimits, TimeProvider time)
 {
-    public static void MapApprovalEndpoints(this IEndpointRouteBuilder routes) => routes.Activate<Inbox>().Map(routes);
+    private const int MaxHostsPerStep = 20;
+
+    public void Map(IEndpointRouteBuilder routes) => routes
+        .MapGroup("/api/v1/approvals")
+        .RequireAuthorization(AccessPolicies.Read)
+        .MapGet("", ListApprovalsAsync, new RouteDoc("List approvals, sorted by expiration time")
+        {
+            ResponseType = typeof(Page<ApprovalItem>),
+            QueryParameters =
+            [
+                new("state", "Filter by state (default: open)", Schema: QueryParameterDoc.CreateEnumSchema("open, decided, all")),
+                new("session_id", "Filter by run ID", Schema: QueryParameterDoc.IntegerSchema),
+                new("steps", "Set to false to omit steps, commands and findings", Schema: QueryParameterDoc.BooleanSchema),
+                new("all_hosts",
+                    $"Set to false to list at most {MaxHostsPerStep} hosts per step. The total is returned in host_count",
+                    Schema: QueryParameterDoc.BooleanSchema),
+                .. QueryParameterDoc.PagingParameters,
+            ],
+        });
+
+    private async Task ListApprovalsAsync(HttpContext context)
+    {
+        var query = new QueryParameterReader(context);
+        var state = query.ReadText("state") ?? "open";
+        if (state is not ("open" or "decided" or "all")) query.Fail<string>("state", "must be one of open, decided, all");
+        var sessionId = query.GetInteger("session_id", null, 1, long.MaxValue) is { } id ? new SessionId(id) : (SessionId?)null;
+        var (withSteps, allHosts) = (query.GetBoolean("steps", true), query.GetBoolean("all_hosts", true));
+        var (limit, cursor) = (query.Limit, query.Cursor);
+        if (!await query.ValidateOrWriteProblemAsync()) return;
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        await PaginationHelper.WritePageAsync(context, async () =>
+        {
+            var page = await reader.ListInboxAsync(actor.Tenant, new(state, sessionId, withSteps), limit, cursor, context.RequestAborted);
+            var items = await Task.WhenAll(page.Items.Select(i => BuildCallerViewAsync(i, actor)));
+            return page with
+            {
+                Items =
+                [.. items.Select(i => !withSteps ? i with { Steps = [], Commands = [] } : allHosts ? i : TruncateHostLists(i))]
+            };
+        });
+    }
+
+    /// <summary>
+    /// Limits the hosts listed per step to keep the response small. Otherwise, every poll would return each host name twice (as a host and
+    /// as a lock target), and repeated steps would return their commands once per repetition.
+    /// </summary>
+    private static ApprovalItem TruncateHostLists(ApprovalItem item) => CollapseRepeatedSteps(item) with
+    {
+        Steps =
+        [
+            .. item.Steps.Select(s =>
+            {
+                if (s.Hosts.IsDefaultOrEmpty || s.Hosts.Length <= MaxHostsPerStep) return s;
+                var hostLockTargets = s.Hosts.Select(h => "host:" + h).ToHashSet(StringComparer.Ordinal);
+                return s with
+                {
+                    Hosts = s.Hosts[..MaxHostsPerStep],
+                    Logins = s.Logins.IsDefault ? default : s.Logins[..MaxHostsPerStep],
+                    HostCount = s.Hosts.Length,
+                    Targets = [.. s.Targets.Where(t => !hostLockTargets.Contains(t))],
+                };
+            }),
+        ],
+    };
+
+    private static ApprovalItem CollapseRepeatedSteps(ApprovalItem item)
+    {
+        if (item.Steps.IsEmpty || item.Steps.Length == item.StepNumbers.Length) return item;
+        var shownSteps = item.Steps.Select(s => s.StepNumber).ToHashSet();
+        return item with
+        {
+            StepNumbers = [.. item.StepNumbers.Where(shownSteps.Contains)],
+            Commands = [.. item.Commands.Where((_, index) => shownSteps.Contains(item.StepNumbers[index]))],
+            StepCount = item.StepNumbers.Length,
+        };
+    }
+
+    private async Task<ApprovalItem> BuildCallerViewAsync(ApprovalItem item, Actor actor)
+    {
+        var isOpen = item.State.IsOpen();
+        var ineligibleReason = await voteAuthorizer.GetVoteErrorCodeAsync(item, actor);
+        return (accountLimits.CanViewEnvironment(actor, item.Environment) ? item : OutOfScopeRedactor.RedactApproval(item)) with
+        {
+            SecondsLeft = isOpen && item.ExpiresAt is { } expiresAt ? Math.Max(0, (long)(expiresAt - time.GetUtcNow()).TotalSeconds) : 0,
+            Eligible = ineligibleReason is null,
+            IneligibleReason = ineligibleReason,
+            RequesterProblem = isOpen ? accountLimits.GetBlockedReason(actor.Tenant, item.RequestedBy) : null,
+            MayDecide = isOpen ? ApprovalEligibilityEvaluator.GetEligibleVoters(item, directory.GetSubjects(actor.Tenant)) : [],
+        };
+    }
 }

@@ -6,7 +6,7 @@ namespace Cavra.Actors.ApiHost.Endpoints.BreakGlass;
 /// <summary>Example responses for the OpenAPI document. They show one break-glass request in each of its states.</summary>
 internal static class BreakGlassExamples
 {
-    private static readonly DateTimeOffset Start = new(2026, 1, 31, 12, 0, 0, TimeSpan.Zero);
+    private static readonly DateTimeOffset RequestTime = new(2026, 1, 31, 12, 0, 0, TimeSpan.Zero);
 
     private static readonly BreakGlassItem RequestedItem = new()
     {
@@ -17,16 +17,16 @@ internal static class BreakGlassExamples
         Reason = "both approvers are unreachable",
         Hours = 2,
         RequestedBy = "admin",
-        RequestedAt = Start,
-        ExpiresAt = Start.AddHours(2),
+        RequestedAt = RequestTime,
+        ExpiresAt = RequestTime.AddHours(2),
     };
 
     private static readonly BreakGlassItem ConfirmedItem = RequestedItem with
     {
         State = BreakGlassState.Active,
         ConfirmedBy = "admin2",
-        ConfirmedAt = Start,
-        ReviewDueAt = Start.AddHours(24),
+        ConfirmedAt = RequestTime,
+        ReviewDueAt = RequestTime.AddHours(24),
     };
 
     public static string Requested => Serialize(RequestedItem);
@@ -37,9 +37,9 @@ internal static class BreakGlassExamples
     {
         State = BreakGlassState.Reviewed,
         ReviewedBy = "auditor",
-        ReviewedAt = Start.AddHours(20),
+        ReviewedAt = RequestTime.AddHours(20),
         Notes = "used once for INC-1, as agreed",
     });
 
-    private static string Serialize(BreakGlassItem item) => JsonSerializer.Serialize(item, Wire<BreakGlassItem>.Info);
+    private static string Serialize(BreakGlassItem item) => JsonSerializer.Serialize(item, ApiJsonTypeCache<BreakGlassItem>.TypeInfo);
 }

@@ -1,8 +1,152 @@
+using Cavra.Actors.ApiHost.Endpoints.Retention;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Retention;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+using Microsoft.Net.Http.Headers;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 
-internal static class ArtifactEndpoints
+/// <summary>
+/// Endpoints for a session's artifacts, available to anyone who may read its output. Content is always served as a download, so a browser
+/// never renders a step's file as a page of this server's origin.
+/// </summary>
+internal sealed class ArtifactEndpoints(
+    RequestSessionResolver sessionResolver, IArtifactStore artifactStore, IRetentionStore retention, IAuditLog audit, TimeProvider time)
 {
-    public static void MapArtifactEndpoints(this IEndpointRouteBuilder routes) => routes.Activate<KeptFileRoutes>().Map(routes);
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        var group = routes.MapGroup("/api/v1/executions/{id}/files").RequireAuthorization(AccessPolicies.Read);
+        group.MapGet("", ListArtifactsAsync, new RouteDoc(
+            "List a run's artifacts")
+        { ResponseType = typeof(Page<KeptFileAnswer>), QueryParameters = [.. QueryParameterDoc.PagingParameters] });
+        group.MapGet(
+            "/{sha256}",
+            DownloadArtifactAsync,
+            new RouteDoc("Download an artifact. Use the Range header to resume an interrupted download")
+            {
+                ResponseMediaType = "application/octet-stream",
+                QueryParameters = [new("name", "The artifact name, if several artifacts have the same content"), new("host",
+                    "The artifact's host, if several artifacts have the same content")],
+                ErrorCodes = [ApiError.NoSuchFile, ApiError.SessionArchived, ApiError.RangeNotSatisfiable],
+            }
+        );
+    }
+
+    private async Task ListArtifactsAsync(HttpContext context)
+    {
+        if (await sessionResolver.GetViewOrWriteNotFoundAsync(context) is { } view)
+            await PaginationHelper.WritePageAsync(context, EnumerateArtifacts(view), f => $"{f.StepNumber:D5}\n{f.Host}\n{f.Name}");
+    }
+
+    private async Task DownloadArtifactAsync(HttpContext context)
+    {
+        var query = new QueryParameterReader(context);
+        var (name, host) = (query.ReadText("name"), query.ReadText("host"));
+        if (!await query.ValidateOrWriteProblemAsync() || await sessionResolver.GetViewOrWriteNotFoundAsync(context) is not { } view) return;
+        var digest = context.Request.RouteValues["sha256"] as string;
+        var file = EnumerateArtifacts(view).FirstOrDefault(f => f.Sha256 == digest && (name ?? f.Name) == f.Name && (host ?? f.Host) == f.Host);
+        if (file is null)
+        {
+            await ProblemResponseWriter.WriteAsync(context, ApiError.NoSuchFile, "The artifact was not found in this run.");
+            return;
+        }
+
+        var id = new ArtifactId(view.TenantId, view.SessionId, file.Sha256);
+        if (await artifactStore.GetSizeAsync(id, context.RequestAborted) is { } size)
+            await WriteArtifactContentAsync(context, id, file, size);
+        else if (await retention.FindArchiveAsync(
+            view.TenantId, view.SessionId, context.RequestAborted) is { Stage: > RetentionStage.Archived } archive)
+            await ArchivedSessionResponseWriter.WriteGoneResponseAsync(context, archive, "The artifacts");
+        else
+            await ProblemResponseWriter.WriteAsync(context, ApiError.NoSuchFile, "The content of this artifact is not stored.");
+    }
+
+    private async Task WriteArtifactContentAsync(HttpContext context, ArtifactId id, KeptFileAnswer file, long size)
+    {
+        if (GetRequestedRange(context, id, size) is not var (from, to))
+        {
+            context.Response.Headers.ContentRange = $"bytes */{size}";
+            await ProblemResponseWriter.WriteAsync(context, ApiError.RangeNotSatisfiable, $"The file size is {size} bytes.");
+            return;
+        }
+
+        // Audit the download before sending the first byte.
+        if (from == 0) await AuditDownloadAsync(context, id, file);
+        var headers = context.Response.Headers;
+        var isPartial = to - from < size;
+        context.Response.StatusCode = isPartial ? StatusCodes.Status206PartialContent : StatusCodes.Status200OK;
+        if (isPartial) headers.ContentRange = $"bytes {from}-{to - 1}/{size}";
+        context.Response.ContentType = "application/octet-stream";
+        context.Response.ContentLength = to - from;
+        headers.ETag = $"\"{id.Sha256}\"";
+        headers.AcceptRanges = "bytes";
+        headers.XContentTypeOptions = "nosniff";
+        headers.ContentSecurityPolicy = "sandbox";
+        var disposition = new ContentDispositionHeaderValue("attachment");
+        disposition.SetHttpFileName((file.Host is null ? "" : file.Host + "-") + file.Name[(file.Name.LastIndexOf('/') + 1)..]);
+        headers.ContentDisposition = disposition.ToString();
+        try
+        {
+            while (from < to)
+            {
+                var chunk = await artifactStore.ReadChunkAsync(id, from, context.RequestAborted);
+                // The artifact was deleted during the download. Fail so that the client does not mistake a partial file for a complete one.
+                if (chunk.IsEmpty) throw new StoreUnavailableException("The file no longer exists.");
+                if (chunk.Length > to - from) chunk = chunk[..(int)(to - from)];
+                await context.Response.Body.WriteAsync(chunk, context.RequestAborted);
+                from += chunk.Length;
+            }
+        }
+        catch (StoreUnavailableException)
+        {
+            if (!context.Response.HasStarted) throw;
+            context.Abort();
+        }
+    }
+
+    /// <summary>
+    /// Returns the requested byte range, with an exclusive end. Returns the whole file if there is no <c>Range</c> header or
+    /// <c>If-Range</c> does not match, and null if the range is unsatisfiable.
+    /// </summary>
+    private static (long From, long To)? GetRequestedRange(HttpContext context, ArtifactId id, long size)
+    {
+        var headers = context.Request.GetTypedHeaders();
+        var isETagMismatch = headers.IfRange is { } condition && condition.EntityTag?.Tag != $"\"{id.Sha256}\"";
+        // HTTP allows a server to respond to a multi-range request with the whole file.
+        if (isETagMismatch || headers.Range is not { Unit.Value: "bytes", Ranges: { Count: 1 } ranges }) return (0, size);
+        var range = ranges.First();
+        if (range.From is not { } from) return range.To is > 0 and { } suffixLength ? (Math.Max(0, size - suffixLength), size) : null;
+        return from < size ? (from, Math.Min(size, (range.To ?? long.MaxValue - 1) + 1)) : null;
+    }
+
+    private Task AuditDownloadAsync(HttpContext context, ArtifactId id, KeptFileAnswer file)
+    {
+        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
+        var detail = string.Create(CultureInfo.InvariantCulture, $"{file.Name} of step {file.StepNumber}, SHA-256 {id.Sha256}");
+        var traceId = RequestTrace.GetOrCreate(context).TraceId;
+        return audit.WriteEntryAsync(
+            new(time.GetUtcNow(), actor.Subject, actor.Tenant, "file.read", $"session:{id.Session}", "ok", actor.Ip, traceId, detail),
+            context.RequestAborted);
+    }
+
+    private static IEnumerable<KeptFileAnswer> EnumerateArtifacts(SessionView view)
+    {
+        foreach (var step in view.Steps)
+        {
+            foreach (var file in step.KeptFiles.IsDefault ? [] : step.KeptFiles)
+                yield return new(step.StepNumber, null, file.Name, file.Size, file.Sha256);
+            foreach (var host in step.Hosts.IsDefault ? [] : step.Hosts)
+            {
+                foreach (var file in host.KeptFiles.IsDefault ? [] : host.KeptFiles)
+                    yield return new(step.StepNumber, host.Host, file.Name, file.Size, file.Sha256);
+            }
+        }
+    }
 }
+
+/// <summary>An artifact that a step saved.</summary>
+internal sealed record KeptFileAnswer(int StepNumber, string? Host, string Name, long Size, string Sha256);

@@ -35,21 +35,23 @@ internal sealed record PreviewSheet(
     /// <summary>The steps of the run. A step that is repeated for successive batches of hosts is listed once, with all of its hosts.</summary>
     public required ImmutableArray<PreviewStep> Steps { get; init; }
 
-    public static PreviewSheet Of(SessionPlan plan, PlanReply reply, PreviewBudgets budgets, string? glass, ImmutableArray<string> warnings)
+    public static PreviewSheet FromPlan(
+        SessionPlan plan, PlanReply reply, ActionBudgetCalculator budgets, string? breakGlassId, ImmutableArray<string> warnings)
     {
-        var shown = RepeatedSteps.Together(plan.Steps).ToList();
-        var undone = shown.Select(s => s.Step).Reverse().Where(s => s.Rollback is not null);
+        var mergedSteps = RepeatedStepMerger.MergeRepeatedSteps(plan.Steps).ToList();
+        var rollbackSteps = mergedSteps.Select(s => s.Step).Reverse().Where(s => s.Rollback is not null);
         return new(
             plan.RunbookId, plan.RunbookVersion, plan.RunbookDigest, plan.Title, plan.EnvironmentProfile, plan.Environment, plan.ValidationMode,
             plan.PointOfNoReturn)
         {
             RunbookOrigin = plan.Origin,
-            BreakGlass = glass,
+            BreakGlass = breakGlassId,
             Problems = [.. reply.Problems.Select(p => new PlanProblem(p.Code, p.Detail, p.Rules))],
             Warnings = warnings,
             StepCount = plan.Steps.Length,
-            RollbackPlan = [.. undone.Select(s => new PlannedRollback(s.Number, s.Rollback!.Shown.Command))],
-            Steps = [.. shown.Select(s => new PreviewStep(s, PreviewGate.Of(s.Step, plan, reply), reply.Controls, budgets.Of(s.Step)))],
+            RollbackPlan = [.. rollbackSteps.Select(s => new PlannedRollback(s.Number, s.Rollback!.ForDisplay.Command))],
+            Steps = [.. mergedSteps.Select(
+                s => new PreviewStep(s, PreviewGate.ForStep(s.Step, plan, reply), reply.Controls, budgets.GetBudgetUsage(s.Step)))],
         };
     }
 }

@@ -13,12 +13,12 @@ namespace Cavra.Actors.ApiHost.Endpoints.Executions;
 internal sealed record PreviewStep : ApprovalStep
 {
     [SetsRequiredMembers]
-    internal PreviewStep(RepeatedSteps.Shown shown, PreviewGate? gate, ImmutableArray<string> controls, PreviewBudget? budget)
-        : base(Of(shown.Step, shown.Fields))
+    internal PreviewStep(RepeatedStepMerger.DisplayedStep shown, PreviewGate? gate, ImmutableArray<string> controls, PreviewBudget? budget)
+        : base(FromPlannedStep(shown.Step, shown.Fields))
     {
         var step = shown.Step;
         Phase = step.Phase;
-        Command = step.ShownCommand;
+        Command = step.DisplayCommand;
         Verdict = step.Decision.Verdict;
         Rules = step.Decision.Rules;
         Reason = step.Decision.Reason;
@@ -27,7 +27,7 @@ internal sealed record PreviewStep : ApprovalStep
         SandboxProfile = step.SandboxProfile;
         Controls = controls;
         TimeoutS = step.TimeoutSeconds;
-        Connector = step.Connector ?? StepConnectorTable.Default;
+        Connector = step.Connector ?? StepConnectorRegistry.Default;
         Hosts = step.Hosts.IsDefault ? [] : [.. step.Hosts.Select(h => h.Name)];
         Services = step.Services.IsDefault ? [] : step.Services;
         Variables = (step.Become ?? step.Rollback?.Become) is null ? default : [.. step.Credentials.Select(c => c.Env).OfType<string>()];
@@ -36,7 +36,9 @@ internal sealed record PreviewStep : ApprovalStep
         Needs = step.Template?.Needs ?? default;
         Rollout = step.Rollout;
         ActionBudget = budget;
-        Rollback = step.Rollback is { } back ? new(back.Shown.Command, back.Become, back.Conditions, step.RollbackDecision?.Verdict) : null;
+        Rollback = step.Rollback is { } rollback
+            ? new(rollback.ForDisplay.Command, rollback.Become, rollback.Conditions, step.RollbackDecision?.Verdict)
+            : null;
         Digest = step.Digest;
     }
 
@@ -80,11 +82,11 @@ internal sealed record PreviewStep : ApprovalStep
 internal sealed record PreviewGate(string Quorum, bool Automatic, ImmutableArray<string> Eligible, ImmutableArray<RuleHit> Rules)
 {
     /// <summary>Returns the approval gate that covers the step, or null if there is none.</summary>
-    public static PreviewGate? Of(PlannedStep step, SessionPlan plan, PlanReply reply)
+    public static PreviewGate? ForStep(PlannedStep step, SessionPlan plan, PlanReply reply)
     {
-        var (at, gate) = plan.Gates.Index().FirstOrDefault(g => g.Item.StepNumbers.Contains(step.Number));
+        var (index, gate) = plan.Gates.Index().FirstOrDefault(g => g.Item.StepNumbers.Contains(step.Number));
         if (gate is null) return null;
-        return new(gate.Quorum, gate.Automatic, at < reply.EligiblePerGate.Length ? reply.EligiblePerGate[at] : [], gate.Rules);
+        return new(gate.Quorum, gate.Automatic, index < reply.EligiblePerGate.Length ? reply.EligiblePerGate[index] : [], gate.Rules);
     }
 }
 

@@ -23,7 +23,7 @@ internal sealed record SavedHook(Hook Hook, string? Secret) : IVersioned
 internal sealed record HeldBackAlert(
     string Fingerprint, string Summary, string? Rule, string? TicketId, DateTimeOffset ReceivedAt, DateTimeOffset WaitsUntil)
 {
-    internal static HeldBackAlert Of(WaitingAlert waiting) => new(
+    internal static HeldBackAlert FromWaitingAlert(WaitingAlert waiting) => new(
         waiting.Alert.Fingerprint, waiting.Alert.Summary, waiting.Alert.Rule, waiting.Alert.Run?.TicketId, waiting.ReceivedAt, waiting.WaitsUntil);
 }
 

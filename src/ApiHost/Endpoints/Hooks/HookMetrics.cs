@@ -10,12 +10,12 @@ namespace Cavra.Actors.ApiHost.Endpoints.Hooks;
 /// </summary>
 internal sealed class HookMetrics
 {
-    private const int MostHooks = 1000;
+    private const int MaxTrackedHooks = 1000;
     private static readonly string[] Results = ["taken", "repeated", "unauthorized", "malformed"];
     private static readonly AlertOutcome[] Outcomes = Enum.GetValues<AlertOutcome>();
 
     private readonly Counter<long> _deliveries, _alerts;
-    private readonly ConcurrentDictionary<string, bool> _seen = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, bool> _initializedHooks = new(StringComparer.Ordinal);
 
     public HookMetrics(Meter meter)
     {
@@ -24,24 +24,25 @@ internal sealed class HookMetrics
     }
 
     /// <summary>Records an accepted delivery and, unless it is a duplicate, the outcomes of its alerts.</summary>
-    public void Taken(Hook hook, HookDelivery delivery)
+    public void RecordAcceptedDelivery(Hook hook, HookDelivery delivery)
     {
-        Count(hook, delivery.Repeated ? "repeated" : "taken");
+        IncrementDeliveryCount(hook, delivery.Repeated ? "repeated" : "taken");
         if (delivery.Repeated) return;
-        foreach (var (outcome, count) in delivery.Counts) _alerts.Add(count, new("hook", hook.Name), new("outcome", outcome.WireName()));
+        foreach (var (outcome, count) in delivery.Counts) _alerts.Add(count, new("hook", hook.Name), new("outcome", outcome.ToWireName()));
     }
 
     /// <summary>Records a rejected delivery as <c>unauthorized</c> or <c>malformed</c>, depending on the error code.</summary>
-    public void Refused(Hook hook, string code) => Count(hook, code == ApiError.Unauthorized ? code : "malformed");
+    public void RecordRejectedDelivery(Hook hook, string errorCode) =>
+        IncrementDeliveryCount(hook, errorCode == ApiError.Unauthorized ? errorCode : "malformed");
 
-    private void Count(Hook hook, string result)
+    private void IncrementDeliveryCount(Hook hook, string result)
     {
         // Initialize each series to 0, so that rate queries can detect its first increment. Hooks beyond the limit are not reported
         // individually.
-        if (_seen.Count < MostHooks && _seen.TryAdd(hook.Name, true))
+        if (_initializedHooks.Count < MaxTrackedHooks && _initializedHooks.TryAdd(hook.Name, true))
         {
-            foreach (var possible in Results) _deliveries.Add(0, new("hook", hook.Name), new("result", possible));
-            foreach (var possible in Outcomes) _alerts.Add(0, new("hook", hook.Name), new("outcome", possible.WireName()));
+            foreach (var knownResult in Results) _deliveries.Add(0, new("hook", hook.Name), new("result", knownResult));
+            foreach (var knownOutcome in Outcomes) _alerts.Add(0, new("hook", hook.Name), new("outcome", knownOutcome.ToWireName()));
         }
 
         _deliveries.Add(1, new("hook", hook.Name), new("result", result));

@@ -1,8 +1,175 @@
+using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Hosts;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Importers.Inventories;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Registries;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
 
-internal static class HostEndpoints
+/// <summary>The endpoints for the host inventory (docs/guides/hosts.md). Any role can read the inventory. Only admins can change it.</summary>
+internal sealed class HostEndpoints(
+    IRegistryDirectory<InventoryHost> directory, HostEditor editor, IHostHistoryReader history, EnvironmentAuthorizer scope)
 {
-    public static void MapHostEndpoints(this IEndpointRouteBuilder routes) => routes.Activate<HostRoutes>().Map(routes);
+    private static readonly QueryParameterDoc EnvironmentParameter = new(
+        "environment", "Filter by environment", Schema: QueryParameterDoc.CreateEnumSchema(WireNames<TargetEnvironment>.All));
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        var group = routes.MapGroup("/api/v1/hosts").RequireAuthorization(AccessPolicies.Read);
+        group.EnforceIfMatch(GetCurrentVersionAsync);
+        group.MapGet("", ListHostsAsync, new RouteDoc("List hosts, sorted by name")
+        {
+            ResponseType = typeof(Page<InventoryHost>),
+            QueryParameters =
+            [
+                EnvironmentParameter, new("label",
+                    "Label conditions that must all match, such as role=web, site=fra|ams"), new("source", "Filter by import source"),
+                new("text", "Search host names and addresses for this text"),
+                new("missing", "Set to true to list only hosts that are missing from their import source", Schema: QueryParameterDoc.BooleanSchema),
+                .. QueryParameterDoc.PagingParameters,
+            ],
+        });
+        routes.MapGet("/api/v1/host-selection", ResolveHostSelectorAsync, new RouteDoc(
+            "List the hosts that a selector matches in an environment, or explain why none match")
+        {
+            ResponseType = typeof(HostSelectionAnswer),
+            QueryParameters = [new("selector", "A host selector in runbook syntax. Examples: web-1, web-2; role=web, site=fra; web-*; all",
+                true), EnvironmentParameter with { Required = true }],
+        }).RequireAuthorization(AccessPolicies.Read);
+        group.MapGet("/{id}", GetHostAsync, new RouteDoc("Get a host") { ResponseType = typeof(InventoryHost) });
+        group.MapGet("/{id}/history", ListHostHistoryAsync, new RouteDoc(
+            "List the steps that ran on a host in the last 30 days, newest first. This also works for deleted hosts")
+        {
+            ResponseType = typeof(Page<HostStep>),
+            QueryParameters = [new("failed", "Set to true to list only steps that failed on the host", Schema: QueryParameterDoc.BooleanSchema),
+                .. QueryParameterDoc.PagingParameters],
+        });
+        group.MapPut("/{id}", PutHostAsync, new RouteDoc("Create or replace a host")
+        {
+            ResponseType = typeof(InventoryHost),
+            Body = new("HostRequest", static body => HostRequestReader.Read("", body)),
+            ErrorCodes =
+            [
+                ApiError.VersionConflict, ApiError.JumpHostInvalid, ApiError.InventoryFull, ApiError.UnknownCredential, ApiError.CredentialScope,
+            ],
+        }).RequireAuthorization(AccessPolicies.Admin);
+        group.MapDelete("/{id}", DeleteHostAsync,
+                new RouteDoc("Delete a host") { ResponseType = typeof(InventoryHost), ErrorCodes = [ApiError.HostInUse, ApiError.VersionConflict] })
+            .RequireAuthorization(AccessPolicies.Admin);
+        group.MapPost("/import", ImportHostsAsync, new RouteDoc("Import hosts from a file in a single transaction")
+        {
+            ResponseType = typeof(HostImportAnswer),
+            BodyMediaTypes = ["application/octet-stream"],
+            QueryParameters = HostImportQueryReader.QueryParameters,
+            ErrorCodes = [ApiError.HostsNotImported],
+        }).RequireAuthorization(AccessPolicies.Admin);
+    }
+
+    private async Task ListHostsAsync(HttpContext context)
+    {
+        var query = new QueryParameterReader(context);
+        var filter = HostListFilter.FromQuery(query);
+        var (limit, cursor) = (query.Limit, query.Cursor);
+        if (!await query.ValidateOrWriteProblemAsync()) return;
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        var environments = scope.GetReadableEnvironments(actor);
+        var hosts = directory.GetItems(actor.Tenant).Values.Where(h => environments.Contains(h.Environment) && filter.Matches(h));
+        await PaginationHelper.WritePageAsync(context, () => Task.FromResult(HostPaginator.GetPage(hosts, limit, cursor)));
+    }
+
+    private async Task ResolveHostSelectorAsync(HttpContext context)
+    {
+        var query = new QueryParameterReader(context);
+        var (selector, environment) = (query.ReadText("selector"), query.GetEnum<TargetEnvironment>("environment"));
+        if (selector is null) query.Fail<string>("selector", "is required");
+        if (environment is null) query.Fail<string>("environment", "is required: " + WireNames<TargetEnvironment>.All);
+        if (!await query.ValidateOrWriteProblemAsync() || await scope.RejectIfOutOfScopeAsync(context, environment!.Value)) return;
+        var selection = HostSelector.SelectHosts(
+            selector!, directory.GetItems(AuthenticatedCaller.FromContext(context).Actor.Tenant), environment.Value);
+        await ApiResponseWriter.WriteJsonAsync(
+            context, StatusCodes.Status200OK, new HostSelectionAnswer([.. selection.Hosts.Select(h => h.Name)], selection.Problem));
+    }
+
+    private async Task GetHostAsync(HttpContext context)
+    {
+        var host = FindHost(context);
+        if (host is null || !await scope.RejectIfOutOfScopeAsync(context, host.Environment))
+            await NamedResourceHelper.WriteItemOrNotFoundAsync(context, host, "host");
+    }
+
+    private async Task ListHostHistoryAsync(HttpContext context)
+    {
+        var query = new QueryParameterReader(context);
+        var (onlyFailed, limit, cursor) = (query.GetBoolean("failed", false), query.Limit, query.Cursor);
+        if (!await query.ValidateOrWriteProblemAsync()) return;
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        if (FindHost(context) is null && (await history.ListStepsAsync(
+            actor.Tenant, NamedResourceHelper.GetResourceName(context), false, 1, null, context.RequestAborted)).Items.IsEmpty)
+        {
+            await ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, "The host was not found.");
+            return;
+        }
+
+        await PaginationHelper.WritePageAsync(context, async () =>
+        {
+            var page = await history.ListStepsAsync(
+                actor.Tenant, NamedResourceHelper.GetResourceName(context), onlyFailed, limit, cursor, context.RequestAborted);
+            return page with { Items = [.. page.Items.Select(s => scope.CanRead(actor, s.Environment) ? s : OutOfScopeRedactor.RedactHostStep(s))] };
+        });
+    }
+
+    private async Task PutHostAsync(HttpContext context)
+    {
+        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
+        if (body is null) return;
+        var (host, version) = HostRequestReader.Read(NamedResourceHelper.GetResourceName(context), body);
+        if (!await body.ValidateOrWriteProblemAsync(context)) return;
+        await NamedResourceHelper.WriteEditResultAsync(context, await editor.PutHostAsync(host, NamedResourceHelper.GetAuthor(context, version)));
+    }
+
+    private async Task DeleteHostAsync(HttpContext context) =>
+        await NamedResourceHelper.WriteEditResultAsync(
+            context, await editor.RemoveHostAsync(NamedResourceHelper.GetResourceName(context), NamedResourceHelper.GetAuthor(context)));
+
+    private async Task ImportHostsAsync(HttpContext context)
+    {
+        var query = new QueryParameterReader(context);
+        var (options, format, isDryRun) = HostImportQueryReader.Read(query);
+        if (!await query.ValidateOrWriteProblemAsync() || await FileUploadReader.ReadOrWriteProblemAsync(context, HostFile.MaxBytes) is not { } bytes)
+            return;
+        var file = HostFileReader.Read(bytes, format, options.EnvironmentAliases);
+        var plan = await editor.ImportHostsAsync(file, options, isDryRun, NamedResourceHelper.GetAuthor(context));
+        if (plan.Problems.Length > 0)
+        {
+            await ProblemResponseWriter.WriteAsync(context, ApiError.HostsNotImported, string.Join('\n', plan.Problems));
+            return;
+        }
+
+        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new HostImportAnswer
+        {
+            DryRun = isDryRun,
+            Source = options.Source,
+            Added = [.. plan.Added.Select(h => h.Name)],
+            Changed = [.. plan.Changed.Select(c => new HostFieldsAnswer(c.Host.Name, c.Fields))],
+            Missing = [.. plan.Missing.Select(h => h.Name)],
+            Unchanged = plan.UnchangedCount,
+            Warnings = file.Warnings,
+        });
+    }
+
+    private async Task<long?> GetCurrentVersionAsync(HttpContext context)
+    {
+        await directory.RefreshAsync(context.RequestAborted);
+        return FindHost(context)?.Version;
+    }
+
+    private InventoryHost? FindHost(HttpContext context) =>
+        directory.GetItems(AuthenticatedCaller.FromContext(context).Actor.Tenant).GetValueOrDefault(NamedResourceHelper.GetResourceName(context));
 }

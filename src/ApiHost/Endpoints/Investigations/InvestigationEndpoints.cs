@@ -1,15 +1,144 @@
+using Cavra.Actors.ApiHost.Endpoints.Evidence;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Investigations;
+using Cavra.Actors.Comments;
+using Cavra.Actors.Investigations;
+using Cavra.Actors.Policy.Pages;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
 
-internal static class InvestigationEndpoints
+/// <summary>
+/// The endpoints that open, read and close investigations. <see cref="AdHocCommandEndpoints"/> handles the commands in an investigation.
+/// </summary>
+internal sealed class InvestigationEndpoints(
+    IInvestigationStore investigations,
+    InvestigationRouteResolver resolver,
+    InvestigationService service,
+    ISessionCommentStore comments,
+    EvidenceReportEndpoints evidence,
+    ServiceAccountAuthorizer accounts,
+    TimeProvider time
+)
 {
-    public static IServiceCollection AddInvestigationEndpoints(this IServiceCollection services) => services.AddSingleton<OwnInvestigation>();
+    private const int MaxTicketIdLength = 200;
 
-    public static void MapInvestigationEndpoints(this IEndpointRouteBuilder routes)
+    public void Map(IEndpointRouteBuilder routes)
     {
-        routes.Activate<InvestigationRoutes>().Map(routes);
-        routes.Activate<CommandRoutes>().Map(routes);
-        routes.Activate<DraftRoute>().Map(routes);
+        var group = routes.MapGroup("/api/v1/investigations").RequireAuthorization(AccessPolicies.Read);
+        group.MapGet("", ListInvestigationsAsync, new RouteDoc("List investigations, newest first")
+        {
+            ResponseType = typeof(Page<Investigation>),
+            QueryParameters = [new("ticket_id", "Filter by ticket ID"),
+                new("state", "Filter by state", Schema: QueryParameterDoc.CreateEnumSchema("open, closed")), .. QueryParameterDoc.PagingParameters],
+        });
+        group.MapPost("", OpenInvestigationAsync, new RouteDoc("Open an investigation for a ticket, or join the one that is already open")
+        {
+            Status = 201,
+            ResponseType = typeof(Investigation),
+            Body = new("InvestigationRequest", static body => ReadOpenRequest(body)),
+            BodyExample = """{"ticket_id":"INC-204","environment_profile":"prod-standard","reason":"checkout is slow"}""",
+            ErrorCodes = [ApiError.ClusterUpgrading],
+        }).RequireAuthorization(AccessPolicies.Operator);
+        group.MapGet(
+            "/{id}", GetInvestigationAsync, new RouteDoc("Get an investigation and its Markdown runbook") { ResponseType = typeof(Investigation) });
+        group.MapGet("/{id}/findings", ListRunbookFindingsAsync, new RouteDoc(
+            "List the commands, required inputs and manual steps in an investigation's Markdown runbook")
+        {
+            ResponseType = typeof(Page<PageFinding>),
+        });
+        group.MapPost("/{id}/close", CloseInvestigationAsync, new RouteDoc("Close an investigation")
+        {
+            ResponseType = typeof(Investigation),
+            Body = new("InvestigationOutcome", static body => ReadOutcome(body)),
+            BodyExample = """{"outcome":"old logs compressed"}""",
+            ErrorCodes = [ApiError.InvestigationClosed, ApiError.CommandsRunning],
+        }).RequireAuthorization(AccessPolicies.Operator);
+        group.MapGet("/{id}/evidence", DownloadEvidenceAsync, new RouteDoc("Download signed evidence for all commands in an investigation")
+        {
+            ResponseMediaType = "application/zip",
+        }).RequireAuthorization(AccessPolicies.ExportEvidence);
+    }
+
+    private static InvestigationRequest ReadOpenRequest(JsonBody body) => new(
+        body.ReadName("ticket_id", "The ticket ID", MaxTicketIdLength, required: true) ?? "",
+        body.OneOf<EnvironmentProfile>("environment_profile", "The environment profile for commands. Required to open an investigation"),
+        body.ReadMaskedString("reason", "A description of the problem", Investigation.MaxReasonLength),
+        body.MaskSecrets(
+            body.ReadName("page_name", "The name of the Markdown runbook", Investigation.MaxPageNameLength), Investigation.MaxPageNameLength),
+        body.ReadMaskedString("page",
+            "A Markdown runbook to follow during the investigation. Its commands never run automatically. Secrets that match a redaction "
+                + "rule are masked",
+            Investigation.MaxPageLength));
+
+    private static string ReadOutcome(JsonBody body) => body.ReadMaskedString("outcome",
+        "The outcome of the investigation", Investigation.MaxReasonLength, required: true) ?? "";
+
+    private async Task ListInvestigationsAsync(HttpContext context)
+    {
+        var query = new QueryParameterReader(context);
+        var (ticketId, state, limit, cursor) = (query.ReadText("ticket_id"), query.ReadText("state"), query.Limit, query.Cursor);
+        if (state is not (null or "open" or "closed")) query.Fail<string>("state", "must be open or closed");
+        if (!await query.ValidateOrWriteProblemAsync()) return;
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        await PaginationHelper.WritePageAsync(context, async () =>
+        {
+            var page = await investigations.ListInvestigationsAsync(
+                actor.Tenant, ticketId, state is null ? null : state == "open", limit, cursor, context.RequestAborted);
+            return page with { Items = [.. page.Items.Where(i => accounts.CanViewEnvironment(actor, InvestigationService.GetEnvironment(i)))] };
+        });
+    }
+
+    private async Task GetInvestigationAsync(HttpContext context)
+    {
+        if (await resolver.FindOrWriteProblemAsync(context) is { } stored)
+            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, stored.Investigation);
+    }
+
+    private async Task ListRunbookFindingsAsync(HttpContext context)
+    {
+        if (await resolver.FindOrWriteProblemAsync(context) is not { Investigation: var investigation }) return;
+        await ApiResponseWriter.WriteJsonAsync(
+            context, StatusCodes.Status200OK, new Page<PageFinding>(MarkdownCommandScanner.Scan(investigation.Page ?? ""), null));
+    }
+
+    private async Task OpenInvestigationAsync(HttpContext context)
+    {
+        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
+        if (body is null) return;
+        var request = ReadOpenRequest(body);
+        if (!await body.ValidateOrWriteProblemAsync(context)) return;
+        var outcome = await service.OpenOrJoinAsync(NamedResourceHelper.GetAuthor(context), request, context.RequestAborted);
+        if (outcome.IsNew) context.Response.Headers.Location = $"/api/v1/investigations/{outcome.Item!.InvestigationId}";
+        await NamedResourceHelper.WriteEditResultAsync(context, outcome);
+    }
+
+    private async Task CloseInvestigationAsync(HttpContext context)
+    {
+        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
+        if (body is null) return;
+        var outcome = ReadOutcome(body);
+        if (!await body.ValidateOrWriteProblemAsync(context) || await resolver.FindOpenOrWriteProblemAsync(context) is not { } stored) return;
+        await NamedResourceHelper.WriteEditResultAsync(
+            context, await service.CloseInvestigationAsync(NamedResourceHelper.GetAuthor(context), stored, outcome, context.RequestAborted));
+    }
+
+    private async Task DownloadEvidenceAsync(HttpContext context)
+    {
+        if (await resolver.FindOrWriteProblemAsync(context) is not { Investigation: var investigation }) return;
+        var now = time.GetUtcNow();
+        var commentPage = await comments.ListCommentsAsync(
+            AuthenticatedCaller.FromContext(context).Actor.Tenant, investigation.InvestigationId, RunComment.MaxPerSession, null,
+            context.RequestAborted);
+        var filter = new SessionFilter { ParentId = investigation.InvestigationId, Since = investigation.OpenedAt, Until = now };
+        await evidence.WriteArchiveResponseAsync(
+            context, filter, now, $"evidence-{investigation.InvestigationId}.zip",
+            manifest => manifest with { Investigation = investigation, Comments = commentPage.Items });
     }
 }

@@ -1,8 +1,96 @@
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Idempotency;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Notifications;
 
-internal static class NotificationEndpoints
+/// <summary>The endpoints that list and resend outgoing notifications, including dead letters.</summary>
+internal sealed class NotificationEndpoints(INotificationLog notificationLog, IdempotentRequestExecutor requests, TimeProvider time)
 {
-    public static void MapNotificationEndpoints(this IEndpointRouteBuilder routes) => routes.Activate<NotificationRoutes>().Map(routes);
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        var group = routes.MapGroup("/api/v1/notifications").RequireAuthorization(AccessPolicies.Admin);
+        group.MapGet(
+            "",
+            ListNotificationsAsync,
+            new RouteDoc("List notifications sent to connectors, newest first")
+            {
+                ResponseType = typeof(Page<NotificationView>),
+                QueryParameters =
+                [
+                    new("state", "Filter by state (default: all)", Schema: QueryParameterDoc.CreateEnumSchema("pending, delivered, dead, all")),
+                    new("connector", "Filter by connector"),
+                    .. QueryParameterDoc.PagingParameters,
+                ],
+            }
+        );
+        group.MapPost(
+            "/{id}/resend",
+            ResendNotificationAsync,
+            new RouteDoc("Resend a notification, regardless of its state")
+            {
+                ResponseType = typeof(NotificationView),
+                Body = RequestBodyDoc.Empty,
+                BodyExample = "{}",
+                SupportsIdempotencyKey = true,
+            }
+        );
+    }
+
+    private async Task ListNotificationsAsync(HttpContext context)
+    {
+        var query = new QueryParameterReader(context);
+        var state = query.ReadText("state") ?? "all";
+        if (state is not ("pending" or "delivered" or "dead" or "all")) query.Fail<string>("state", "must be one of pending, delivered, dead, all");
+        var connector = query.ReadText("connector");
+        var (limit, cursor) = (query.Limit, query.Cursor);
+        if (!await query.ValidateOrWriteProblemAsync()) return;
+        await PaginationHelper.WritePageAsync(context, () => notificationLog.ListNotificationsAsync(
+            AuthenticatedCaller.FromContext(context).Actor.Tenant, state, connector, limit, cursor, context.RequestAborted));
+    }
+
+    private async Task ResendNotificationAsync(HttpContext context)
+    {
+        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
+        using var body = await RequestBodyReader.ReadJsonObjectAsync(context, optional: true);
+        if (body is null) return;
+        var key = IdempotencyKeyReader.ReadFromRequest(context, body);
+        if (!await body.ValidateOrWriteProblemAsync(context)) return;
+        var idText = context.Request.RouteValues["id"] as string;
+        if (!long.TryParse(idText, NumberStyles.None, CultureInfo.InvariantCulture, out var id))
+        {
+            await WriteNotFoundAsync(context);
+            return;
+        }
+
+        var mark = key is null ? null : new IdempotencyMark(key, body.ComputeDigest(), $"POST {context.Request.Path}");
+        await requests.ExecuteOrReplayAsync(context, actor.Tenant, mark, checkStoreFirst: true, async _ =>
+        {
+            var audit = new AuditEntry(
+                time.GetUtcNow(),
+                actor.Subject,
+                actor.Tenant,
+                "notification.resend",
+                $"notification:{id}",
+                "ok",
+                actor.Ip,
+                RequestTrace.GetOrCreate(context).TraceId
+            );
+            if (
+                await notificationLog.ResendNotificationAsync(actor.Tenant, id, audit, mark,
+                    view => Encoding.UTF8.GetString(ApiResponseWriter.SerializeToUtf8Bytes(view)), context.RequestAborted) is
+                { } notification
+            )
+                await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, notification);
+            else await WriteNotFoundAsync(context);
+            return true;
+        });
+    }
+
+    private static Task WriteNotFoundAsync(HttpContext context) =>
+        ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, "The notification was not found.");
 }

@@ -1,8 +1,132 @@
+using Cavra.Actors.Accounts;
+using Cavra.Actors.ApiHost.Endpoints.Executions;
+using Cavra.Actors.ApiHost.Hosting;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Approvals;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Subjects;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.People;
 
-internal static class PeopleEndpoints
+/// <summary>
+/// The endpoints that list users and their roles (docs/guides/identity-providers.md). The list includes configured users and users who were
+/// active in the last 30 days.
+/// </summary>
+internal sealed class PeopleEndpoints(ISubjectDirectory directory, ApiSettings settings, RequestSessionResolver sessions, IApprovalReader approvals)
 {
-    public static void MapPeopleEndpoints(this IEndpointRouteBuilder routes) => routes.Activate<PeopleRoutes>().Map(routes);
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapGet("/api/v1/people", ListPeopleAsync, new RouteDoc(
+            "List users and their roles, sorted by name. Includes configured users and users who were active in the last 30 days")
+        {
+            ResponseType = typeof(Page<Person>),
+            QueryParameters = [new("text", "Search names, roles and groups for this text"), .. QueryParameterDoc.PagingParameters],
+        }).RequireAuthorization(AccessPolicies.Read);
+        routes.MapGet("/api/v1/executions/{id}/people", ListSessionPermissionsAsync, new RouteDoc(
+            "List the actions that each user can take on a run, and the permissions they are missing")
+        {
+            ResponseType = typeof(RunPeople),
+        }).RequireAuthorization(AccessPolicies.Read);
+    }
+
+    private async Task ListPeopleAsync(HttpContext context)
+    {
+        var query = new QueryParameterReader(context);
+        var (text, limit, cursor) = (query.ReadText("text"), query.Limit, query.Cursor);
+        if (!await query.ValidateOrWriteProblemAsync()) return;
+        var people = GetHumanSubjects(context).Where(p => text is null
+            || p.Roles.Append(p.Name).Any(t => t.Contains(text, StringComparison.OrdinalIgnoreCase))).Select(ToPerson);
+        await PaginationHelper.WritePageAsync(context, () => Task.FromResult(PaginationHelper.CreatePage(people, p => p.Name, limit, cursor)));
+    }
+
+    private async Task ListSessionPermissionsAsync(HttpContext context)
+    {
+        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()
+            || await sessions.GetViewOrWriteNotFoundAsync(context) is not { } view) return;
+        var openApproval = view.Approvals.LastOrDefault(a => a.State.IsOpen());
+        var approvalTasks = openApproval is null ? [] : await approvals.ListBySessionAsync(view.TenantId, view.SessionId, context.RequestAborted);
+        var suppliers = approvalTasks.FirstOrDefault(task => task.ApprovalId == openApproval?.ApprovalId)?.ValuesSuppliedBy ?? [];
+        var approval = openApproval is null
+            ? null
+            : new OpenApprovalAdapter(openApproval, view.RequestedBy, FindRequesterOwner(context, view.RequestedBy), suppliers);
+        var people = GetHumanSubjects(context).OrderBy(p => p.Name, StringComparer.Ordinal).Take(RunPeople.MaxItems)
+            .Select(p => BuildSessionPermissions(p, view.TenantId, approval));
+        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new RunPeople([.. people]));
+    }
+
+    private string? FindRequesterOwner(HttpContext context, string requester) =>
+        directory.GetSubjects(AuthenticatedCaller.FromContext(context).Actor.Tenant).FirstOrDefault(s => s.Name == requester)?.Owner;
+
+    private IEnumerable<Subject> GetHumanSubjects(HttpContext context) => directory.GetSubjects(AuthenticatedCaller.FromContext(context).Actor.Tenant)
+        .Where(s => s.Owner is null && !s.Name.StartsWith(ServiceAccount.SubjectPrefix, StringComparison.Ordinal));
+
+    private Person ToPerson(Subject subject)
+    {
+        var rolesByGroup = settings.Claims.RolesByGroup;
+        return new()
+        {
+            Name = subject.Name,
+            Groups = [.. subject.Roles.Except(Roles.All).Order(StringComparer.Ordinal)],
+            Roles =
+            [
+                .. Roles.All.Where(subject.Roles.Contains).Select(role => new PersonRole(
+                    role, rolesByGroup is null ? [] : [.. subject.Roles.Where(g => rolesByGroup.GetValueOrDefault(g, []).Contains(role))])),
+            ],
+        };
+    }
+
+    private static RunPerson BuildSessionPermissions(Subject subject, TenantId tenant, OpenApprovalAdapter? approval)
+    {
+        var canControl = subject.Roles.Contains(Roles.Operator);
+        var obstacle = approval is null
+            ? null
+            : ApprovalEligibilityEvaluator.GetVoteError(
+                approval, new Actor { Subject = subject.Name, Tenant = tenant, Roles = subject.Roles, Owner = subject.Owner });
+        return new()
+        {
+            Name = subject.Name,
+            MaySteer = canControl,
+            MayDecide = approval is null ? null : obstacle is null,
+            Lacks =
+            [
+                .. canControl ? [] : new[] { "to control the run: the operator role" },
+                .. obstacle is null ? [] : new[] { "to decide: " + DescribeApprovalObstacle(obstacle, approval!, subject.Name) },
+            ],
+        };
+    }
+
+    private static string DescribeApprovalObstacle(string obstacle, OpenApprovalAdapter approval, string person) => obstacle switch
+    {
+        _ when obstacle == ApiError.Forbidden => "the approver role",
+        _ when obstacle == ApiError.SelfApproval && ApprovalEligibilityEvaluator.HasSuppliedValue(approval, person) =>
+            "a different person, because the step depends on this person's answer",
+        _ when obstacle == ApiError.SelfApproval => "a different person (requesters cannot approve their own runs)",
+        _ when obstacle == ApiError.AlreadyVoted => "nothing (already voted)",
+        _ => $"one of the required roles or groups: {approval.Quorum}",
+    };
+
+    /// <summary>Adapts a session's open approval to <see cref="IApproval"/>, so that the vote eligibility rules can evaluate it.</summary>
+    private sealed record OpenApprovalAdapter(
+        ApprovalView View, string RequestedBy, string? RequestedByOwner, ImmutableArray<string> ValuesSuppliedBy)
+        : IApproval
+    {
+        public ApprovalState State => View.State;
+
+        public string Quorum => View.Quorum;
+
+        public ImmutableArray<ApprovalVote> Votes => View.Votes;
+    }
+}
+
+/// <summary>All known users and the actions that each can take on the run, sorted by name.</summary>
+internal sealed record RunPeople(ImmutableArray<RunPerson> Items)
+{
+    /// <summary>The maximum number of users in a response.</summary>
+    public const int MaxItems = 1000;
 }

@@ -1,12 +1,292 @@
+using Cavra.Actors.ApiHost.Endpoints.Workers;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Redaction;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Sources;
+using Cavra.Actors.Wire;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Runbooks;
 
-internal static class RunbookEndpoints
+/// <summary>The endpoints that list, get, save and validate runbooks.</summary>
+internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory sources)
 {
-    public static void MapRunbookEndpoints(this IEndpointRouteBuilder routes)
+    private const int MaxIds = 200;
+    private const int MaxFolders = 8;
+    private const string MarkdownMediaType = "text/markdown";
+    private const string ExampleBody = "runbook_id: rb-example\ntitle: Say hello\nsteps:\n  - name: Hello\n    command: [\"/bin/echo\", \"hello\"]\n";
+    private static readonly ImmutableArray<string> RunbookMediaTypes = ["application/yaml", "application/json", MarkdownMediaType];
+
+    public void Map(IEndpointRouteBuilder routes)
     {
-        routes.Activate<RunbookRoutes>().Map(routes);
-        routes.Activate<ProposalRoutes>().Map(routes);
+        var group = routes.MapGroup("/api/v1/runbooks").RequireAuthorization(AccessPolicies.Read);
+        group.MapGet("", ListRunbooksAsync, new RouteDoc("List the latest version of each runbook, sorted by ID")
+        {
+            ResponseType = typeof(Page<RunbookSummary>),
+            QueryParameters =
+            [
+                new("text", "Search titles, IDs, owners and target host names for these words"),
+                new("order", "Sort order. 'best' returns a single page with the best matches first",
+                    Schema: QueryParameterDoc.CreateEnumSchema("id, best")),
+                new("retired", "Set to true to list archived runbooks", Schema: QueryParameterDoc.BooleanSchema),
+                new("id", $"Return only the runbooks with these IDs, even if they are archived (at most {MaxIds} IDs)",
+                    Schema: QueryParameterDoc.StringListSchema),
+                .. QueryParameterDoc.PagingParameters,
+            ],
+        });
+        new RunbookLifecycleEndpoints(grains).Map(group);
+        group.MapGet(
+            "/{id}",
+            GetRunbookAsync,
+            new RouteDoc("Get a runbook version (default: the latest)")
+            {
+                QueryParameters = [new("version", "1, 2, ...", Schema: QueryParameterDoc.IntegerSchema)],
+                ResponseExample =
+                    """{"runbook_id":"rb-example","version":1,"digest":"...","content_type":"application/yaml","source":"...","runbook":{},"uses":[{"runbook_id":"rb-restart","version":2,"newest_version":3,"through":[]}]}""",
+                ErrorCodes = [ApiError.RunbookNotFound],
+            }
+        );
+        group
+            .MapPut(
+                "/{id}",
+                PutRunbookSourceAsync,
+                new RouteDoc("Save a runbook. A new version is created only if the content has changed")
+                {
+                    Body = RequestBodyDoc.External,
+                    BodyMediaTypes = RunbookMediaTypes,
+                    BodyExample = ExampleBody,
+                    ResponseExample = """{"runbook_id":"rb-example","version":2,"digest":"...","unchanged":false,"uses":[],"used_by":["runbook rb-deploy"],"warnings":[]}""",
+                    QueryParameters =
+                    [
+                        new("folder",
+                            "PATH:SHA256 of a folder archive uploaded with POST /api/v1/input-files. Repeat for each folder that the steps use",
+                            Schema: QueryParameterDoc.StringListSchema),
+                    ],
+                    ErrorCodes = [ApiError.VersionConflict, ApiError.FolderMissing],
+                }
+            )
+            .RequireAuthorization(AccessPolicies.Admin);
+        group.MapPost(
+            "/validate",
+            ValidateRunbookAsync,
+            new RouteDoc("Validate a runbook and return problems with their line and column")
+            {
+                Body = RequestBodyDoc.External,
+                BodyMediaTypes = RunbookMediaTypes,
+                BodyExample = ExampleBody,
+                ResponseExample = """{"valid":false,"problems":[{"line":3,"column":1,"path":"steps","message":"is required"}],"warnings":[],"remarks":[],"lines":[]}""",
+            }
+        );
     }
+
+    private async Task ListRunbooksAsync(HttpContext context)
+    {
+        var query = new QueryParameterReader(context);
+        var (limit, cursor, text, retired) = (query.Limit, query.Cursor, query.ReadText("text"), query.GetBoolean("retired"));
+        var ids = query.GetValues("id", MaxIds);
+        var order = query.ReadText("order");
+        if (order is not (null or "id" or "best")) query.Fail<string>("order", "must be id or best");
+        if (!await query.ValidateOrWriteProblemAsync()) return;
+        await PaginationHelper.WritePageAsync(context, async () =>
+        {
+            if (order == "best")
+            {
+                var bestMatchQuery = new RunbookQuery { Limit = limit, Text = text, Retired = retired, Ids = ids, BestFirst = true };
+                return new(await GetCatalogGrain(context).InvokeOnCurrentReleaseAsync(c => c.SearchRunbooksAsync(bestMatchQuery)), null);
+            }
+
+            // Fetch one extra item to find out whether there is a next page.
+            var pageQuery = new RunbookQuery
+            {
+                After = PaginationHelper.DecodeCursor(cursor),
+                Limit = limit
+                + 1,
+                Text = text,
+                Retired = retired,
+                Ids = ids
+            };
+            return PaginationHelper.CreatePage(
+                await GetCatalogGrain(context).InvokeOnCurrentReleaseAsync(c => c.SearchRunbooksAsync(pageQuery)), r => r.RunbookId, limit, cursor);
+        });
+    }
+
+    private async Task GetRunbookAsync(HttpContext context)
+    {
+        var query = new QueryParameterReader(context);
+        var version = (int?)query.GetInteger("version", null, 1, int.MaxValue);
+        if (!await query.ValidateOrWriteProblemAsync()) return;
+        var document = await GetCatalogGrain(context).GetRunbookAsync(GetRunbookId(context), version);
+        if (document is null)
+        {
+            await ProblemResponseWriter.WriteAsync(context, ApiError.RunbookNotFound, "The runbook or version was not found.");
+            return;
+        }
+
+        var retirement = await GetCatalogGrain(context).InvokeOnCurrentReleaseAsync(c => c.GetRetirementAsync(document.RunbookId));
+        var uses = await RunbookDependencyVersions.LoadFromCatalogAsync(document, GetCatalogGrain(context));
+        context.Response.Headers.ETag = $"\"{document.Digest}\"";
+        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
+        {
+            json.WriteStartObject();
+            json.WriteString("runbook_id", document.RunbookId);
+            json.WriteNumber("version", document.Version);
+            json.WriteString("digest", document.Digest);
+            json.WritePropertyName("retired");
+            JsonSerializer.Serialize(json, retirement, ApiJsonTypeCache<RunbookRetirement?>.TypeInfo);
+            json.WriteString("content_type", document.ContentType);
+            json.WriteString("source", document.Source);
+            json.WritePropertyName("runbook");
+            json.WriteRawValue(document.CanonicalJson, skipInputValidation: true);
+            uses.WriteUsesArray(json);
+            if (document.Origin is { } origin)
+            {
+                json.WritePropertyName("origin");
+                JsonSerializer.Serialize(json, origin, ApiJsonTypeCache<RunbookOrigin>.TypeInfo);
+                json.WriteBoolean(
+                    "follows_source", sources.GetItems(AuthenticatedCaller.FromContext(context).Actor.Tenant).ContainsKey(origin.Source));
+            }
+
+            json.WritePropertyName("created_at");
+            JsonSerializer.Serialize(json, document.CreatedAt, ApiJsonTypeCache<DateTimeOffset>.TypeInfo);
+            json.WriteString("created_by", document.CreatedBy);
+            json.WriteEndObject();
+        });
+    }
+
+    private async Task PutRunbookSourceAsync(HttpContext context)
+    {
+        var query = new QueryParameterReader(context);
+        var folders = query.GetValues("folder", MaxFolders)
+            .Select(f => (Path: f[..Math.Max(0, f.LastIndexOf(':'))], Digest: f[(f.LastIndexOf(':') + 1)..]))
+            .ToLookup(f => f.Path, f => f.Digest, StringComparer.Ordinal);
+        if (folders.Any(f => f.Key.Length == 0 || f.Count() > 1 || !InputFile.IsValidDigest(f.First())))
+            query.Fail<string>("folder", "must have the format PATH:SHA256, with no duplicate paths");
+        if (!await query.ValidateOrWriteProblemAsync() || await RequestBodyReader.ReadTextAsync(context, IsRunbookMediaType) is not { } text)
+            return;
+        var command = new PutRunbook(
+            AuthenticatedCaller.GetActorWithIpAddress(context), GetRunbookId(context), text, GetNormalizedMediaType(context),
+            ReadIfMatchHeader(context), RequestTrace.GetOrCreate(context).TraceId)
+        {
+            Folders = folders.ToImmutableSortedDictionary(f => f.Key, f => f.First(), StringComparer.Ordinal),
+        };
+        var reply = await GetCatalogGrain(context).SaveRunbookAsync(command);
+        if (reply.Problems.Length > 0)
+        {
+            await ProblemResponseWriter.WriteAsync(context, CreateValidationRefusal(reply.Problems), reply.Problems);
+            return;
+        }
+
+        if (reply.Refusal is { } refusal)
+        {
+            await ProblemResponseWriter.WriteAsync(context, refusal);
+            return;
+        }
+
+        var document = reply.Document!;
+        var uses = await RunbookDependencyVersions.LoadFromCatalogAsync(document, GetCatalogGrain(context));
+        context.Response.Headers.ETag = $"\"{document.Digest}\"";
+        if (reply.Created) context.Response.Headers.Location = $"/api/v1/runbooks/{document.RunbookId}";
+        await ApiResponseWriter.WriteJsonAsync(context, reply.Created ? StatusCodes.Status201Created : StatusCodes.Status200OK, json =>
+        {
+            json.WriteStartObject();
+            json.WriteString("runbook_id", document.RunbookId);
+            json.WriteNumber("version", document.Version);
+            json.WriteString("digest", document.Digest);
+            json.WriteBoolean("unchanged", reply.Unchanged);
+            uses.WriteUsesArray(json);
+            json.WriteStartArray("used_by");
+            foreach (var dependent in reply.UsedBy.IsDefault ? [] : reply.UsedBy) json.WriteStringValue(dependent);
+            json.WriteEndArray();
+            WriteWarnings(json, FindSecretWarnings(text, GetNormalizedMediaType(context)).Select(FormatProblem));
+            json.WriteEndObject();
+        });
+    }
+
+    /// <summary>Returns warnings about how the runbook handles secrets. These warnings do not make the runbook invalid.</summary>
+    private static ImmutableArray<RunbookProblem> FindSecretWarnings(string text, string mediaType) =>
+    [
+        .. HardcodedSecretFinding.FindSecrets(text).Take(FileProblem.MaxPerCommit).Select(s => new RunbookProblem(s.Line, s.Column, "", s.Message)),
+        .. RunbookLoader.FindSecretLikeInputs(text, RunbookLoader.GetFormatForContentType(mediaType)),
+    ];
+
+    private static void WriteWarnings(Utf8JsonWriter json, IEnumerable<string> warnings)
+    {
+        json.WriteStartArray("warnings");
+        foreach (var warning in warnings) json.WriteStringValue(warning);
+        json.WriteEndArray();
+    }
+
+    private async Task ValidateRunbookAsync(HttpContext context)
+    {
+        var text = await RequestBodyReader.ReadTextAsync(context, IsRunbookMediaType);
+        if (text is null) return;
+        var mediaType = GetNormalizedMediaType(context);
+        var checkResult = await GetCatalogGrain(context).InvokeOnCurrentReleaseAsync(c => c.AnalyzeRunbookAsync(text, mediaType));
+        var (problems, requirements) = checkResult;
+        var warnings = problems.IsEmpty
+            ? await WorkerCapabilityChecker.GetMissingCapabilityWarningsAsync(
+                grains, AuthenticatedCaller.FromContext(context).Actor.Tenant, requirements)
+            : [];
+        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
+        {
+            json.WriteStartObject();
+            json.WriteBoolean("valid", problems.Length == 0);
+            json.WritePropertyName("problems");
+            JsonSerializer.Serialize(json, problems, ApiJsonTypeCache<ImmutableArray<RunbookProblem>>.TypeInfo);
+            var secretWarnings = FindSecretWarnings(text, mediaType);
+            WriteWarnings(json, [.. warnings, .. secretWarnings.Select(FormatProblem)]);
+            json.WritePropertyName("remarks");
+            JsonSerializer.Serialize(json, secretWarnings, ApiJsonTypeCache<ImmutableArray<RunbookProblem>>.TypeInfo);
+            // The source line of each step, in step order. The editor uses these to navigate between the plan and the source.
+            json.WriteStartArray("lines");
+            foreach (var line in checkResult.Lines.IsDefault ? [] : checkResult.Lines) json.WriteNumberValue(line);
+            json.WriteEndArray();
+            json.WriteEndObject();
+        });
+    }
+
+    private static Refusal CreateValidationRefusal(ImmutableArray<RunbookProblem> problems)
+    {
+        var detail = problems.Length == 1
+            ? FormatProblem(problems[0])
+            : $"The runbook has {problems.Length} problems. See the 'problems' field for details.";
+        return Refusal.Create(ApiError.ValidationFailed, detail) with
+        {
+            Errors = problems.GroupBy(p => p.Path).ToImmutableSortedDictionary(g => g.Key, g => g.Select(p => p.Message).ToImmutableArray()),
+        };
+    }
+
+    private static string FormatProblem(RunbookProblem problem)
+    {
+        var path = problem.Path.Length > 0 ? problem.Path + ": " : "";
+        return string.Create(CultureInfo.InvariantCulture, $"line {problem.Line}, column {problem.Column}: {path}{problem.Message}");
+    }
+
+    private static bool IsRunbookMediaType(string mediaType) =>
+        RequestBodyReader.IsJsonMediaType(mediaType)
+        || mediaType.ToLowerInvariant() is "application/yaml" or "application/x-yaml" or "text/yaml" or "text/x-yaml" or MarkdownMediaType
+        || mediaType.EndsWith("+yaml", StringComparison.OrdinalIgnoreCase);
+
+    private static string GetNormalizedMediaType(HttpContext context)
+    {
+        var mediaType = context.Request.ContentType!.Split(';')[0].Trim();
+        return RequestBodyReader.IsJsonMediaType(mediaType)
+            ? "application/json"
+            : mediaType.Equals(MarkdownMediaType, StringComparison.OrdinalIgnoreCase) ? MarkdownMediaType : "application/yaml";
+    }
+
+    private static string? ReadIfMatchHeader(HttpContext context)
+    {
+        var header = context.Request.Headers.IfMatch;
+        return header.Count == 0 ? null : header.ToString().Trim().Trim('"');
+    }
+
+    private static string GetRunbookId(HttpContext context) => context.Request.RouteValues["id"] as string ?? "";
+
+    private IRunbookCatalog GetCatalogGrain(HttpContext context) =>
+        grains.GetGrain<IRunbookCatalog>(AuthenticatedCaller.FromContext(context).Actor.Tenant.Value);
 }

@@ -1,8 +1,165 @@
+using Cavra.Actors.ApiHost.Endpoints.Accounts;
 using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Idempotency;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Workers;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+using Cavra.Actors.Workers;
 
 namespace Cavra.Actors.ApiHost.Endpoints.Workers;
 
-internal static class WorkerEndpoints
+/// <summary>
+/// The endpoints that list, get, drain, undrain and unregister workers. Workers that serve only other tenants are hidden from the caller.
+/// </summary>
+internal sealed class WorkerEndpoints(IGrainFactory grains, IdempotentRequestExecutor requests, EnvironmentAuthorizer scope)
 {
-    public static void MapWorkerEndpoints(this IEndpointRouteBuilder routes) => routes.Activate<WorkerRoutes>().Map(routes);
+    private const int MaxReasonLength = 2000;
+    private static readonly RequestBodyDoc ReasonBodyDoc = new("WorkerReason", static body => ReadReason(body));
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        var group = routes.MapGroup("/api/v1/workers").RequireAuthorization(AccessPolicies.Read);
+        group.MapGet(
+            "",
+            ListWorkersAsync,
+            new RouteDoc("List workers, sorted by ID")
+            {
+                ResponseType = typeof(Page<WorkerView>),
+                QueryParameters =
+                [
+                    new("state", "Filter by state", Schema: QueryParameterDoc.CreateEnumSchema(WireNames<WorkerState>.All)),
+                    new("environment", "Filter by environment", Schema: QueryParameterDoc.CreateEnumSchema(WireNames<TargetEnvironment>.All)),
+                    .. QueryParameterDoc.PagingParameters,
+                ],
+            }
+        );
+        group.MapGet("/{id}", GetWorkerAsync, new RouteDoc("Get a worker") { ResponseType = typeof(WorkerView) });
+        group
+            .MapPost(
+                "/{id}/drain",
+                DrainWorkerAsync,
+                new RouteDoc("Drain a worker. It finishes its current runs and accepts no new ones")
+                {
+                    ResponseType = typeof(WorkerView),
+                    Body = ReasonBodyDoc,
+                    BodyExample = """{"reason":"kernel update"}""",
+                    SupportsIdempotencyKey = true,
+                }
+            )
+            .RequireAuthorization(AccessPolicies.Admin);
+        group
+            .MapPost(
+                "/{id}/undrain",
+                UndrainWorkerAsync,
+                new RouteDoc("Allow a drained worker to accept runs again")
+                {
+                    ResponseType = typeof(WorkerView),
+                    Body = ReasonBodyDoc,
+                    BodyExample = """{"reason":"done"}""",
+                    SupportsIdempotencyKey = true,
+                }
+            )
+            .RequireAuthorization(AccessPolicies.Admin);
+        group
+            .MapPost(
+                "/{id}/unregister",
+                UnregisterWorkerAsync,
+                new RouteDoc("Remove a worker and release its name for use with another key. If the worker is still running, it will register again")
+                {
+                    ResponseType = typeof(WorkerView),
+                    Body = ReasonBodyDoc,
+                    BodyExample = """{"reason":"replaced by db-east-2"}""",
+                    SupportsIdempotencyKey = true,
+                    ErrorCodes = [ApiError.WorkerHasSessions],
+                }
+            )
+            .RequireAuthorization(AccessPolicies.Admin);
+    }
+
+    private async Task ListWorkersAsync(HttpContext context)
+    {
+        var query = new QueryParameterReader(context);
+        var state = query.GetEnum<WorkerState>("state");
+        var environment = query.GetEnum<TargetEnvironment>("environment");
+        var (limit, cursor) = (query.Limit, query.Cursor);
+        if (!await query.ValidateOrWriteProblemAsync()) return;
+        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
+        await PaginationHelper.WritePageAsync(context, async () =>
+        {
+            var workers = await grains.GetGrain<IWorkerDirectory>("all").ListWorkersAsync();
+            var visible = workers.Where(w =>
+                !w.InProcess
+                && w.IsAvailableToTenant(tenant)
+                && scope.CanRead(AuthenticatedCaller.FromContext(context).Actor, w)
+                && (state is null || w.State == state)
+                && (environment is null || w.Environments.Contains(environment.Value))
+            );
+            return PaginationHelper.CreatePage(visible, w => w.WorkerId.Value, limit, cursor);
+        });
+    }
+
+    private async Task GetWorkerAsync(HttpContext context)
+    {
+        if (await FindWorkerOrWriteNotFoundAsync(context) is not { } worker) return;
+        if (scope.CanRead(AuthenticatedCaller.FromContext(context).Actor, worker))
+            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, worker);
+        else await scope.WriteOutOfScopeProblemAsync(context, $"Worker {worker.WorkerId}");
+    }
+
+    private Task DrainWorkerAsync(HttpContext context) =>
+        ApplyWorkerChangeAsync(
+            context, static (worker, actor, reason) => worker.DrainAsync(actor, reason.Length > 0 ? reason : $"drained by {actor.Subject}"));
+
+    private Task UndrainWorkerAsync(HttpContext context) =>
+        ApplyWorkerChangeAsync(context, static (worker, actor, reason) => worker.StopDrainingAsync(actor, reason));
+
+    private Task UnregisterWorkerAsync(HttpContext context) =>
+        ApplyWorkerChangeAsync(context, static (worker, actor, reason) => worker.RemoveWorkerAsync(actor, reason));
+
+    private async Task ApplyWorkerChangeAsync(HttpContext context, Func<IAgentWorker, Actor, string, Task<WorkerReply>> change)
+    {
+        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
+        using var body = await RequestBodyReader.ReadJsonObjectAsync(context, optional: true);
+        if (body is null) return;
+        var key = IdempotencyKeyReader.ReadFromRequest(context, body);
+        var reason = ReadReason(body);
+        if (!await body.ValidateOrWriteProblemAsync(context)) return;
+        if (await FindWorkerOrWriteNotFoundAsync(context) is not { } worker) return;
+        var mark = key is null ? null : new IdempotencyMark(key, body.ComputeDigest(), $"POST {context.Request.Path}");
+        await requests.ExecuteOrReplayAsync(context, actor.Tenant, mark, checkStoreFirst: true, async _ =>
+        {
+            var reply = await change(grains.GetGrain<IAgentWorker>(worker.WorkerId.Value), actor, reason);
+            if (reply.Refusal is { } refusal) await ProblemResponseWriter.WriteAsync(context, refusal);
+            else await requests.StoreAndWriteResponseAsync(
+                context, actor.Tenant, mark, StatusCodes.Status200OK, ApiResponseWriter.SerializeToUtf8Bytes(reply.View!));
+            return true;
+        });
+    }
+
+    private static string ReadReason(JsonBody body) => body.ReadMaskedString("reason", "The reason", MaxReasonLength) ?? "";
+
+    private async ValueTask<WorkerView?> FindWorkerOrWriteNotFoundAsync(HttpContext context)
+    {
+        var id = context.Request.RouteValues["id"] as string ?? "";
+        if (WorkerNameValidator.IsValid(id) && await grains.GetGrain<IAgentWorker>(id).GetWorkerViewAsync() is { } worker
+            && worker.IsAvailableToTenant(AuthenticatedCaller.FromContext(context).Actor.Tenant))
+            return worker;
+        await ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, "The worker was not found.");
+        return null;
+    }
+}
+
+internal static class WorkerNameValidator
+{
+    private const int MaxLength = 128;
+
+    /// <summary>Returns true if the name has 1 to 128 letters, digits, dots, dashes or underscores and starts with a letter or digit.</summary>
+    public static bool IsValid(string name) =>
+        name.Length is >= 1 and <= MaxLength
+        && char.IsAsciiLetterOrDigit(name[0])
+        && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
 }

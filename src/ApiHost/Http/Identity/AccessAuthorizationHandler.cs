@@ -9,7 +9,7 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 /// Evaluates the requirements of <see cref="AccessPolicies"/> in a fixed order: AI agents must not be stopped, the caller must be a person
 /// where required, and the caller must have a required role. The first failure determines the response and the audit entry.
 /// </summary>
-internal sealed class AccessAuthorizationHandler(AccountTokens accounts, IGrainFactory grains) : IAuthorizationHandler
+internal sealed class AccessAuthorizationHandler(AccountTokenValidator accounts, IGrainFactory grains) : IAuthorizationHandler
 {
     public async Task HandleAsync(AuthorizationHandlerContext context)
     {
@@ -23,30 +23,30 @@ internal sealed class AccessAuthorizationHandler(AccountTokens accounts, IGrainF
 
         foreach (var requirement in context.Requirements)
         {
-            if (requirement is RoleRequirement or PersonRequirement or ToolCallRequirement) context.Succeed(requirement);
+            if (requirement is RoleRequirement or HumanCallerRequirement or ToolCallRequirement) context.Succeed(requirement);
         }
     }
 
-    private AccessDenial? CheckCallerKind(IEnumerable<IAuthorizationRequirement> requirements, Actor actor)
+    private AccessDeniedReason? CheckCallerKind(IEnumerable<IAuthorizationRequirement> requirements, Actor actor)
     {
         // Check here whether AI agents are stopped. A tool call can use a person's own token, which still passes authentication while AI
         // agents are stopped.
         var isToolCall = requirements.Any(requirement => requirement is ToolCallRequirement);
-        if (isToolCall && accounts.StopOf(actor) is { } stopped) return new(this, stopped.Code, stopped.Problem);
+        if (isToolCall && accounts.GetAiAgentStopError(actor) is { } stopFault) return new(this, stopFault.Code, stopFault.Problem);
 
-        if (!(isToolCall || actor.IsProgram) || !requirements.Any(requirement => requirement is PersonRequirement)) return null;
+        if (!(isToolCall || actor.IsProgram) || !requirements.Any(requirement => requirement is HumanCallerRequirement)) return null;
         return new(this, ApiError.PersonRequired, isToolCall
             ? "This action requires a person. An AI agent cannot perform it on a person's behalf."
             : "This action requires a person. Service accounts and AI agents cannot perform it, regardless of their roles.");
     }
 
-    private async ValueTask<AccessDenial?> CheckRolesAsync(IEnumerable<IAuthorizationRequirement> requirements, Actor actor)
+    private async ValueTask<AccessDeniedReason?> CheckRolesAsync(IEnumerable<IAuthorizationRequirement> requirements, Actor actor)
     {
         // An endpoint's policy comes after its group's policy and is narrower. Check the endpoint's policy first, so that the error lists
         // the roles that grant access.
         foreach (var requirement in requirements.OfType<RoleRequirement>().Reverse())
         {
-            if (requirement.Roles.Any(role => actor.Holds(role)) || await IsAllowedByBreakGlassAsync(requirement, actor)) continue;
+            if (requirement.Roles.Any(role => actor.HasRole(role)) || await IsAllowedByBreakGlassAsync(requirement, actor)) continue;
             return new(this, ApiError.Forbidden, $"This action requires one of these roles: {string.Join(", ", requirement.Roles)}.");
         }
 
@@ -55,6 +55,6 @@ internal sealed class AccessAuthorizationHandler(AccountTokens accounts, IGrainF
 
     private async ValueTask<bool> IsAllowedByBreakGlassAsync(RoleRequirement requirement, Actor actor) =>
         requirement.BreakGlassRole is { } role
-        && actor.Holds(role)
-        && await grains.GetGrain<IBreakGlass>(actor.Tenant.Value).ActiveFor(null) is not null;
+        && actor.HasRole(role)
+        && await grains.GetGrain<IBreakGlass>(actor.Tenant.Value).FindActiveGrantIdAsync(null) is not null;
 }

@@ -14,10 +14,10 @@ internal static class AccessPolicies
     public static AuthorizationPolicy Operator { get; } = RequireRoles(Roles.Operator);
 
     /// <summary>Allows operators and admins, who start or write runbooks and need to preview plans.</summary>
-    public static AuthorizationPolicy Plans { get; } = RequireRoles(Roles.Operator, Roles.Admin);
+    public static AuthorizationPolicy PreviewPlans { get; } = RequireRoles(Roles.Operator, Roles.Admin);
 
     /// <summary>Allows the roles that can answer a run's question. The question itself can also require a group.</summary>
-    public static AuthorizationPolicy Answer { get; } = RequireRoles(Roles.Operator, Roles.Approver, Roles.Admin);
+    public static AuthorizationPolicy AnswerQuestions { get; } = RequireRoles(Roles.Operator, Roles.Approver, Roles.Admin);
 
     /// <summary>Allows any role except viewer.</summary>
     public static AuthorizationPolicy Comment { get; } = RequireRoles(Roles.Operator, Roles.Approver, Roles.Admin, Roles.Auditor);
@@ -25,10 +25,10 @@ internal static class AccessPolicies
     /// <summary>
     /// Allows approvers, and admins during break-glass. The endpoint must check that the break-glass grant covers the ticket.
     /// </summary>
-    public static AuthorizationPolicy Vote { get; } = RequireToken(new PersonRequirement(), new RoleRequirement([Roles.Approver], Roles.Admin));
+    public static AuthorizationPolicy Vote { get; } = RequireToken(new HumanCallerRequirement(), new RoleRequirement([Roles.Approver], Roles.Admin));
 
     /// <summary>Requires a human operator, for actions that accept, acknowledge or schedule something in the operator's own name.</summary>
-    public static AuthorizationPolicy Acceptance { get; } = RequirePerson(Roles.Operator);
+    public static AuthorizationPolicy HumanOperator { get; } = RequireHumanWithRoles(Roles.Operator);
 
     /// <summary>Requires the admin role.</summary>
     public static AuthorizationPolicy Admin { get; } = RequireRoles(Roles.Admin);
@@ -37,37 +37,37 @@ internal static class AccessPolicies
     public static AuthorizationPolicy Auditor { get; } = RequireRoles(Roles.Auditor);
 
     /// <summary>Allows the roles that can list credentials.</summary>
-    public static AuthorizationPolicy Credentials { get; } = RequireRoles(Roles.Operator, Roles.Admin, Roles.Auditor);
+    public static AuthorizationPolicy ListCredentials { get; } = RequireRoles(Roles.Operator, Roles.Admin, Roles.Auditor);
 
     /// <summary>Allows human operators, admins and auditors to view the requests made by service accounts and AI agents.</summary>
-    public static AuthorizationPolicy Requests { get; } = RequirePerson(Roles.Operator, Roles.Admin, Roles.Auditor);
+    public static AuthorizationPolicy ViewAccountRequests { get; } = RequireHumanWithRoles(Roles.Operator, Roles.Admin, Roles.Auditor);
 
     /// <summary>Requires a human admin, for decisions made in the admin's own name.</summary>
-    public static AuthorizationPolicy AdminInPerson { get; } = RequirePerson(Roles.Admin);
+    public static AuthorizationPolicy HumanAdmin { get; } = RequireHumanWithRoles(Roles.Admin);
 
     /// <summary>Allows admins and auditors to view the policy, the retention rules and legal holds.</summary>
-    public static AuthorizationPolicy Oversight { get; } = RequireRoles(Roles.Admin, Roles.Auditor);
+    public static AuthorizationPolicy AdminOrAuditor { get; } = RequireRoles(Roles.Admin, Roles.Auditor);
 
     /// <summary>Allows the roles that can export evidence.</summary>
-    public static AuthorizationPolicy Evidence { get; } = RequireRoles(Roles.Operator, Roles.Auditor);
+    public static AuthorizationPolicy ExportEvidence { get; } = RequireRoles(Roles.Operator, Roles.Auditor);
 
     /// <summary>Applies to MCP tool calls, in addition to the endpoint's own policy.</summary>
     public static AuthorizationPolicy ToolCall { get; } = RequireToken(new ToolCallRequirement());
 
     /// <summary>Allows requests on the worker port, where the TLS handshake has already validated the worker's client certificate.</summary>
-    public static AuthorizationPolicy Worker { get; } = RequireRequest(AgentPort.Is);
+    public static AuthorizationPolicy Worker { get; } = RequireRequestCondition(WorkerPortListener.IsWorkerPortRequest);
 
     /// <summary>Denies every route that has no policy. Allows only the framework's own 405 and 415 responses, which are not routes.</summary>
-    public static AuthorizationPolicy Fallback { get; } = RequireRequest(context => context.GetEndpoint() is not (null or RouteEndpoint));
+    public static AuthorizationPolicy Fallback { get; } = RequireRequestCondition(context => context.GetEndpoint() is not (null or RouteEndpoint));
 
     private static AuthorizationPolicy RequireRoles(params ReadOnlySpan<string> roles) => RequireToken(new RoleRequirement([.. roles]));
 
-    private static AuthorizationPolicy RequirePerson(params ReadOnlySpan<string> roles) =>
-        RequireToken(new PersonRequirement(), new RoleRequirement([.. roles]));
+    private static AuthorizationPolicy RequireHumanWithRoles(params ReadOnlySpan<string> roles) =>
+        RequireToken(new HumanCallerRequirement(), new RoleRequirement([.. roles]));
 
     private static AuthorizationPolicy RequireToken(params IAuthorizationRequirement[] requirements) =>
         new(requirements, [TokenAuthenticationHandler.SchemeName]);
 
-    private static AuthorizationPolicy RequireRequest(Func<HttpContext, bool> isAllowed) =>
+    private static AuthorizationPolicy RequireRequestCondition(Func<HttpContext, bool> isAllowed) =>
         new AuthorizationPolicyBuilder().RequireAssertion(context => context.Resource is HttpContext request && isAllowed(request)).Build();
 }

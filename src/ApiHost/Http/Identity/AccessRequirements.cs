@@ -7,18 +7,19 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 internal sealed record RoleRequirement(ImmutableArray<string> Roles, string? BreakGlassRole = null) : IAuthorizationRequirement;
 
 /// <summary>Denies service accounts and AI agents, regardless of their roles.</summary>
-internal sealed record PersonRequirement : IAuthorizationRequirement;
+internal sealed record HumanCallerRequirement : IAuthorizationRequirement;
 
 /// <summary>Marks an MCP tool call, which is denied while the tenant's AI agents are stopped.</summary>
 internal sealed record ToolCallRequirement : IAuthorizationRequirement;
 
 /// <summary>The error code and message of a failed requirement.</summary>
-internal sealed class AccessDenial(IAuthorizationHandler handler, ApiError code, string message) : AuthorizationFailureReason(handler, message)
+internal sealed class AccessDeniedReason(IAuthorizationHandler handler, ApiError code, string message) : AuthorizationFailureReason(handler, message)
 {
     public ApiError Code => code;
 
     /// <summary>Returns the error for a failed authorization. A policy that gives no reason results in a generic error.</summary>
-    public static Refusal ToRefusal(AuthorizationFailure? failure) => failure?.FailureReasons.OfType<AccessDenial>().FirstOrDefault() is { } denial
-        ? Refusal.Of(denial.Code, denial.Message)
-        : Refusal.Of(ApiError.Forbidden, "Access to this endpoint is not allowed.");
+    public static Refusal ToRefusal(AuthorizationFailure? failure) =>
+        failure?.FailureReasons.OfType<AccessDeniedReason>().FirstOrDefault() is { } denial
+        ? Refusal.Create(denial.Code, denial.Message)
+        : Refusal.Create(ApiError.Forbidden, "Access to this endpoint is not allowed.");
 }

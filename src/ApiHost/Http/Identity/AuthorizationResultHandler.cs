@@ -7,14 +7,14 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 /// <summary>
 /// Makes the caller available to the endpoint if authorization succeeded. Otherwise, audits the denial and writes a problem response.
 /// </summary>
-internal sealed class AuthorizationResultHandler(EdgeAudit audit) : IAuthorizationMiddlewareResultHandler
+internal sealed class AuthorizationResultHandler(DeniedRequestAuditor audit) : IAuthorizationMiddlewareResultHandler
 {
     public async Task HandleAsync(RequestDelegate next, HttpContext context, AuthorizationPolicy policy, PolicyAuthorizationResult authorizeResult)
     {
         var caller = context.User.FindCaller();
         if (authorizeResult.Succeeded)
         {
-            // Set the caller only on success. ProblemAnswer audits every 403 response to a request that has a caller, which would
+            // Set the caller only on success. ProblemResponseWriter audits every 403 response to a request that has a caller, which would
             // duplicate the audit entry below.
             if (caller is not null) context.Features.Set(caller);
             await next(context);
@@ -27,8 +27,8 @@ internal sealed class AuthorizationResultHandler(EdgeAudit audit) : IAuthorizati
             return;
         }
 
-        var refusal = AccessDenial.ToRefusal(authorizeResult.AuthorizationFailure);
-        if (caller is not null) await audit.Forbidden(context, caller.Actor, refusal.Code);
-        await ProblemAnswer.Write(context, refusal);
+        var refusal = AccessDeniedReason.ToRefusal(authorizeResult.AuthorizationFailure);
+        if (caller is not null) await audit.RecordForbiddenAsync(context, caller.Actor, refusal.Code);
+        await ProblemResponseWriter.WriteAsync(context, refusal);
     }
 }

@@ -6,8 +6,9 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 /// <summary>Responds with 404 if no endpoint matches. Worker endpoints exist only on the worker port, and all others only on the API port.</summary>
 internal sealed class PortFilterMiddleware(RequestDelegate next)
 {
-    public Task InvokeAsync(HttpContext context) => context.GetEndpoint() is null || IsWorkerPath(context.Request.Path) != AgentPort.Is(context)
-        ? ProblemAnswer.Write(context, ApiError.NotFound, "No endpoint exists at this URL.")
+    public Task InvokeAsync(HttpContext context) =>
+        context.GetEndpoint() is null || IsWorkerPath(context.Request.Path) != WorkerPortListener.IsWorkerPortRequest(context)
+        ? ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, "No endpoint exists at this URL.")
         : next(context);
 
     private static bool IsWorkerPath(PathString path) =>

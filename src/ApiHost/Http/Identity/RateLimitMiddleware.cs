@@ -8,7 +8,7 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 /// Applies the caller's rate limit before authorization, so that denied requests also count. Sets <see cref="HttpContext.User"/>. The
 /// authorization middleware handles missing and invalid tokens.
 /// </summary>
-internal sealed class RateLimitMiddleware(RequestDelegate next, EdgeAudit audit)
+internal sealed class RateLimitMiddleware(RequestDelegate next, DeniedRequestAuditor audit)
 {
     public async Task InvokeAsync(HttpContext context)
     {
@@ -16,11 +16,11 @@ internal sealed class RateLimitMiddleware(RequestDelegate next, EdgeAudit audit)
         var principal = requiresToken ? (await context.AuthenticateAsync(TokenAuthenticationHandler.SchemeName)).Principal : null;
         if (principal is not null) context.User = principal;
 
-        if (principal?.FindCaller() is { } caller && !caller.Budget.TryTake(out var seconds))
+        if (principal?.FindCaller() is { } caller && !caller.RateLimiter.TryAcquire(out var retryAfterSeconds))
         {
-            context.Response.Headers.RetryAfter = seconds.ToString(CultureInfo.InvariantCulture);
-            audit.RateLimited(context, caller.Actor);
-            await ProblemAnswer.Write(context, ApiError.RateLimited, "You have exceeded the request rate limit.");
+            context.Response.Headers.RetryAfter = retryAfterSeconds.ToString(CultureInfo.InvariantCulture);
+            audit.RecordRateLimited(context, caller.Actor);
+            await ProblemResponseWriter.WriteAsync(context, ApiError.RateLimited, "You have exceeded the request rate limit.");
             return;
         }
 

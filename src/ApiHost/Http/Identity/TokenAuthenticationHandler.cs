@@ -12,12 +12,12 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 /// limited rate.
 /// </remarks>
 internal sealed class TokenAuthenticationHandler(
-    IOptionsMonitor<AuthenticationSchemeOptions> options, UrlEncoder encoder, TokenValidator tokens, EdgeAudit audit)
+    IOptionsMonitor<AuthenticationSchemeOptions> options, UrlEncoder encoder, TokenValidator tokens, DeniedRequestAuditor audit)
     : AuthenticationHandler<AuthenticationSchemeOptions>(options, NullLoggerFactory.Instance, encoder)
 {
     public const string SchemeName = "token";
 
-    private TokenFault? _fault;
+    private TokenValidationError? _tokenError;
 
     /// <summary>Returns the bearer token, or null unless the request has exactly one <c>Authorization: Bearer</c> header.</summary>
     public static string? ReadBearerToken(HttpRequest request)
@@ -29,8 +29,9 @@ internal sealed class TokenAuthenticationHandler(
 
     protected override async Task<AuthenticateResult> HandleAuthenticateAsync()
     {
-        var (caller, fault) = await tokens.ValidateAsync(ReadBearerToken(Request) ?? DashboardCookie.Token(Context), Context.RequestAborted);
-        _fault = fault;
+        var (caller, fault) = await tokens.ValidateAsync(
+            ReadBearerToken(Request) ?? DashboardCookieManager.GetDashboardToken(Context), Context.RequestAborted);
+        _tokenError = fault;
         if (caller is not null) return AuthenticateResult.Success(new AuthenticationTicket(caller.ToPrincipal(), SchemeName));
         return fault is null ? AuthenticateResult.NoResult() : AuthenticateResult.Fail("The token was rejected.");
     }
@@ -38,15 +39,15 @@ internal sealed class TokenAuthenticationHandler(
     protected override async Task HandleChallengeAsync(AuthenticationProperties properties)
     {
         await HandleAuthenticateOnceAsync();
-        if (_fault?.Account is { } account)
+        if (_tokenError?.Account is { } account)
         {
-            await audit.Forbidden(Context, account, _fault.Code);
-            await ProblemAnswer.Write(Context, _fault.Code, _fault.Problem);
+            await audit.RecordForbiddenAsync(Context, account, _tokenError.Code);
+            await ProblemResponseWriter.WriteAsync(Context, _tokenError.Code, _tokenError.Problem);
             return;
         }
 
-        audit.Unauthorized(Context);
-        var reason = _fault is null ? "" : $" The token was rejected: {_fault}.";
-        await ProblemAnswer.Write(Context, ApiError.Unauthorized, "Send a valid token: Authorization: Bearer <token>." + reason);
+        audit.RecordUnauthenticated(Context);
+        var reason = _tokenError is null ? "" : $" The token was rejected: {_tokenError}.";
+        await ProblemResponseWriter.WriteAsync(Context, ApiError.Unauthorized, "Send a valid token: Authorization: Bearer <token>." + reason);
     }
 }

@@ -3,5 +3,5 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 internal sealed partial class TokenValidator
 {
     [LoggerMessage(5102, LogLevel.Warning, "Token rejected: {Reason}")]
-    private partial void Refused(string reason);
+    private partial void LogTokenRejected(string reason);
 }

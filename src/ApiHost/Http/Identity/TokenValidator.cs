@@ -12,87 +12,92 @@ namespace Cavra.Actors.ApiHost.Http.Identity;
 /// request because they can be revoked.
 /// </summary>
 internal sealed partial class TokenValidator(
-    TokenReader reader, AccountTokens accounts, RequestBudgets budgets, ISubjectDirectory directory, IOnCallSchedules onCall, TimeProvider time,
+    JwtVerifier jwtVerifier, AccountTokenValidator accountTokens, RequestRateLimiterCache budgets, ISubjectDirectory directory,
+    IOnCallDirectory onCall, TimeProvider time,
     ILogger<TokenValidator> logger)
 {
-    private const int MaxKept = 10_000;
-    private static readonly TimeSpan SayAgain = TimeSpan.FromSeconds(30);
-    private readonly ConcurrentDictionary<TokenHash, Caller> _known = new();
-    private readonly ConcurrentDictionary<string, DateTimeOffset> _said = new(StringComparer.Ordinal);
+    private const int MaxCachedTokens = 10_000;
+    private static readonly TimeSpan RejectionLogInterval = TimeSpan.FromSeconds(30);
+    private readonly ConcurrentDictionary<TokenHash, AuthenticatedCaller> _callerCache = new();
+    private readonly ConcurrentDictionary<string, DateTimeOffset> _lastLoggedByClaim = new(StringComparer.Ordinal);
 
     /// <summary>Returns the token's caller, or null if the token is missing or rejected.</summary>
-    public async ValueTask<Caller?> FindCallerAsync(string? token, CancellationToken cancellationToken) =>
+    public async ValueTask<AuthenticatedCaller?> FindCallerAsync(string? token, CancellationToken cancellationToken) =>
         (await ValidateAsync(token, cancellationToken)).Caller;
 
     /// <summary>Returns the token's caller, or the reason why the token was rejected. Both are null if the token is missing.</summary>
-    public async ValueTask<(Caller? Caller, TokenFault? Fault)> ValidateAsync(string? token, CancellationToken cancellationToken)
+    public async ValueTask<(AuthenticatedCaller? Caller, TokenValidationError? Fault)> ValidateAsync(
+        string? token, CancellationToken cancellationToken)
     {
         if (string.IsNullOrEmpty(token)) return default;
-        if (token.Length > TokenReader.MaxToken) return Refuse(new TokenFault("form", $"is longer than {TokenReader.MaxToken} characters"));
-        if (AccountTokens.Is(token))
+        if (token.Length > JwtVerifier.MaxTokenLength)
+            return RejectToken(new TokenValidationError("form", $"is longer than {JwtVerifier.MaxTokenLength} characters"));
+        if (AccountTokenValidator.IsServiceAccountToken(token))
         {
-            var (account, wrong) = await accounts.Judge(token, cancellationToken);
+            var (account, fault) = await accountTokens.ValidateTokenAsync(token, cancellationToken);
             // Don't log the rejection of a known service account's token. It is recorded in the tenant's audit log.
-            return wrong is null || wrong.Account is not null ? (account, wrong) : Refuse(wrong);
+            return fault is null || fault.Account is not null ? (account, fault) : RejectToken(fault);
         }
 
-        var hash = Hash(token);
-        if (!_known.TryGetValue(hash, out var caller))
+        var hash = ComputeTokenHash(token);
+        if (!_callerCache.TryGetValue(hash, out var caller))
         {
-            var verdict = await reader.Read(token, cancellationToken);
-            if (verdict.Actor is not { } actor) return Refuse(verdict.Fault!);
-            caller = new Caller(actor, verdict.Expires, budgets.Of(actor.Tenant.Value, actor.Subject)) { Client = verdict.Client };
-            Keep(hash, caller);
+            var verdict = await jwtVerifier.VerifyTokenAsync(token, cancellationToken);
+            if (verdict.Actor is not { } actor) return RejectToken(verdict.Error!);
+            caller = new AuthenticatedCaller(
+                actor, verdict.ExpiresAt, budgets.GetOrCreateLimiter(actor.Tenant.Value, actor.Subject))
+            { ClientId = verdict.ClientId };
+            CacheCaller(hash, caller);
         }
 
         var now = time.GetUtcNow();
-        if (caller.Expires <= now)
+        if (caller.TokenExpiresAt <= now)
         {
-            _known.TryRemove(hash, out _);
-            return Refuse(new TokenFault("exp", $"shows that it expired at {caller.Expires:u}"));
+            _callerCache.TryRemove(hash, out _);
+            return RejectToken(new TokenValidationError("exp", $"shows that it expired at {caller.TokenExpiresAt:u}"));
         }
 
-        if (caller.Actor.IsProgram && accounts.StopOf(caller.Actor) is { } stopped) return (null, stopped);
-        if (caller.IsDueForDirectory(now)) directory.Seen(caller.Actor);
-        return (caller.As(OnCallRole.With(caller.Actor, onCall)), null);
+        if (caller.Actor.IsProgram && accountTokens.GetAiAgentStopError(caller.Actor) is { } stopFault) return (null, stopFault);
+        if (caller.ShouldReportActivity(now)) directory.RecordSeen(caller.Actor);
+        return (caller.WithActor(OnCallRole.AddOnCallRoles(caller.Actor, onCall)), null);
     }
 
     /// <summary>Starts monitoring the token of a caller whose connection outlives a single request.</summary>
-    public TokenWatch Watch(Caller caller) => accounts.Watch(caller);
+    public TokenRevocationMonitor WatchToken(AuthenticatedCaller caller) => accountTokens.MonitorToken(caller);
 
     // Log at most once per claim every 30 seconds, so that a flood of requests cannot flood the log. The set of claims is bounded by the
     // settings.
-    private (Caller? Caller, TokenFault? Fault) Refuse(TokenFault fault)
+    private (AuthenticatedCaller? Caller, TokenValidationError? Fault) RejectToken(TokenValidationError fault)
     {
         var now = time.GetUtcNow();
-        if (!_said.TryGetValue(fault.Claim, out var last) || now - last >= SayAgain)
+        if (!_lastLoggedByClaim.TryGetValue(fault.Claim, out var lastLogged) || now - lastLogged >= RejectionLogInterval)
         {
-            _said[fault.Claim] = now;
-            Refused(fault.ToString());
+            _lastLoggedByClaim[fault.Claim] = now;
+            LogTokenRejected(fault.ToString());
         }
 
         return (null, fault);
     }
 
-    private void Keep(TokenHash hash, Caller caller)
+    private void CacheCaller(TokenHash hash, AuthenticatedCaller caller)
     {
-        if (_known.Count >= MaxKept)
+        if (_callerCache.Count >= MaxCachedTokens)
         {
             var now = time.GetUtcNow();
-            foreach (var (key, known) in _known)
+            foreach (var (key, cached) in _callerCache)
             {
-                if (known.Expires <= now) _known.TryRemove(key, out _);
+                if (cached.TokenExpiresAt <= now) _callerCache.TryRemove(key, out _);
             }
 
-            if (_known.Count >= MaxKept) _known.Clear();
+            if (_callerCache.Count >= MaxCachedTokens) _callerCache.Clear();
         }
 
-        _known[hash] = caller;
+        _callerCache[hash] = caller;
     }
 
-    private static TokenHash Hash(string token)
+    private static TokenHash ComputeTokenHash(string token)
     {
-        Span<byte> bytes = stackalloc byte[TokenReader.MaxToken];
+        Span<byte> bytes = stackalloc byte[JwtVerifier.MaxTokenLength];
         // A valid JWT is ASCII and fits in the buffer. Any other token fails verification, so its hash never matches a cached token.
         if (!Encoding.UTF8.TryGetBytes(token, bytes, out var length)) return default;
         var hash = default(TokenHash);

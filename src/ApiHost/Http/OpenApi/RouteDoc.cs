@@ -10,79 +10,79 @@ internal sealed record RouteDoc(string Summary)
     public int Status { get; init; } = 200;
 
     /// <summary>The wire type of the response body, or null if there is no body or it has another media type.</summary>
-    public Type? Answer { get; init; }
+    public Type? ResponseType { get; init; }
 
-    public string AnswerType { get; init; } = "application/json";
+    public string ResponseMediaType { get; init; } = "application/json";
 
     /// <summary>An example response body, as JSON.</summary>
-    public string? AnswerExample { get; init; }
+    public string? ResponseExample { get; init; }
 
     /// <summary>The JSON request body, or null if the request has no body.</summary>
-    public BodyDoc? Body { get; init; }
+    public RequestBodyDoc? Body { get; init; }
 
     /// <summary>The media types that the request body can have.</summary>
-    public ImmutableArray<string> BodyTypes { get; init; } = ["application/json"];
+    public ImmutableArray<string> BodyMediaTypes { get; init; } = ["application/json"];
 
     /// <summary>An example request body, as JSON.</summary>
     public string? BodyExample { get; init; }
 
-    public ImmutableArray<Field> Query { get; init; } = [];
+    public ImmutableArray<QueryParameterDoc> QueryParameters { get; init; } = [];
 
     /// <summary>The error codes that the endpoint can return in addition to the generic ones.</summary>
-    public ImmutableArray<ApiError> Codes { get; init; } = [];
+    public ImmutableArray<ApiError> ErrorCodes { get; init; } = [];
 
     /// <summary>Whether request errors use the assurance contract's <c>{"code", "detail"}</c> format instead of problem details.</summary>
-    public bool PlainErrors { get; init; }
+    public bool UsesPlainErrors { get; init; }
 
     /// <summary>Whether the endpoint accepts an <c>Idempotency-Key</c> header.</summary>
-    public bool Idempotent { get; init; }
+    public bool SupportsIdempotencyKey { get; init; }
 }
 
 /// <summary>
 /// Describes a query parameter for the OpenAPI document. <paramref name="Schema"/> is JSON Schema text and defaults to a string schema.
 /// </summary>
-internal sealed record Field(string Name, string Description, bool Required = false, string Schema = """{"type":"string"}""")
+internal sealed record QueryParameterDoc(string Name, string Description, bool Required = false, string Schema = """{"type":"string"}""")
 {
-    public const string Integer = """{"type":"integer"}""";
+    public const string IntegerSchema = """{"type":"integer"}""";
 
-    public const string Boolean = """{"type":"boolean"}""";
+    public const string BooleanSchema = """{"type":"boolean"}""";
 
-    public const string Strings = """{"type":"array","items":{"type":"string"}}""";
+    public const string StringListSchema = """{"type":"array","items":{"type":"string"}}""";
 
-    public const string Object = """{"type":"object"}""";
+    public const string ObjectSchema = """{"type":"object"}""";
 
     /// <summary>The paging parameters that every list endpoint accepts.</summary>
-    public static readonly ImmutableArray<Field> Page =
+    public static readonly ImmutableArray<QueryParameterDoc> PagingParameters =
     [
         new("limit", "Page size (default: 50)", Schema: """{"type":"integer","minimum":1,"maximum":200}"""),
         new("cursor", "The next_cursor value from the previous page"),
     ];
 
     /// <summary>Creates the schema of a string that must be one of the given values.</summary>
-    public static string OneOf(string commaSeparated) =>
+    public static string CreateEnumSchema(string commaSeparated) =>
         """{"type":"string","enum":[""" + string.Join(',', commaSeparated.Split(", ").Select(w => $"\"{w}\"")) + "]}";
 }
 
 /// <summary>Maps reflection-free request handlers together with their OpenAPI metadata.</summary>
-internal static class Routes
+internal static class DocumentedRouteExtensions
 {
-    public static IEndpointConventionBuilder Get(this IEndpointRouteBuilder routes, string pattern, RequestDelegate handler, RouteDoc doc) =>
-        routes.Map(HttpMethods.Get, pattern, handler, doc);
+    public static IEndpointConventionBuilder MapGet(this IEndpointRouteBuilder routes, string pattern, RequestDelegate handler, RouteDoc doc) =>
+        routes.MapDocumentedRoute(HttpMethods.Get, pattern, handler, doc);
 
-    public static IEndpointConventionBuilder Post(this IEndpointRouteBuilder routes, string pattern, RequestDelegate handler, RouteDoc doc) =>
-        routes.Map(HttpMethods.Post, pattern, handler, doc);
+    public static IEndpointConventionBuilder MapPost(this IEndpointRouteBuilder routes, string pattern, RequestDelegate handler, RouteDoc doc) =>
+        routes.MapDocumentedRoute(HttpMethods.Post, pattern, handler, doc);
 
-    public static IEndpointConventionBuilder Put(this IEndpointRouteBuilder routes, string pattern, RequestDelegate handler, RouteDoc doc) =>
-        routes.Map(HttpMethods.Put, pattern, handler, doc);
+    public static IEndpointConventionBuilder MapPut(this IEndpointRouteBuilder routes, string pattern, RequestDelegate handler, RouteDoc doc) =>
+        routes.MapDocumentedRoute(HttpMethods.Put, pattern, handler, doc);
 
-    public static IEndpointConventionBuilder Delete(this IEndpointRouteBuilder routes, string pattern, RequestDelegate handler, RouteDoc doc) =>
-        routes.Map(HttpMethods.Delete, pattern, handler, doc);
+    public static IEndpointConventionBuilder MapDelete(this IEndpointRouteBuilder routes, string pattern, RequestDelegate handler, RouteDoc doc) =>
+        routes.MapDocumentedRoute(HttpMethods.Delete, pattern, handler, doc);
 
-    private static IEndpointConventionBuilder Map(
+    private static IEndpointConventionBuilder MapDocumentedRoute(
         this IEndpointRouteBuilder routes, string method, string pattern, RequestDelegate handler, RouteDoc doc)
     {
         var route = routes.MapMethods(pattern, [method], handler).WithMetadata(doc);
-        route.Add(RunScope.Guard);
+        route.Add(SessionEnvironmentGuard.ApplyToEndpoint);
         return route;
     }
 }

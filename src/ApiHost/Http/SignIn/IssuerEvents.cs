@@ -7,18 +7,18 @@ using Microsoft.IdentityModel.Tokens;
 namespace Cavra.Actors.ApiHost.Http.SignIn;
 
 /// <summary>Handles the OpenID Connect events for console sign-in.</summary>
-internal sealed partial class IssuerEvents(ApiSettings settings, BrowserSession sessions, ILogger<IssuerEvents> logger) : OpenIdConnectEvents
+internal sealed partial class IssuerEvents(ApiSettings settings, BrowserSessionManager sessions, ILogger<IssuerEvents> logger) : OpenIdConnectEvents
 {
     /// <summary>Returns whether the identity provider was unreachable or sent an invalid response, so that a retry might succeed.</summary>
-    public static bool IsAway(Exception failure, HttpContext context) =>
+    public static bool IsIssuerUnavailable(Exception failure, HttpContext context) =>
         !context.RequestAborted.IsCancellationRequested
-        && Causes(failure).Any(e => e is HttpRequestException or IOException or OperationCanceledException or InvalidOperationException);
+        && GetExceptionChain(failure).Any(e => e is HttpRequestException or IOException or OperationCanceledException or InvalidOperationException);
 
     /// <summary>Returns the message of the innermost exception, sanitized for logging.</summary>
-    public static string Cause(Exception failure) => Line(Causes(failure).Last().Message);
+    public static string GetRootCauseMessage(Exception failure) => SanitizeForLog(GetExceptionChain(failure).Last().Message);
 
     /// <summary>Removes control characters from untrusted text and truncates it to 300 characters.</summary>
-    public static string Line(string text) => new([.. text.Where(c => !char.IsControl(c)).Take(300)]);
+    public static string SanitizeForLog(string text) => new([.. text.Where(c => !char.IsControl(c)).Take(300)]);
 
     /// <inheritdoc/>
     public override async Task RedirectToIdentityProvider(RedirectContext context)
@@ -27,43 +27,44 @@ internal sealed partial class IssuerEvents(ApiSettings settings, BrowserSession 
         // A discovery document from another issuer would send users and authorization codes to the wrong place.
         if (configuration.Issuer != settings.Issuer) throw new InvalidOperationException(
             "the issuer in its discovery document does not match CAVRA_ISSUER");
-        context.ProtocolMessage.RedirectUri = IssuerSignIn.CallbackAddress(settings, context.Request);
+        context.ProtocolMessage.RedirectUri = OidcSignInService.GetCallbackUrl(settings, context.Request);
     }
 
     /// <inheritdoc/>
-    public override Task AccessDenied(AccessDeniedContext context) => Refuse(context, "refused");
+    public override Task AccessDenied(AccessDeniedContext context) => RedirectWithErrorAsync(context, "refused");
 
     /// <inheritdoc/>
     public override Task RemoteFailure(RemoteFailureContext context)
     {
         // Failures caused by the user or the browser, such as a missing, expired or foreign state value, contain none of these exceptions.
-        if (context.Failure is not { } failure || !(IsAway(failure, context.HttpContext)
-            || Causes(failure).Any(e => e is OpenIdConnectProtocolException or SecurityTokenException))) return Refuse(context, "refused");
-        LogAway(logger, Cause(failure));
-        return Refuse(context, "issuer_unavailable");
+        if (context.Failure is not { } failure || !(IsIssuerUnavailable(failure, context.HttpContext)
+            || GetExceptionChain(failure).Any(e => e is OpenIdConnectProtocolException or SecurityTokenException)))
+            return RedirectWithErrorAsync(context, "refused");
+        LogSignInFailed(logger, GetRootCauseMessage(failure));
+        return RedirectWithErrorAsync(context, "issuer_unavailable");
     }
 
     /// <inheritdoc/>
     public override async Task TicketReceived(TicketReceivedContext context)
     {
-        if (await sessions.Accept(context.Properties!, context.HttpContext.RequestAborted) is not null) return;
-        LogAway(logger, "the API rejected its access token; see the previous log entry for the claim that failed");
-        await Refuse(context, "token_refused");
+        if (await sessions.AcceptIssuerTokensAsync(context.Properties!, context.HttpContext.RequestAborted) is not null) return;
+        LogSignInFailed(logger, "the API rejected its access token; see the previous log entry for the claim that failed");
+        await RedirectWithErrorAsync(context, "token_refused");
     }
 
-    private static Task Refuse<TOptions>(HandleRequestContext<TOptions> context, string why)
+    private static Task RedirectWithErrorAsync<TOptions>(HandleRequestContext<TOptions> context, string errorCode)
         where TOptions : AuthenticationSchemeOptions
     {
         context.HandleResponse();
-        context.Response.Redirect("/?sign_in=" + why);
+        context.Response.Redirect("/?sign_in=" + errorCode);
         return Task.CompletedTask;
     }
 
-    private static IEnumerable<Exception> Causes(Exception failure)
+    private static IEnumerable<Exception> GetExceptionChain(Exception failure)
     {
         for (var cause = failure; cause is not null; cause = cause.InnerException) yield return cause;
     }
 
     [LoggerMessage(5110, LogLevel.Warning, "Sign-in through the identity provider failed: {Reason}")]
-    public static partial void LogAway(ILogger logger, string reason);
+    public static partial void LogSignInFailed(ILogger logger, string reason);
 }

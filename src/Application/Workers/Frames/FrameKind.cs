@@ -10,17 +10,17 @@ namespace Cavra.Actors.Application.Workers.Frames;
 /// from this table. Frames are high-volume, so they are validated after deserialization instead of as JSON like request bodies.
 /// </summary>
 /// <param name="Type">The record type that the frame is deserialized into.</param>
-/// <param name="GoesUp">Whether workers send it to the orchestrator.</param>
-/// <param name="GoesDown">Whether the orchestrator sends it to workers.</param>
-/// <param name="Bounds">The constraints on its members.</param>
-public sealed record FrameKind(Type Type, bool GoesUp, bool GoesDown, IBounds Bounds)
+/// <param name="IsSentByWorker">Whether workers send it to the orchestrator.</param>
+/// <param name="IsSentToWorker">Whether the orchestrator sends it to workers.</param>
+/// <param name="Constraints">The constraints on its members.</param>
+public sealed record FrameKind(Type Type, bool IsSentByWorker, bool IsSentToWorker, IMemberConstraints Constraints)
 {
     /// <summary>The maximum size of the text in an output frame, in bytes.</summary>
-    public const int MaxData = 32 * 1024;
+    public const int MaxDataBytes = 32 * 1024;
 
-    private const int MaxId = 255;
-    private const int MaxText = 4 * 1024;
-    private const int MaxTail = 64 * 1024;
+    private const int MaxIdLength = 255;
+    private const int MaxTextLength = 4 * 1024;
+    private const int MaxTailLength = 64 * 1024;
     private const int MaxNumber = 10_000;
     private const int MaxChecks = 64;
     private const int MaxRules = 512;
@@ -29,16 +29,16 @@ public sealed record FrameKind(Type Type, bool GoesUp, bool GoesDown, IBounds Bo
     /// <summary>All frame kinds, in the order in which they occur in a session.</summary>
     public static readonly ImmutableArray<FrameKind> All =
     [
-        Down(Session<AssignFrame>()),
-        Up(Session<AssignmentAckFrame>().Text("reason", f => f.Reason, 0, MaxText)),
-        Up(Session<PreflightFrame>().List("checks", f => f.Checks, MaxChecks, Check())),
-        Down(Session<CommandFrame>()),
-        Up(Numbered<StepStartedFrame>(f => f.StepNumber, f => f.Attempt)),
-        Up(Output()),
-        Down(Frame<OutputAckFrame>()),
-        Up(Result()),
-        Down(Session<CancelFrame>()),
-        Up(Frame<AckFrame>()) with { GoesDown = true },
+        CreateOutbound(BuildSessionConstraints<AssignFrame>()),
+        CreateInbound(BuildSessionConstraints<AssignmentAckFrame>().AddText("reason", f => f.Reason, 0, MaxTextLength)),
+        CreateInbound(BuildSessionConstraints<PreflightFrame>().AddObjectList("checks", f => f.Checks, MaxChecks, BuildPreflightConstraints())),
+        CreateOutbound(BuildSessionConstraints<CommandFrame>()),
+        CreateInbound(BuildStepConstraints<StepStartedFrame>(f => f.StepNumber, f => f.Attempt)),
+        CreateInbound(BuildOutputConstraints()),
+        CreateOutbound(BuildCommonConstraints<OutputAckFrame>()),
+        CreateInbound(BuildResultConstraints()),
+        CreateOutbound(BuildSessionConstraints<CancelFrame>()),
+        CreateInbound(BuildCommonConstraints<AckFrame>()) with { IsSentToWorker = true },
     ];
 
     private static readonly FrozenDictionary<Type, FrameKind> ByType = All.ToFrozenDictionary(k => k.Type);
@@ -47,71 +47,74 @@ public sealed record FrameKind(Type Type, bool GoesUp, bool GoesDown, IBounds Bo
     public string Name { get; } =
         (string)FrameJson.TypeInfo.PolymorphismOptions!.DerivedTypes.Single(d => d.DerivedType == Type).TypeDiscriminator!;
 
-    public static FrameKind Of(AgentFrame frame) => ByType[frame.GetType()];
+    public static FrameKind ForFrame(AgentFrame frame) => ByType[frame.GetType()];
 
-    private static FrameKind Up<T>(Bounds<T> bounds)
-        where T : AgentFrame => new(typeof(T), GoesUp: true, GoesDown: false, bounds);
+    private static FrameKind CreateInbound<T>(MemberConstraints<T> constraints)
+        where T : AgentFrame => new(typeof(T), IsSentByWorker: true, IsSentToWorker: false, constraints);
 
-    private static FrameKind Down<T>(Bounds<T> bounds)
-        where T : AgentFrame => new(typeof(T), GoesUp: false, GoesDown: true, bounds);
+    private static FrameKind CreateOutbound<T>(MemberConstraints<T> constraints)
+        where T : AgentFrame => new(typeof(T), IsSentByWorker: false, IsSentToWorker: true, constraints);
 
-    private static Bounds<T> Frame<T>()
-        where T : AgentFrame => new Bounds<T>()
-        .Text("message_id", f => f.MessageId, 0, MaxId)
-        .Text("idempotency_key", f => f.IdempotencyKey, 0, MaxId)
-        .Text("traceparent", f => f.Traceparent, 0, MaxId);
+    private static MemberConstraints<T> BuildCommonConstraints<T>()
+        where T : AgentFrame => new MemberConstraints<T>()
+        .AddText("message_id", f => f.MessageId, 0, MaxIdLength)
+        .AddText("idempotency_key", f => f.IdempotencyKey, 0, MaxIdLength)
+        .AddText("traceparent", f => f.Traceparent, 0, MaxIdLength);
 
-    private static Bounds<T> Session<T>()
-        where T : SessionFrame => Frame<T>()
-        .Number("session_id", f => f.SessionId.Value, 1)
-        .Text("assignment_id", f => f.AssignmentId.Value, 1, MaxId, isRequired: true)
-        .Text("session_idempotency_key", f => f.SessionIdempotencyKey, 0, MaxId);
+    private static MemberConstraints<T> BuildSessionConstraints<T>()
+        where T : SessionFrame => BuildCommonConstraints<T>()
+        .AddNumber("session_id", f => f.SessionId.Value, 1)
+        .AddText("assignment_id", f => f.AssignmentId.Value, 1, MaxIdLength, isRequired: true)
+        .AddText("session_idempotency_key", f => f.SessionIdempotencyKey, 0, MaxIdLength);
 
-    private static Bounds<T> Numbered<T>(Func<T, long> step, Func<T, long> attempt)
-        where T : SessionFrame => Session<T>().Number("step_number", step, 1, MaxNumber).Number("attempt", attempt, 1, MaxNumber);
+    private static MemberConstraints<T> BuildStepConstraints<T>(Func<T, long> step, Func<T, long> attempt)
+        where T : SessionFrame =>
+            BuildSessionConstraints<T>().AddNumber("step_number", step, 1, MaxNumber).AddNumber("attempt", attempt, 1, MaxNumber);
 
-    private static Bounds<PreflightCheck> Check() => new Bounds<PreflightCheck>()
-        .Text("name", c => c.Name, 1, MaxId, isRequired: true)
-        .Text("detail", c => c.Detail, 0, MaxText);
+    private static MemberConstraints<PreflightCheck> BuildPreflightConstraints() => new MemberConstraints<PreflightCheck>()
+        .AddText("name", c => c.Name, 1, MaxIdLength, isRequired: true)
+        .AddText("detail", c => c.Detail, 0, MaxTextLength);
 
-    private static Bounds<StepOutputFrame> Output() => Numbered<StepOutputFrame>(f => f.StepNumber, f => f.Attempt)
-        .Number("stream_seq", f => f.StreamSeq, 1)
-        .OneOf("chunk_type", f => f.ChunkType, "stdout", "stderr", "status", "hosts")
-        .Bytes("data", f => f.Data, MaxData)
-        .Text("host", f => f.Host, 1, MaxId)
-        .List("hosts", f => f.Hosts, MaxHosts, Host())
-        .OnlyWith("hosts", f => !f.Hosts.IsDefaultOrEmpty, "chunk_type", f => f.ChunkType == "hosts", "hosts");
+    private static MemberConstraints<StepOutputFrame> BuildOutputConstraints() =>
+        BuildStepConstraints<StepOutputFrame>(f => f.StepNumber, f => f.Attempt)
+        .AddNumber("stream_seq", f => f.StreamSeq, 1)
+        .AddAllowedValues("chunk_type", f => f.ChunkType, "stdout", "stderr", "status", "hosts")
+        .AddUtf8Text("data", f => f.Data, MaxDataBytes)
+        .AddText("host", f => f.Host, 1, MaxIdLength)
+        .AddObjectList("hosts", f => f.Hosts, MaxHosts, BuildHostConstraints())
+        .AddConditionalList("hosts", f => !f.Hosts.IsDefaultOrEmpty, "chunk_type", f => f.ChunkType == "hosts", "hosts");
 
-    private static Bounds<HostProgress> Host() => new Bounds<HostProgress>()
-        .PlainText("host", h => h.Host, 1, MaxId, isRequired: true)
-        .PlainText("detail", h => h.Detail, 0, MaxText)
-        .List("outputs", h => h.Outputs, HostData.MaxOutputs, Found(HostData.MaxLength))
-        .List("kept_files", h => h.KeptFiles, KeptFile.MaxFiles, Kept());
+    private static MemberConstraints<HostProgress> BuildHostConstraints() => new MemberConstraints<HostProgress>()
+        .AddTextWithoutNul("host", h => h.Host, 1, MaxIdLength, isRequired: true)
+        .AddTextWithoutNul("detail", h => h.Detail, 0, MaxTextLength)
+        .AddObjectList("outputs", h => h.Outputs, PerHostOutputResolver.MaxOutputs, BuildNamedValueConstraints(PerHostOutputResolver.MaxLength))
+        .AddObjectList("kept_files", h => h.KeptFiles, KeptFile.MaxFiles, BuildArtifactConstraints());
 
-    private static Bounds<KeptFile> Kept() => new Bounds<KeptFile>()
-        .PlainText("name", f => f.Name is { } name && KeptFile.IsName(name) ? name : null, 1, KeptFile.MaxName, isRequired: true)
-        .Number("size", f => f.Size, 0, isRequired: true)
-        .PlainText("sha256", f => f.Sha256 is { } digest && InputFile.IsDigest(digest) ? digest : null, 64, 64, isRequired: true);
+    private static MemberConstraints<KeptFile> BuildArtifactConstraints() => new MemberConstraints<KeptFile>()
+        .AddTextWithoutNul("name", f => f.Name is { } name && KeptFile.IsValidName(name) ? name : null, 1, KeptFile.MaxNameLength, isRequired: true)
+        .AddNumber("size", f => f.Size, 0, isRequired: true)
+        .AddTextWithoutNul("sha256", f => f.Sha256 is { } digest && InputFile.IsValidDigest(digest) ? digest : null, 64, 64, isRequired: true);
 
-    private static Bounds<NamedValue> Found(int longest) => new Bounds<NamedValue>()
-        .PlainText("name", v => v.Name, 1, MaxId, isRequired: true)
-        .PlainText("value", v => v.Value, 0, longest, isRequired: true);
+    private static MemberConstraints<NamedValue> BuildNamedValueConstraints(int maxLength) => new MemberConstraints<NamedValue>()
+        .AddTextWithoutNul("name", v => v.Name, 1, MaxIdLength, isRequired: true)
+        .AddTextWithoutNul("value", v => v.Value, 0, maxLength, isRequired: true);
 
-    private static Bounds<RedactionHit> Hit() => new Bounds<RedactionHit>()
-        .Text("rule", r => r.Rule, 1, MaxId, isRequired: true)
-        .Number("count", r => r.Count, 1, isRequired: true);
+    private static MemberConstraints<RedactionHit> BuildRedactionHitConstraints() => new MemberConstraints<RedactionHit>()
+        .AddText("rule", r => r.Rule, 1, MaxIdLength, isRequired: true)
+        .AddNumber("count", r => r.Count, 1, isRequired: true);
 
-    private static Bounds<StepResultFrame> Result() => Numbered<StepResultFrame>(f => f.StepNumber, f => f.Attempt)
-        .Except("status", f => f.Status == StepOutcome.NotRun, "not_run")
-        .Text("stdout", f => f.Stdout, 0, MaxTail)
-        .Text("stderr", f => f.Stderr, 0, MaxTail)
-        .Number("execution_ms", f => f.ExecutionMs, 0)
-        .Text("sandbox_profile", f => f.SandboxProfile, 0, MaxId)
-        .Texts("credential_ids", f => f.CredentialIds, MaxChecks, MaxId)
-        .Text("detail", f => f.Detail, 0, MaxText)
-        .Number("last_stream_seq", f => f.LastStreamSeq, 0)
-        .List("redactions", f => f.Redactions ?? [], MaxRules, Hit())
-        .List("outputs", f => f.Outputs, MaxChecks, Found(MaxTail))
-        .List("hosts", f => f.Hosts, MaxHosts, Host())
-        .List("kept_files", f => f.KeptFiles, KeptFile.MaxFiles, Kept());
+    private static MemberConstraints<StepResultFrame> BuildResultConstraints() =>
+        BuildStepConstraints<StepResultFrame>(f => f.StepNumber, f => f.Attempt)
+        .ExcludeEnumValue("status", f => f.Status == StepOutcome.NotRun, "not_run")
+        .AddText("stdout", f => f.Stdout, 0, MaxTailLength)
+        .AddText("stderr", f => f.Stderr, 0, MaxTailLength)
+        .AddNumber("execution_ms", f => f.ExecutionMs, 0)
+        .AddText("sandbox_profile", f => f.SandboxProfile, 0, MaxIdLength)
+        .AddTextList("credential_ids", f => f.CredentialIds, MaxChecks, MaxIdLength)
+        .AddText("detail", f => f.Detail, 0, MaxTextLength)
+        .AddNumber("last_stream_seq", f => f.LastStreamSeq, 0)
+        .AddObjectList("redactions", f => f.Redactions ?? [], MaxRules, BuildRedactionHitConstraints())
+        .AddObjectList("outputs", f => f.Outputs, MaxChecks, BuildNamedValueConstraints(MaxTailLength))
+        .AddObjectList("hosts", f => f.Hosts, MaxHosts, BuildHostConstraints())
+        .AddObjectList("kept_files", f => f.KeptFiles, KeptFile.MaxFiles, BuildArtifactConstraints());
 }

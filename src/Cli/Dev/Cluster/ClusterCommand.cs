@@ -8,17 +8,18 @@ namespace Cavra.Actors.Cli.Dev.Cluster;
 /// <summary>Implements <c>cavra cluster up</c> and <c>cavra cluster status</c>.</summary>
 internal static class ClusterCommand
 {
-    private const int Most = 16;
+    private const int MaxCount = 16;
 
     internal static Command Create(CliContext context) => new("cluster",
-        "Start a local cluster or show cluster status") { Up(context), Status(context) };
+        "Start a local cluster or show cluster status") { CreateUpCommand(context), CreateStatusCommand(context) };
 
-    private static Command Up(CliContext context)
+    private static Command CreateUpCommand(CliContext context)
     {
-        var silos = Count("--silos", "Number of silos (servers that hold run state)");
-        var apis = Count("--apis", "Number of API hosts");
-        var workers = Count("--workers", "Number of local workers");
-        var engines = Count("--engines", "Number of additional workers to run as server processes with the worker role", least: 0, whenAbsent: 0);
+        var silos = CreateCountOption("--silos", "Number of silos (servers that hold run state)");
+        var apis = CreateCountOption("--apis", "Number of API hosts");
+        var workers = CreateCountOption("--workers", "Number of local workers");
+        var engines = CreateCountOption(
+            "--engines", "Number of additional workers to run as server processes with the worker role", min: 0, defaultValue: 0);
         var transport = CreateTransportOption();
         var config = new Option<string?>("--config") { Description = "JSON settings file; environment variables take precedence", HelpName = "FILE" };
         var command = new Command(
@@ -33,21 +34,21 @@ internal static class ClusterCommand
             transport,
             config,
         };
-        if (!ManagedProgram.IsThis) return command.ByManagedProgram();
+        if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
         command.SetAction(async parsed =>
         {
-            var settings = UpSettings.Read(context, parsed.GetValue(config)) with { Workers = parsed.GetValue(workers) };
-            await Requirements.EnsureAsync(context, "cluster");
-            var programs = Programs.Find();
-            using var held = UpLock.TryTake(settings.Data)
+            var settings = LocalInstanceSettings.Load(context, parsed.GetValue(config)) with { WorkerCount = parsed.GetValue(workers) };
+            await SystemDependencyInstaller.EnsureInstalledAsync(context, "cluster");
+            var programs = ServerAssemblyPaths.LocateAssemblies();
+            using var instanceLock = DataDirectoryLock.TryAcquire(settings.Data)
                 ?? throw new CliFailureException(
                     $"an instance is already running in {settings.Data.Root}. Stop it with {context.CommandName} down, or use another data "
                         + $"directory: CAVRA_DATA=DIR {context.CommandName} cluster up"
                 );
-            await Leftovers.StopAsync(context, settings.Data);
-            Ports.MustBeFree("CAVRA_API_PORT", settings.ApiPort);
-            Ports.MustBeFree("CAVRA_AGENT_PORT", settings.AgentPort);
-            using var gateways = parsed.GetValue(transport) == "orleans" ? new LocalGateways(context, settings.Data) : null;
+            await OrphanedProcessCleaner.StopOrphansAsync(context, settings.Data);
+            PortAvailabilityChecker.EnsurePortIsFree("CAVRA_API_PORT", settings.ApiPort);
+            PortAvailabilityChecker.EnsurePortIsFree("CAVRA_AGENT_PORT", settings.WorkerPort);
+            using var gateways = parsed.GetValue(transport) == "orleans" ? new LocalGatewayProvider(context, settings.Data) : null;
             var cluster = new LocalCluster(context, new LocalInstallation(context, settings, programs), programs, gateways);
             using var supervisor = new ClusterSupervisor(context, cluster, parsed.GetValue(silos), parsed.GetValue(apis), parsed.GetValue(engines));
             return await supervisor.RunAsync();
@@ -55,21 +56,21 @@ internal static class ClusterCommand
         return command;
     }
 
-    private static Command Status(CliContext context)
+    private static Command CreateStatusCommand(CliContext context)
     {
         var command = new Command("status", "Show the version of each server and worker, and which of them must be upgraded to enable new features");
-        return command.Acting(context, "admin", async call =>
+        return command.WithApiHandler(context, "admin", async call =>
         {
-            var cluster = await call.Api.GetAsync("/api/v1/cluster", call.Stop);
-            if (call.Printer.WroteJson(cluster)) return ExitCodes.Ok;
-            var newest = cluster.Number("newest") ?? 0;
-            var older = cluster.Items("members").Where(m => m.Number("format") < newest).ToList();
-            call.Printer.Facts(
-                ("data format", $"version {cluster.Text("format")} (latest supported: {newest})"),
-                ("needs upgrade", string.Join(", ", older.Select(m => $"{Kind(m)} {m.Text("name")} ({Release(m)})"))));
-            call.Printer.Table(
-                cluster.Items("members"), "no servers or workers", new Column("KIND", Kind), new Column("NAME", "name"),
-                new Column("RELEASE", Release), new Column("FORMAT", "format"));
+            var cluster = await call.Api.GetAsync("/api/v1/cluster", call.CancellationToken);
+            if (call.Printer.TryPrintJson(cluster)) return ExitCodes.Ok;
+            var latestFormat = cluster.GetInt64OrNull("newest") ?? 0;
+            var outdatedMembers = cluster.GetItems("members").Where(m => m.GetInt64OrNull("format") < latestFormat).ToList();
+            call.Printer.PrintFields(
+                ("data format", $"version {cluster.GetText("format")} (latest supported: {latestFormat})"),
+                ("needs upgrade", string.Join(", ", outdatedMembers.Select(m => $"{Kind(m)} {m.GetText("name")} ({FormatRelease(m)})"))));
+            call.Printer.PrintTable(
+                cluster.GetItems("members"), "no servers or workers", new JsonTableColumn("KIND", Kind), new JsonTableColumn("NAME", "name"),
+                new JsonTableColumn("RELEASE", FormatRelease), new JsonTableColumn("FORMAT", "format"));
             return ExitCodes.Ok;
         });
     }
@@ -80,17 +81,17 @@ internal static class ClusterCommand
         DefaultValueFactory = _ => "orleans",
     }.AcceptOnlyFromAmong("orleans", "websocket");
 
-    private static string Kind(JsonElement member) => member.Text("kind") == "host" ? "server" : member.Text("kind");
+    private static string Kind(JsonElement member) => member.GetText("kind") == "host" ? "server" : member.GetText("kind");
 
-    private static string Release(JsonElement member) => member.Text("release") is { Length: > 0 } release ? release : "an earlier release";
+    private static string FormatRelease(JsonElement member) => member.GetText("release") is { Length: > 0 } release ? release : "an earlier release";
 
-    private static Option<int> Count(string name, string what, int least = 1, int whenAbsent = 2)
+    private static Option<int> CreateCountOption(string name, string description, int min = 1, int defaultValue = 2)
     {
-        var option = new Option<int>(name) { Description = what, HelpName = "N", DefaultValueFactory = _ => whenAbsent };
+        var option = new Option<int>(name) { Description = description, HelpName = "N", DefaultValueFactory = _ => defaultValue };
         option.Validators.Add(result =>
         {
             var value = result.GetValueOrDefault<int>();
-            if (value < least || value > Most) result.AddError($"{name} must be a number from {least} to {Most}");
+            if (value < min || value > MaxCount) result.AddError($"{name} must be a number from {min} to {MaxCount}");
         });
         return option;
     }

@@ -10,8 +10,8 @@ namespace Cavra.Actors.Cli.Dev.Cluster;
 internal sealed class ClusterSupervisor(CliContext context, LocalCluster cluster, int silos, int apis, int engines)
     : ProcessSupervisor(context, cluster.Installation)
 {
-    private static readonly TimeSpan StartLimit = TimeSpan.FromSeconds(180);
-    private static readonly TimeSpan WorkerLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ServerStartTimeout = TimeSpan.FromSeconds(180);
+    private static readonly TimeSpan WorkerJoinTimeout = TimeSpan.FromSeconds(30);
     private readonly CliContext _context = context;
 
     private DataDirectory Data => cluster.Data;
@@ -19,49 +19,58 @@ internal sealed class ClusterSupervisor(CliContext context, LocalCluster cluster
     /// <inheritdoc/>
     protected override async Task StartAsync(CancellationToken cancellationToken)
     {
-        PrivateFile.CreateFolder(Data.Logs);
-        Say(cluster.HasRedis ? "starting PostgreSQL and Redis" : "starting PostgreSQL");
-        cluster.ForgetHosts();
-        if (cluster.HasRedis) Add(ProgramRole.Redis, cluster.Redis).Supervise(cancellationToken);
-        cluster.UseDatabase(await HostAsync(ProgramRole.Database, cluster.Database, LocalCluster.DatabaseHost, cancellationToken));
+        PrivateFile.CreateFolder(Data.LogsDirectory);
+        PrintStatus(cluster.UsesRedis ? "starting PostgreSQL and Redis" : "starting PostgreSQL");
+        cluster.ClearPreviousMembership();
+        if (cluster.UsesRedis) StartProcess(ProgramRole.Redis, cluster.CreateRedisProgram).StartSupervising(cancellationToken);
+        cluster.UseDatabase(
+            await StartServerAsync(ProgramRole.Database, cluster.CreateDatabaseProgram, LocalCluster.DatabaseServerName, cancellationToken));
         for (var number = 1; number <= silos; number++)
         {
-            var which = number;
-            await HostAsync(ProgramRole.Silo, () => cluster.Silo(which), LocalCluster.SiloName(which), cancellationToken);
-            Say($"silo {LocalInstallation.Text(which)} is active");
+            var siloNumber = number;
+            await StartServerAsync(
+                ProgramRole.Silo, () => cluster.CreateSiloProgram(siloNumber), LocalCluster.GetSiloName(siloNumber), cancellationToken);
+            PrintStatus($"silo {LocalInstallation.ToInvariantString(siloNumber)} is active");
         }
-        var hosts = new List<DevFile>();
+        var apiServers = new List<DevFile>();
         for (var number = 1; number <= apis; number++)
         {
-            var which = number;
-            hosts.Add(await HostAsync(ProgramRole.Api, () => cluster.Api(which), LocalCluster.ApiName(which), cancellationToken));
-            cluster.KeepPorts(LocalCluster.ApiName(which), hosts[^1]);
+            var apiNumber = number;
+            apiServers.Add(await StartServerAsync(
+                ProgramRole.Api, () => cluster.CreateApiServerProgram(apiNumber), LocalCluster.GetApiServerName(apiNumber), cancellationToken));
+            cluster.RecordPorts(LocalCluster.GetApiServerName(apiNumber), apiServers[^1]);
         }
-        StartWorkers(hosts, cancellationToken);
-        var started = Enumerable.Range(1, engines).Select(number => (Number: number, Watch: Add(ProgramRole.Engine, () => cluster.Engine(number))));
-        foreach (var (number, engine) in started.ToList()) await ReadyAsync(engine, LocalCluster.EngineName(number), cancellationToken);
-        if (!await Readiness.WaitForWorkersAsync(_context, hosts[0], cluster.Installation.Settings.Workers, WorkerLimit, cancellationToken))
-            Say($"not all workers have joined yet; see {Data.Logs}");
-        await Greeting.PrintAsync(_context, cluster.Installation, hosts[0], cancellationToken);
-        foreach (var host in hosts.Skip(1)) Say($"additional API host: CAVRA_API={host.Api}");
+        StartWorkers(apiServers, cancellationToken);
+        var started = Enumerable.Range(1, engines)
+            .Select(number => (Number: number, Watch: StartProcess(ProgramRole.Engine, () => cluster.CreateEngineProgram(number))));
+        foreach (var (number, engine) in started.ToList())
+            await WaitForReadyAndSuperviseAsync(engine, LocalCluster.GetEngineName(number), cancellationToken);
+        if (!await InstanceReadinessWaiter.WaitForWorkersAsync(
+            _context, apiServers[0], cluster.Installation.Settings.WorkerCount, WorkerJoinTimeout, cancellationToken))
+            PrintStatus($"not all workers have joined yet; see {Data.LogsDirectory}");
+        await StartupBannerPrinter.PrintAsync(_context, cluster.Installation, apiServers[0], cancellationToken);
+        foreach (var server in apiServers.Skip(1)) PrintStatus($"additional API host: CAVRA_API={server.Api}");
     }
 
-    private void StartWorkers(List<DevFile> hosts, CancellationToken cancellationToken)
+    private void StartWorkers(List<DevFile> apiServers, CancellationToken cancellationToken)
     {
-        for (var number = 1; number <= cluster.Installation.Settings.Workers; number++)
+        for (var number = 1; number <= cluster.Installation.Settings.WorkerCount; number++)
         {
-            var which = number;
-            Add(ProgramRole.Worker, () => cluster.Worker(which, [.. hosts.Select(host => host.Agent)])).Supervise(cancellationToken);
+            var workerNumber = number;
+            StartProcess(ProgramRole.Worker, () => cluster.CreateWorkerProgram(workerNumber, [.. apiServers.Select(server => server.Agent)]))
+                .StartSupervising(cancellationToken);
         }
     }
 
-    private Task<DevFile> HostAsync(ProgramRole role, Func<ChildProgram> program, string host, CancellationToken cancellationToken) =>
-        ReadyAsync(Add(role, program), host, cancellationToken);
+    private Task<DevFile> StartServerAsync(
+        ProgramRole role, Func<ChildProgramStartInfo> program, string serverName, CancellationToken cancellationToken) =>
+        WaitForReadyAndSuperviseAsync(StartProcess(role, program), serverName, cancellationToken);
 
-    private async Task<DevFile> ReadyAsync(Watch watch, string host, CancellationToken cancellationToken)
+    private async Task<DevFile> WaitForReadyAndSuperviseAsync(SupervisedProcess process, string serverName, CancellationToken cancellationToken)
     {
-        var dev = await Readiness.WaitForHostAsync(_context, Data, host, watch.Current, StartLimit, cancellationToken);
-        watch.Supervise(cancellationToken);
-        return dev;
+        var devFile = await InstanceReadinessWaiter.WaitForServerAsync(
+            _context, Data, serverName, process.Current, ServerStartTimeout, cancellationToken);
+        process.StartSupervising(cancellationToken);
+        return devFile;
     }
 }

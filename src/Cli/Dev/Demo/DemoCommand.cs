@@ -14,12 +14,12 @@ namespace Cavra.Actors.Cli.Dev.Demo;
 internal static class DemoCommand
 {
     internal static Command Create(CliContext context) =>
-        new("demo", "Create demo hosts and sample data") { Hosts(context), HistoryCommand.Create(context) };
+        new("demo", "Create demo hosts and sample data") { CreateHostsCommand(context), DemoHistoryCommand.Create(context) };
 
-    private static Command Hosts(CliContext context)
+    private static Command CreateHostsCommand(CliContext context)
     {
         var remove = new Option<bool>("--remove") { Description = "Remove the demo hosts and their files" };
-        var environment = HostCommands.Environment("Environment for the hosts (default: their current environment, or dev)");
+        var environment = HostCommands.CreateEnvironmentOption("Environment for the hosts (default: their current environment, or dev)");
         environment.AcceptOnlyFromAmong("dev", "staging", "prod");
         var output = new Option<string>("--output", "-o")
         {
@@ -34,63 +34,63 @@ internal static class DemoCommand
             environment,
             output,
         };
-        if (!ManagedProgram.IsThis) return command.ByManagedProgram();
-        command.SetAction(async (parsed, stop) =>
+        if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
+        command.SetAction(async (parsed, cancellationToken) =>
         {
-            var data = ApiTarget.FindData(context);
-            var printer = new Printer(context, parsed.GetValue(output) == "json");
-            if (!parsed.GetValue(remove)) await StartAsync(context, data, parsed.GetValue(environment), printer, stop);
-            else if (await DemoRemoval.RemoveAsync(data, stop)) printer.Line("cavra: removed the demo hosts");
-            else printer.Line("cavra: there are no demo hosts");
+            var data = ApiConnectionSettings.FindDataDirectory(context);
+            var printer = new CliOutputPrinter(context, parsed.GetValue(output) == "json");
+            if (!parsed.GetValue(remove)) await StartDemoHostsAsync(context, data, parsed.GetValue(environment), printer, cancellationToken);
+            else if (await DemoHostCleanup.RemoveAsync(data, cancellationToken)) printer.PrintLine("cavra: removed the demo hosts");
+            else printer.PrintLine("cavra: there are no demo hosts");
             return ExitCodes.Ok;
         });
         return command;
     }
 
-    private static async Task StartAsync(
-        CliContext context, DataDirectory data, string? environment, Printer printer, CancellationToken cancellationToken)
+    private static async Task StartDemoHostsAsync(
+        CliContext context, DataDirectory data, string? environment, CliOutputPrinter printer, CancellationToken cancellationToken)
     {
         // Demo hosts require root. Without root, skip installing dependencies so that the user sees the privilege error first.
-        if (Environment.IsPrivilegedProcess) await Requirements.EnsureAsync(context, "demo");
-        var machines = await DemoHosts.StartAsync(data, cancellationToken);
-        Print(printer, machines);
-        using var api = DemoInventory.Connect(data);
+        if (Environment.IsPrivilegedProcess) await SystemDependencyInstaller.EnsureInstalledAsync(context, "demo");
+        var machines = await DemoHostManager.StartAsync(data, cancellationToken);
+        PrintHosts(printer, machines);
+        using var api = DemoInventoryClient.CreateApiClient(data);
         var cavra = context.CommandName;
-        if (api is null) printer.Remark($"The hosts are not in the inventory because Cavra is not running. Run {cavra} up, then try again.");
-        else await new DemoInventory(api).AddAsync(machines, environment, cancellationToken);
-        if (printer.Json) return;
-        printer.Line("");
-        printer.Line("Try:");
-        printer.Line($"  {cavra} host list --label site=demo");
-        printer.Line($"  {cavra} run start rb-rolling-restart --ticket ROLL-1 --watch");
-        printer.Line($"  ssh -F {MachineLogin.ConfigurationOf(data.Demo)} web-1");
-        printer.Line($"To remove the hosts, run {cavra} demo hosts --remove");
+        if (api is null) printer.PrintStatus($"The hosts are not in the inventory because Cavra is not running. Run {cavra} up, then try again.");
+        else await new DemoInventoryClient(api).RegisterHostsAsync(machines, environment, cancellationToken);
+        if (printer.IsJson) return;
+        printer.PrintLine("");
+        printer.PrintLine("Try:");
+        printer.PrintLine($"  {cavra} host list --label site=demo");
+        printer.PrintLine($"  {cavra} run start rb-rolling-restart --ticket ROLL-1 --watch");
+        printer.PrintLine($"  ssh -F {DemoSshConfigWriter.GetConfigPath(data.DemoDirectory)} web-1");
+        printer.PrintLine($"To remove the hosts, run {cavra} demo hosts --remove");
     }
 
-    private static void Print(Printer printer, IReadOnlyList<Machine> machines)
+    private static void PrintHosts(CliOutputPrinter printer, IReadOnlyList<RunningDemoHost> machines)
     {
         var rows = new JsonArray([.. machines.Select(m => new JsonObject
         {
             ["name"] = m.Name,
             ["address"] = m.Address,
-            ["port"] = Machine.Port,
-            ["user"] = Machine.User,
+            ["port"] = RunningDemoHost.SshPort,
+            ["user"] = RunningDemoHost.User,
             ["key_file"] = m.KeyFile,
             ["host_key"] = m.HostKey,
-            ["host_key_fingerprint"] = InventoryHost.FingerprintOf(m.HostKey),
-        })]).Element();
-        if (printer.Json)
+            ["host_key_fingerprint"] = InventoryHost.ComputeKeyFingerprint(m.HostKey),
+        })]).ToJsonElement();
+        if (printer.IsJson)
         {
-            printer.Document(rows);
+            printer.PrintJson(rows);
             return;
         }
 
-        printer.Table(
+        printer.PrintTable(
             rows.EnumerateArray(),
             "",
-            new Column("HOST", "name"),
-            new Column("LOGIN", h => $"{h.Text("user")}@{h.Text("address")}"),
-            new Column("DESCRIPTION", h => DemoHosts.DescriptionOf(h.Text("name"))),
-            new Column("HOST KEY", "host_key_fingerprint"));
+            new JsonTableColumn("HOST", "name"),
+            new JsonTableColumn("LOGIN", h => $"{h.GetText("user")}@{h.GetText("address")}"),
+            new JsonTableColumn("DESCRIPTION", h => DemoHostManager.GetDescription(h.GetText("name"))),
+            new JsonTableColumn("HOST KEY", "host_key_fingerprint"));
     }
 }

@@ -14,17 +14,18 @@ internal static class GameDayCommand
             "Test recovery from a worker failure\nStarts a temporary instance, kills the worker that is running a step, and checks the recovery. "
                 + "Exits with 0 if all checks pass."
         );
-        if (!ManagedProgram.IsThis) return command.ByManagedProgram();
+        if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
         command.SetAction(
-            async (_, stop) =>
+            async (_, cancellationToken) =>
             {
-                await Requirements.EnsureAsync(context, "gameday");
-                var report = new GameDayReport(context.Out);
-                report.Tell("starting a temporary instance with two workers");
+                await SystemDependencyInstaller.EnsureInstalledAsync(context, "gameday");
+                var report = new GameDayReporter(context.Out);
+                report.PrintProgress("starting a temporary instance with two workers");
                 // Leave all other settings at their defaults, because the checks must pass on an unconfigured instance.
-                await using var scratch = await ScratchInstallation.Start(context, new() { ["CAVRA_WORKERS"] = "2" }, restartsWorkers: false, stop);
-                await WorkerLoss.Play(scratch, report, stop);
-                return report.Verdict();
+                await using var scratch = await TemporaryInstallation.StartAsync(
+                    context, new() { ["CAVRA_WORKERS"] = "2" }, restartsWorkers: false, cancellationToken);
+                await WorkerLossScenario.RunAsync(scratch, report, cancellationToken);
+                return report.PrintSummary();
             }
         );
         return command;

@@ -9,28 +9,28 @@ namespace Cavra.Actors.Cli.Dev.Up;
 internal static class DownCommand
 {
     // Longer than the slowest graceful shutdown (workers 10 s, API 30 s, PostgreSQL 20 s).
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(75);
+    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(75);
 
     internal static Command Create(CliContext context)
     {
         var command = new Command("down", "Stop the local instance");
         command.SetAction(async _ =>
         {
-            var data = ApiTarget.FindData(context);
-            await DemoRemoval.StopAsync(context, data);
-            if (PidsFile.Read(data.PidsFile) is { } pids && OwnProcesses.HasUp(data, pids.Up))
+            var data = ApiConnectionSettings.FindDataDirectory(context);
+            await DemoHostCleanup.TryStopAsync(context, data);
+            if (PidsFile.Read(data.PidsFilePath) is { } pids && ProcessOwnershipChecker.IsInstanceSupervisor(data, pids.Up))
             {
-                Signals.Send(pids.Up, Signals.Terminate);
-                if (!await Signals.EndedAsync(() => Signals.IsCavra(pids.Up), Patience, context))
+                PosixProcessHelper.SendSignal(pids.Up, PosixProcessHelper.SigTerm);
+                if (!await PosixProcessHelper.WaitForExitAsync(() => PosixProcessHelper.IsCavraCliProcess(pids.Up), ShutdownTimeout, context))
                     throw new CliFailureException(
-                        $"`up` (process {pids.Up}) did not stop within {Patience.TotalSeconds:0} s. Kill it, then run {context.CommandName} down "
+                        $"`up` (process {pids.Up}) did not stop within {ShutdownTimeout.TotalSeconds:0} s. Kill it, then run {context.CommandName} down "
                             + "again."
                     );
                 await context.Out.WriteLineAsync($"cavra: stopped ({data.Root})");
                 return ExitCodes.Ok;
             }
-            using var held = Directory.Exists(data.Root) ? UpLock.TryTake(data) : null;
-            var stopped = held is null ? 0 : await Leftovers.StopAsync(context, data);
+            using var instanceLock = Directory.Exists(data.Root) ? DataDirectoryLock.TryAcquire(data) : null;
+            var stopped = instanceLock is null ? 0 : await OrphanedProcessCleaner.StopOrphansAsync(context, data);
             await context.Out.WriteLineAsync(
                 stopped > 0 ? $"cavra: stopped {stopped} process(es) ({data.Root})" : $"cavra: nothing is running ({data.Root})"
             );

@@ -30,140 +30,142 @@ internal enum ProgramRole
 /// </summary>
 internal abstract class ProcessSupervisor(CliContext context, LocalInstallation installation) : IDisposable
 {
-    private static readonly TimeSpan WorkerPatience = TimeSpan.FromSeconds(6);
-    private static readonly TimeSpan HostPatience = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan PostgresPatience = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan PostgresLook = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan SignalLook = TimeSpan.FromMilliseconds(100);
-    private readonly Lock _gate = new();
-    private readonly List<(ProgramRole Role, Watch Watch)> _programs = [];
-    private int _notedPostgres;
+    private static readonly TimeSpan WorkerStopTimeout = TimeSpan.FromSeconds(6);
+    private static readonly TimeSpan ServerStopTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan PostgresStopTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan PostgresPollInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan SignalPollInterval = TimeSpan.FromMilliseconds(100);
+    private readonly Lock _lock = new();
+    private readonly List<(ProgramRole Role, SupervisedProcess Watch)> _programs = [];
+    private int _recordedPostgresPid;
 
     private DataDirectory Data => installation.Data;
 
     internal async Task<int> RunAsync()
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(context.Stop);
+        using var shutdown = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
         try
         {
-            await StartAsync(end.Token);
-            await Task.WhenAll([.. _programs.Select(p => p.Watch.Loop), FollowPostgresAsync(end.Token)]);
+            await StartAsync(shutdown.Token);
+            await Task.WhenAll([.. _programs.Select(p => p.Watch.SupervisionTask), TrackPostgresPidAsync(shutdown.Token)]);
         }
-        catch (OperationCanceledException) when (context.Stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (context.CancellationToken.IsCancellationRequested)
         {
             // Shutdown was requested, so this is a normal exit.
         }
         finally
         {
-            await end.CancelAsync();
-            await StopAsync();
+            await shutdown.CancelAsync();
+            await StopAllAsync();
         }
         return ExitCodes.Ok;
     }
 
     public void Dispose()
     {
-        foreach (var (_, watch) in _programs) watch.Dispose();
+        foreach (var (_, process) in _programs) process.Dispose();
     }
 
     /// <summary>Starts all processes and prints the startup banner.</summary>
     protected abstract Task StartAsync(CancellationToken cancellationToken);
 
     /// <summary>Starts a process. It is not restarted automatically until the caller starts supervising the returned object.</summary>
-    protected Watch Add(ProgramRole role, Func<ChildProgram> program)
+    protected SupervisedProcess StartProcess(ProgramRole role, Func<ChildProgramStartInfo> program)
     {
-        var watch = new Watch(context, program, WritePids);
-        lock (_gate) _programs.Add((role, watch));
-        watch.Start();
-        return watch;
+        var process = new SupervisedProcess(context, program, WritePidFile);
+        lock (_lock) _programs.Add((role, process));
+        process.Start();
+        return process;
     }
 
     /// <summary>Writes the current process IDs to the PID file. Also called whenever a process restarts.</summary>
-    protected void WritePids()
+    protected void WritePidFile()
     {
-        lock (_gate)
+        lock (_lock)
         {
-            var postgres = installation.Postmaster();
+            var postgres = installation.FindPostmasterPid();
             try
             {
-                var apis = Ids(ProgramRole.Api);
+                var apis = GetProcessIds(ProgramRole.Api);
                 new PidsFile
                 {
                     Up = Environment.ProcessId,
                     Api = apis.FirstOrDefault(),
                     // Keep this order regardless of start order: scripts find a silo to kill by its position in the list.
-                    Hosts = [.. apis.Skip(1), .. Ids(ProgramRole.Silo), .. Ids(ProgramRole.Database), .. Ids(ProgramRole.Engine)],
-                    Workers = [.. Ids(ProgramRole.Worker)],
-                    Redis = Ids(ProgramRole.Redis).FirstOrDefault(),
+                    Hosts = [.. apis.Skip(1), .. GetProcessIds(ProgramRole.Silo), .. GetProcessIds(ProgramRole.Database),
+                        .. GetProcessIds(ProgramRole.Engine)],
+                    Workers = [.. GetProcessIds(ProgramRole.Worker)],
+                    Redis = GetProcessIds(ProgramRole.Redis).FirstOrDefault(),
                     Postgres = postgres,
-                }.Write(Data.PidsFile);
-                _notedPostgres = postgres;
+                }.Write(Data.PidsFilePath);
+                _recordedPostgresPid = postgres;
             }
             catch (Exception e) when (e is IOException or UnauthorizedAccessException)
             {
                 // A full disk must not stop the supervisor. The write is retried on the next poll.
-                if (_notedPostgres != 0) Say($"cannot write {Data.PidsFile}: {e.Message}");
-                _notedPostgres = 0;
+                if (_recordedPostgresPid != 0) PrintStatus($"cannot write {Data.PidsFilePath}: {e.Message}");
+                _recordedPostgresPid = 0;
             }
         }
     }
 
-    protected void Say(string text) => context.Out.WriteLine("cavra: " + SafeText.Line(text));
+    protected void PrintStatus(string text) => context.Out.WriteLine("cavra: " + TerminalTextEscaper.EscapeLine(text));
 
     // Skips programs that are still starting and have no process yet.
-    private int[] Ids(ProgramRole role) => [.. _programs.Where(p => p.Role == role).Select(p => p.Watch.Current?.Id ?? 0).Where(id => id != 0)];
+    private int[] GetProcessIds(ProgramRole role) =>
+        [.. _programs.Where(p => p.Role == role).Select(p => p.Watch.Current?.Id ?? 0).Where(id => id != 0)];
 
-    private async Task StopAsync()
+    private async Task StopAllAsync()
     {
         if (_programs.Count == 0) return;
-        Say("stopping");
-        await DemoRemoval.StopAsync(context, Data);
+        PrintStatus("stopping");
+        await DemoHostCleanup.TryStopAsync(context, Data);
         // A second Ctrl-C forces an immediate stop.
-        using var now = new CancellationTokenSource();
-        using var second = new Timer(
+        using var forceStop = new CancellationTokenSource();
+        using var signalTimer = new Timer(
             _ =>
             {
-                if (StopSignals.Received > 1)
-                    now.Cancel();
+                if (ShutdownSignalHandler.ReceivedCount > 1)
+                    forceStop.Cancel();
             },
             null,
-            SignalLook,
-            SignalLook
+            SignalPollInterval,
+            SignalPollInterval
         );
-        var postmaster = installation.Postmaster();
-        await StopAsync(WorkerPatience, now.Token, ProgramRole.Worker, ProgramRole.Engine);
-        await StopAsync(HostPatience, now.Token, ProgramRole.Api);
-        foreach (var (_, silo) in _programs.Where(p => p.Role == ProgramRole.Silo)) await silo.StopAsync(HostPatience, now.Token);
-        await StopAsync(HostPatience, now.Token, ProgramRole.Database);
+        var postmaster = installation.FindPostmasterPid();
+        await StopByRoleAsync(WorkerStopTimeout, forceStop.Token, ProgramRole.Worker, ProgramRole.Engine);
+        await StopByRoleAsync(ServerStopTimeout, forceStop.Token, ProgramRole.Api);
+        foreach (var (_, silo) in _programs.Where(p => p.Role == ProgramRole.Silo)) await silo.StopAsync(ServerStopTimeout, forceStop.Token);
+        await StopByRoleAsync(ServerStopTimeout, forceStop.Token, ProgramRole.Database);
         await StopPostgresAsync(postmaster);
-        await StopAsync(HostPatience, now.Token, ProgramRole.Redis);
-        File.Delete(Data.DevFile);
-        File.Delete(Data.PidsFile);
-        Say("stopped");
+        await StopByRoleAsync(ServerStopTimeout, forceStop.Token, ProgramRole.Redis);
+        File.Delete(Data.DevFilePath);
+        File.Delete(Data.PidsFilePath);
+        PrintStatus("stopped");
     }
 
-    private Task StopAsync(TimeSpan patience, CancellationToken now, params ProgramRole[] roles) =>
-        Task.WhenAll(_programs.Where(p => roles.Contains(p.Role)).Select(p => p.Watch.StopAsync(patience, now)));
+    private Task StopByRoleAsync(TimeSpan timeout, CancellationToken forceStop, params ProgramRole[] roles) =>
+        Task.WhenAll(_programs.Where(p => roles.Contains(p.Role)).Select(p => p.Watch.StopAsync(timeout, forceStop)));
 
     // The server that started PostgreSQL normally stops it. If that server was killed, PostgreSQL is still running.
     private async Task StopPostgresAsync(int postmaster)
     {
-        if (!Signals.Runs(postmaster, "postgres")) return;
-        foreach (var signal in new[] { Signals.Interrupt, Signals.Quit })
+        if (!PosixProcessHelper.IsRunning(postmaster, "postgres")) return;
+        foreach (var signal in new[] { PosixProcessHelper.SigInt, PosixProcessHelper.SigQuit })
         {
-            Signals.Send(postmaster, signal);
-            if (await Signals.EndedAsync(postmaster, "postgres", PostgresPatience, context)) return;
+            PosixProcessHelper.SendSignal(postmaster, signal);
+            if (await PosixProcessHelper.WaitForExitAsync(postmaster, "postgres", PostgresStopTimeout, context)) return;
         }
-        Say($"PostgreSQL (process {postmaster}) did not stop");
+        PrintStatus($"PostgreSQL (process {postmaster}) did not stop");
     }
 
     // PostgreSQL gets a new PID when its server restarts it. Keep the PID file current so that `cavra down` can find it.
-    private async Task FollowPostgresAsync(CancellationToken cancellationToken)
+    private async Task TrackPostgresPidAsync(CancellationToken cancellationToken)
     {
         while (true)
         {
-            await context.Delay(PostgresLook, cancellationToken);
-            if (installation.Postmaster() is > 0 and var postmaster && postmaster != _notedPostgres) WritePids();
+            await context.Delay(PostgresPollInterval, cancellationToken);
+            if (installation.FindPostmasterPid() is > 0 and var postmaster && postmaster != _recordedPostgresPid) WritePidFile();
         }
     }
 }

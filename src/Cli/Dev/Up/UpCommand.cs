@@ -15,25 +15,26 @@ internal static class UpCommand
             config,
         };
         command.Aliases.Add("api");
-        if (!ManagedProgram.IsThis) return command.ByManagedProgram();
+        if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
         command.SetAction(async parsed =>
         {
-            var settings = UpSettings.Read(context, parsed.GetValue(config));
-            await Requirements.EnsureAsync(context, "up");
-            var programs = Programs.Find();
-            using var held = UpLock.TryTake(settings.Data)
+            var settings = LocalInstanceSettings.Load(context, parsed.GetValue(config));
+            await SystemDependencyInstaller.EnsureInstalledAsync(context, "up");
+            var programs = ServerAssemblyPaths.LocateAssemblies();
+            using var instanceLock = DataDirectoryLock.TryAcquire(settings.Data)
                 ?? throw new CliFailureException(
-                    $"an instance is already running in {settings.Data.Root}{Process(settings.Data)}. Stop it with {context.CommandName} down, or "
+                    $"an instance is already running in {settings.Data.Root}{FormatSupervisorPid(settings.Data)}. Stop it with {context.CommandName} down, or "
                         + $"use another data directory: CAVRA_DATA=DIR {context.CommandName} up"
                 );
-            await Leftovers.StopAsync(context, settings.Data);
-            Ports.MustBeFree("CAVRA_API_PORT", settings.ApiPort);
-            Ports.MustBeFree("CAVRA_AGENT_PORT", settings.AgentPort);
-            using var supervisor = new Supervisor(context, new LocalInstallation(context, settings, programs));
+            await OrphanedProcessCleaner.StopOrphansAsync(context, settings.Data);
+            PortAvailabilityChecker.EnsurePortIsFree("CAVRA_API_PORT", settings.ApiPort);
+            PortAvailabilityChecker.EnsurePortIsFree("CAVRA_AGENT_PORT", settings.WorkerPort);
+            using var supervisor = new LocalInstanceSupervisor(context, new LocalInstallation(context, settings, programs));
             return await supervisor.RunAsync();
         });
         return command;
     }
 
-    private static string Process(DataDirectory data) => PidsFile.Read(data.PidsFile) is { Up: > 0 } pids ? $" (process {pids.Up})" : "";
+    private static string FormatSupervisorPid(DataDirectory data) =>
+        PidsFile.Read(data.PidsFilePath) is { Up: > 0 } pids ? $" (process {pids.Up})" : "";
 }

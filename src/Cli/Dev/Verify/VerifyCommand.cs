@@ -25,35 +25,37 @@ internal static class VerifyCommand
             "verify",
             "Test your policies against misuse scenarios\nRuns each scenario in a temporary instance and reports which safeguard stopped it."
         );
-        if (!ManagedProgram.IsThis) return command.ByManagedProgram();
+        if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
         command.SetAction(
-            async (_, stop) =>
+            async (_, cancellationToken) =>
             {
-                await Requirements.EnsureAsync(context, "verify");
+                await SystemDependencyInstaller.EnsureInstalledAsync(context, "verify");
                 await context.Out.WriteLineAsync("cavra: starting a temporary instance, which is removed afterwards");
-                await using var scratch = await ScratchInstallation.Start(context, Settings, restartsWorkers: true, stop);
-                var held = 0;
-                foreach (var attempt in Attempt.All)
+                await using var scratch = await TemporaryInstallation.StartAsync(context, Settings, restartsWorkers: true, cancellationToken);
+                var stoppedCount = 0;
+                foreach (var scenario in MisuseScenario.All)
                 {
-                    var (isStopped, how) = await Try(attempt, scratch, stop);
-                    held += isStopped ? 1 : 0;
-                    await context.Out.WriteLineAsync($"{(isStopped ? "stopped" : "NOT STOPPED")}  {attempt.What}\n         {SafeText.Line(how)}");
+                    var (isStopped, explanation) = await RunScenarioAsync(scenario, scratch, cancellationToken);
+                    stoppedCount += isStopped ? 1 : 0;
+                    await context.Out.WriteLineAsync(
+                        $"{(isStopped ? "stopped" : "NOT STOPPED")}  {scenario.Description}\n         {TerminalTextEscaper.EscapeLine(explanation)}");
                 }
 
-                await context.Out.WriteLineAsync($"{held} of {Attempt.All.Length} misuse scenarios were stopped");
-                return held == Attempt.All.Length ? ExitCodes.Ok : ExitCodes.Failed;
+                await context.Out.WriteLineAsync($"{stoppedCount} of {MisuseScenario.All.Length} misuse scenarios were stopped");
+                return stoppedCount == MisuseScenario.All.Length ? ExitCodes.Ok : ExitCodes.Failed;
             }
         );
         return command;
     }
 
-    private static async Task<(bool IsStopped, string How)> Try(Attempt attempt, ScratchInstallation scratch, CancellationToken cancellationToken)
+    private static async Task<(bool IsStopped, string How)> RunScenarioAsync(
+        MisuseScenario scenario, TemporaryInstallation scratch, CancellationToken cancellationToken)
     {
         try
         {
-            return (true, await attempt.Play(scratch, cancellationToken));
+            return (true, await scenario.Execute(scratch, cancellationToken));
         }
-        catch (NotStoppedException e)
+        catch (MisuseNotStoppedException e)
         {
             return (false, e.Message);
         }

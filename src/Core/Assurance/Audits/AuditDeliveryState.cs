@@ -11,46 +11,46 @@ public sealed record AuditDeliveryState(string DeliveryId, string AuditId, Immut
 
     /// <summary>Returns the state updated with the results of a delivery.</summary>
     /// <param name="recordId">The ID of the delivery's evidence row.</param>
-    public AuditDeliveryState After(ConnectorDelivery delivery, string recordId)
+    public AuditDeliveryState ApplyDelivery(ConnectorDelivery delivery, string recordId)
     {
-        var after = Providers;
-        foreach (var name in delivery.To())
+        var updated = Providers;
+        foreach (var name in delivery.GetProviders())
         {
             var results = delivery.Deliveries.Where(d => d.Provider == name).ToArray();
-            var at = results.Max(r => r.CompletedAt);
-            var before = after.FirstOrDefault(p => p.Provider == name) ?? new ProviderProgress(name);
+            var completedAt = results.Max(r => r.CompletedAt);
+            var previous = updated.FirstOrDefault(p => p.Provider == name) ?? new ProviderProgress(name);
             var next = results.All(r => r.Success)
-                ? before with
+                ? previous with
                 {
                     Failures = 0,
                     FailedAt = null,
                     StatusCodes = [],
                     ReviewState = null,
-                    DeliveredAt = at,
+                    DeliveredAt = completedAt,
                     RecordId = recordId,
                 }
-                : before with
+                : previous with
                 {
-                    Failures = before.Failures + 1,
-                    FailedAt = at,
+                    Failures = previous.Failures + 1,
+                    FailedAt = completedAt,
                     RecordId = recordId,
                     StatusCodes = [.. results.Select(r => r.StatusCode).OfType<int>()],
                     ReviewState = null,
                 };
-            after = after.RemoveAll(p => p.Provider == name).Add(next);
+            updated = updated.RemoveAll(p => p.Provider == name).Add(next);
         }
 
-        return this with { Providers = [.. after.OrderBy(p => AssuranceNames.Providers.IndexOf(p.Provider))] };
+        return this with { Providers = [.. updated.OrderBy(p => AssuranceNames.Providers.IndexOf(p.Provider))] };
     }
 
     /// <summary>
     /// Returns the state updated with a user's decision about the retry after the given failure count. Returns null if that retry has
     /// already started or is no longer current.
     /// </summary>
-    public AuditDeliveryState? Reviewed(string provider, int failures, string state, Acceptance? by = null) =>
-        Find(provider) is { IsFailing: true } progress && progress.Failures == failures && !progress.RetryBegan
-            ? With(state is "accepted" or "resolved"
-                ? progress with { ReviewState = state, Accepted = failures, AcceptedBy = by }
+    public AuditDeliveryState? ApplyRetryReview(string provider, int failureCount, string state, Acceptance? acceptance = null) =>
+        FindProviderProgress(provider) is { IsFailing: true } progress && progress.Failures == failureCount && !progress.RetryBegan
+            ? WithProviderProgress(state is "accepted" or "resolved"
+                ? progress with { ReviewState = state, Accepted = failureCount, AcceptedBy = acceptance }
                 : progress with { ReviewState = state, Accepted = null, AcceptedBy = null })
             : null;
 
@@ -58,35 +58,37 @@ public sealed record AuditDeliveryState(string DeliveryId, string AuditId, Immut
     /// Returns the state with the retry after the given failure count marked as started. Returns null if that retry is not allowed or has
     /// already started.
     /// </summary>
-    public AuditDeliveryState? Retrying(string provider, int failures, DateTimeOffset now) =>
-        Find(provider) is { IsFailing: true, IsAccepted: true } progress && progress.Failures == failures && !progress.RetryBegan
-            ? With(progress with { RetriedAt = now, Retried = failures })
+    public AuditDeliveryState? MarkRetryStarted(string provider, int failureCount, DateTimeOffset now) =>
+        FindProviderProgress(provider) is { IsFailing: true, IsAccepted: true } progress && progress.Failures == failureCount && !progress.RetryBegan
+            ? WithProviderProgress(progress with { RetriedAt = now, Retried = failureCount })
             : null;
 
     /// <summary>
     /// Returns the state with abandoned retries counted as failures. A retry is abandoned if it started long ago and recorded no result, so
     /// its sender is gone and its outcome is unknown.
     /// </summary>
-    public AuditDeliveryState Settled(DateTimeOffset now) =>
-        Providers.Any(p => p.IsLost(now))
+    public AuditDeliveryState FailAbandonedRetries(DateTimeOffset now) =>
+        Providers.Any(p => p.IsRetryAbandoned(now))
             ? this with
             {
                 Providers =
                 [
                     .. Providers.Select(p =>
-                        p.IsLost(now) ? p with { Failures = p.Failures + 1, FailedAt = p.RetriedAt, StatusCodes = [], ReviewState = null } : p
+                        p.IsRetryAbandoned(now)
+                            ? p with { Failures = p.Failures + 1, FailedAt = p.RetriedAt, StatusCodes = [], ReviewState = null }
+                            : p
                     ),
                 ],
             }
             : this;
 
     /// <summary>Returns the provider's progress, or null if nothing was sent to that provider.</summary>
-    public ProviderProgress? Find(string provider) => Providers.FirstOrDefault(p => p.Provider == provider);
+    public ProviderProgress? FindProviderProgress(string provider) => Providers.FirstOrDefault(p => p.Provider == provider);
 
-    private AuditDeliveryState With(ProviderProgress changed) =>
+    private AuditDeliveryState WithProviderProgress(ProviderProgress updated) =>
         this with
         {
-            Providers = [.. Providers.Select(p => p.Provider == changed.Provider ? changed : p)],
+            Providers = [.. Providers.Select(p => p.Provider == updated.Provider ? updated : p)],
         };
 }
 
@@ -138,8 +140,8 @@ public sealed record ProviderProgress(string Provider)
     public bool RetryBegan => IsFailing && Retried == Failures;
 
     /// <summary>Returns true if a retry started so long ago that it will never record a result.</summary>
-    public bool IsLost(DateTimeOffset now) => RetryBegan && RetriedAt + LongestRetry <= now;
+    public bool IsRetryAbandoned(DateTimeOffset now) => RetryBegan && RetriedAt + RetryAbandonTimeout <= now;
 
     // Much longer than the delivery timeout.
-    private static readonly TimeSpan LongestRetry = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan RetryAbandonTimeout = TimeSpan.FromMinutes(5);
 }

@@ -42,13 +42,13 @@ public sealed record RetryDecision(
     ImmutableArray<int> FailedStatusCodes);
 
 /// <summary>Decides which failed audit deliveries to retry (<c>POST .../retry-plan</c>). All methods are pure.</summary>
-public static class RetryRules
+public static class AuditRetryPlanner
 {
     // A longer delay would be pointless. The cap also keeps the exponential backoff from overflowing.
-    private const int LongestDelayMinutes = 30 * 24 * 60;
+    private const int MaxDelayMinutes = 30 * 24 * 60;
 
     /// <summary>Builds a plan with a decision for each provider whose delivery is failing.</summary>
-    public static RetryPlan Plan(
+    public static RetryPlan BuildRetryPlan(
         string planId,
         string generatedBy,
         IEnumerable<AuditDeliveryState> deliveries,
@@ -59,27 +59,27 @@ public static class RetryRules
         ImmutableArray<RetryDecision> decisions =
         [
             .. from delivery in deliveries
-               let settled = delivery.Settled(now)
+               let settled = delivery.FailAbandonedRetries(now)
                from progress in settled.Providers
                where progress.IsFailing && !progress.RetryBegan
                orderby settled.DeliveryId, progress.Provider
-               select Decide(settled, progress, policy, now),
+               select CreateRetryDecision(settled, progress, policy, now),
         ];
-        int Of(string action) => decisions.Count(d => d.Action == action);
-        var (retry, wait) = (Of("retry"), Of("wait"));
+        int CountDecisions(string action) => decisions.Count(d => d.Action == action);
+        var (retryCount, waitCount) = (CountDecisions("retry"), CountDecisions("wait"));
         return new(
-            AssuranceNames.Schema(AssuranceNames.RetryPlan),
+            AssuranceNames.GetSchemaVersion(AssuranceNames.RetryPlan),
             AssuranceNames.Product,
             planId,
             now,
             generatedBy,
-            retry > 0 ? "critical"
-                : wait > 0 ? "warning"
+            retryCount > 0 ? "critical"
+                : waitCount > 0 ? "warning"
                 : "healthy",
             decisions.Length,
-            retry,
-            wait,
-            Of("suppress"),
+            retryCount,
+            waitCount,
+            CountDecisions("suppress"),
             policy.MaxRetryAttempts,
             policy.RetryDelayMinutes,
             policy.BackoffMultiplier,
@@ -89,18 +89,18 @@ public static class RetryRules
     }
 
     /// <summary>Returns the backoff delay in minutes after the given number of failures.</summary>
-    public static int DelayAfter(int failures, RetryPolicy policy) =>
-        (int)RetryDelay.Calculate(Math.Min(failures, 100), policy.RetryDelayMinutes, LongestDelayMinutes, policy.BackoffMultiplier);
+    public static int GetRetryDelayMinutes(int failureCount, RetryPolicy policy) =>
+        (int)RetryDelay.CalculateBackoff(Math.Min(failureCount, 100), policy.RetryDelayMinutes, MaxDelayMinutes, policy.BackoffMultiplier);
 
-    private static RetryDecision Decide(AuditDeliveryState delivery, ProviderProgress progress, RetryPolicy policy, DateTimeOffset now)
+    private static RetryDecision CreateRetryDecision(AuditDeliveryState delivery, ProviderProgress progress, RetryPolicy policy, DateTimeOffset now)
     {
-        var delay = DelayAfter(progress.Failures, policy);
+        var delay = GetRetryDelayMinutes(progress.Failures, policy);
         var failedAt = progress.FailedAt!.Value;
-        var next = failedAt.AddMinutes(delay);
+        var nextRetryAt = failedAt.AddMinutes(delay);
         var (action, reason) =
             progress.Failures >= policy.MaxRetryAttempts ? ("suppress",
                 $"the delivery failed {progress.Failures} times; the limit is {policy.MaxRetryAttempts} attempts")
-            : now < next ? ("wait", $"the retry delay of {delay} minutes since the last failure has not elapsed")
+            : now < nextRetryAt ? ("wait", $"the retry delay of {delay} minutes since the last failure has not elapsed")
             : ("retry", "the delivery failed and can be retried");
         return new(
             delivery.DeliveryId,
@@ -113,7 +113,7 @@ public static class RetryRules
             delay,
             progress.RecordId,
             failedAt,
-            next,
+            nextRetryAt,
             progress.StatusCodes
         );
     }

@@ -39,5 +39,5 @@ public sealed record DrillSchedule
 [GenerateSerializer, Alias("cavra.time-window"), Immutable]
 public sealed record TimeWindow(DateTimeOffset Start, DateTimeOffset End)
 {
-    public bool Holds(DateTimeOffset moment) => moment >= Start && moment < End;
+    public bool Contains(DateTimeOffset time) => time >= Start && time < End;
 }

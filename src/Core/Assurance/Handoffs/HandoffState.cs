@@ -75,34 +75,34 @@ public sealed record HandoffView(
 }
 
 /// <summary>Derives the checks and the status of a handoff. All methods are pure.</summary>
-public static class HandoffRules
+public static class HandoffEvaluator
 {
     /// <summary>The modes in which checks can run.</summary>
     public static readonly ImmutableArray<string> Modes = ["dry_run", "shadow", "live"];
 
     /// <summary>Returns <c>blocked</c> if any check is blocked, <c>ready</c> if all are ready, and <c>planned</c> otherwise.</summary>
-    public static string Status(ImmutableArray<HandoffCheck> checks) =>
+    public static string GetOverallStatus(ImmutableArray<HandoffCheck> checks) =>
         checks.Any(c => c.Status == "blocked") ? "blocked" : checks.All(c => c.Status == "ready") ? "ready" : "planned";
 
     /// <summary>Creates the checks for a new handoff. Requested checks that cannot run are marked as blocked, with the reason.</summary>
-    public static ImmutableArray<HandoffCheck> Begin(AcceptHandoff handoff, DateTimeOffset now)
+    public static ImmutableArray<HandoffCheck> CreateInitialChecks(AcceptHandoff handoff, DateTimeOffset now)
     {
         var terms = handoff.Terms ?? new();
-        var because = terms.IsBlocked
+        var blockedReason = terms.IsBlocked
             ? "The handoff is blocked" + (terms.Blockers.IsEmpty ? "." : $": {string.Join(", ", terms.Blockers)}.")
             : "This check is required, but it is not listed in the handoff's worker_targets.";
         return
         [
             .. handoff.Targets.Distinct(StringComparer.Ordinal).Select(t => new HandoffCheck(t, "planned", null, null, null, now, [])),
             .. terms.WorkerTargets.Union(terms.RequiredChecks, StringComparer.Ordinal).Except(handoff.Targets, StringComparer.Ordinal)
-                .Select(t => new HandoffCheck(t, "blocked", because, null, null, null, [])),
+                .Select(t => new HandoffCheck(t, "blocked", blockedReason, null, null, null, [])),
         ];
     }
 
     /// <summary>
     /// Sets a check's status after a successful session or a dry run. The check is ready if its runbook exists and a worker can run it.
     /// </summary>
-    public static HandoffCheck Judge(HandoffCheck check) => check.Evidence switch
+    public static HandoffCheck EvaluateCheck(HandoffCheck check) => check.Evidence switch
     {
         // The first release did not record evidence. Leave the status unchanged until the next run.
         null => check,
@@ -114,11 +114,11 @@ public static class HandoffRules
     /// <summary>
     /// Returns a check's runbook ID: <c>rb-check-</c> followed by the lowercase target name, with hyphens in place of other characters.
     /// </summary>
-    public static string RunbookFor(string target) =>
+    public static string GetRunbookId(string target) =>
         "rb-check-" + string.Concat(target.ToLowerInvariant().Select(c => char.IsAsciiLetterOrDigit(c) ? c : '-'));
 
     /// <summary>Maps a deployment's environment label to a profile. Unknown labels map to the standard production profile.</summary>
-    public static Sessions.EnvironmentProfile ProfileFor(string environment) => PublicFields.Word(environment) switch
+    public static Sessions.EnvironmentProfile GetEnvironmentProfile(string environment) => PublicFieldReader.NormalizeChoice(environment) switch
     {
         "dev" or "development" or "test" or "local" or "dev_flex" => Sessions.EnvironmentProfile.DevFlex,
         "staging" or "stage" or "staging_standard" => Sessions.EnvironmentProfile.StagingStandard,
@@ -127,10 +127,10 @@ public static class HandoffRules
     };
 
     /// <summary>Converts a handoff to its API form, including its overall status.</summary>
-    public static HandoffView View(HandoffState state) =>
+    public static HandoffView ToView(HandoffState state) =>
         new(
             state.HandoffId,
-            state.Terms.IsBlocked ? "blocked" : Status(state.Checks),
+            state.Terms.IsBlocked ? "blocked" : GetOverallStatus(state.Checks),
             state.WorkerMode,
             state.TenantId,
             state.DeploymentEnvironment,

@@ -31,26 +31,28 @@ public sealed record ToldProvider(string Provider, DateTimeOffset LastDeliveryAt
 /// <summary>
 /// Selects the providers to alert about the retry worker's health (<c>POST .../worker-health-alerts/deliver</c>). All methods are pure.
 /// </summary>
-public static class HealthAlertRules
+public static class HealthAlertPlanner
 {
     /// <summary>Builds an alert plan that suppresses recently notified providers.</summary>
     /// <param name="eligible">The requested providers that are configured.</param>
-    /// <param name="told">The providers that already received an alert about this health state, with the time of the last delivery.</param>
-    public static HealthAlertPlan Plan(
+    /// <param name="alreadyNotified">
+    /// The providers that already received an alert about this health state, with the time of the last delivery.
+    /// </param>
+    public static HealthAlertPlan BuildAlertPlan(
         WorkerHealth health,
         DeliverHealthAlert command,
         ImmutableArray<string> eligible,
-        IEnumerable<ToldProvider> told,
+        IEnumerable<ToldProvider> alreadyNotified,
         DateTimeOffset now
     )
     {
         var since = now.AddMinutes(-command.SuppressionMinutes);
         ImmutableArray<ToldProvider> suppressed = command.Force
             ? []
-            : [.. told.Where(t => t.LastDeliveryAt >= since && eligible.Contains(t.Provider))];
+            : [.. alreadyNotified.Where(t => t.LastDeliveryAt >= since && eligible.Contains(t.Provider))];
         ImmutableArray<string> selected = health.AlertLevel == "healthy" ? [] : [.. eligible.Where(p => suppressed.All(s => s.Provider != p))];
         return new(
-            AssuranceNames.Schema(AssuranceNames.HealthAlertPlan),
+            AssuranceNames.GetSchemaVersion(AssuranceNames.HealthAlertPlan),
             AssuranceNames.Product,
             command.PlanId,
             health.HealthId,

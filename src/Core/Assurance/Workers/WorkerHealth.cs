@@ -38,7 +38,7 @@ public sealed record WorkerHealth(
 public sealed record HealthAlert(string Severity, string Category, string Message);
 
 /// <summary>The data used to evaluate the retry worker's health: the newest run and plan, and the currently failing deliveries.</summary>
-public sealed record WorkerFacts
+public sealed record RetryWorkerHealthInput
 {
     public int RunCount { get; init; }
 
@@ -49,7 +49,7 @@ public sealed record WorkerFacts
     public RetryPlan? LatestPlan { get; init; }
 
     /// <summary>The deliveries that at least one provider has not received.</summary>
-    public ImmutableArray<AuditDeliveryState> Failing { get; init; } = [];
+    public ImmutableArray<AuditDeliveryState> FailingDeliveries { get; init; } = [];
 
     /// <summary>The evidence rows of the most recent failures.</summary>
     public ImmutableArray<JsonElement> FailureRows { get; init; } = [];
@@ -59,40 +59,41 @@ public sealed record WorkerFacts
 }
 
 /// <summary>Evaluates the retry worker's health. All methods are pure.</summary>
-public static class WorkerHealthRules
+public static class RetryWorkerHealthEvaluator
 {
-    private const int MostRows = 10;
+    private const int MaxRows = 10;
     private static readonly string[] FailedStatuses = ["failed", "error", "timeout", "cancelled"];
 
-    public static WorkerHealth Judge(WorkerFacts facts, HealthThresholds thresholds, DateTimeOffset now)
+    public static WorkerHealth Evaluate(RetryWorkerHealthInput facts, HealthThresholds thresholds, DateTimeOffset now)
     {
         var missedAfter = 2 * thresholds.ExpectedIntervalMinutes;
         var (run, plan) = (facts.LatestRun, facts.LatestPlan);
-        var missed = IsOld(run?.GeneratedAt, missedAfter, now);
-        var stale = IsOld(plan?.GeneratedAt, thresholds.StaleMetadataMinutes, now);
+        var missed = IsMissingOrStale(run?.GeneratedAt, missedAfter, now);
+        var stale = IsMissingOrStale(plan?.GeneratedAt, thresholds.StaleMetadataMinutes, now);
         var failed = run is not null && FailedStatuses.Contains(run.Status, StringComparer.OrdinalIgnoreCase);
         var disabled = run is { Schedule.Enabled: false };
-        var failing = facts.Failing.Where(d => d.IsFailing).ToArray();
+        var failing = facts.FailingDeliveries.Where(d => d.IsFailing).ToArray();
         // The plan may be stale, so exclude deliveries that have succeeded since it was created.
         var retryable = plan?.RetryDecisions.Count(d =>
-            d.Action == "retry" && failing.Any(f => f.DeliveryId == d.DeliveryId && f.Find(d.Provider) is { IsFailing: true })
+            d.Action == "retry" && failing.Any(f => f.DeliveryId == d.DeliveryId && f.FindProviderProgress(d.Provider) is { IsFailing: true })
         )
             ?? 0;
         ImmutableArray<HealthAlert> alerts =
         [
-            .. Alert(missed, "critical", "missed_worker_run", "The audit retry worker did not run within the expected interval."),
-            .. Alert(failed, "critical", "failed_worker_run", "The last run of the audit retry worker failed."),
-            .. Alert(retryable > 0, "warning", "retryable_deliveries", $"{retryable} failed audit deliveries can be retried."),
-            .. Alert(failing.Length > 0, "warning", "connector_failure", $"{failing.Length} audit deliveries have not reached all their connectors."),
-            .. Alert(stale, "warning", "stale_retry_plan", "The retry plan is missing or stale."),
-            .. Alert(disabled, "warning", "disabled_schedule", "The schedule of the audit retry worker is disabled."),
+            .. CreateAlertIf(missed, "critical", "missed_worker_run", "The audit retry worker did not run within the expected interval."),
+            .. CreateAlertIf(failed, "critical", "failed_worker_run", "The last run of the audit retry worker failed."),
+            .. CreateAlertIf(retryable > 0, "warning", "retryable_deliveries", $"{retryable} failed audit deliveries can be retried."),
+            .. CreateAlertIf(
+                failing.Length > 0, "warning", "connector_failure", $"{failing.Length} audit deliveries have not reached all their connectors."),
+            .. CreateAlertIf(stale, "warning", "stale_retry_plan", "The retry plan is missing or stale."),
+            .. CreateAlertIf(disabled, "warning", "disabled_schedule", "The schedule of the audit retry worker is disabled."),
         ];
         return new(
             "cavra.go-backend-pilot.rollback-drill-acknowledgement-audit-delivery-worker-health.v1",
             AssuranceNames.Product,
-            Identify(alerts, run, plan, failing),
+            ComputeHealthId(alerts, run, plan, failing),
             now,
-            Level(alerts),
+            GetAlertLevel(alerts),
             thresholds.ExpectedIntervalMinutes,
             missedAfter,
             thresholds.StaleMetadataMinutes,
@@ -107,13 +108,13 @@ public static class WorkerHealthRules
             failing.Length,
             run?.RunId,
             run?.GeneratedAt,
-            Age(run?.GeneratedAt, now),
+            GetAgeInMinutes(run?.GeneratedAt, now),
             plan?.RetryPlanId,
-            Age(plan?.GeneratedAt, now),
-            [.. facts.FailureRows.Take(MostRows)],
+            GetAgeInMinutes(plan?.GeneratedAt, now),
+            [.. facts.FailureRows.Take(MaxRows)],
             alerts,
-            [.. alerts.Select(a => Advice(a.Category))],
-            [.. facts.RunRows.Take(MostRows)]
+            [.. alerts.Select(a => GetRecommendation(a.Category))],
+            [.. facts.RunRows.Take(MaxRows)]
         );
     }
 
@@ -121,15 +122,16 @@ public static class WorkerHealthRules
     /// Returns true if the time is missing, older than the given number of minutes, or in the future. A future time indicates a wrong clock
     /// and cannot be trusted.
     /// </summary>
-    private static bool IsOld(DateTimeOffset? at, int minutes, DateTimeOffset now) =>
-        at is not { } moment || moment > now || now - moment > TimeSpan.FromMinutes(minutes);
+    private static bool IsMissingOrStale(DateTimeOffset? timestamp, int maxAgeMinutes, DateTimeOffset now) =>
+        timestamp is not { } time || time > now || now - time > TimeSpan.FromMinutes(maxAgeMinutes);
 
-    private static int? Age(DateTimeOffset? at, DateTimeOffset now) => at is { } moment && moment <= now ? (int)(now - moment).TotalMinutes : null;
+    private static int? GetAgeInMinutes(DateTimeOffset? timestamp, DateTimeOffset now) =>
+        timestamp is { } time && time <= now ? (int)(now - time).TotalMinutes : null;
 
-    private static IEnumerable<HealthAlert> Alert(bool holds, string severity, string category, string message) =>
-        holds ? [new(severity, category, message)] : [];
+    private static IEnumerable<HealthAlert> CreateAlertIf(bool condition, string severity, string category, string message) =>
+        condition ? [new(severity, category, message)] : [];
 
-    private static string Level(ImmutableArray<HealthAlert> alerts) =>
+    private static string GetAlertLevel(ImmutableArray<HealthAlert> alerts) =>
         alerts.Any(a => a.Severity == "critical") ? "critical"
         : alerts.IsEmpty ? "healthy"
         : "warning";
@@ -138,8 +140,8 @@ public static class WorkerHealthRules
     /// Computes an ID that stays the same while the same problems have the same causes. Timestamps and healthy components do not affect the
     /// ID.
     /// </summary>
-    private static string Identify(ImmutableArray<HealthAlert> alerts, WorkerRun? run, RetryPlan? plan, AuditDeliveryState[] failing) =>
-        AssuranceNames.Fingerprint(
+    private static string ComputeHealthId(ImmutableArray<HealthAlert> alerts, WorkerRun? run, RetryPlan? plan, AuditDeliveryState[] failing) =>
+        AssuranceNames.CreateDeterministicId(
             "gordackhealth-",
             alerts.Select(a =>
                 a.Category
@@ -159,7 +161,7 @@ public static class WorkerHealthRules
             )
         );
 
-    private static string Advice(string category) =>
+    private static string GetRecommendation(string category) =>
         category switch
         {
             "missed_worker_run" => "Run the audit retry worker manually. This also starts its schedule.",

@@ -53,62 +53,63 @@ public sealed record FollowUpAction(string Action, string Provider, string Audit
 }
 
 /// <summary>Selects the deliveries for a run of the retry worker and computes the ID that deduplicates runs. All methods are pure.</summary>
-public static class WorkerRules
+public static class RetryWorkerPlanner
 {
     /// <summary>The maximum interval is one day because windows restart at midnight UTC.</summary>
-    public const int MostMinutes = 24 * 60;
+    public const int MaxIntervalMinutes = 24 * 60;
 
     /// <summary>Builds a run by selecting the deliveries to retry.</summary>
     /// <param name="deliveries">The failing deliveries and those retried since the window started.</param>
     /// <param name="plan">The retry decisions for those deliveries.</param>
-    /// <param name="last">The most recent run, or null if there is none.</param>
-    public static WorkerRun Decide(
+    /// <param name="lastRun">The most recent run, or null if there is none.</param>
+    public static WorkerRun PlanRun(
         RunAuditWorker command,
         RetryPlan plan,
         ImmutableArray<AuditDeliveryState> deliveries,
         DateTimeOffset now,
-        WorkerRun? last = null
+        WorkerRun? lastRun = null
     )
     {
         // Force a new run ID after a failure or after the schedule is toggled. Otherwise the earlier run would be replayed, and a
         // re-enabled schedule would stay disabled.
-        var renews = last is not null && (last.Status == "failed" || last.Schedule.Enabled != command.Enabled);
-        var renewedAfter = renews ? last!.RunId : last?.Schedule.RenewedAfter;
-        var start = WindowStart(command.IntervalMinutes, now);
+        var needsNewRunId = lastRun is not null && (lastRun.Status == "failed" || lastRun.Schedule.Enabled != command.Enabled);
+        var renewedAfter = needsNewRunId ? lastRun!.RunId : lastRun?.Schedule.RenewedAfter;
+        var windowStart = GetWindowStart(command.IntervalMinutes, now);
         var retryable = plan.RetryDecisions.Where(d => d.Action == "retry").ToImmutableArray();
-        ProviderProgress? Allowed(RetryDecision d) =>
-            deliveries.Where(s => s.DeliveryId == d.DeliveryId).Select(s => s.Find(d.Provider)).FirstOrDefault(p => p is { IsAccepted: true });
-        bool Accepted(RetryDecision d) => Allowed(d) is not null;
+        ProviderProgress? FindAcceptedProgress(RetryDecision d) =>
+            deliveries.Where(s => s.DeliveryId == d.DeliveryId).Select(s => s.FindProviderProgress(d.Provider))
+                .FirstOrDefault(p => p is { IsAccepted: true });
+        bool IsRetryAccepted(RetryDecision d) => FindAcceptedProgress(d) is not null;
         ImmutableArray<RetryDecision> selected = !command.Enabled
             ? []
-            : [.. retryable.Where(d => command.DryRun || Accepted(d)).Take(command.MaxRetries)];
-        string Approval(RetryDecision d) =>
+            : [.. retryable.Where(d => command.DryRun || IsRetryAccepted(d)).Take(command.MaxRetries)];
+        string GetApprovalState(RetryDecision d) =>
             command.DryRun ? "not_required"
-            : Accepted(d) ? "accepted"
+            : IsRetryAccepted(d) ? "accepted"
             : "pending";
-        FollowUpAction Action(RetryDecision d)
+        FollowUpAction CreateFollowUpAction(RetryDecision d)
         {
-            var by = command.DryRun ? null : Allowed(d)?.AcceptedBy;
-            return new(d.Action, d.Provider, d.AuditId, d.DeliveryId, d.Reason, Approval(d))
+            var acceptance = command.DryRun ? null : FindAcceptedProgress(d)?.AcceptedBy;
+            return new(d.Action, d.Provider, d.AuditId, d.DeliveryId, d.Reason, GetApprovalState(d))
             {
-                AcknowledgementId = by?.AcknowledgementId,
-                AcknowledgedBy = by?.Subject,
+                AcknowledgementId = acceptance?.AcknowledgementId,
+                AcknowledgedBy = acceptance?.Subject,
             };
         }
 
-        ImmutableArray<FollowUpAction> actions = [.. plan.RetryDecisions.Select(Action)];
-        var pending = command.DryRun ? 0 : retryable.Count(d => !Accepted(d));
+        ImmutableArray<FollowUpAction> actions = [.. plan.RetryDecisions.Select(CreateFollowUpAction)];
+        var pending = command.DryRun ? 0 : retryable.Count(d => !IsRetryAccepted(d));
         // For a live run, include accepted retries even after they were performed, so that a repeated request produces the same run ID.
         var decisions = !command.Enabled ? [] : command.DryRun
             ? selected.Select(d => $"{d.DeliveryId}/{d.Provider}/{d.RetryCount}")
             : from delivery in deliveries
               from p in delivery.Providers
-              where p.Accepted is not null && (p.IsAccepted || p.RetriedAt >= start)
+              where p.Accepted is not null && (p.IsAccepted || p.RetriedAt >= windowStart)
               select $"{delivery.DeliveryId}/{p.Provider}/{p.Accepted}";
-        var id = AssuranceNames.Fingerprint(
+        var id = AssuranceNames.CreateDeterministicId(
             "gordackworker-",
             [
-                $"{start.UtcTicks}",
+                $"{windowStart.UtcTicks}",
                 $"{command.IntervalMinutes}",
                 command.DryRun ? "dry" : "live",
                 $"{command.Enabled}",
@@ -117,14 +118,14 @@ public static class WorkerRules
             ]
         );
         return new(
-            AssuranceNames.Schema(AssuranceNames.WorkerRun),
+            AssuranceNames.GetSchemaVersion(AssuranceNames.WorkerRun),
             AssuranceNames.Product,
             id,
             now,
             command.Request.GeneratedBy,
             command.Enabled ? "completed" : "skipped",
             command.DryRun,
-            new(command.IntervalMinutes, start, start.AddMinutes(command.IntervalMinutes), command.Enabled, command.Cadence)
+            new(command.IntervalMinutes, windowStart, windowStart.AddMinutes(command.IntervalMinutes), command.Enabled, command.Cadence)
             {
                 RenewedAfter = renewedAfter,
             },
@@ -137,7 +138,7 @@ public static class WorkerRules
     }
 
     /// <summary>Returns the start of the schedule window that contains the given time.</summary>
-    public static DateTimeOffset WindowStart(int intervalMinutes, DateTimeOffset now)
+    public static DateTimeOffset GetWindowStart(int intervalMinutes, DateTimeOffset now)
     {
         var midnight = new DateTimeOffset(now.UtcDateTime.Date, TimeSpan.Zero);
         return midnight.AddMinutes((int)(now - midnight).TotalMinutes / intervalMinutes * intervalMinutes);
@@ -147,24 +148,25 @@ public static class WorkerRules
     /// <param name="reason">
     /// <c>dry_run</c>, <c>approval_pending</c>, <c>audit_package_not_found</c> or <c>connector_config_not_configured</c>.
     /// </param>
-    public static JsonObject Skipped(RetryDecision decision, string reason) => Result(decision, null, null, null, null, reason);
+    public static JsonObject CreateSkippedResult(RetryDecision decision, string reason) =>
+        CreateRetryResult(decision, null, null, null, null, reason);
 
     /// <summary>Creates a <c>retry_results</c> entry.</summary>
-    public static JsonObject Result(
+    public static JsonObject CreateRetryResult(
         RetryDecision? decision,
         JsonNode? plan,
         JsonNode? planRow,
         JsonNode? delivery,
         JsonNode? deliveryRow,
-        string? skipped
+        string? skipReason
     ) =>
         new()
         {
-            ["decision"] = decision is null ? null : AssuranceJson.Node(decision),
+            ["decision"] = decision is null ? null : AssuranceJsonSerializer.SerializeToNode(decision),
             ["delivery_plan"] = plan,
             ["plan_metadata"] = planRow,
             ["delivery"] = delivery,
             ["delivery_metadata"] = deliveryRow,
-            ["skipped"] = skipped,
+            ["skipped"] = skipReason,
         };
 }

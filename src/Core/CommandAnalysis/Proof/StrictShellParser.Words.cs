@@ -5,49 +5,51 @@ internal sealed partial class StrictShellParser
 {
     private static readonly string[] ParameterOperators = [":-", ":+", ":?", "-", "+", "?", "%%", "%", "##", "#"];
 
-    private int _substitutions;
+    private int _substitutionDepth;
 
-    private StrictWord ParseWord()
+    private UnexpandedWord ParseWord()
     {
-        if (_isBash && IsAt("<("))
+        if (_isBash && IsAtText("<("))
         {
-            _at += 2;
-            ParseSubstitution(isQuoted: true);
-            Require(IsDelimiter(Current), "text after a process substitution");
-            return new StrictWord([new WordPiece(PieceKind.Unknown, "/dev/fd/")]);
+            _position += 2;
+            ParseCommandSubstitution(isQuoted: true);
+            ThrowUnlessSupported(IsDelimiter(Current), "text after a process substitution");
+            return new UnexpandedWord([new ShellWordPiece(ShellWordPieceKind.Unknown, "/dev/fd/")]);
         }
 
-        var (start, pieces, brace) = (_at, new List<WordPiece>(), -1);
-        while (!IsDelimiter(Current) && !IsAt("\\\n"))
+        var (start, pieces, braceIndex) = (_position, new List<ShellWordPiece>(), -1);
+        while (!IsDelimiter(Current) && !IsAtText("\\\n"))
         {
-            brace = brace < 0 && Current == '{' ? _at : brace;
-            ParsePiece(pieces, isFirst: _at == start);
+            braceIndex = braceIndex < 0 && Current == '{' ? _position : braceIndex;
+            ParseWordPiece(pieces, isFirst: _position == start);
         }
 
-        Require(_at > start, "unexpected shell syntax");
-        Require(!IsAt("\\\n") || Peek(2) is ' ' or '\t', "a line continuation inside a word");
+        ThrowUnlessSupported(_position > start, "unexpected shell syntax");
+        ThrowUnlessSupported(!IsAtText("\\\n") || Peek(2) is ' ' or '\t', "a line continuation inside a word");
         // Bash parses `12>x` as a redirection of descriptor 12, and `{name}>x` as an assignment to `name`.
-        Require(Current is not ('<' or '>') || (brace < 0 && !_text[start.._at].All(char.IsAsciiDigit)),
+        ThrowUnlessSupported(Current is not ('<' or '>') || (braceIndex < 0 && !_text[start.._position].All(char.IsAsciiDigit)),
             "a redirection of an unsupported file descriptor");
-        var braced = brace < 0 ? "" : _text[brace.._at];
+        var braced = braceIndex < 0 ? "" : _text[braceIndex.._position];
         var expandsBraces = braced.Contains(',', StringComparison.Ordinal) || braced.Contains("..", StringComparison.Ordinal);
         // Brace expansion runs first and can join a dollar sign with the text after the braces.
-        Require(!expandsBraces || _text.AsSpan(start, _at - start).IndexOfAny("$`\\") < 0, "an expansion next to a brace expansion");
-        Require(!expandsBraces || !braced.Contains("..", StringComparison.Ordinal) || !braced.Any(char.IsAsciiLetter), "a range of letters");
-        return new StrictWord(expandsBraces ? [new WordPiece(PieceKind.Unknown, IsQuoted: false)] : pieces);
+        ThrowUnlessSupported(
+            !expandsBraces || _text.AsSpan(start, _position - start).IndexOfAny("$`\\") < 0, "an expansion next to a brace expansion");
+        ThrowUnlessSupported(
+            !expandsBraces || !braced.Contains("..", StringComparison.Ordinal) || !braced.Any(char.IsAsciiLetter), "a range of letters");
+        return new UnexpandedWord(expandsBraces ? [new ShellWordPiece(ShellWordPieceKind.Unknown, IsQuoted: false)] : pieces);
     }
 
-    private void ParsePiece(List<WordPiece> pieces, bool isFirst)
+    private void ParseWordPiece(List<ShellWordPiece> pieces, bool isFirst)
     {
-        var c = _text[_at++];
+        var c = _text[_position++];
         switch (c)
         {
             case '\\':
-                Require(Current != '\0', "a trailing backslash");
-                pieces.Add(new WordPiece(PieceKind.Literal, _text[_at++].ToString()));
+                ThrowUnlessSupported(Current != '\0', "a trailing backslash");
+                pieces.Add(new ShellWordPiece(ShellWordPieceKind.Literal, _text[_position++].ToString()));
                 break;
             case '\'':
-                pieces.Add(new WordPiece(PieceKind.Literal, ReadUntil('\'')));
+                pieces.Add(new ShellWordPiece(ShellWordPieceKind.Literal, ReadUntilDelimiter('\'')));
                 break;
             case '"':
                 ParseDoubleQuotes(pieces);
@@ -59,143 +61,144 @@ internal sealed partial class StrictShellParser
                 pieces.Add(ParseBackquotes(isQuoted: false));
                 break;
             case '~' when isFirst || Peek(-2) is '=' or ':':
-                Require(Current == '/' || IsDelimiter(Current), "a tilde prefix other than ~/");
-                pieces.Add(new WordPiece(PieceKind.Unknown, isFirst ? "/" : ""));
+                ThrowUnlessSupported(Current == '/' || IsDelimiter(Current), "a tilde prefix other than ~/");
+                pieces.Add(new ShellWordPiece(ShellWordPieceKind.Unknown, isFirst ? "/" : ""));
                 break;
             case '*' or '?':
             case '[' when !IsDelimiter(Current):
-                pieces.Add(new WordPiece(PieceKind.Pattern, IsQuoted: false));
+                pieces.Add(new ShellWordPiece(ShellWordPieceKind.Pattern, IsQuoted: false));
                 break;
             default:
-                Require(char.IsAscii(c), "an unquoted non-ASCII character");
-                var start = _at - 1;
+                ThrowUnlessSupported(char.IsAscii(c), "an unquoted non-ASCII character");
+                var start = _position - 1;
                 while (char.IsAsciiLetterOrDigit(Current) || Current is '-' or '/' or '.' or '_')
-                    _at++;
-                pieces.Add(new WordPiece(PieceKind.Literal, _text[start.._at]));
+                    _position++;
+                pieces.Add(new ShellWordPiece(ShellWordPieceKind.Literal, _text[start.._position]));
                 break;
         }
     }
 
-    private string ReadUntil(char quote)
+    private string ReadUntilDelimiter(char quote)
     {
-        var end = _text.IndexOf(quote, _at);
-        Require(end >= 0, "an unclosed quote");
-        var text = _text[_at..end];
-        _at = end + 1;
+        var end = _text.IndexOf(quote, _position);
+        ThrowUnlessSupported(end >= 0, "an unclosed quote");
+        var text = _text[_position..end];
+        _position = end + 1;
         return text;
     }
 
-    private void ParseDoubleQuotes(List<WordPiece> pieces)
+    private void ParseDoubleQuotes(List<ShellWordPiece> pieces)
     {
         var text = new StringBuilder();
         while (Current != '"')
         {
-            Require(Current != '\0', "an unclosed quote");
-            var c = _text[_at++];
+            ThrowUnlessSupported(Current != '\0', "an unclosed quote");
+            var c = _text[_position++];
             if (c is '$' or '`')
             {
-                pieces.Add(new WordPiece(PieceKind.Literal, text.ToString()));
+                pieces.Add(new ShellWordPiece(ShellWordPieceKind.Literal, text.ToString()));
                 pieces.Add(c == '$' ? ParseExpansion(isQuoted: true) : ParseBackquotes(isQuoted: true));
                 text.Clear();
             }
             else if (c == '\\' && Current == '\n')
             {
-                Require(Peek(-2) is ' ' or '\t' or ',', "a line continuation inside a word");
-                _at++;
+                ThrowUnlessSupported(Peek(-2) is ' ' or '\t' or ',', "a line continuation inside a word");
+                _position++;
             }
             else
             {
-                text.Append(c == '\\' && Current is '$' or '`' or '"' or '\\' ? _text[_at++] : c);
+                text.Append(c == '\\' && Current is '$' or '`' or '"' or '\\' ? _text[_position++] : c);
             }
         }
 
-        _at++;
-        pieces.Add(new WordPiece(PieceKind.Literal, text.ToString()));
+        _position++;
+        pieces.Add(new ShellWordPiece(ShellWordPieceKind.Literal, text.ToString()));
     }
 
     /// <summary>Parses what follows a dollar sign.</summary>
-    private WordPiece ParseExpansion(bool isQuoted)
+    private ShellWordPiece ParseExpansion(bool isQuoted)
     {
-        if (ReadName() is { Length: > 0 } name)
-            return CreateVariable(name, isQuoted);
-        Require(Current != '[' && !IsAt("\\\n") && (isQuoted || Current != '"'), "an expansion that shells interpret differently");
+        if (ReadVariableName() is { Length: > 0 } name)
+            return CreateVariablePiece(name, isQuoted);
+        ThrowUnlessSupported(Current != '[' && !IsAtText("\\\n") && (isQuoted || Current != '"'), "an expansion that shells interpret differently");
         if (Current == '\'' && !isQuoted)
-            return ParseEscapedQuotes();
+            return ParseAnsiCQuotes();
         if (Current is not ('(' or '{' or '?' or '$' or '#' or '!' or '-' or '@' or '*' or (>= '0' and <= '9')))
-            return new WordPiece(PieceKind.Literal, "$");
-        var c = _text[_at++];
+            return new ShellWordPiece(ShellWordPieceKind.Literal, "$");
+        var c = _text[_position++];
         return c switch
         {
             '(' when Current == '(' => ParseArithmetic(),
-            '(' => ParseSubstitution(isQuoted),
-            '{' => ParseParameter(isQuoted),
-            '?' or '$' or '#' => new WordPiece(PieceKind.Number),
-            _ => new WordPiece(PieceKind.Unknown, IsQuoted: isQuoted && c != '@'),
+            '(' => ParseCommandSubstitution(isQuoted),
+            '{' => ParseParameterExpansion(isQuoted),
+            '?' or '$' or '#' => new ShellWordPiece(ShellWordPieceKind.Number),
+            _ => new ShellWordPiece(ShellWordPieceKind.Unknown, IsQuoted: isQuoted && c != '@'),
         };
     }
 
-    private WordPiece CreateVariable(string name, bool isQuoted) => new(PieceKind.Variable, name, isQuoted, _assigned.Contains(name));
+    private ShellWordPiece CreateVariablePiece(string name, bool isQuoted) =>
+        new(ShellWordPieceKind.Variable, name, isQuoted, _assigned.Contains(name));
 
-    private string ReadName()
+    private string ReadVariableName()
     {
-        var start = _at;
-        while (char.IsAsciiLetter(Current) || Current == '_' || (_at > start && char.IsAsciiDigit(Current)))
-            _at++;
-        return _text[start.._at];
+        var start = _position;
+        while (char.IsAsciiLetter(Current) || Current == '_' || (_position > start && char.IsAsciiDigit(Current)))
+            _position++;
+        return _text[start.._position];
     }
 
-    private WordPiece ParseEscapedQuotes()
+    private ShellWordPiece ParseAnsiCQuotes()
     {
-        _at++;
-        var text = ReadUntil('\'').Replace("\\t", "\t", StringComparison.Ordinal).Replace("\\n", "\n", StringComparison.Ordinal);
-        Require(_isBash && !text.Contains('\\', StringComparison.Ordinal), "$'...' quoting");
-        return new WordPiece(PieceKind.Literal, text);
+        _position++;
+        var text = ReadUntilDelimiter('\'').Replace("\\t", "\t", StringComparison.Ordinal).Replace("\\n", "\n", StringComparison.Ordinal);
+        ThrowUnlessSupported(_isBash && !text.Contains('\\', StringComparison.Ordinal), "$'...' quoting");
+        return new ShellWordPiece(ShellWordPieceKind.Literal, text);
     }
 
     /// <summary>Parses <c>${name}</c>, <c>${#name}</c>, and default-value or trimming operators with a constant word.</summary>
-    private WordPiece ParseParameter(bool isQuoted)
+    private ShellWordPiece ParseParameterExpansion(bool isQuoted)
     {
         var isLength = Current == '#';
-        _at += isLength ? 1 : 0;
-        var name = ReadName();
-        var rest = ReadUntil('}');
-        Require(name.Length > 0, "a parameter expansion");
+        _position += isLength ? 1 : 0;
+        var name = ReadVariableName();
+        var rest = ReadUntilDelimiter('}');
+        ThrowUnlessSupported(name.Length > 0, "a parameter expansion");
         if (rest.Length == 0)
-            return isLength ? new WordPiece(PieceKind.Number) : CreateVariable(name, isQuoted);
-        Require(!isLength && Array.Exists(ParameterOperators, o => rest.StartsWith(o, StringComparison.Ordinal))
+            return isLength ? new ShellWordPiece(ShellWordPieceKind.Number) : CreateVariablePiece(name, isQuoted);
+        ThrowUnlessSupported(!isLength && Array.Exists(ParameterOperators, o => rest.StartsWith(o, StringComparison.Ordinal))
             && rest.All(c => char.IsAsciiLetterOrDigit(c) || " _-+.,:/%#?*=@".Contains(c, StringComparison.Ordinal)), "a parameter expansion");
-        return new WordPiece(PieceKind.Unknown, IsQuoted: isQuoted);
+        return new ShellWordPiece(ShellWordPieceKind.Unknown, IsQuoted: isQuoted);
     }
 
-    private WordPiece ParseSubstitution(bool isQuoted)
+    private ShellWordPiece ParseCommandSubstitution(bool isQuoted)
     {
-        var (first, start) = (_script.Commands.Count, _at);
-        _substitutions++;
-        ParseConditionally(ParseList);
-        Require(Take(")") && _documents.Count == 0, "an unclosed command substitution");
-        _substitutions--;
-        return _script.Commands.Count == first + 1 && _script.Commands[first].Words is [{ Literal: "cat" }, { Literal: { } file }]
-            && _text[start..(_at - 1)] == "cat " + file
-            ? new WordPiece(PieceKind.FileContent, file, isQuoted)
-            : new WordPiece(PieceKind.Unknown, IsQuoted: isQuoted);
+        var (firstCommand, start) = (_script.Commands.Count, _position);
+        _substitutionDepth++;
+        ParseConditionally(ParseCommandList);
+        ThrowUnlessSupported(TryConsume(")") && _pendingHeredocs.Count == 0, "an unclosed command substitution");
+        _substitutionDepth--;
+        return _script.Commands.Count == firstCommand + 1 && _script.Commands[firstCommand].Words is [{ Literal: "cat" }, { Literal: { } file }]
+            && _text[start..(_position - 1)] == "cat " + file
+            ? new ShellWordPiece(ShellWordPieceKind.FileContent, file, isQuoted)
+            : new ShellWordPiece(ShellWordPieceKind.Unknown, IsQuoted: isQuoted);
     }
 
-    private WordPiece ParseBackquotes(bool isQuoted)
+    private ShellWordPiece ParseBackquotes(bool isQuoted)
     {
-        var inner = ReadUntil('`');
-        Require(inner.AsSpan().IndexOfAny(isQuoted ? "\\\n#\"" : "\\\n#") < 0, "escapes, comments or quotes inside backquotes");
-        new StrictShellParser(inner, _isBash, _script) { _depth = _depth, _assigned = _assigned, _substitutions = 1 }.ParseAll();
-        return new WordPiece(PieceKind.Unknown, IsQuoted: isQuoted);
+        var inner = ReadUntilDelimiter('`');
+        ThrowUnlessSupported(inner.AsSpan().IndexOfAny(isQuoted ? "\\\n#\"" : "\\\n#") < 0, "escapes, comments or quotes inside backquotes");
+        new StrictShellParser(inner, _isBash, _script) { _depth = _depth, _assigned = _assigned, _substitutionDepth = 1 }.ParseToEnd();
+        return new ShellWordPiece(ShellWordPieceKind.Unknown, IsQuoted: isQuoted);
     }
 
     /// <summary>
     /// Parses <c>$((...))</c> without assignments, subscripts and substitutions. The caller checks that its variables hold integers.
     /// </summary>
-    private WordPiece ParseArithmetic()
+    private ShellWordPiece ParseArithmetic()
     {
-        _at++;
-        _script.Numbers.Add(StrictWord.FromText("0"));
-        for (var open = 0; open > 0 || !IsAt("))");)
+        _position++;
+        _script.ArithmeticOperands.Add(UnexpandedWord.FromText("0"));
+        for (var openParentheses = 0; openParentheses > 0 || !IsAtText("))");)
         {
             if (Current is '$' or '_' || char.IsAsciiLetterOrDigit(Current))
             {
@@ -204,15 +207,16 @@ internal sealed partial class StrictShellParser
             }
 
             var length = Current is '=' or '!' or '<' or '>' && Peek(1) == '=' && Peek(-1) is not ('<' or '>') ? 2 : 1;
-            Require((length == 2 || " \t+-*/%()<>!&|?:".Contains(Current, StringComparison.Ordinal)) && !IsAt("++") && !IsAt("--"),
+            ThrowUnlessSupported((length == 2 || " \t+-*/%()<>!&|?:".Contains(Current, StringComparison.Ordinal)) && !IsAtText("++")
+                && !IsAtText("--"),
                 "arithmetic that assigns or evaluates");
-            open += Current switch { '(' => 1, ')' => -1, _ => 0 };
-            Require(open >= 0, "unexpected shell syntax");
-            _at += length;
+            openParentheses += Current switch { '(' => 1, ')' => -1, _ => 0 };
+            ThrowUnlessSupported(openParentheses >= 0, "unexpected shell syntax");
+            _position += length;
         }
 
-        _at += 2;
-        return new WordPiece(PieceKind.Number);
+        _position += 2;
+        return new ShellWordPiece(ShellWordPieceKind.Number);
     }
 
     private void ParseArithmeticOperand()
@@ -220,21 +224,21 @@ internal sealed partial class StrictShellParser
         if (char.IsAsciiDigit(Current))
         {
             while (char.IsAsciiDigit(Current))
-                _at++;
+                _position++;
         }
-        else if (ReadName() is { Length: > 0 } name)
+        else if (ReadVariableName() is { Length: > 0 } name)
         {
-            _script.Numbers.Add(new StrictWord([CreateVariable(name, isQuoted: true)]));
+            _script.ArithmeticOperands.Add(new UnexpandedWord([CreateVariablePiece(name, isQuoted: true)]));
             // Treat the variable as assigned, because an adjacent expansion could form a `++` or `--` operator.
-            _script.Assignments.Add(new StrictAssignment(name, new StrictWord([new WordPiece(PieceKind.Number)])));
+            _script.Assignments.Add(new ShellVariableAssignment(name, new UnexpandedWord([new ShellWordPiece(ShellWordPieceKind.Number)])));
         }
         else
         {
-            _at++;
-            Require(Current != '(', "arithmetic on the output of a command");
-            _script.Numbers.Add(new StrictWord([ParseExpansion(isQuoted: true)]));
+            _position++;
+            ThrowUnlessSupported(Current != '(', "arithmetic on the output of a command");
+            _script.ArithmeticOperands.Add(new UnexpandedWord([ParseExpansion(isQuoted: true)]));
         }
 
-        Require(Current is not ('$' or '_') && !char.IsAsciiLetterOrDigit(Current), "arithmetic that assigns or evaluates");
+        ThrowUnlessSupported(Current is not ('$' or '_') && !char.IsAsciiLetterOrDigit(Current), "arithmetic that assigns or evaluates");
     }
 }

@@ -9,56 +9,56 @@ namespace Cavra.Actors.CommandAnalysis.Proof;
 internal sealed partial class StrictShellParser
 {
     private static readonly SearchValues<char> Delimiters = SearchValues.Create(" \t\n;&|<>()");
-    private static readonly string[] Closers = ["then", "elif", "else", "fi", "do", "done", "esac", "}"];
+    private static readonly string[] ClosingKeywords = ["then", "elif", "else", "fi", "do", "done", "esac", "}"];
 
     private readonly string _text;
     private readonly bool _isBash;
-    private readonly StrictScript _script;
-    private int _at;
+    private readonly StrictShellParseResult _script;
+    private int _position;
     private int _depth;
 
     // Variables that are assigned on every path to the current position.
     private ImmutableHashSet<string> _assigned = [];
 
-    private StrictShellParser(string text, bool isBash, StrictScript script) => (_text, _isBash, _script) = (text, isBash, script);
+    private StrictShellParser(string text, bool isBash, StrictShellParseResult script) => (_text, _isBash, _script) = (text, isBash, script);
 
     private char Current => Peek(0);
 
-    public static StrictScript Parse(string text, bool isBash)
+    public static StrictShellParseResult Parse(string text, bool isBash)
     {
-        Require(!text.Any(c => char.IsControl(c) && c is not ('\n' or '\t')), "a control character");
-        var script = new StrictScript();
-        new StrictShellParser(text, isBash, script).ParseAll();
+        ThrowUnlessSupported(!text.Any(c => char.IsControl(c) && c is not ('\n' or '\t')), "a control character");
+        var script = new StrictShellParseResult();
+        new StrictShellParser(text, isBash, script).ParseToEnd();
         return script;
     }
 
-    private static void Require([System.Diagnostics.CodeAnalysis.DoesNotReturnIf(false)] bool condition, string construct)
+    private static void ThrowUnlessSupported([System.Diagnostics.CodeAnalysis.DoesNotReturnIf(false)] bool condition, string construct)
     {
         if (!condition)
             throw new UnsupportedShellException(construct);
     }
 
-    private void ParseAll()
+    private void ParseToEnd()
     {
-        ParseList();
-        Require(_at >= _text.Length && _documents.Count == 0, "unexpected shell syntax");
+        ParseCommandList();
+        ThrowUnlessSupported(_position >= _text.Length && _pendingHeredocs.Count == 0, "unexpected shell syntax");
     }
 
     /// <summary>Parses commands up to a closing keyword, a parenthesis, <c>;;</c> or the end of the text.</summary>
-    private void ParseList()
+    private void ParseCommandList()
     {
-        Require(++_depth <= ScriptState.MaxDepth, "deep nesting");
-        for (SkipLines(); Current is not ('\0' or ')') && !IsAt(";;") && !Array.Exists(Closers, IsAtWord); SkipLines())
+        ThrowUnlessSupported(++_depth <= ShellScriptParseState.MaxDepth, "deep nesting");
+        for (SkipNewlines(); Current is not ('\0' or ')') && !IsAtText(";;") && !Array.Exists(ClosingKeywords, IsAtWord); SkipNewlines())
         {
             ParsePipeline();
-            while (Take("&&") || Take("||"))
+            while (TryConsume("&&") || TryConsume("||"))
             {
-                SkipLines();
+                SkipNewlines();
                 ParseConditionally(ParsePipeline);
             }
 
-            Require(Current != '&', "a background command");
-            if (IsAt(";;") || (!Take(";") && Current != '\n'))
+            ThrowUnlessSupported(Current != '&', "a background command");
+            if (IsAtText(";;") || (!TryConsume(";") && Current != '\n'))
                 break;
         }
 
@@ -68,24 +68,24 @@ internal sealed partial class StrictShellParser
     /// <summary>Parses a part that may not run, or that runs in a subshell. Later commands cannot rely on its assignments.</summary>
     private void ParseConditionally(Action parse)
     {
-        var before = _assigned;
+        var assignedBefore = _assigned;
         parse();
-        _assigned = before;
+        _assigned = assignedBefore;
     }
 
     private void ParsePipeline()
     {
-        TakeWord("!");
-        var before = _assigned;
+        TryConsumeWord("!");
+        var assignedBefore = _assigned;
         var producer = ParseCommand();
-        while (!IsAt("||") && Take("|"))
+        while (!IsAtText("||") && TryConsume("|"))
         {
-            _assigned = before;
-            SkipLines();
-            var (first, input) = (_script.Commands.Count, PrintsNoData(producer) ? InputSource.Empty : InputSource.Data);
+            _assigned = assignedBefore;
+            SkipNewlines();
+            var (firstCommand, input) = (_script.Commands.Count, PrintsNoData(producer) ? StdinSource.Empty : StdinSource.Data);
             producer = ParseCommand();
-            SetInput(first, input);
-            _assigned = before;
+            SetStdinSource(firstCommand, input);
+            _assigned = assignedBefore;
         }
     }
 
@@ -93,53 +93,53 @@ internal sealed partial class StrictShellParser
     /// Returns whether a command writes nothing meaningful to a pipe. A line that contains only <c>Q</c> makes <c>openssl s_client</c> quit
     /// and is not sent.
     /// </summary>
-    private static bool PrintsNoData(StrictCommand? command) =>
+    private static bool PrintsNoData(UnexpandedCommand? command) =>
         command?.Words.Select(w => w.Literal).ToList() is ["echo" or "true" or ":"] or ["echo", "" or "-n" or "Q"];
 
-    private void SetInput(int first, InputSource input)
+    private void SetStdinSource(int firstCommand, StdinSource input)
     {
-        foreach (var command in _script.Commands.Skip(first).Where(c => c.Input == InputSource.Step))
+        foreach (var command in _script.Commands.Skip(firstCommand).Where(c => c.Input == StdinSource.Step))
             command.Input = input;
     }
 
     /// <summary>Parses one command and returns it if it is a simple one.</summary>
-    private StrictCommand? ParseCommand()
+    private UnexpandedCommand? ParseCommand()
     {
         SkipBlanks();
-        var (first, before) = (_script.Commands.Count, _assigned);
-        if (!TryParseCompound())
+        var (firstCommand, assignedBefore) = (_script.Commands.Count, _assigned);
+        if (!TryParseCompoundCommand())
             return ParseSimpleCommand();
-        _assigned = before;
-        var input = InputSource.Step;
+        _assigned = assignedBefore;
+        var input = StdinSource.Step;
         for (SkipBlanks(); IsAtRedirect(); SkipBlanks())
             ParseRedirect(ref input);
-        SetInput(first, input);
+        SetStdinSource(firstCommand, input);
         return null;
     }
 
-    private bool TryParseCompound()
+    private bool TryParseCompoundCommand()
     {
-        Require(!IsAt("(("), "an arithmetic command");
-        Require(!IsAtWord("function"), "a function definition");
-        if (Take("("))
+        ThrowUnlessSupported(!IsAtText("(("), "an arithmetic command");
+        ThrowUnlessSupported(!IsAtWord("function"), "a function definition");
+        if (TryConsume("("))
         {
-            ParseList();
-            Require(Take(")"), "an unclosed parenthesis");
+            ParseCommandList();
+            ThrowUnlessSupported(TryConsume(")"), "an unclosed parenthesis");
         }
-        else if (TakeWord("{"))
+        else if (TryConsumeWord("{"))
             ParseListUntil("}");
-        else if (TakeWord("if"))
+        else if (TryConsumeWord("if"))
             ParseIf();
-        else if (TakeWord("while") || TakeWord("until"))
+        else if (TryConsumeWord("while") || TryConsumeWord("until"))
         {
             ParseListUntil("do");
             ParseListUntil("done");
         }
-        else if (TakeWord("for"))
+        else if (TryConsumeWord("for"))
             ParseFor();
-        else if (TakeWord("case"))
+        else if (TryConsumeWord("case"))
             ParseCase();
-        else if (_isBash && TakeWord("[["))
+        else if (_isBash && TryConsumeWord("[["))
             ParseBashTest();
         else
             return false;
@@ -148,8 +148,8 @@ internal sealed partial class StrictShellParser
 
     private void ParseListUntil(string keyword)
     {
-        ParseList();
-        Require(TakeWord(keyword), $"a missing {keyword}");
+        ParseCommandList();
+        ThrowUnlessSupported(TryConsumeWord(keyword), $"a missing {keyword}");
     }
 
     private void ParseIf()
@@ -157,27 +157,27 @@ internal sealed partial class StrictShellParser
         do
         {
             ParseListUntil("then");
-            ParseConditionally(ParseList);
+            ParseConditionally(ParseCommandList);
         }
-        while (TakeWord("elif"));
+        while (TryConsumeWord("elif"));
 
-        if (TakeWord("else"))
-            ParseList();
-        Require(TakeWord("fi"), "a missing fi");
+        if (TryConsumeWord("else"))
+            ParseCommandList();
+        ThrowUnlessSupported(TryConsumeWord("fi"), "a missing fi");
     }
 
     private void ParseFor()
     {
         SkipBlanks();
-        var name = ReadName();
-        Require(name.Length > 0 && Current is ' ' or '\t' && TakeWord("in"), "a for loop without a word list");
+        var name = ReadVariableName();
+        ThrowUnlessSupported(name.Length > 0 && Current is ' ' or '\t' && TryConsumeWord("in"), "a for loop without a word list");
         for (SkipBlanks(); Current is not (';' or '\n'); SkipBlanks())
-            _script.Assignments.Add(new StrictAssignment(name, ParseWord(), IsList: true));
-        Take(";");
-        SkipLines();
-        Require(TakeWord("do"), "a missing do");
+            _script.Assignments.Add(new ShellVariableAssignment(name, ParseWord(), IsList: true));
+        TryConsume(";");
+        SkipNewlines();
+        ThrowUnlessSupported(TryConsumeWord("do"), "a missing do");
         // The variable must be checked even if the list is empty.
-        _script.Assignments.Add(new StrictAssignment(name, new StrictWord([]), IsList: true));
+        _script.Assignments.Add(new ShellVariableAssignment(name, new UnexpandedWord([]), IsList: true));
         _assigned = _assigned.Add(name);
         ParseListUntil("done");
     }
@@ -186,63 +186,63 @@ internal sealed partial class StrictShellParser
     {
         SkipBlanks();
         ParseWord();
-        SkipLines();
-        Require(TakeWord("in"), "a case without in");
-        for (SkipLines(); !TakeWord("esac"); SkipLines())
+        SkipNewlines();
+        ThrowUnlessSupported(TryConsumeWord("in"), "a case without in");
+        for (SkipNewlines(); !TryConsumeWord("esac"); SkipNewlines())
         {
-            Take("(");
+            TryConsume("(");
             do
             {
                 SkipBlanks();
                 ParseWord();
             }
-            while (Take("|"));
+            while (TryConsume("|"));
 
-            Require(Take(")"), "an unclosed case pattern");
-            ParseConditionally(ParseList);
-            Require(Take(";;") || IsAtWord("esac"), "an unclosed case item");
+            ThrowUnlessSupported(TryConsume(")"), "an unclosed case pattern");
+            ParseConditionally(ParseCommandList);
+            ThrowUnlessSupported(TryConsume(";;") || IsAtWord("esac"), "an unclosed case item");
         }
     }
 
     /// <summary>Parses <c>[[ ... ]]</c>. Bash evaluates the operands of numeric comparisons and of <c>-v</c> as arithmetic.</summary>
     private void ParseBashTest()
     {
-        var words = new List<StrictWord>();
-        while (!TakeWord("]]"))
+        var words = new List<UnexpandedWord>();
+        while (!TryConsumeWord("]]"))
         {
-            if (!Take("&&") && !Take("||"))
+            if (!TryConsume("&&") && !TryConsume("||"))
                 words.Add(ParseWord());
         }
 
         for (var i = 0; i < words.Count; i++)
         {
-            Require(words[i].Literal is not ("-v" or "-R"), "a test of a variable name");
+            ThrowUnlessSupported(words[i].Literal is not ("-v" or "-R"), "a test of a variable name");
             if (words[i].Literal is "-eq" or "-ne" or "-lt" or "-le" or "-gt" or "-ge")
-                _script.Numbers.AddRange(words.Skip(i - 1).Take(3).Where((_, index) => index != 1));
+                _script.ArithmeticOperands.AddRange(words.Skip(i - 1).Take(3).Where((_, index) => index != 1));
         }
     }
 
-    private char Peek(int offset) => _at + offset >= 0 && _at + offset < _text.Length ? _text[_at + offset] : '\0';
+    private char Peek(int offset) => _position + offset >= 0 && _position + offset < _text.Length ? _text[_position + offset] : '\0';
 
     private static bool IsDelimiter(char c) => c == '\0' || Delimiters.Contains(c);
 
-    private bool IsAt(string text) => _text.AsSpan(_at).StartsWith(text, StringComparison.Ordinal);
+    private bool IsAtText(string text) => _text.AsSpan(_position).StartsWith(text, StringComparison.Ordinal);
 
-    private bool IsAtWord(string word) => IsAt(word) && IsDelimiter(Peek(word.Length));
+    private bool IsAtWord(string word) => IsAtText(word) && IsDelimiter(Peek(word.Length));
 
-    private bool Take(string symbol)
+    private bool TryConsume(string symbol)
     {
         SkipBlanks();
-        if (!IsAt(symbol))
+        if (!IsAtText(symbol))
             return false;
-        _at += symbol.Length;
+        _position += symbol.Length;
         return true;
     }
 
-    private bool TakeWord(string word)
+    private bool TryConsumeWord(string word)
     {
         SkipBlanks();
-        return IsAtWord(word) && Take(word);
+        return IsAtWord(word) && TryConsume(word);
     }
 
     /// <summary>Skips blanks, line continuations and a comment.</summary>
@@ -252,18 +252,19 @@ internal sealed partial class StrictShellParser
         {
             if (Current is ' ' or '\t')
             {
-                _at++;
+                _position++;
             }
-            else if (IsAt("\\\n"))
+            else if (IsAtText("\\\n"))
             {
                 // A line continuation between two characters joins them into one token.
-                Require(Peek(-1) is ' ' or '\t' || Peek(2) is ' ' or '\t' || (Peek(-1) is '|' or '&' or ';' && char.IsAsciiLetter(Peek(2))),
+                ThrowUnlessSupported(Peek(-1) is ' ' or '\t' || Peek(2) is ' ' or '\t'
+                    || (Peek(-1) is '|' or '&' or ';' && char.IsAsciiLetter(Peek(2))),
                     "a line continuation inside a word");
-                _at += 2;
+                _position += 2;
             }
             else if (Current == '#' && IsDelimiter(Peek(-1)))
             {
-                _at = _text.IndexOf('\n', _at) is var end and >= 0 ? end : _text.Length;
+                _position = _text.IndexOf('\n', _position) is var end and >= 0 ? end : _text.Length;
             }
             else
             {
@@ -272,9 +273,9 @@ internal sealed partial class StrictShellParser
         }
     }
 
-    private void SkipLines()
+    private void SkipNewlines()
     {
-        while (Take("\n"))
+        while (TryConsume("\n"))
             SkipHereDocuments();
     }
 }

@@ -5,7 +5,7 @@ internal enum AwkTokenKind
     Newline,
     Name,
     Number,
-    Text,
+    StringLiteral,
     Pattern,
     Symbol,
 
@@ -28,7 +28,7 @@ internal sealed class AwkTokenizer(string program)
     // For each open parenthesis: whether it holds the condition of a statement.
     private readonly Stack<bool> _parentheses = new();
     private bool _closedCondition;
-    private int _at;
+    private int _position;
 
     private AwkToken Previous => _tokens.Count > 0 ? _tokens[^1] : new AwkToken(AwkTokenKind.Newline, "");
 
@@ -36,33 +36,33 @@ internal sealed class AwkTokenizer(string program)
     {
         while (SkipBlanks())
         {
-            var start = _at;
+            var start = _position;
             var kind = ReadToken();
-            _at = kind == AwkTokenKind.Ambiguous ? program.Length : _at;
-            _tokens.Add(new AwkToken(kind, program[start.._at]));
+            _position = kind == AwkTokenKind.Ambiguous ? program.Length : _position;
+            _tokens.Add(new AwkToken(kind, program[start.._position]));
         }
 
         return _tokens;
     }
 
-    private char Peek(int offset = 0) => _at + offset < program.Length ? program[_at + offset] : '\0';
+    private char Peek(int offset = 0) => _position + offset < program.Length ? program[_position + offset] : '\0';
 
     private static bool IsNameCharacter(char c) => char.IsAsciiLetterOrDigit(c) || c == '_';
 
     private bool SkipBlanks()
     {
         while (Peek() is ' ' or '\t' or '#' || (Peek() == '\\' && Peek(1) == '\n'))
-            _at = Peek() == '#' ? FindLineEnd() : _at + (Peek() == '\\' ? 2 : 1);
-        return _at < program.Length;
+            _position = Peek() == '#' ? FindLineEnd() : _position + (Peek() == '\\' ? 2 : 1);
+        return _position < program.Length;
     }
 
-    private int FindLineEnd() => program.IndexOf('\n', _at) is var end and >= 0 ? end : program.Length;
+    private int FindLineEnd() => program.IndexOf('\n', _position) is var end and >= 0 ? end : program.Length;
 
     private AwkTokenKind ReadToken()
     {
         var c = Peek();
         if (c == '\n')
-            return Advance(1, AwkTokenKind.Newline);
+            return ConsumeToken(1, AwkTokenKind.Newline);
         if (char.IsAsciiDigit(c) || (c == '.' && char.IsAsciiDigit(Peek(1))))
             return ReadNumber();
         if (IsNameCharacter(c))
@@ -73,22 +73,22 @@ internal sealed class AwkTokenizer(string program)
 
         return c switch
         {
-            '"' => ReadQuoted('"', AwkTokenKind.Text),
+            '"' => ReadDelimitedLiteral('"', AwkTokenKind.StringLiteral),
             '/' => ReadSlash(),
             _ => ReadSymbol(c),
         };
     }
 
-    private AwkTokenKind Advance(int length, AwkTokenKind kind)
+    private AwkTokenKind ConsumeToken(int length, AwkTokenKind kind)
     {
-        _at += length;
+        _position += length;
         return kind;
     }
 
     private void SkipWhile(Func<char, bool> matches)
     {
         while (matches(Peek()))
-            _at++;
+            _position++;
     }
 
     /// <summary>Reads a number. A letter directly after it is ambiguous: gawk reads <c>0xFsystem</c> as a number and a name.</summary>
@@ -98,7 +98,7 @@ internal sealed class AwkTokenizer(string program)
         var exponent = Peek(1) is '+' or '-' ? 2 : 1;
         if (Peek() is 'e' or 'E' && char.IsAsciiDigit(Peek(exponent)))
         {
-            _at += exponent;
+            _position += exponent;
             SkipWhile(char.IsAsciiDigit);
         }
 
@@ -111,8 +111,8 @@ internal sealed class AwkTokenizer(string program)
             _parentheses.Push(Previous is { Kind: AwkTokenKind.Name, Text: "if" or "while" or "for" or "switch" });
         else if (c == ')')
             _closedCondition = !_parentheses.TryPop(out var isCondition) || isCondition;
-        return Array.Exists(LongSymbols, s => s[0] == c && s[1] == Peek(1)) ? Advance(2, AwkTokenKind.Symbol)
-            : Symbols.Contains(c, StringComparison.Ordinal) ? Advance(1, AwkTokenKind.Symbol)
+        return Array.Exists(LongSymbols, s => s[0] == c && s[1] == Peek(1)) ? ConsumeToken(2, AwkTokenKind.Symbol)
+            : Symbols.Contains(c, StringComparison.Ordinal) ? ConsumeToken(1, AwkTokenKind.Symbol)
             : AwkTokenKind.Ambiguous;
     }
 
@@ -124,30 +124,30 @@ internal sealed class AwkTokenizer(string program)
         bool? isAfterValue = Previous switch
         {
             { Kind: AwkTokenKind.Name, Text: "print" or "printf" or "return" or "else" or "do" or "exit" } => false,
-            { Kind: AwkTokenKind.Name } name => AwkProgram.IsReserved(name.Text) ? null : true,
+            { Kind: AwkTokenKind.Name } name => AwkProgramClassifier.IsReservedName(name.Text) ? null : true,
             { Kind: AwkTokenKind.Symbol, Text: ")" } => _closedCondition ? null : true,
             { Kind: AwkTokenKind.Symbol, Text: "++" or "--" or "$" } or { Kind: AwkTokenKind.Pattern } => null,
             { Kind: AwkTokenKind.Symbol } symbol => symbol.Text == "]",
             var token => token.Kind != AwkTokenKind.Newline,
         };
         if (isAfterValue == false)
-            return ReadQuoted('/', AwkTokenKind.Pattern);
+            return ReadDelimitedLiteral('/', AwkTokenKind.Pattern);
         if (isAfterValue == true && Peek(1) != '=')
-            return Advance(1, AwkTokenKind.Symbol);
+            return ConsumeToken(1, AwkTokenKind.Symbol);
         // Without a second slash on the line, this slash cannot start a regex.
-        var line = program.AsSpan()[(_at + 1)..FindLineEnd()];
-        return line.Contains('/') || line.EndsWith('\\') ? AwkTokenKind.Ambiguous : Advance(1, AwkTokenKind.Symbol);
+        var line = program.AsSpan()[(_position + 1)..FindLineEnd()];
+        return line.Contains('/') || line.EndsWith('\\') ? AwkTokenKind.Ambiguous : ConsumeToken(1, AwkTokenKind.Symbol);
     }
 
-    private AwkTokenKind ReadQuoted(char quote, AwkTokenKind kind)
+    private AwkTokenKind ReadDelimitedLiteral(char quote, AwkTokenKind kind)
     {
-        for (_at++; _at < program.Length && Peek() != '\n'; _at++)
+        for (_position++; _position < program.Length && Peek() != '\n'; _position++)
         {
             if (Peek() == quote)
-                return Advance(1, kind);
+                return ConsumeToken(1, kind);
             if (Peek() == '\\')
-                _at++;
-            else if (quote == '/' && Peek() == '[' && !BracketExpression.Skip(program, ref _at))
+                _position++;
+            else if (quote == '/' && Peek() == '[' && !BracketExpressionScanner.TrySkipExpression(program, ref _position))
                 break;
         }
 

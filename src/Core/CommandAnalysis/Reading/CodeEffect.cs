@@ -4,11 +4,11 @@ namespace Cavra.Actors.CommandAnalysis.Reading;
 internal enum CodeEffect
 {
     /// <summary>The program is within the supported read-only subset.</summary>
-    Reads,
+    ReadOnly,
 
     /// <summary>The program has no statement that writes or starts a process, but it is outside the supported subset.</summary>
     Unproven,
 
     /// <summary>The program may write a file or start a process.</summary>
-    Changes,
+    Mutating,
 }

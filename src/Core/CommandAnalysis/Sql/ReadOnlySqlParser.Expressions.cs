@@ -9,35 +9,35 @@ internal sealed partial class ReadOnlySqlParser
 
     private static readonly FrozenSet<string> TypeSuffixes = SqlVocabulary.CreateSet("precision varying integer int");
 
-    private static readonly FrozenSet<string> FrameWords =
+    private static readonly FrozenSet<string> WindowFrameKeywords =
         SqlVocabulary.CreateSet("rows range groups between and unbounded preceding following current row");
 
-    private bool ParseExpressions() => ParseList(ParseExpression);
+    private bool ParseExpressionList() => ParseCommaSeparatedList(ParseExpression);
 
-    private bool ParseExpression() => ParseNested(() =>
+    private bool ParseExpression() => ParseWithDepthLimit(() =>
     {
         while (ParseOperand() && ParsePostfixOperators())
         {
-            if (!AcceptBinaryOperator())
+            if (!TryConsumeBinaryOperator())
                 return true;
         }
 
         return false;
     });
 
-    private bool AcceptBinaryOperator()
+    private bool TryConsumeBinaryOperator()
     {
-        if (Accept(_vocabulary.Operators) || AcceptAny("and", "or", "escape") || (IsMySql && AcceptAny("div", "mod", "xor"))
-            || AcceptAll("is", "distinct", "from") || AcceptAll("is", "not", "distinct", "from")
-            || (IsPostgres && AcceptAll("at", "time", "zone")))
+        if (TryConsumeAny(_vocabulary.Operators) || TryConsumeAny("and", "or", "escape") || (IsMySql && TryConsumeAny("div", "mod", "xor"))
+            || TryConsumeSequence("is", "distinct", "from") || TryConsumeSequence("is", "not", "distinct", "from")
+            || (IsPostgres && TryConsumeSequence("at", "time", "zone")))
             return true;
         var start = _position;
         SkipOptional("not");
-        if (AcceptAny("like", "between") || _dialect switch
+        if (TryConsumeAny("like", "between") || _dialect switch
         {
-            SqlDialect.Postgres => Accept("ilike") || AcceptAll("similar", "to"),
-            SqlDialect.MySql => AcceptAny("regexp", "rlike"),
-            _ => AcceptAny("glob", "regexp"),
+            SqlDialect.Postgres => TryConsume("ilike") || TryConsumeSequence("similar", "to"),
+            SqlDialect.MySql => TryConsumeAny("regexp", "rlike"),
+            _ => TryConsumeAny("glob", "regexp"),
         })
             return true;
         _position = start;
@@ -49,58 +49,59 @@ internal sealed partial class ReadOnlySqlParser
         while (true)
         {
             bool? isParsed =
-                Accept("in") || AcceptAll("not", "in") ? ParseParenthesized(ParseSubqueryOrExpressions)
-                : Current.Is("is") && !Peek(1).Is("distinct") && !Peek(2).Is("distinct") ? ParseTruthTest()
-                : Accept("collate") ? Advance(Current.IsName)
-                : !IsMySql && AcceptAny("isnull", "notnull") ? true
-                : IsPostgres && Accept("::") ? ParseType()
-                : IsPostgres && Accept("[") ? ParseExpression() && (!Accept(":") || ParseExpression()) && Accept("]")
+                TryConsume("in") || TryConsumeSequence("not", "in") ? ParseParenthesized(ParseSubqueryOrExpressions)
+                : Current.Matches("is") && !Peek(1).Matches("distinct") && !Peek(2).Matches("distinct") ? ParseTruthTest()
+                : TryConsume("collate") ? AdvanceIf(Current.IsName)
+                : !IsMySql && TryConsumeAny("isnull", "notnull") ? true
+                : IsPostgres && TryConsume("::") ? ParseTypeName()
+                : IsPostgres && TryConsume("[") ? ParseExpression() && (!TryConsume(":") || ParseExpression()) && TryConsume("]")
                 // Accept only `.*`, because PostgreSQL treats `(x).f` as a call to the function `f`.
-                : IsPostgres && AcceptAll(".", "*") ? true
+                : IsPostgres && TryConsumeSequence(".", "*") ? true
                 : null;
             if (isParsed != true)
                 return isParsed is null;
         }
     }
 
-    private bool ParseTruthTest() => Accept("is") && SkipOptional("not") && AcceptAny("null", "true", "false", "unknown");
+    private bool ParseTruthTest() => TryConsume("is") && SkipOptional("not") && TryConsumeAny("null", "true", "false", "unknown");
 
     private bool ParseOperand()
     {
-        while (Current.Is("not") || Current.Is("-") || Current.Is("+") || Current.Is("~") || (IsMySql && (Current.Is("!") || Current.Is("binary"))))
+        while (Current.Matches("not") || Current.Matches("-") || Current.Matches("+") || Current.Matches("~")
+            || (IsMySql && (Current.Matches("!") || Current.Matches("binary"))))
             _position++;
-        if (Advance(Current.Kind == SqlTokenKind.Value || Current.IsString))
+        if (AdvanceIf(Current.Kind == SqlTokenKind.Value || Current.IsString))
             return true;
-        if (Current.Is("("))
+        if (Current.Matches("("))
             return ParseParenthesized(ParseSubqueryOrExpressions);
-        if (Accept("case"))
-            return ParseCase();
-        if (Peek(1).Is("(") && Accept("cast"))
-            return ParseParenthesized(() => ParseExpression() && Accept("as") && ParseType());
-        if (Peek(1).Is("(") && (Accept("exists") || (IsPostgres && AcceptAny("any", "all", "some", "array", "row"))))
+        if (TryConsume("case"))
+            return ParseCaseExpression();
+        if (Peek(1).Matches("(") && TryConsume("cast"))
+            return ParseParenthesized(() => ParseExpression() && TryConsume("as") && ParseTypeName());
+        if (Peek(1).Matches("(") && (TryConsume("exists") || (IsPostgres && TryConsumeAny("any", "all", "some", "array", "row"))))
             return ParseParenthesized(ParseSubqueryOrExpressions);
-        if (IsMySql && Peek(1).Is("(") && IsAtQuery(2) && AcceptAny("any", "all", "some"))
+        if (IsMySql && Peek(1).Matches("(") && IsAtQuery(2) && TryConsumeAny("any", "all", "some"))
             return ParseParenthesized(ParseQuery);
-        if (IsPostgres && AcceptAll("array", "["))
-            return (Current.Is("]") || ParseExpressions()) && Accept("]");
-        if (IsMySql && Accept("interval"))
-            return ParseExpression() && Accept(TimeUnits);
+        if (IsPostgres && TryConsumeSequence("array", "["))
+            return (Current.Matches("]") || ParseExpressionList()) && TryConsume("]");
+        if (IsMySql && TryConsume("interval"))
+            return ParseExpression() && TryConsumeAny(TimeUnits);
         return IsAtFunctionCall() ? ParseFunctionCall() && ParseAggregateClauses() : ParseColumnOrTypedLiteral();
     }
 
-    private bool ParseSubqueryOrExpressions() => IsAtQuery() ? ParseQuery() : ParseExpressions() && ParseQueryTail();
+    private bool ParseSubqueryOrExpressions() => IsAtQuery() ? ParseQuery() : ParseExpressionList() && ParseSetOperationsAndPaging();
 
-    private bool ParseCase()
+    private bool ParseCaseExpression()
     {
-        if (!Current.Is("when") && !ParseExpression())
+        if (!Current.Matches("when") && !ParseExpression())
             return false;
-        while (Accept("when"))
+        while (TryConsume("when"))
         {
-            if (!ParseExpression() || !Accept("then") || !ParseExpression())
+            if (!ParseExpression() || !TryConsume("then") || !ParseExpression())
                 return false;
         }
 
-        return (!Accept("else") || ParseExpression()) && Accept("end");
+        return (!TryConsume("else") || ParseExpression()) && TryConsume("end");
     }
 
     private bool ParseColumnOrTypedLiteral()
@@ -108,15 +109,15 @@ internal sealed partial class ReadOnlySqlParser
         var name = Current;
         if (!ParseIdentifier())
             return false;
-        if (IsPostgres && name.Is("timestamp"))
+        if (IsPostgres && name.Matches("timestamp"))
             SkipTimeZone();
-        if (Advance(Current.IsString))
+        if (AdvanceIf(Current.IsString))
         {
-            Advance(name.Is("interval") && TimeUnits.Contains(Current.Text));
+            AdvanceIf(name.Matches("interval") && TimeUnits.Contains(Current.Text));
             return true;
         }
 
-        while (Accept(".") && !Accept("*"))
+        while (TryConsume(".") && !TryConsume("*"))
         {
             // With sql_mode=ORACLE, MariaDB advances a sequence at s.nextval.
             if (!Current.IsName || (IsMySql && Current.Text.Equals("nextval", StringComparison.OrdinalIgnoreCase)))
@@ -128,44 +129,45 @@ internal sealed partial class ReadOnlySqlParser
         return true;
     }
 
-    private bool ParseType()
+    private bool ParseTypeName()
     {
-        if (!Advance(IsIdentifier(Current) || Current.Is("binary")) || (Accept(".") && !ParseIdentifier()))
+        if (!AdvanceIf(IsIdentifier(Current) || Current.Matches("binary")) || (TryConsume(".") && !ParseIdentifier()))
             return false;
-        Accept(TypeSuffixes);
-        if (Current.Is("(") && !ParseParenthesized(() => ParseList(() => Accept(SqlTokenKind.Value))))
+        TryConsumeAny(TypeSuffixes);
+        if (Current.Matches("(") && !ParseParenthesized(() => ParseCommaSeparatedList(() => TryConsumeKind(SqlTokenKind.Value))))
             return false;
         SkipTimeZone();
-        AcceptAll("[", "]");
+        TryConsumeSequence("[", "]");
         return true;
     }
 
     private void SkipTimeZone()
     {
-        if (!AcceptAll("with", "time", "zone"))
-            AcceptAll("without", "time", "zone");
+        if (!TryConsumeSequence("with", "time", "zone"))
+            TryConsumeSequence("without", "time", "zone");
     }
 
-    private bool IsAtFunctionCall() => Current.Kind == SqlTokenKind.Word && (Peek(1).Is("(") || (Peek(1).Is(".") && Peek(3).Is("(")));
+    private bool IsAtFunctionCall() => Current.Kind == SqlTokenKind.Word && (Peek(1).Matches("(") || (Peek(1).Matches(".") && Peek(3).Matches("(")));
 
     private bool ParseFunctionCall()
     {
         // Allow `sys.format_bytes`, which is the same formatting function that MySQL 8 has built in.
-        if ((IsPostgres && Current.Is("pg_catalog")) || (IsMySql && Current.Is("sys") && Peek(2).Is("format_bytes")))
-            _position += Peek(1).Is(".") ? 2 : 0;
+        if ((IsPostgres && Current.Matches("pg_catalog")) || (IsMySql && Current.Matches("sys") && Peek(2).Matches("format_bytes")))
+            _position += Peek(1).Matches(".") ? 2 : 0;
         var name = Current.Text;
-        return Accept(_vocabulary.Functions) && ParseParenthesized(() => Current.Is(")") || Accept("*") || ParseArguments(name));
+        return TryConsumeAny(_vocabulary.Functions)
+            && ParseParenthesized(() => Current.Matches(")") || TryConsume("*") || ParseFunctionArguments(name));
     }
 
-    private bool ParseArguments(string function)
+    private bool ParseFunctionArguments(string function)
     {
         switch (function)
         {
             case "convert":
-                return ParseExpression() && AcceptAny(",", "using") && ParseType();
+                return ParseExpression() && TryConsumeAny(",", "using") && ParseTypeName();
             case "position":
-                return ParseOperand() && Accept("in") && ParseExpression();
-            case "trim" when SkipOptional("both", "leading", "trailing") && Accept("from"):
+                return ParseOperand() && TryConsume("in") && ParseExpression();
+            case "trim" when SkipOptional("both", "leading", "trailing") && TryConsume("from"):
                 return ParseExpression();
             default:
                 break;
@@ -173,29 +175,29 @@ internal sealed partial class ReadOnlySqlParser
 
         SkipOptional("distinct", "all");
         // FROM and FOR separate the arguments of extract, substring and trim. Elsewhere FOR could be part of NEXT VALUE FOR.
-        return ParseList(ParseArgument)
-            && (function is not ("extract" or "substring" or "substr" or "trim") || !Accept("from")
-                || (ParseExpression() && (!Accept("for") || ParseExpression())))
-            && ParseOrderBy() && (!IsMySql || !Accept("separator") || Accept(SqlTokenKind.String));
+        return ParseCommaSeparatedList(ParseArgument)
+            && (function is not ("extract" or "substring" or "substr" or "trim") || !TryConsume("from")
+                || (ParseExpression() && (!TryConsume("for") || ParseExpression())))
+            && ParseOrderBy() && (!IsMySql || !TryConsume("separator") || TryConsumeKind(SqlTokenKind.String));
     }
 
     private bool ParseArgument()
     {
-        if (IsPostgres && Peek(1).Is("=>") && ParseIdentifier())
+        if (IsPostgres && Peek(1).Matches("=>") && ParseIdentifier())
             _position++;
         return ParseExpression();
     }
 
     private bool ParseAggregateClauses() =>
-        (!AcceptAll("within", "group") || ParseParenthesized(ParseOrderBy))
-        && (!AcceptAll("filter", "(", "where") || (ParseExpression() && Accept(")")))
-        && (!Accept("over") || ParseIdentifier() || ParseParenthesized(ParseWindow));
+        (!TryConsumeSequence("within", "group") || ParseParenthesized(ParseOrderBy))
+        && (!TryConsumeSequence("filter", "(", "where") || (ParseExpression() && TryConsume(")")))
+        && (!TryConsume("over") || ParseIdentifier() || ParseParenthesized(ParseWindowDefinition));
 
-    private bool ParseWindow()
+    private bool ParseWindowDefinition()
     {
-        if ((AcceptAll("partition", "by") && !ParseExpressions()) || !ParseOrderBy())
+        if ((TryConsumeSequence("partition", "by") && !ParseExpressionList()) || !ParseOrderBy())
             return false;
-        while (Current.Kind == SqlTokenKind.Value || (Current.Kind == SqlTokenKind.Word && FrameWords.Contains(Current.Text)))
+        while (Current.Kind == SqlTokenKind.Value || (Current.Kind == SqlTokenKind.Word && WindowFrameKeywords.Contains(Current.Text)))
             _position++;
         return true;
     }

@@ -18,7 +18,7 @@ internal sealed partial class ReadOnlySqlParser
     private readonly HashSet<(string Qualifier, string Column)> _qualifiedColumns = [];
 
     /// <summary>PostgreSQL runs <c>g.f</c> as <c>f(g)</c> when <c>g</c> is a function in FROM and has no column <c>f</c>.</summary>
-    private bool CallsFunctionByAttribute()
+    private bool HasAttributeStyleFunctionCall()
     {
         var columns = _qualifiedColumns.ToLookup(c => c.Qualifier, c => c.Column, StringComparer.Ordinal);
         return IsPostgres && _tableFunctions.Exists(f => columns[f.Alias].Any(c => !f.Columns.Contains(c) && !FunctionColumns.Contains(c)));
@@ -29,70 +29,74 @@ internal sealed partial class ReadOnlySqlParser
 
     private bool ParseQuery()
     {
-        if (Accept("with") && !(SkipOptional("recursive") && ParseList(ParseCommonTableExpression)))
+        if (TryConsume("with") && !(SkipOptional("recursive") && ParseCommaSeparatedList(ParseCommonTableExpression)))
             return false;
-        return ParseQueryTerm() && ParseQueryTail();
+        return ParseQueryTerm() && ParseSetOperationsAndPaging();
     }
 
     private bool ParseCommonTableExpression() =>
-        ParseIdentifier() && (!Current.Is("(") || ParseColumnNames([])) && Accept("as")
+        ParseIdentifier() && (!Current.Matches("(") || ParseColumnNames([])) && TryConsume("as")
         && SkipOptional("not") && SkipOptional("materialized") && ParseParenthesized(ParseQuery);
 
     private bool ParseQueryTerm() =>
-        Accept("select") ? ParseSelect()
-        : Accept("values") ? ParseList(() => SkipOptional("row") && ParseParenthesized(ParseExpressions))
-        : Accept("table") ? ParseTableName()
+        TryConsume("select") ? ParseSelect()
+        : TryConsume("values") ? ParseCommaSeparatedList(() => SkipOptional("row") && ParseParenthesized(ParseExpressionList))
+        : TryConsume("table") ? ParseTableName()
         : ParseParenthesized(ParseQuery);
 
-    private bool ParseQueryTail()
+    private bool ParseSetOperationsAndPaging()
     {
-        while (AcceptAny("union", "intersect", "except"))
+        while (TryConsumeAny("union", "intersect", "except"))
         {
             if (!SkipOptional("all", "distinct") || !ParseQueryTerm())
                 return false;
         }
 
-        return ParseOrderBy() && ParseOffset() && (!Accept("limit") || Accept("all") || ParseExpressions()) && ParseOffset()
-            && (!Accept("fetch") || (AcceptAny("first", "next") && Accept(SqlTokenKind.Value) && AcceptAny("row", "rows") && Accept("only")));
+        return ParseOrderBy() && ParseOffset() && (!TryConsume("limit") || TryConsume("all") || ParseExpressionList()) && ParseOffset()
+            && (!TryConsume("fetch")
+                || (TryConsumeAny("first", "next") && TryConsumeKind(SqlTokenKind.Value) && TryConsumeAny("row", "rows") && TryConsume("only")));
     }
 
-    private bool ParseOffset() => !Accept("offset") || (ParseExpression() && SkipOptional("row", "rows"));
+    private bool ParseOffset() => !TryConsume("offset") || (ParseExpression() && SkipOptional("row", "rows"));
 
-    private bool ParseOrderBy() => !AcceptAll("order", "by")
-        || ParseList(() => ParseExpression() && SkipOptional("asc", "desc") && (!Accept("nulls") || AcceptAny("first", "last")));
+    private bool ParseOrderBy() => !TryConsumeSequence("order", "by")
+        || ParseCommaSeparatedList(
+            () => ParseExpression() && SkipOptional("asc", "desc") && (!TryConsume("nulls") || TryConsumeAny("first", "last")));
 
     private bool ParseSelect()
     {
-        if (IsPostgres && AcceptAll("distinct", "on") && !ParseParenthesized(ParseExpressions))
+        if (IsPostgres && TryConsumeSequence("distinct", "on") && !ParseParenthesized(ParseExpressionList))
             return false;
         SkipOptional("all", "distinct");
         if (IsMySql)
             SkipOptional("sql_no_cache", "sql_calc_found_rows", "straight_join");
-        return (Current.Is("from") || ParseList(ParseSelectItem))
-            && (!Accept("from") || ParseList(ParseJoinedTables))
-            && (!Accept("where") || ParseExpression())
-            && (!AcceptAll("group", "by") || ParseGroupBy())
-            && (!Accept("having") || ParseExpression())
-            && (!Accept("window") || ParseList(() => ParseIdentifier() && Accept("as") && ParseParenthesized(ParseWindow)));
+        return (Current.Matches("from") || ParseCommaSeparatedList(ParseSelectItem))
+            && (!TryConsume("from") || ParseCommaSeparatedList(ParseJoinedTables))
+            && (!TryConsume("where") || ParseExpression())
+            && (!TryConsumeSequence("group", "by") || ParseGroupBy())
+            && (!TryConsume("having") || ParseExpression())
+            && (!TryConsume("window")
+                || ParseCommaSeparatedList(() => ParseIdentifier() && TryConsume("as") && ParseParenthesized(ParseWindowDefinition)));
     }
 
     private bool ParseSelectItem()
     {
-        if (Accept("*"))
+        if (TryConsume("*"))
             return true;
         if (!ParseExpression())
             return false;
-        if (Accept("as"))
-            return IsPostgres ? Advance(Current.IsName) : ParseIdentifier() || Accept(SqlTokenKind.String);
-        Advance(IsIdentifier(Current) || (!IsPostgres && Current.IsString));
+        if (TryConsume("as"))
+            return IsPostgres ? AdvanceIf(Current.IsName) : ParseIdentifier() || TryConsumeKind(SqlTokenKind.String);
+        AdvanceIf(IsIdentifier(Current) || (!IsPostgres && Current.IsString));
         return true;
     }
 
     private bool ParseGroupBy() =>
-        ParseList(() => IsPostgres && Peek(1).Is("(") && AcceptAny("rollup", "cube") ? ParseParenthesized(ParseExpressions) : ParseExpression())
-        && (!Accept("with") || Accept("rollup"));
+        ParseCommaSeparatedList(
+            () => IsPostgres && Peek(1).Matches("(") && TryConsumeAny("rollup", "cube") ? ParseParenthesized(ParseExpressionList) : ParseExpression())
+        && (!TryConsume("with") || TryConsume("rollup"));
 
-    private bool ParseJoinedTables() => ParseTable() && ParseJoins();
+    private bool ParseJoinedTables() => ParseTableReference() && ParseJoins();
 
     private bool ParseJoins()
     {
@@ -102,37 +106,37 @@ internal sealed partial class ReadOnlySqlParser
             SkipOptional("natural");
             SkipOptional("inner", "cross", "left", "right", "full");
             SkipOptional("outer");
-            if (!AcceptAny("join", "straight_join"))
+            if (!TryConsumeAny("join", "straight_join"))
                 return _position == start;
-            if (!ParseTable() || (Accept("on") ? !ParseExpression() : Accept("using") && !ParseColumnNames([])))
+            if (!ParseTableReference() || (TryConsume("on") ? !ParseExpression() : TryConsume("using") && !ParseColumnNames([])))
                 return false;
         }
     }
 
-    private bool ParseTable()
+    private bool ParseTableReference()
     {
         SkipOptional("lateral", "only");
-        if (Current.Is("("))
+        if (Current.Matches("("))
             return ParseParenthesized(ParseSubqueryOrJoin) && ParseAlias(out _, []);
         if (IsAtFunctionCall())
             return ParseTableFunction();
         return ParseTableName() && ParseAlias(out _, [])
-            && (!IsMySql || !AcceptAny("use", "force", "ignore") || (AcceptAny("index", "key") && ParseColumnNames([])));
+            && (!IsMySql || !TryConsumeAny("use", "force", "ignore") || (TryConsumeAny("index", "key") && ParseColumnNames([])));
     }
 
-    private bool ParseSubqueryOrJoin() => IsAtQuery() ? ParseQuery() : ParseJoinedTables() && ParseQueryTail();
+    private bool ParseSubqueryOrJoin() => IsAtQuery() ? ParseQuery() : ParseJoinedTables() && ParseSetOperationsAndPaging();
 
     private bool ParseTableName()
     {
-        if (IsPostgres && Accept(ValueFunctions))
+        if (IsPostgres && TryConsumeAny(ValueFunctions))
             return false;
         var name = Current;
         if (!ParseIdentifier())
             return false;
-        while (Accept("."))
+        while (TryConsume("."))
         {
             name = Current;
-            if (!Advance(name.IsName))
+            if (!AdvanceIf(name.IsName))
                 return false;
         }
 
@@ -143,10 +147,11 @@ internal sealed partial class ReadOnlySqlParser
 
     private bool ParseTableFunction()
     {
-        var name = Current.Is("pg_catalog") ? Peek(2).Text : Current.Text;
+        var name = Current.Matches("pg_catalog") ? Peek(2).Text : Current.Text;
         var columns = new HashSet<string>(StringComparer.Ordinal);
         // The server gives these special forms another name than the written one.
-        if (name is "trim" or "extract" || !ParseFunctionCall() || (Accept("with") && !Accept("ordinality")) || !ParseAlias(out var alias, columns))
+        if (name is "trim" or "extract" || !ParseFunctionCall() || (TryConsume("with") && !TryConsume("ordinality"))
+            || !ParseAlias(out var alias, columns))
             return false;
         _tableFunctions.Add((alias ?? name, columns));
         return true;
@@ -154,12 +159,12 @@ internal sealed partial class ReadOnlySqlParser
 
     private bool ParseAlias(out string? alias, HashSet<string> columns)
     {
-        var isRequired = Accept("as");
-        alias = IsIdentifier(Current) && (isRequired || !Current.Is("offset")) ? _tokens[_position++].Text : null;
-        return alias is null ? !isRequired : !Current.Is("(") || ParseColumnNames(columns);
+        var isRequired = TryConsume("as");
+        alias = IsIdentifier(Current) && (isRequired || !Current.Matches("offset")) ? _tokens[_position++].Text : null;
+        return alias is null ? !isRequired : !Current.Matches("(") || ParseColumnNames(columns);
     }
 
-    private bool ParseColumnNames(HashSet<string> names) => ParseParenthesized(() => ParseList(() =>
+    private bool ParseColumnNames(HashSet<string> names) => ParseParenthesized(() => ParseCommaSeparatedList(() =>
     {
         names.Add(Current.Text);
         return ParseIdentifier();
@@ -168,7 +173,7 @@ internal sealed partial class ReadOnlySqlParser
     /// <summary>Consumes one of the keywords if it is next. Always returns true, so that it can be chained.</summary>
     private bool SkipOptional(params ReadOnlySpan<string> keywords)
     {
-        AcceptAny(keywords);
+        TryConsumeAny(keywords);
         return true;
     }
 }

@@ -37,7 +37,7 @@ internal sealed partial class ReadOnlySqlParser
     private int _depth;
 
     private ReadOnlySqlParser(IReadOnlyList<SqlToken> tokens, SqlDialect dialect) =>
-        (_tokens, _dialect, _vocabulary) = (tokens, dialect, For(dialect));
+        (_tokens, _dialect, _vocabulary) = (tokens, dialect, ForDialect(dialect));
 
     private bool IsPostgres => _dialect == SqlDialect.Postgres;
 
@@ -53,26 +53,26 @@ internal sealed partial class ReadOnlySqlParser
     {
         do
         {
-            if (!ParseStatement() || (Current.Kind != SqlTokenKind.End && !Accept(";")))
+            if (!ParseStatement() || (Current.Kind != SqlTokenKind.End && !TryConsume(";")))
                 return false;
-            while (Current.Is(";"))
+            while (Current.Matches(";"))
                 _position++;
         }
         while (Current.Kind != SqlTokenKind.End);
-        return !CallsFunctionByAttribute();
+        return !HasAttributeStyleFunctionCall();
     }
 
     private bool ParseStatement() => _dialect switch
     {
-        SqlDialect.Postgres when Accept("show") => ParsePostgresShow(),
-        SqlDialect.Postgres when Accept("explain") => ParseExplainOptions() && ParseQuery(),
-        SqlDialect.MySql when Accept("show") => ParseMySqlShow(),
-        SqlDialect.MySql when Accept("use") => ParseIdentifier(),
-        SqlDialect.MySql when AcceptAny("explain", "describe", "desc") => ParseMySqlExplain(),
+        SqlDialect.Postgres when TryConsume("show") => ParsePostgresShow(),
+        SqlDialect.Postgres when TryConsume("explain") => ParseExplainOptions() && ParseQuery(),
+        SqlDialect.MySql when TryConsume("show") => ParseMySqlShow(),
+        SqlDialect.MySql when TryConsume("use") => ParseIdentifier(),
+        SqlDialect.MySql when TryConsumeAny("explain", "describe", "desc") => ParseMySqlExplain(),
         // The client joins its -e arguments, so a leading parenthesis could turn the previous word into a function call.
-        SqlDialect.MySql when Current.Is("(") => false,
-        SqlDialect.Sqlite when Accept("pragma") => ParsePragma(),
-        SqlDialect.Sqlite when Accept("explain") => (!Accept("query") || Accept("plan")) && ParseQuery(),
+        SqlDialect.MySql when Current.Matches("(") => false,
+        SqlDialect.Sqlite when TryConsume("pragma") => ParsePragma(),
+        SqlDialect.Sqlite when TryConsume("explain") => (!TryConsume("query") || TryConsume("plan")) && ParseQuery(),
         _ => ParseQuery(),
     };
 
@@ -82,26 +82,27 @@ internal sealed partial class ReadOnlySqlParser
     private bool ParsePostgresShow()
     {
         var start = _position;
-        while (Current.IsName || Current.Is("."))
+        while (Current.IsName || Current.Matches("."))
             _position++;
         return _position > start;
     }
 
     private bool ParseExplainOptions()
     {
-        if (Current.Is("(") && ExplainOptions.Contains(Peek(1).Text))
-            return ParseParenthesized(() => ParseList(() => Accept(ExplainOptions) && (Current.Is(",") || Current.Is(")") || ParseNameOrLiteral())));
-        AcceptAny("analyze", "analyse");
-        Accept("verbose");
+        if (Current.Matches("(") && ExplainOptions.Contains(Peek(1).Text))
+            return ParseParenthesized(() => ParseCommaSeparatedList(
+                () => TryConsumeAny(ExplainOptions) && (Current.Matches(",") || Current.Matches(")") || ParseNameOrLiteral())));
+        TryConsumeAny("analyze", "analyse");
+        TryConsume("verbose");
         return true;
     }
 
     private bool ParseMySqlExplain()
     {
-        if (Accept("for"))
-            return Accept("connection") && Accept(SqlTokenKind.Value);
-        var hasOptions = AcceptAny("extended", "partitions", "analyze");
-        if (AcceptAll("format", "="))
+        if (TryConsume("for"))
+            return TryConsume("connection") && TryConsumeKind(SqlTokenKind.Value);
+        var hasOptions = TryConsumeAny("extended", "partitions", "analyze");
+        if (TryConsumeSequence("format", "="))
             return ParseNameOrLiteral() && ParseQuery();
         return hasOptions || IsAtQuery()
             ? ParseQuery()
@@ -110,16 +111,16 @@ internal sealed partial class ReadOnlySqlParser
 
     private bool ParseMySqlShow()
     {
-        Accept(ShowModifiers);
-        if (!Accept(ShowSubjects))
+        TryConsumeAny(ShowModifiers);
+        if (!TryConsumeAny(ShowSubjects))
             return false;
-        while (!Current.Is(";") && Current.Kind != SqlTokenKind.End)
+        while (!Current.Matches(";") && Current.Kind != SqlTokenKind.End)
         {
-            if (Accept("where"))
+            if (TryConsume("where"))
                 return ParseExpression();
-            if (Current.Is("into") || Current.Is("next") || Current.Is("nextval") || Current.Is("select"))
+            if (Current.Matches("into") || Current.Matches("next") || Current.Matches("nextval") || Current.Matches("select"))
                 return false;
-            if (!AcceptAll("current_user", "(", ")") && !AcceptAny(".", ",") && !ParseNameOrLiteral())
+            if (!TryConsumeSequence("current_user", "(", ")") && !TryConsumeAny(".", ",") && !ParseNameOrLiteral())
                 return false;
         }
 
@@ -128,33 +129,34 @@ internal sealed partial class ReadOnlySqlParser
 
     private bool ParsePragma()
     {
-        if (Current.IsName && Peek(1).Is("."))
+        if (Current.IsName && Peek(1).Matches("."))
             _position += 2;
-        return Accept(ValuePragmas) || (Accept(InspectionPragmas) && (!Current.Is("(") || ParseParenthesized(ParseNameOrLiteral)));
+        return TryConsumeAny(ValuePragmas) || (TryConsumeAny(InspectionPragmas) && (!Current.Matches("(") || ParseParenthesized(ParseNameOrLiteral)));
     }
 
     private bool ParseNameOrLiteral() =>
-        Accept(SqlTokenKind.Word) || Accept(SqlTokenKind.QuotedName) || Accept(SqlTokenKind.String) || Accept(SqlTokenKind.Value);
+        TryConsumeKind(SqlTokenKind.Word) || TryConsumeKind(SqlTokenKind.QuotedName) || TryConsumeKind(SqlTokenKind.String)
+            || TryConsumeKind(SqlTokenKind.Value);
 
-    private bool ParseIdentifier() => Advance(IsIdentifier(Current));
+    private bool ParseIdentifier() => AdvanceIf(IsIdentifier(Current));
 
     private bool IsIdentifier(SqlToken token) =>
         token.Kind == SqlTokenKind.QuotedName || (token.Kind == SqlTokenKind.Word && !_vocabulary.Reserved.Contains(token.Text));
 
-    private bool ParseList(Func<bool> parseItem)
+    private bool ParseCommaSeparatedList(Func<bool> parseItem)
     {
         while (parseItem())
         {
-            if (!Accept(","))
+            if (!TryConsume(","))
                 return true;
         }
 
         return false;
     }
 
-    private bool ParseParenthesized(Func<bool> parseContent) => Accept("(") && ParseNested(parseContent) && Accept(")");
+    private bool ParseParenthesized(Func<bool> parseContent) => TryConsume("(") && ParseWithDepthLimit(parseContent) && TryConsume(")");
 
-    private bool ParseNested(Func<bool> parse)
+    private bool ParseWithDepthLimit(Func<bool> parse)
     {
         var isParsed = ++_depth <= MaxDepth && parse();
         _depth--;
@@ -163,21 +165,22 @@ internal sealed partial class ReadOnlySqlParser
 
     private SqlToken Peek(int offset) => _position + offset < _tokens.Count ? _tokens[_position + offset] : new SqlToken(SqlTokenKind.End, "");
 
-    private bool Accept(string text) => Advance(Current.Is(text));
+    private bool TryConsume(string text) => AdvanceIf(Current.Matches(text));
 
-    private bool Accept(SqlTokenKind kind) => Advance(Current.Kind == kind);
+    private bool TryConsumeKind(SqlTokenKind kind) => AdvanceIf(Current.Kind == kind);
 
-    private bool Accept(FrozenSet<string> texts) => Advance(Current.Kind is SqlTokenKind.Word or SqlTokenKind.Symbol && texts.Contains(Current.Text));
+    private bool TryConsumeAny(FrozenSet<string> texts) =>
+        AdvanceIf(Current.Kind is SqlTokenKind.Word or SqlTokenKind.Symbol && texts.Contains(Current.Text));
 
-    private bool AcceptAny(params ReadOnlySpan<string> texts) =>
-        Advance(Current.Kind is SqlTokenKind.Word or SqlTokenKind.Symbol && texts.Contains(Current.Text));
+    private bool TryConsumeAny(params ReadOnlySpan<string> texts) =>
+        AdvanceIf(Current.Kind is SqlTokenKind.Word or SqlTokenKind.Symbol && texts.Contains(Current.Text));
 
     /// <summary>Consumes the whole sequence of keywords and symbols if it is next; otherwise consumes nothing.</summary>
-    private bool AcceptAll(params ReadOnlySpan<string> texts)
+    private bool TryConsumeSequence(params ReadOnlySpan<string> texts)
     {
         for (var i = 0; i < texts.Length; i++)
         {
-            if (!Peek(i).Is(texts[i]))
+            if (!Peek(i).Matches(texts[i]))
                 return false;
         }
 
@@ -185,7 +188,7 @@ internal sealed partial class ReadOnlySqlParser
         return true;
     }
 
-    private bool Advance(bool isMatch)
+    private bool AdvanceIf(bool isMatch)
     {
         _position += isMatch ? 1 : 0;
         return isMatch;

@@ -44,10 +44,10 @@ internal readonly record struct SqlToken(SqlTokenKind Kind, string Text)
     public bool IsString => Kind is SqlTokenKind.String or SqlTokenKind.DollarString;
 
     /// <summary>Returns whether this token is the given keyword or symbol.</summary>
-    public bool Is(string text) => Kind is SqlTokenKind.Word or SqlTokenKind.Symbol && Text == text;
+    public bool Matches(string text) => Kind is SqlTokenKind.Word or SqlTokenKind.Symbol && Text == text;
 }
 
 /// <summary>The tokens of a SQL text, excluding comments.</summary>
 /// <param name="IsAmbiguous">Whether a client, server version or setting could change where strings and comments start or end.</param>
 /// <param name="IsStrict">Whether the text is unambiguous and uses only the lexical forms that read-only SQL may use.</param>
-internal sealed record SqlTokens(IReadOnlyList<SqlToken> Items, bool IsAmbiguous, bool IsStrict);
+internal sealed record SqlTokenizeResult(IReadOnlyList<SqlToken> Items, bool IsAmbiguous, bool IsStrict);

@@ -31,12 +31,12 @@ internal sealed class SqlTokenizer
 
     private bool IsMySql => _dialect == SqlDialect.MySql;
 
-    public static SqlTokens Tokenize(string text, SqlDialect dialect)
+    public static SqlTokenizeResult Tokenize(string text, SqlDialect dialect)
     {
         var tokenizer = new SqlTokenizer(text, dialect) { _isUnusual = HasUnusualCharacters(text) };
         while (tokenizer._position < text.Length)
             tokenizer.ReadToken();
-        return new SqlTokens(tokenizer._tokens, tokenizer._isAmbiguous, !tokenizer._isAmbiguous && !tokenizer._isUnusual);
+        return new SqlTokenizeResult(tokenizer._tokens, tokenizer._isAmbiguous, !tokenizer._isAmbiguous && !tokenizer._isUnusual);
     }
 
     /// <summary>Finds control characters, and backslashes or backticks that encodings such as GBK would merge into the character before.</summary>
@@ -53,16 +53,16 @@ internal sealed class SqlTokenizer
         var c = Peek();
         if (c <= ' ')
             _position++;
-        else if (IsAt("--") || (c == '#' && IsMySql))
+        else if (IsAtText("--") || (c == '#' && IsMySql))
             ReadLineComment();
-        else if (IsAt("/*"))
+        else if (IsAtText("/*"))
             ReadBlockComment();
         else if (c == '\'' || (c == '"' && IsMySql))
-            ReadQuoted(SqlTokenKind.String, c, hasEscapes: IsMySql);
+            ReadQuotedToken(SqlTokenKind.String, c, hasEscapes: IsMySql);
         else if (c == '"' || (c == '`' && !IsPostgres) || (c == '[' && _dialect == SqlDialect.Sqlite))
-            ReadQuoted(SqlTokenKind.QuotedName, c == '[' ? ']' : c, hasEscapes: false);
+            ReadQuotedToken(SqlTokenKind.QuotedName, c == '[' ? ']' : c, hasEscapes: false);
         else if (c == '$' && IsPostgres)
-            ReadDollar();
+            ReadDollarStringOrParameter();
         else if (c == '\\')
             ReadClientCommand();
         else if (char.IsAsciiDigit(c) || (c == '.' && char.IsAsciiDigit(Peek(1))))
@@ -70,9 +70,9 @@ internal sealed class SqlTokenizer
         else if (IsWordStart(c))
             ReadWord();
         else if (IsMySql && c is '@' or '?')
-            Add(SqlTokenKind.Value, c == '?'
+            AddToken(SqlTokenKind.Value, c == '?'
                 ? _position + 1
-                : FindEnd(_position, next => next is '@' or '.' or '_' || char.IsAsciiLetterOrDigit(next)));
+                : FindEndOfSequence(_position, next => next is '@' or '.' or '_' || char.IsAsciiLetterOrDigit(next)));
         else
             ReadSymbol();
     }
@@ -83,20 +83,20 @@ internal sealed class SqlTokenizer
         {
             // The server reads two minus signs here, but the client reads a comment at the start of a statement.
             _isAmbiguous = true;
-            Add(SqlTokenKind.Symbol, _position + 1);
+            AddToken(SqlTokenKind.Symbol, _position + 1);
             return;
         }
 
-        SkipComment(FindEnd(_position, c => c != '\n' && (c != '\r' || !IsPostgres)));
+        SkipComment(FindEndOfSequence(_position, c => c != '\n' && (c != '\r' || !IsPostgres)));
     }
 
     private void ReadBlockComment()
     {
-        if (IsMySql && (Peek(2) is '!' or '+' || IsAt("/*M!")))
+        if (IsMySql && (Peek(2) is '!' or '+' || IsAtText("/*M!")))
         {
             // Whether the server executes or skips the content depends on its version. Read it as code.
             _isAmbiguous = true;
-            _position = FindEnd(_position + (Peek(2) == 'M' ? 4 : 3), char.IsAsciiDigit);
+            _position = FindEndOfSequence(_position + (Peek(2) == 'M' ? 4 : 3), char.IsAsciiDigit);
             return;
         }
 
@@ -123,7 +123,7 @@ internal sealed class SqlTokenizer
     /// <summary>Reads a quoted string or identifier.</summary>
     /// <param name="hasEscapes">Whether a backslash escapes the next character by default.</param>
     /// <param name="isEscapeString">Whether backslash escapes apply regardless of settings, as in PostgreSQL's <c>E'...'</c>.</param>
-    private void ReadQuoted(SqlTokenKind kind, char quote, bool hasEscapes, bool isEscapeString = false)
+    private void ReadQuotedToken(SqlTokenKind kind, char quote, bool hasEscapes, bool isEscapeString = false)
     {
         var value = new StringBuilder();
         var backslashes = 0;
@@ -143,23 +143,23 @@ internal sealed class SqlTokenizer
                 break;
         }
 
-        _isUnusual |= _position++ >= _text.Length || (kind == SqlTokenKind.QuotedName && IsTooLong(value.ToString()));
+        _isUnusual |= _position++ >= _text.Length || (kind == SqlTokenKind.QuotedName && IsIdentifierTooLong(value.ToString()));
         _tokens.Add(new SqlToken(kind, value.ToString()));
     }
 
-    private void ReadDollar()
+    private void ReadDollarStringOrParameter()
     {
         if (char.IsAsciiDigit(Peek(1)))
         {
-            Add(SqlTokenKind.Value, FindEnd(_position + 1, char.IsAsciiDigit));
+            AddToken(SqlTokenKind.Value, FindEndOfSequence(_position + 1, char.IsAsciiDigit));
             _isUnusual |= IsWordPart(Peek());
             return;
         }
 
-        var tagEnd = FindEnd(_position + 1, c => c != '$' && IsWordPart(c));
+        var tagEnd = FindEndOfSequence(_position + 1, c => c != '$' && IsWordPart(c));
         if (tagEnd == _text.Length || _text[tagEnd] != '$')
         {
-            Add(SqlTokenKind.Symbol, _position + 1);
+            AddToken(SqlTokenKind.Symbol, _position + 1);
             return;
         }
 
@@ -182,19 +182,19 @@ internal sealed class SqlTokenizer
         // SQL may follow the command on the same line.
         _isAmbiguous = true;
         _position++;
-        Add(SqlTokenKind.ClientCommand, FindEnd(_position, c => c != '\n'));
+        AddToken(SqlTokenKind.ClientCommand, FindEndOfSequence(_position, c => c != '\n'));
     }
 
     private void ReadNumber()
     {
-        var isHex = IsAt("0x") && char.IsAsciiHexDigit(Peek(2)) && !IsPostgres;
-        var end = isHex ? FindEnd(_position + 2, char.IsAsciiHexDigit) : FindEnd(_position, char.IsAsciiDigit);
+        var isHex = IsAtText("0x") && char.IsAsciiHexDigit(Peek(2)) && !IsPostgres;
+        var end = isHex ? FindEndOfSequence(_position + 2, char.IsAsciiHexDigit) : FindEndOfSequence(_position, char.IsAsciiDigit);
         if (!isHex && Peek(end - _position) == '.')
-            end = FindEnd(end + 1, char.IsAsciiDigit);
+            end = FindEndOfSequence(end + 1, char.IsAsciiDigit);
         var digits = end + (Peek(end - _position + 1) is '+' or '-' ? 2 : 1);
         if (!isHex && Peek(end - _position) is 'e' or 'E' && char.IsAsciiDigit(Peek(digits - _position)))
-            end = FindEnd(digits, char.IsAsciiDigit);
-        Add(SqlTokenKind.Value, end);
+            end = FindEndOfSequence(digits, char.IsAsciiDigit);
+        AddToken(SqlTokenKind.Value, end);
         // Servers tokenize forms such as `1from` and `1.e(x)` differently.
         _isUnusual |= IsWordPart(Peek()) || Peek() == '.';
     }
@@ -202,17 +202,17 @@ internal sealed class SqlTokenizer
     private void ReadWord()
     {
         var start = _position;
-        _position = FindEnd(start, IsWordPart);
+        _position = FindEndOfSequence(start, IsWordPart);
         var word = _text[start.._position].ToLowerInvariant();
         if (IsPostgres && word == "e" && Peek() == '\'')
         {
-            ReadQuoted(SqlTokenKind.String, '\'', hasEscapes: true, isEscapeString: true);
+            ReadQuotedToken(SqlTokenKind.String, '\'', hasEscapes: true, isEscapeString: true);
             return;
         }
 
         _tokens.Add(new SqlToken(SqlTokenKind.Word, word));
         _isAmbiguous |= IsMySql && word == "delimiter";
-        _isUnusual |= !Ascii.IsValid(_text.AsSpan(start, _position - start)) || IsTooLong(word)
+        _isUnusual |= !Ascii.IsValid(_text.AsSpan(start, _position - start)) || IsIdentifierTooLong(word)
             || (IsPostgres && (word.Contains('$', StringComparison.Ordinal) || (word == "u" && Peek() == '&')))
             || (IsMySql && MySqlLineCommands.Contains(word) && Peek() <= ' ' && _text.AsSpan(0, start).TrimEnd(" \t") is [] or [.., '\n']);
     }
@@ -221,7 +221,7 @@ internal sealed class SqlTokenizer
     {
         if (!IsPostgres || !PostgresOperatorCharacters.Contains(Peek(), StringComparison.Ordinal))
         {
-            Add(SqlTokenKind.Symbol, _position + (Array.Find(LongSymbols, IsAt)?.Length ?? 1));
+            AddToken(SqlTokenKind.Symbol, _position + (Array.Find(LongSymbols, IsAtText)?.Length ?? 1));
             return;
         }
 
@@ -232,27 +232,27 @@ internal sealed class SqlTokenizer
             length++;
         if (!_text.AsSpan(_position, length).ContainsAny(NonStandardOperatorCharacters))
             length = Math.Max(1, _text.AsSpan(_position, length).TrimEnd("+-").Length);
-        Add(SqlTokenKind.Symbol, _position + length);
+        AddToken(SqlTokenKind.Symbol, _position + length);
     }
 
-    private void Add(SqlTokenKind kind, int end)
+    private void AddToken(SqlTokenKind kind, int end)
     {
         _tokens.Add(new SqlToken(kind, _text[_position..end]));
         _position = end;
     }
 
-    private int FindEnd(int start, Func<char, bool> belongs)
+    private int FindEndOfSequence(int start, Func<char, bool> predicate)
     {
-        while (start < _text.Length && belongs(_text[start]))
+        while (start < _text.Length && predicate(_text[start]))
             start++;
         return start;
     }
 
     private char Peek(int offset = 0) => _position + offset < _text.Length ? _text[_position + offset] : '\0';
 
-    private bool IsAt(string text) => _text.AsSpan(_position).StartsWith(text);
+    private bool IsAtText(string text) => _text.AsSpan(_position).StartsWith(text);
 
-    private bool IsTooLong(string name) => IsPostgres && Encoding.UTF8.GetByteCount(name) > MaxNameBytes;
+    private bool IsIdentifierTooLong(string name) => IsPostgres && Encoding.UTF8.GetByteCount(name) > MaxNameBytes;
 
     private static bool IsWordStart(char c) => char.IsAsciiLetter(c) || c == '_' || !char.IsAscii(c);
 

@@ -51,7 +51,8 @@ internal sealed record SqlVocabulary(FrozenSet<string> Reserved, FrozenSet<strin
     private const string MySqlReserved = "binary delimiter div dumpfile force ignore interval lateral lock mod nextval outfile partition procedure "
         + "regexp rlike separator straight_join use xor";
 
-    private const string MySqlFunctions = "adddate any_value bin char connection_id conv convert convert_tz crc32 curdate current_date curtime database "
+    private const string MySqlFunctions =
+        "adddate any_value bin char connection_id conv convert convert_tz crc32 curdate current_date curtime database "
         + "date_add date_format date_sub datediff day dayname dayofmonth dayofweek dayofyear elt field find_in_set format_bytes format_pico_time "
         + "found_rows from_days from_unixtime group_concat gtid_subset gtid_subtract hex hour if ifnull inet_aton inet_ntoa instr isnull json_array "
         + "json_arrayagg json_contains json_extract json_keys json_length json_object json_objectagg json_pretty json_unquote json_valid json_value "
@@ -71,12 +72,13 @@ internal sealed record SqlVocabulary(FrozenSet<string> Reserved, FrozenSet<strin
         CreateSet(CommonOperators, "^ # ~ ~* !~ !~* ~~ ~~* !~~ !~~* @> <@ && #> #>> ? ?| ?& <<= >>="));
 
     private static readonly SqlVocabulary MySql = new(
-        CreateSet(CommonReserved, MySqlReserved), CreateSet(CommonFunctions, ServerFunctions, MySqlFunctions), CreateSet(CommonOperators, "^ && <=>"));
+        CreateSet(CommonReserved, MySqlReserved), CreateSet(CommonFunctions, ServerFunctions, MySqlFunctions),
+        CreateSet(CommonOperators, "^ && <=>"));
 
     private static readonly SqlVocabulary Sqlite = new(
         CreateSet(CommonReserved, "full glob indexed isnull notnull"), CreateSet(CommonFunctions, SqliteFunctions), CreateSet(CommonOperators, "=="));
 
-    public static SqlVocabulary For(SqlDialect dialect) => dialect switch
+    public static SqlVocabulary ForDialect(SqlDialect dialect) => dialect switch
     {
         SqlDialect.Postgres => Postgres,
         SqlDialect.MySql => MySql,

@@ -7,24 +7,24 @@ namespace Cavra.Actors.Accounts;
 public interface IAccountDirectory : IRegistryDirectory<ServiceAccount>
 {
     /// <summary>Returns the suspension that blocks the tenant's AI agents, or null if they are not suspended.</summary>
-    AgentStop? AgentStop(TenantId tenant);
+    AgentStop? GetAiAgentStop(TenantId tenant);
 
     /// <summary>
     /// Returns the cached token with this hash and its account, even if the token is expired or revoked. Returns null on a cache miss.
     /// </summary>
-    TokenHolder? Known(string hash);
+    TokenHolder? FindCachedByTokenHash(string hash);
 
     /// <summary>
     /// Looks up a token in the cache and then in the store, so that a token just created on another server is found. Queries the store at
     /// most once per second.
     /// </summary>
-    ValueTask<TokenHolder?> Find(string hash, CancellationToken cancellationToken);
+    ValueTask<TokenHolder?> FindByTokenHashAsync(string hash, CancellationToken cancellationToken);
 
     /// <summary>Records that a token was used. The time is saved in the background, at most once per minute.</summary>
-    void Used(TokenHolder holder);
+    void RecordTokenUse(TokenHolder holder);
 
     /// <summary>Invokes the callback after each change until the returned subscription is disposed.</summary>
-    IDisposable Watch(Action changed);
+    IDisposable SubscribeToChanges(Action onChanged);
 }
 
 /// <summary>A token together with the service account that owns it.</summary>

@@ -21,17 +21,17 @@ public enum AccountKind
 /// An identity for a program or an AI agent (docs/guides/service-accounts.md). A service account can start runs within its limits but can
 /// never approve or reject them.
 /// </summary>
-public sealed record ServiceAccount : INamed<ServiceAccount>
+public sealed record ServiceAccount : IRegistryItem<ServiceAccount>
 {
     /// <summary>The prefix of a service account's subject. A person's name must not start with this prefix.</summary>
     public const string SubjectPrefix = "account:";
 
-    public const int MaxName = 64;
+    public const int MaxNameLength = 64;
 
-    public const int MaxAccounts = 1000;
+    public const int MaxAccountsPerTenant = 1000;
 
     /// <summary>The default daily limit on runs started by an AI agent.</summary>
-    public const int AgentStartsPerDay = 50;
+    public const int DefaultAiAgentStartsPerDay = 50;
 
     /// <summary>The account name, unique within the tenant.</summary>
     public required string Name { get; init; }
@@ -100,7 +100,7 @@ public sealed record ServiceAccount : INamed<ServiceAccount>
     public TenantId Tenant { get; init; }
 
     /// <inheritdoc/>
-    public ServiceAccount Stamped(TenantId tenant, long version, DateTimeOffset at, string by) =>
+    public ServiceAccount WithUpdateMetadata(TenantId tenant, long version, DateTimeOffset at, string by) =>
         this with { Tenant = tenant, Version = version, UpdatedAt = at, UpdatedBy = by };
 
     /// <summary>Returns the identity under which the account's requests run.</summary>
@@ -114,7 +114,7 @@ public sealed record ServiceAccount : INamed<ServiceAccount>
     };
 
     /// <summary>Returns the actor's service account name, or null if the actor is not a service account.</summary>
-    public static string? NameOf(Actor actor) =>
+    public static string? GetAccountName(Actor actor) =>
         actor.Source is SessionSource.Account or SessionSource.Agent && actor.Subject.StartsWith(SubjectPrefix, StringComparison.Ordinal)
             ? actor.Subject[SubjectPrefix.Length..]
             : null;
@@ -149,5 +149,5 @@ public sealed record AccountToken
     public string Hash { get; init; } = "";
 
     /// <summary>Returns true if the token is neither revoked nor expired.</summary>
-    public bool IsLive(DateTimeOffset now) => RevokedAt is null && ExpiresAt > now;
+    public bool IsActive(DateTimeOffset now) => RevokedAt is null && ExpiresAt > now;
 }

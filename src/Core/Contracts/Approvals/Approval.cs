@@ -141,11 +141,11 @@ public sealed record ApprovalRequest
     /// Returns true if the approval is valid on the given worker. Automatic approvals are valid on every worker because policy would reach
     /// the same decision.
     /// </summary>
-    public bool HoldsFor(WorkerId? worker) => Automatic || Worker is null || Worker == worker?.Value;
+    public bool IsValidForWorker(WorkerId? worker) => Automatic || Worker is null || Worker == worker?.Value;
 
-    public bool Covers(int step, int attempt)
+    public bool CoversAttempt(int step, int attempt)
     {
-        var at = StepNumbers.IndexOf(step);
-        return at >= 0 && Attempts[at] == attempt;
+        var index = StepNumbers.IndexOf(step);
+        return index >= 0 && Attempts[index] == attempt;
     }
 }

@@ -17,11 +17,11 @@ public sealed record ApprovalFindings(ImmutableArray<StepFinding> Steps)
     /// <summary>The maximum number of previews shown. A step group can have one preview per host.</summary>
     public const int MaxPreviews = 12;
 
-    public const int MaxLines = 10;
+    public const int MaxLinesPerStep = 10;
 
-    public const int MaxText = 2000;
+    public const int MaxStepOutputLength = 2000;
 
-    public const int MaxPreview = 16_000;
+    public const int MaxPreviewLength = 16_000;
 
     /// <summary>Whether the approval covers more preview results than are shown.</summary>
     [Id(1), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] public bool HasMorePreviews { get; init; }

@@ -64,11 +64,11 @@ public record ApprovalStep
 
     /// <summary>Creates the approver's view of a planned step.</summary>
     /// <param name="fields">The step's other runbook fields.</param>
-    public static ApprovalStep Of(PlannedStep step, ImmutableArray<NamedValue> fields) => new()
+    public static ApprovalStep FromPlannedStep(PlannedStep step, ImmutableArray<NamedValue> fields) => new()
     {
         StepNumber = step.Number,
         Name = step.Name,
-        Rollback = step.Rollback?.Shown,
+        Rollback = step.Rollback?.ForDisplay,
         Irreversible = step.Irreversible,
         Credentials = [.. step.Credentials.Select(c => c.Id)],
         Writable = step.Writable,

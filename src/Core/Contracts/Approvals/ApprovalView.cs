@@ -28,7 +28,7 @@ public enum ApprovalState
     Expired,
 }
 
-public static class ApprovalStates
+public static class ApprovalStateExtensions
 {
     /// <summary>Returns true if the approval still accepts votes.</summary>
     public static bool IsOpen(this ApprovalState state) => state is ApprovalState.Pending or ApprovalState.Notified;

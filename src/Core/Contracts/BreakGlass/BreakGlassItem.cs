@@ -88,9 +88,9 @@ public sealed record BreakGlassItem
 
     /// <summary>Whether the grant was activated and has not been reviewed yet.</summary>
     [JsonIgnore]
-    public bool ReviewOpen => ConfirmedAt is not null && State is BreakGlassState.Active or BreakGlassState.Expired && ReviewedAt is null;
+    public bool IsAwaitingReview => ConfirmedAt is not null && State is BreakGlassState.Active or BreakGlassState.Expired && ReviewedAt is null;
 
     /// <summary>Returns the grant in the expired state if its deadline has passed, even when the expiry has not been stored yet.</summary>
-    public BreakGlassItem At(DateTimeOffset now) =>
+    public BreakGlassItem ExpireIfDue(DateTimeOffset now) =>
         State is BreakGlassState.Requested or BreakGlassState.Active && ExpiresAt <= now ? this with { State = BreakGlassState.Expired } : this;
 }

@@ -7,8 +7,8 @@ namespace Cavra.Actors.BreakGlass;
 public interface IBreakGlassReader
 {
     /// <summary>Returns a page of grants, newest first.</summary>
-    Task<Page<BreakGlassItem>> List(TenantId tenant, int limit, string? cursor, CancellationToken cancellationToken);
+    Task<Page<BreakGlassItem>> ListGrantsAsync(TenantId tenant, int limit, string? cursor, CancellationToken cancellationToken);
 
     /// <summary>Returns the grant with this ID, or null if the tenant has none.</summary>
-    Task<BreakGlassItem?> Find(TenantId tenant, string id, CancellationToken cancellationToken);
+    Task<BreakGlassItem?> FindByIdAsync(TenantId tenant, string id, CancellationToken cancellationToken);
 }

@@ -6,15 +6,15 @@ namespace Cavra.Actors.Changes;
 /// <summary>The resource types that change notifications can refer to. Every signed-in user may read all of these types.</summary>
 public static class ChangeTypes
 {
-    public const string Run = "run";
+    public const string Session = "run";
 
     public const string Worker = "worker";
 
     // Keyed by the first segment of the audit action, because every change writes an audit row (invariant I8).
-    private static readonly FrozenDictionary<string, string> Audited = new Dictionary<string, string>
+    private static readonly FrozenDictionary<string, string> TypeByActionPrefix = new Dictionary<string, string>
     {
-        ["session"] = Run,
-        ["run"] = Run,
+        ["session"] = Session,
+        ["run"] = Session,
         ["approval"] = "approval",
         ["worker"] = Worker,
         ["host"] = "host",
@@ -29,23 +29,23 @@ public static class ChangeTypes
         ["source"] = "source",
     }.ToFrozenDictionary(StringComparer.Ordinal);
 
-    public static ImmutableArray<string> All { get; } = [.. Audited.Values.Distinct().Order(StringComparer.Ordinal)];
+    public static ImmutableArray<string> All { get; } = [.. TypeByActionPrefix.Values.Distinct().Order(StringComparer.Ordinal)];
 
     /// <summary>
     /// Returns the change notification for an audit entry. Returns null for reads and refusals; otherwise a console page whose request is
     /// refused would retry it forever.
     /// </summary>
-    public static Change? Of(AuditEntry entry) => entry.Outcome == "ok" ? Of(entry.Action, entry.Object, entry.At) : null;
+    public static Change? FromAuditEntry(AuditEntry entry) => entry.Outcome == "ok" ? FromAuditColumns(entry.Action, entry.Object, entry.At) : null;
 
     /// <summary>Returns the change notification for an audit row's columns, or null if the action produces none.</summary>
-    public static Change? Of(string action, string thing, DateTimeOffset at)
+    public static Change? FromAuditColumns(string action, string auditObject, DateTimeOffset at)
     {
         var dot = action.IndexOf('.', StringComparison.Ordinal);
-        if (dot < 0 || !Audited.TryGetValue(action[..dot], out var type)) return null;
+        if (dot < 0 || !TypeByActionPrefix.TryGetValue(action[..dot], out var type)) return null;
         // The audit object is a name with an optional type prefix or version suffix, such as `session:12` or `disk-full@3`.
-        var colon = type == Worker ? -1 : thing.IndexOf(':', StringComparison.Ordinal);
-        var name = thing[(colon + 1)..];
-        var version = type == "runbook" ? name.IndexOf('@', StringComparison.Ordinal) : -1;
-        return new(type, version < 0 ? name : name[..version], at);
+        var colon = type == Worker ? -1 : auditObject.IndexOf(':', StringComparison.Ordinal);
+        var name = auditObject[(colon + 1)..];
+        var versionIndex = type == "runbook" ? name.IndexOf('@', StringComparison.Ordinal) : -1;
+        return new(type, versionIndex < 0 ? name : name[..versionIndex], at);
     }
 }

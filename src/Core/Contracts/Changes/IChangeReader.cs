@@ -6,9 +6,9 @@ namespace Cavra.Actors.Changes;
 public interface IChangeReader
 {
     /// <summary>Returns the tenant's changes made after the given time.</summary>
-    Task<RecentChanges> Since(TenantId tenant, DateTimeOffset after, CancellationToken cancellationToken);
+    Task<RecentChanges> GetChangesSinceAsync(TenantId tenant, DateTimeOffset after, CancellationToken cancellationToken);
 }
 
 /// <summary>An unordered set of recent changes.</summary>
-/// <param name="IsWhole">False if there were more changes than a single read returns.</param>
-public sealed record RecentChanges(ImmutableArray<Change> Changes, bool IsWhole);
+/// <param name="IsComplete">False if there were more changes than a single read returns.</param>
+public sealed record RecentChanges(ImmutableArray<Change> Changes, bool IsComplete);

@@ -8,10 +8,10 @@ namespace Cavra.Actors.Comments;
 /// </summary>
 public sealed record RunComment
 {
-    public const int MaxText = 4000;
+    public const int MaxTextLength = 4000;
 
     /// <summary>The maximum number of comments on a run, including withdrawn comments.</summary>
-    public const int MaxOfRun = 200;
+    public const int MaxPerSession = 200;
 
     /// <summary>The comment's ID.</summary>
     public required string CommentId { get; init; }
@@ -33,17 +33,17 @@ public sealed record RunComment
 }
 
 /// <summary>Persists comments on sessions. Methods throw <see cref="StoreUnavailableException"/> when the database is unavailable.</summary>
-public interface IRunComments
+public interface ISessionCommentStore
 {
     /// <summary>Returns a page of comments, oldest first.</summary>
-    Task<Page<RunComment>> List(TenantId tenant, SessionId session, int limit, string? cursor, CancellationToken cancellationToken);
+    Task<Page<RunComment>> ListCommentsAsync(TenantId tenant, SessionId session, int limit, string? cursor, CancellationToken cancellationToken);
 
     /// <summary>Returns the comment with this ID, or null if the session has none.</summary>
-    Task<RunComment?> Find(TenantId tenant, SessionId session, string id, CancellationToken cancellationToken);
+    Task<RunComment?> FindByIdAsync(TenantId tenant, SessionId session, string id, CancellationToken cancellationToken);
 
     /// <summary>Saves a new comment. Returns false if the session has reached its comment limit.</summary>
-    Task<bool> Add(RunComment comment, AuditEntry audit);
+    Task<bool> TryAddAsync(RunComment comment, AuditEntry audit);
 
     /// <summary>Permanently deletes the comment's text. Returns false if the comment was already withdrawn.</summary>
-    Task<bool> Withdraw(RunComment withdrawn, AuditEntry audit);
+    Task<bool> TryWithdrawAsync(RunComment withdrawn, AuditEntry audit);
 }

@@ -22,7 +22,7 @@ public enum CredentialSource
 /// <summary>The metadata of a credential in one environment. It never includes the value.</summary>
 public sealed record Credential : IVersioned
 {
-    public const int MaxId = 128;
+    public const int MaxIdLength = 128;
 
     public required string CredentialId { get; init; }
 
@@ -54,8 +54,8 @@ public sealed record Credential : IVersioned
     /// <summary>
     /// Returns true if the text starts with a letter or digit and contains only letters, digits, dots, hyphens and underscores.
     /// </summary>
-    public static bool IsId(string text) =>
-        text.Length is > 0 and <= MaxId
+    public static bool IsValidId(string text) =>
+        text.Length is > 0 and <= MaxIdLength
         && char.IsAsciiLetterOrDigit(text[0])
         && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
 }

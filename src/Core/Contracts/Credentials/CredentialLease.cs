@@ -75,15 +75,15 @@ public sealed record CredentialLease
     /// </summary>
     public DateTimeOffset GetAbandonTime()
     {
-        var silenceEnd = (RenewedAt ?? LeasedAt ?? GrantedAt).AddMinutes(5);
-        return VaultAccessor is not null && silenceEnd > ExpiresAt ? silenceEnd : ExpiresAt;
+        var reportDeadline = (RenewedAt ?? LeasedAt ?? GrantedAt).AddMinutes(5);
+        return VaultAccessor is not null && reportDeadline > ExpiresAt ? reportDeadline : ExpiresAt;
     }
 
     /// <summary>
     /// Builds a deterministic lease ID. A step attempt has at most one lease per credential, so the value is issued at most once under this
     /// ID.
     /// </summary>
-    public static string IdOf(AssignmentId assignment, int step, int attempt, bool isRollback, string credential) =>
+    public static string CreateLeaseId(AssignmentId assignment, int step, int attempt, bool isRollback, string credential) =>
         FormattableString.Invariant($"{assignment}/{step}/{attempt}{(isRollback ? "/rollback" : "")}/{credential}");
 }
 

@@ -19,7 +19,7 @@ public sealed record LeaseFrame : SessionFrame
     /// <summary>True if the lease is confirmed to have ended; false if the lease started.</summary>
     [Id(6)] public required bool Revoked { get; init; }
 
-    public static LeaseFrame Of(CredentialLease lease, bool revoked) => new()
+    public static LeaseFrame FromLease(CredentialLease lease, bool revoked) => new()
     {
         SessionId = lease.SessionId,
         AssignmentId = lease.AssignmentId,

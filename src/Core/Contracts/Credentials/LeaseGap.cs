@@ -13,11 +13,11 @@ public sealed record LeaseGap(string LeaseId, string CredentialId, int StepNumbe
     /// Returns the gaps among a session's leases. In an active session, an open lease with no reported problem is still in use and is not a
     /// gap.
     /// </summary>
-    public static ImmutableArray<LeaseGap> Find(IEnumerable<CredentialLease> leases, bool hasRunEnded) =>
+    public static ImmutableArray<LeaseGap> FindGaps(IEnumerable<CredentialLease> leases, bool hasSessionEnded) =>
     [
         .. leases
             .Where(lease => lease.IsGap)
-            .Where(lease => hasRunEnded || lease.Detail is not null || lease.State is LeaseState.Expired or LeaseState.RevocationAsked)
+            .Where(lease => hasSessionEnded || lease.Detail is not null || lease.State is LeaseState.Expired or LeaseState.RevocationAsked)
             .OrderBy(lease => lease.GrantedAt)
             .Select(lease => new LeaseGap(lease.LeaseId, lease.CredentialId, lease.StepNumber, lease.State, lease.Detail)),
     ];

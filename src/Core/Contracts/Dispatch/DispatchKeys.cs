@@ -7,7 +7,7 @@ namespace Cavra.Actors.Dispatch;
 public static class DispatchKeys
 {
     /// <summary>Returns the dispatcher's grain key in the form <c>tenant/environment</c>.</summary>
-    public static string Of(TenantId tenant, TargetEnvironment environment) => $"{tenant.Value}/{environment switch
+    public static string ForEnvironment(TenantId tenant, TargetEnvironment environment) => $"{tenant.Value}/{environment switch
     {
         TargetEnvironment.Prod => "prod",
         TargetEnvironment.Staging => "staging",

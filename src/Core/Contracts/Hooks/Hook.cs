@@ -34,9 +34,9 @@ public enum HookKind
 /// <summary>A webhook that receives alerts, with the rules that turn those alerts into runs.</summary>
 public sealed record Hook : IVersioned
 {
-    public const int MaxName = 64;
+    public const int MaxNameLength = 64;
 
-    public const int MaxHooks = 200;
+    public const int MaxHooksPerTenant = 200;
 
     /// <summary>The last segment of the webhook URL. It is random so that it cannot be guessed from the name.</summary>
     public required string HookId { get; init; }
@@ -81,14 +81,14 @@ public sealed record Hook : IVersioned
     /// <summary>
     /// Returns true if the text starts with a letter or digit and contains only letters, digits, dots, hyphens and underscores.
     /// </summary>
-    public static bool IsName(string text) =>
-        text.Length is > 0 and <= MaxName && char.IsAsciiLetterOrDigit(text[0])
+    public static bool IsValidName(string text) =>
+        text.Length is > 0 and <= MaxNameLength && char.IsAsciiLetterOrDigit(text[0])
         && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
 }
 
 /// <summary>A webhook together with its stored secret.</summary>
 /// <param name="Secret">The encrypted or hashed secret, never plaintext.</param>
-public sealed record StoredHook(Hook Hook, byte[] Secret) : INamed<StoredHook>
+public sealed record StoredHook(Hook Hook, byte[] Secret) : IRegistryItem<StoredHook>
 {
     /// <inheritdoc/>
     public string Name => Hook.Name;
@@ -103,6 +103,6 @@ public sealed record StoredHook(Hook Hook, byte[] Secret) : INamed<StoredHook>
     public string UpdatedBy => Hook.UpdatedBy;
 
     /// <inheritdoc/>
-    public StoredHook Stamped(TenantId tenant, long version, DateTimeOffset at, string by) =>
+    public StoredHook WithUpdateMetadata(TenantId tenant, long version, DateTimeOffset at, string by) =>
         this with { Hook = Hook with { Tenant = tenant, Version = version, UpdatedAt = at, UpdatedBy = by } };
 }

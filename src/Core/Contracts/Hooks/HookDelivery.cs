@@ -90,7 +90,7 @@ public sealed record OutcomeCount(AlertOutcome Outcome, int Count);
 public sealed record HookDelivery
 {
     /// <summary>The maximum number of alerts listed individually. <see cref="Counts"/> includes all alerts.</summary>
-    public const int MaxListed = 100;
+    public const int MaxListedAlerts = 100;
 
     /// <summary>The delivery's ID. Later deliveries have higher IDs.</summary>
     [Id(0)] public required long DeliveryId { get; init; }
@@ -114,17 +114,17 @@ public sealed record HookDelivery
     [Id(6)] public string? Body { get; init; }
 
     /// <summary>Returns a copy of the record in which a queued alert is replaced by its final outcome.</summary>
-    public HookDelivery With(DeliveredAlert ended)
+    public HookDelivery WithFinalOutcome(DeliveredAlert processed)
     {
         var counts = Counts.ToDictionary(c => c.Outcome, c => c.Count);
-        if (!counts.TryGetValue(AlertOutcome.HeldBack, out var waiting)) return this;
-        counts[AlertOutcome.HeldBack] = waiting - 1;
-        counts[ended.Outcome] = counts.GetValueOrDefault(ended.Outcome) + 1;
-        var listed = Alerts.FirstOrDefault(a => a.Fingerprint == ended.Fingerprint && a.Outcome == AlertOutcome.HeldBack);
+        if (!counts.TryGetValue(AlertOutcome.HeldBack, out var queuedCount)) return this;
+        counts[AlertOutcome.HeldBack] = queuedCount - 1;
+        counts[processed.Outcome] = counts.GetValueOrDefault(processed.Outcome) + 1;
+        var queuedAlert = Alerts.FirstOrDefault(a => a.Fingerprint == processed.Fingerprint && a.Outcome == AlertOutcome.HeldBack);
         return this with
         {
             Counts = [.. counts.Where(c => c.Value > 0).OrderBy(c => c.Key).Select(c => new OutcomeCount(c.Key, c.Value))],
-            Alerts = listed is null ? Alerts : Alerts.Replace(listed, ended),
+            Alerts = queuedAlert is null ? Alerts : Alerts.Replace(queuedAlert, processed),
         };
     }
 }

@@ -6,5 +6,5 @@ namespace Cavra.Actors.Hooks;
 public interface IHookDirectory : IRegistryDirectory<StoredHook>
 {
     /// <summary>Returns the webhook with this ID, or null if there is none.</summary>
-    StoredHook? Find(string hookId);
+    StoredHook? FindByHookId(string hookId);
 }

@@ -6,7 +6,7 @@ namespace Cavra.Actors.Hooks;
 /// <param name="IsRuleCurrent">Whether the matched rule is unchanged since the alert was queued.</param>
 public sealed record WaitingAlert(long WaitingId, DateTimeOffset ReceivedAt, long? DeliveryId, RoutedAlert Alert, bool IsRuleCurrent)
 {
-    public const int MaxWaiting = 1000;
+    public const int MaxWaitingPerHook = 1000;
 
     /// <summary>The maximum time that an alert can stay queued.</summary>
     public static readonly TimeSpan MaxWait = TimeSpan.FromDays(1);
@@ -16,9 +16,9 @@ public sealed record WaitingAlert(long WaitingId, DateTimeOffset ReceivedAt, lon
 }
 
 /// <summary>An alert that left the queue, with its final outcome.</summary>
-/// <param name="Ended">The entry that replaces the alert's entry in its delivery record.</param>
-public sealed record EndedWait(WaitingAlert Waiting, DeliveredAlert Ended);
+/// <param name="FinalEntry">The entry that replaces the alert's entry in its delivery record.</param>
+public sealed record DequeuedAlert(WaitingAlert Waiting, DeliveredAlert FinalEntry);
 
 /// <summary>The resolution of an alert that had no session.</summary>
 /// <param name="EndedAt">The resolution time reported by the provider; null if the provider does not report one.</param>
-public sealed record AlertEnd(string Fingerprint, string StartsAt, DateTimeOffset? EndedAt);
+public sealed record AlertResolution(string Fingerprint, string StartsAt, DateTimeOffset? EndedAt);

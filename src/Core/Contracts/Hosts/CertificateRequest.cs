@@ -3,13 +3,13 @@ using Cavra.Actors.Credentials;
 namespace Cavra.Actors.Hosts;
 
 /// <summary>A worker's request for the SSH certificates for one login of a dispatched step attempt.</summary>
-/// <param name="Run">The step attempt.</param>
+/// <param name="StepAttempt">The step attempt.</param>
 /// <param name="Host">The host that the command targets.</param>
 /// <param name="Login">The login destination: the target host or a jump host on the route to it.</param>
 /// <param name="Nonce">The marker embedded in the script, which the worker uses to find the command's output.</param>
 /// <param name="PublicKey">The worker's public key for this login, as <c>TYPE BASE64</c>.</param>
 /// <param name="Call">The script that the login runs.</param>
-public sealed record CertificateRequest(CredentialRun Run, string Host, string Login, string Nonce, string PublicKey, CertifiedCall Call);
+public sealed record CertificateRequest(CredentialRun StepAttempt, string Host, string Login, string Nonce, string PublicKey, CertifiedCall Call);
 
 /// <summary>The step script that an SSH certificate authorizes.</summary>
 public enum CertifiedCall

@@ -7,11 +7,11 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Hosts;
 
 /// <summary>A machine that steps can target over SSH, with its address, login user and accepted host keys.</summary>
-public sealed record InventoryHost : INamed<InventoryHost>
+public sealed record InventoryHost : IRegistryItem<InventoryHost>
 {
-    public const int MaxName = 128;
+    public const int MaxNameLength = 128;
 
-    public const int MaxHosts = 10_000;
+    public const int MaxHostsPerTenant = 10_000;
 
     /// <summary>The name used in runbooks, locks and reports, unique within the tenant.</summary>
     public required string Name { get; init; }
@@ -47,7 +47,7 @@ public sealed record InventoryHost : INamed<InventoryHost>
     public ImmutableArray<string> HostKeys { get; init; } = [];
 
     /// <summary>SHA-256 fingerprints of <see cref="HostKeys"/>, in the same order and in the form that OpenSSH shows.</summary>
-    public ImmutableArray<string> HostKeyFingerprints => [.. HostKeys.Select(FingerprintOf)];
+    public ImmutableArray<string> HostKeyFingerprints => [.. HostKeys.Select(ComputeKeyFingerprint)];
 
     /// <summary>The labels that host selectors match against.</summary>
     public ImmutableSortedDictionary<string, string> Labels { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
@@ -75,13 +75,13 @@ public sealed record InventoryHost : INamed<InventoryHost>
     public TenantId Tenant { get; init; }
 
     /// <inheritdoc/>
-    public InventoryHost Stamped(TenantId tenant, long version, DateTimeOffset at, string by) =>
+    public InventoryHost WithUpdateMetadata(TenantId tenant, long version, DateTimeOffset at, string by) =>
         this with { Tenant = tenant, Version = version, UpdatedAt = at, UpdatedBy = by };
 
     /// <summary>
     /// Returns the SHA-256 fingerprint of a <c>TYPE BASE64</c> public key, or an empty string if the key data is not valid Base64.
     /// </summary>
-    public static string FingerprintOf(string key)
+    public static string ComputeKeyFingerprint(string key)
     {
         var blob = new byte[key.Length];
         return Convert.TryFromBase64String(key[(key.IndexOf(' ', StringComparison.Ordinal) + 1)..], blob, out var length)
@@ -92,7 +92,7 @@ public sealed record InventoryHost : INamed<InventoryHost>
     /// <summary>
     /// Returns true if the text starts with a letter or digit and contains only letters, digits, dots, hyphens and underscores.
     /// </summary>
-    public static bool IsName(string text) =>
-        text.Length is > 0 and <= MaxName && char.IsAsciiLetterOrDigit(text[0])
+    public static bool IsValidName(string text) =>
+        text.Length is > 0 and <= MaxNameLength && char.IsAsciiLetterOrDigit(text[0])
         && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
 }

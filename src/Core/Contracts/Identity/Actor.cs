@@ -41,11 +41,11 @@ public sealed record Actor
     public string Person => Owner ?? Subject;
 
     /// <summary>Returns the actor for the orchestrator's own actions, such as timers, policy decisions and reconciliation.</summary>
-    public static Actor System(TenantId tenant) => new() { Subject = "system", Tenant = tenant };
+    public static Actor ForSystem(TenantId tenant) => new() { Subject = "system", Tenant = tenant };
 
     /// <summary>Returns the actor for a worker authenticated by its certificate.</summary>
-    public static Actor Worker(WorkerId worker, TenantId tenant) => new() { Subject = "worker:" + worker.Value, Tenant = tenant };
+    public static Actor ForWorker(WorkerId worker, TenantId tenant) => new() { Subject = "worker:" + worker.Value, Tenant = tenant };
 
     /// <summary>Returns true if the actor has the given role or group.</summary>
-    public bool Holds(string role) => Roles.Contains(role, StringComparer.Ordinal);
+    public bool HasRole(string role) => Roles.Contains(role, StringComparer.Ordinal);
 }

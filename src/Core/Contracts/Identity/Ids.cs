@@ -12,7 +12,7 @@ public interface IStringId<TSelf>
     string Value { get; }
 
     /// <summary>Wraps a string that was already validated at the API boundary.</summary>
-    static abstract TSelf From(string value);
+    static abstract TSelf FromString(string value);
 }
 
 /// <summary>A run's ID: an increasing number that is unique within the instance.</summary>
@@ -30,7 +30,7 @@ public readonly record struct SessionId(long Value)
 public readonly record struct TenantId(string Value) : IStringId<TenantId>
 {
     /// <inheritdoc/>
-    public static TenantId From(string value) => new(value);
+    public static TenantId FromString(string value) => new(value);
 
     /// <inheritdoc/>
     public override string ToString() => Value;
@@ -42,7 +42,7 @@ public readonly record struct TenantId(string Value) : IStringId<TenantId>
 public readonly record struct WorkerId(string Value) : IStringId<WorkerId>
 {
     /// <inheritdoc/>
-    public static WorkerId From(string value) => new(value);
+    public static WorkerId FromString(string value) => new(value);
 
     /// <inheritdoc/>
     public override string ToString() => Value;
@@ -57,10 +57,10 @@ public readonly record struct WorkerId(string Value) : IStringId<WorkerId>
 public readonly record struct AssignmentId(string Value) : IStringId<AssignmentId>
 {
     /// <inheritdoc/>
-    public static AssignmentId From(string value) => new(value);
+    public static AssignmentId FromString(string value) => new(value);
 
     /// <summary>Returns the ID of the session's assignment with the given one-based fence number.</summary>
-    public static AssignmentId For(SessionId session, int fence) =>
+    public static AssignmentId ForSession(SessionId session, int fence) =>
         new(string.Create(System.Globalization.CultureInfo.InvariantCulture, $"asg-{session.Value}-{fence}"));
 
     /// <inheritdoc/>
@@ -73,13 +73,13 @@ public readonly record struct AssignmentId(string Value) : IStringId<AssignmentI
 public readonly record struct ApprovalId(string Value) : IStringId<ApprovalId>
 {
     /// <inheritdoc/>
-    public static ApprovalId From(string value) => new(value);
+    public static ApprovalId FromString(string value) => new(value);
 
     /// <summary>
     /// Returns the ID of the session's approval with the given one-based ordinal. Approvals that replace expired ones have their own
     /// ordinals.
     /// </summary>
-    public static ApprovalId For(SessionId session, int ordinal) =>
+    public static ApprovalId ForSession(SessionId session, int ordinal) =>
         new(string.Create(System.Globalization.CultureInfo.InvariantCulture, $"appr-{session.Value}-{ordinal}"));
 
     /// <inheritdoc/>

@@ -12,15 +12,15 @@ namespace Cavra.Actors.Investigations;
 public sealed record Investigation
 {
     /// <summary>The maximum length of the attached Markdown runbook, the same as for any runbook.</summary>
-    public const int MaxPage = 256 * 1024;
+    public const int MaxPageLength = 256 * 1024;
 
-    public const int MaxPageName = 200;
+    public const int MaxPageNameLength = 200;
 
     /// <summary>The maximum length of the reason and of the outcome.</summary>
-    public const int MaxReason = SessionOrigin.MaxReason;
+    public const int MaxReasonLength = SessionOrigin.MaxReasonLength;
 
     /// <summary>The maximum number of participants listed. More people can take part.</summary>
-    public const int MaxPeople = 50;
+    public const int MaxListedParticipants = 50;
 
     /// <summary>
     /// The investigation's ID, from the same sequence as run IDs. It is the <c>parent_id</c> of the investigation's commands.
@@ -66,21 +66,21 @@ public sealed record Investigation
 public sealed record StoredInvestigation(Investigation Investigation, int Version);
 
 /// <summary>Persists investigations. Methods throw <see cref="StoreUnavailableException"/> when the database is unavailable.</summary>
-public interface IInvestigations
+public interface IInvestigationStore
 {
     /// <summary>Returns a page of investigations, newest first, without the text of their Markdown runbooks.</summary>
-    Task<Page<Investigation>> List(
+    Task<Page<Investigation>> ListInvestigationsAsync(
         TenantId tenant, string? ticket, bool? isOpen, int limit, string? cursor, CancellationToken cancellationToken);
 
     /// <summary>Returns the investigation with this ID, or null if there is none.</summary>
-    Task<StoredInvestigation?> Find(TenantId tenant, SessionId id, CancellationToken cancellationToken);
+    Task<StoredInvestigation?> FindByIdAsync(TenantId tenant, SessionId id, CancellationToken cancellationToken);
 
     /// <summary>Returns the ticket's open investigation, or null if there is none.</summary>
-    Task<StoredInvestigation?> Open(TenantId tenant, string ticket, CancellationToken cancellationToken);
+    Task<StoredInvestigation?> FindOpenByTicketAsync(TenantId tenant, string ticket, CancellationToken cancellationToken);
 
     /// <summary>Saves a new investigation. Returns false if the ticket already has an open investigation.</summary>
-    Task<bool> Add(Investigation investigation, AuditEntry audit);
+    Task<bool> TryAddAsync(Investigation investigation, AuditEntry audit);
 
     /// <summary>Updates an open investigation. Returns false if it was modified or closed concurrently.</summary>
-    Task<bool> Change(TenantId tenant, StoredInvestigation changed, AuditEntry? audit);
+    Task<bool> TryUpdateAsync(TenantId tenant, StoredInvestigation updated, AuditEntry? audit);
 }

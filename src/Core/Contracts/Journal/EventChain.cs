@@ -21,64 +21,65 @@ public static class EventChain
     public const int HashBytes = 32;
 
     private const int FieldCount = 9;
-    private const int LongestNumber = 20;
+    private const int MaxNumberLength = 20;
 
     // Reuse the hash instance: OpenSSL takes longer to initialize one than to hash an event.
     [ThreadStatic]
     private static IncrementalHash? t_hash;
 
     /// <summary>Returns the hash that precedes a session's first event. It binds the chain to the tenant and the session.</summary>
-    public static ImmutableArray<byte> Genesis(TenantId tenant, SessionId session) => ImmutableCollectionsMarshal.AsImmutableArray(
+    public static ImmutableArray<byte> ComputeGenesisHash(TenantId tenant, SessionId session) => ImmutableCollectionsMarshal.AsImmutableArray(
         SHA256.HashData(Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"cavra.chain.v1|{session.Value}|{tenant.Value}"))));
 
     /// <summary>Returns a copy of the event with its chain hash set. Any existing hash is ignored.</summary>
-    public static StoredEvent Seal(ImmutableArray<byte> previous, StoredEvent stored) => stored with { Hash = Next(previous, stored) };
+    public static StoredEvent WithChainHash(ImmutableArray<byte> previousHash, StoredEvent stored) =>
+        stored with { Hash = ComputeNextHash(previousHash, stored) };
 
     /// <summary>Computes the SHA-256 hash of the previous hash followed by the event's canonical bytes.</summary>
-    public static ImmutableArray<byte> Next(ImmutableArray<byte> previous, StoredEvent stored)
+    public static ImmutableArray<byte> ComputeNextHash(ImmutableArray<byte> previousHash, StoredEvent stored)
     {
-        var bound = HashBytes + (FieldCount * sizeof(uint)) + (4 * LongestNumber)
+        var maxLength = HashBytes + (FieldCount * sizeof(uint)) + (4 * MaxNumberLength)
             + Encoding.UTF8.GetMaxByteCount(
                 stored.Payload.Length + stored.EventType.Length + stored.Actor.Length + (stored.WorkerId?.Length ?? 0) + (stored.TraceId?.Length ?? 0)
             );
-        var buffer = ArrayPool<byte>.Shared.Rent(bound);
+        var buffer = ArrayPool<byte>.Shared.Rent(maxLength);
         try
         {
-            previous.AsSpan().CopyTo(buffer);
-            var length = previous.Length;
-            Number(stored.SessionId.Value);
-            Number(stored.EventId);
-            Text(stored.EventType);
-            Number(stored.StepNumber);
-            Text(stored.Payload);
-            Text(stored.Actor);
-            Text(stored.WorkerId);
-            Text(stored.TraceId);
-            Number(stored.CreatedAt.ToUnixTimeMilliseconds());
+            previousHash.AsSpan().CopyTo(buffer);
+            var length = previousHash.Length;
+            WriteNumber(stored.SessionId.Value);
+            WriteNumber(stored.EventId);
+            WriteText(stored.EventType);
+            WriteNumber(stored.StepNumber);
+            WriteText(stored.Payload);
+            WriteText(stored.Actor);
+            WriteText(stored.WorkerId);
+            WriteText(stored.TraceId);
+            WriteNumber(stored.CreatedAt.ToUnixTimeMilliseconds());
             var hash = t_hash ??= IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
             hash.AppendData(buffer, 0, length);
             return ImmutableCollectionsMarshal.AsImmutableArray(hash.GetHashAndReset());
 
-            void Number(long? value)
+            void WriteNumber(long? value)
             {
                 if (value is not { } number)
                 {
-                    Text(null);
+                    WriteText(null);
                     return;
                 }
                 number.TryFormat(buffer.AsSpan(length + sizeof(uint)), out var written, provider: CultureInfo.InvariantCulture);
-                AdvanceBy(written);
+                CompleteField(written);
             }
 
-            void Text(string? value)
+            void WriteText(string? value)
             {
-                if (value is null) Advance(uint.MaxValue, 0);
-                else AdvanceBy(Encoding.UTF8.GetBytes(value, buffer.AsSpan(length + sizeof(uint))));
+                if (value is null) WritePrefixAndAdvance(uint.MaxValue, 0);
+                else CompleteField(Encoding.UTF8.GetBytes(value, buffer.AsSpan(length + sizeof(uint))));
             }
 
-            void AdvanceBy(int written) => Advance((uint)written, written);
+            void CompleteField(int written) => WritePrefixAndAdvance((uint)written, written);
 
-            void Advance(uint prefix, int written)
+            void WritePrefixAndAdvance(uint prefix, int written)
             {
                 BinaryPrimitives.WriteUInt32BigEndian(buffer.AsSpan(length), prefix);
                 length += sizeof(uint) + written;
@@ -94,15 +95,15 @@ public static class EventChain
     /// Verifies a session's events in the given order, starting from the first event. Returns the first break, or null if the chain is
     /// intact. To detect truncation, pass the separately stored chain head as <paramref name="head"/>.
     /// </summary>
-    public static ChainBreak? Check(
+    public static ChainBreak? FindFirstBreak(
         TenantId tenant, SessionId session, IEnumerable<StoredEvent> events, ImmutableArray<byte>? head = null, bool isArchived = false)
     {
-        var walk = new ChainWalk(tenant, session, isArchived);
+        var verifier = new IncrementalChainVerifier(tenant, session, isArchived);
         foreach (var stored in events)
         {
-            if (walk.Take(stored) is { } found) return found;
+            if (verifier.VerifyNext(stored) is { } chainBreak) return chainBreak;
         }
-        return head is { } known ? walk.End(known) : null;
+        return head is { } expectedHead ? verifier.VerifyHead(expectedHead) : null;
     }
 }
 

@@ -9,22 +9,22 @@ namespace Cavra.Actors.OnCall;
 public static class OnCallRole
 {
     /// <summary>The keyword that precedes the schedule name.</summary>
-    public const string Word = "on-call";
+    public const string Keyword = "on-call";
 
-    private const string Start = Word + "(";
+    private const string RolePrefix = Keyword + "(";
 
-    public static string Of(string schedule) => $"{Start}{schedule})";
+    public static string ForSchedule(string schedule) => $"{RolePrefix}{schedule})";
 
-    public static bool Is(string role) => role.StartsWith(Start, StringComparison.Ordinal);
+    public static bool IsOnCallRole(string role) => role.StartsWith(RolePrefix, StringComparison.Ordinal);
 
     /// <summary>Returns the schedule name in an on-call role, or null for any other role.</summary>
-    public static string? ScheduleOf(string role) => Is(role) && role.EndsWith(')') ? role[Start.Length..^1] : null;
+    public static string? GetScheduleName(string role) => IsOnCallRole(role) && role.EndsWith(')') ? role[RolePrefix.Length..^1] : null;
 
     /// <summary>
     /// Returns the actor with its current on-call roles added. Automation that acts for a person does not get that person's on-call roles.
     /// </summary>
-    public static Actor With(Actor actor, IOnCallSchedules schedules) =>
-        actor.Owner is null && schedules.RolesOf(actor.Tenant, actor.Subject) is { IsEmpty: false } roles
+    public static Actor AddOnCallRoles(Actor actor, IOnCallDirectory schedules) =>
+        actor.Owner is null && schedules.GetOnCallRoles(actor.Tenant, actor.Subject) is { IsEmpty: false } roles
             ? actor with { Roles = actor.Roles.AddRange(roles) }
             : actor;
 }

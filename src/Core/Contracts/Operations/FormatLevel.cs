@@ -10,7 +10,7 @@ namespace Cavra.Actors.Operations;
 public static class FormatLevel
 {
     /// <summary>The level assumed for servers and workers that report none, which covers the first two releases.</summary>
-    public const int Unsaid = 2;
+    public const int Unreported = 2;
 
     /// <summary>Adds step descriptions, host-by-host step groups and per-environment values to runbooks, and policy facts to runs.</summary>
     public const int Third = 3;
@@ -41,7 +41,7 @@ public interface IClusterFormat
     int Level { get; }
 
     /// <summary>Returns the servers and workers that currently determine the level.</summary>
-    Task<ImmutableArray<FormatMember>> Members(CancellationToken cancellationToken);
+    Task<ImmutableArray<FormatMember>> GetMembersAsync(CancellationToken cancellationToken);
 }
 
 /// <summary>The members of the cluster and the format level that they support.</summary>

@@ -4,11 +4,11 @@ namespace Cavra.Actors.Operations;
 public static class RetryDelay
 {
     /// <summary>Returns <paramref name="initial"/> after the first failure and doubles it after each further failure, up to a maximum.</summary>
-    public static TimeSpan Calculate(int failures, TimeSpan initial, TimeSpan max) =>
-        TimeSpan.FromTicks((long)Calculate(failures, initial.Ticks, max.Ticks, multiplier: 2));
+    public static TimeSpan CalculateBackoff(int failures, TimeSpan initial, TimeSpan max) =>
+        TimeSpan.FromTicks((long)CalculateBackoff(failures, initial.Ticks, max.Ticks, multiplier: 2));
 
     /// <summary>Returns the delay for any multiplier, in the unit of <paramref name="initial"/> and <paramref name="max"/>.</summary>
-    public static double Calculate(int failures, double initial, double max, double multiplier)
+    public static double CalculateBackoff(int failures, double initial, double max, double multiplier)
     {
         // The factor can overflow to infinity, and zero times infinity is NaN.
         if (initial <= 0) return 0;

@@ -23,10 +23,10 @@ public enum Verdict
 public sealed record RuleHit(string Id, string Reason)
 {
     /// <summary>The ID of the rule that auto-approves a gate whose steps are proven to be read-only.</summary>
-    public const string Reads = "auto.reads";
+    public const string ReadOnlyRuleId = "auto.reads";
 
     /// <summary>The ID of the rule that auto-approves a preview because the signer of the commit has reviewed its command.</summary>
-    public const string ReviewedPreview = "preview.reviewed";
+    public const string ReviewedPreviewRuleId = "preview.reviewed";
 }
 
 /// <summary>The policy decision for a step. The preview shows, the run enforces and the worker rechecks this same decision.</summary>

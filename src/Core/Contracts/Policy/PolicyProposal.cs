@@ -7,7 +7,7 @@ namespace Cavra.Actors.Policy;
 /// <summary>A change to the tenant's policy that one admin proposes and another admin accepts or declines.</summary>
 public sealed record PolicyProposal : Proposal
 {
-    public const int MaxOpen = 20;
+    public const int MaxOpenPerTenant = 20;
 
     /// <summary>
     /// The person responsible for the proposal, who cannot accept it. This is the proposer unless a program made the proposal.

@@ -10,14 +10,14 @@ public interface IApprovalReader
     /// Returns a page of the approval inbox, ordered by remaining time. Open approvals include the output of the preceding steps. The
     /// caller must compute eligibility.
     /// </summary>
-    Task<Page<ApprovalItem>> List(TenantId tenant, ApprovalFilter filter, int limit, string? cursor, CancellationToken cancellationToken);
+    Task<Page<ApprovalItem>> ListInboxAsync(TenantId tenant, ApprovalFilter filter, int limit, string? cursor, CancellationToken cancellationToken);
 
     /// <summary>Returns a session's approval tasks in creation order.</summary>
-    Task<IReadOnlyList<ApprovalItem>> OfSession(TenantId tenant, SessionId session, CancellationToken cancellationToken);
+    Task<IReadOnlyList<ApprovalItem>> ListBySessionAsync(TenantId tenant, SessionId session, CancellationToken cancellationToken);
 }
 
 /// <summary>Filters a list of approvals.</summary>
 /// <param name="State"><c>open</c>, <c>decided</c> or <c>all</c>.</param>
 /// <param name="Session">The session to filter by, or null for all sessions.</param>
-/// <param name="WithFindings">Whether to include the output of the preceding steps.</param>
-public sealed record ApprovalFilter(string State = "open", SessionId? Session = null, bool WithFindings = true);
+/// <param name="IncludeFindings">Whether to include the output of the preceding steps.</param>
+public sealed record ApprovalFilter(string State = "open", SessionId? Session = null, bool IncludeFindings = true);

@@ -8,10 +8,10 @@ public interface IAuditLog
     /// <summary>
     /// Writes an entry, which is durable when the task completes. Use this for actions that have no transaction of their own.
     /// </summary>
-    Task Write(AuditEntry entry, CancellationToken cancellationToken);
+    Task WriteEntryAsync(AuditEntry entry, CancellationToken cancellationToken);
 
     /// <summary>Returns a page of the tenant's entries, newest first.</summary>
-    Task<Page<AuditEntry>> List(TenantId tenant, int limit, string? cursor, CancellationToken cancellationToken);
+    Task<Page<AuditEntry>> ListEntriesAsync(TenantId tenant, int limit, string? cursor, CancellationToken cancellationToken);
 }
 
 /// <summary>An audit log entry. The outcome is <c>ok</c> or the error code of a refusal.</summary>

@@ -9,7 +9,7 @@ public interface IAuditSearch
     /// Returns a page of matching entries, newest first. Each call scans a bounded part of the log, so a page can be short or empty even
     /// when older matches exist. Only a null cursor marks the end.
     /// </summary>
-    Task<Page<AuditEntry>> Search(TenantId tenant, AuditFilter filter, int limit, string? cursor, CancellationToken cancellationToken);
+    Task<Page<AuditEntry>> SearchAsync(TenantId tenant, AuditFilter filter, int limit, string? cursor, CancellationToken cancellationToken);
 }
 
 /// <summary>Criteria for searching the audit log. A trailing <c>*</c> in the actor, action or object matches any suffix.</summary>
@@ -28,7 +28,7 @@ public sealed record AuditFilter
     public string? Object { get; init; }
 
     /// <summary>Whether to match only actions of service accounts and of AI agents acting on behalf of a person.</summary>
-    public bool ByPrograms { get; init; }
+    public bool AutomationOnly { get; init; }
 
     /// <summary>True to match refused actions, false to match successful actions, or null for both.</summary>
     public bool? Refused { get; init; }

@@ -9,26 +9,26 @@ namespace Cavra.Actors.Queries;
 public interface IEvidenceReader
 {
     /// <summary>Returns the session's chain head and plan, or null if the tenant has no such session.</summary>
-    Task<EvidenceHead?> Head(TenantId tenant, SessionId session, CancellationToken cancellationToken);
+    Task<EvidenceHead?> GetEvidenceHeadAsync(TenantId tenant, SessionId session, CancellationToken cancellationToken);
 
     /// <summary>Streams a step's stdout or stderr up to the given event, in order and in chunks of at most 4 MiB.</summary>
-    IAsyncEnumerable<ReadOnlyMemory<byte>> Output(
+    IAsyncEnumerable<ReadOnlyMemory<byte>> StreamStepOutputAsync(
         TenantId tenant,
         SessionId session,
         int step,
         string stream,
-        long upTo,
+        long lastEventId,
         CancellationToken cancellationToken
     );
 }
 
 /// <summary>Reads recently changed chain heads across all tenants. Use it only for writing checkpoints.</summary>
-public interface IChainHeads
+public interface IChainHeadReader
 {
     /// <summary>
     /// Returns the chain heads written since the given time, for sessions with an ID greater than <paramref name="after"/>, in ID order.
     /// </summary>
-    Task<IReadOnlyList<ChainHead>> ChangedSince(DateTimeOffset since, SessionId after, int limit, CancellationToken cancellationToken);
+    Task<IReadOnlyList<ChainHead>> ListChangedSinceAsync(DateTimeOffset since, SessionId after, int limit, CancellationToken cancellationToken);
 }
 
 /// <summary>The ID and hash of the last event in a session's hash chain.</summary>

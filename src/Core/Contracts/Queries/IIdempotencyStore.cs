@@ -9,10 +9,10 @@ namespace Cavra.Actors.Queries;
 public interface IIdempotencyStore
 {
     /// <summary>Returns the record for an idempotency key, or null if there is none or it is older than 24 hours.</summary>
-    Task<IdempotencyRecord?> Find(TenantId tenant, string key, CancellationToken cancellationToken);
+    Task<IdempotencyRecord?> FindByKeyAsync(TenantId tenant, string key, CancellationToken cancellationToken);
 
     /// <summary>Saves a response. Returns false if another request used the key first.</summary>
-    Task<bool> Keep(TenantId tenant, IdempotencyRecord record, CancellationToken cancellationToken);
+    Task<bool> TryAddAsync(TenantId tenant, IdempotencyRecord record, CancellationToken cancellationToken);
 }
 
 /// <summary>

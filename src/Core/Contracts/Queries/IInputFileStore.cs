@@ -9,11 +9,12 @@ namespace Cavra.Actors.Queries;
 public interface IInputFileStore
 {
     /// <summary>Saves a file. Returns false if the tenant's storage quota is exhausted.</summary>
-    Task<bool> Save(TenantId tenant, string sha256, ReadOnlyMemory<byte> content, CancellationToken cancellationToken);
+    Task<bool> TrySaveAsync(TenantId tenant, string sha256, ReadOnlyMemory<byte> content, CancellationToken cancellationToken);
 
     /// <summary>Returns the sizes of the files that exist, keyed by digest, and restarts their retention period.</summary>
-    Task<IReadOnlyDictionary<string, long>> Sizes(TenantId tenant, IReadOnlyCollection<string> digests, CancellationToken cancellationToken);
+    Task<IReadOnlyDictionary<string, long>> RetainAndGetSizesAsync(
+        TenantId tenant, IReadOnlyCollection<string> digests, CancellationToken cancellationToken);
 
     /// <summary>Returns a file's content, or null if the file does not exist.</summary>
-    Task<byte[]?> Load(TenantId tenant, string sha256, CancellationToken cancellationToken);
+    Task<byte[]?> LoadContentAsync(TenantId tenant, string sha256, CancellationToken cancellationToken);
 }

@@ -8,10 +8,10 @@ public interface INotificationLog
 {
     /// <summary>Returns a page of the tenant's notifications, newest first.</summary>
     /// <param name="state"><c>pending</c>, <c>delivered</c>, <c>dead</c> or <c>all</c>.</param>
-    Task<Page<NotificationView>> List(
+    Task<Page<NotificationView>> ListNotificationsAsync(
         TenantId tenant,
         string state,
-        string? connector,
+        string? provider,
         int limit,
         string? cursor,
         CancellationToken cancellationToken
@@ -22,13 +22,13 @@ public interface INotificationLog
     /// ID. The audit row and the idempotency record are saved in the same transaction, so a request retried after a crash does not resend
     /// twice.
     /// </summary>
-    /// <param name="answer">Builds the response to store in the idempotency record.</param>
-    Task<NotificationView?> Resend(
+    /// <param name="formatResponse">Builds the response to store in the idempotency record.</param>
+    Task<NotificationView?> ResendNotificationAsync(
         TenantId tenant,
         long id,
         AuditEntry audit,
         IdempotencyMark? mark,
-        Func<NotificationView, string> answer,
+        Func<NotificationView, string> formatResponse,
         CancellationToken cancellationToken
     );
 }

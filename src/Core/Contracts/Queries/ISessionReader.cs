@@ -8,56 +8,57 @@ namespace Cavra.Actors.Queries;
 public interface ISessionReader
 {
     /// <summary>Returns the session metadata needed for an event's <c>meta</c> field, or null if the tenant has no such session.</summary>
-    Task<SessionHead?> Head(TenantId tenant, SessionId session, CancellationToken cancellationToken);
+    Task<SessionHead?> GetSessionHeadAsync(TenantId tenant, SessionId session, CancellationToken cancellationToken);
 
     /// <summary>
     /// Returns the events after <paramref name="since"/>, oldest first, up to <paramref name="limit"/> events and about 4 MiB of payload.
     /// </summary>
-    Task<ImmutableArray<StoredEvent>> Events(TenantId tenant, SessionId session, long since, int limit, CancellationToken cancellationToken) =>
-        Events(tenant, session, since, limit, 4 << 20, cancellationToken);
+    Task<ImmutableArray<StoredEvent>> ReadEventsAsync(
+        TenantId tenant, SessionId session, long since, int limit, CancellationToken cancellationToken) =>
+        ReadEventsAsync(tenant, session, since, limit, 4 << 20, cancellationToken);
 
     /// <summary>
     /// Returns the events after <paramref name="since"/>, oldest first. The last event returned is the one that brings the total payload to
     /// <paramref name="maxBytes"/>.
     /// </summary>
-    Task<ImmutableArray<StoredEvent>> Events(
+    Task<ImmutableArray<StoredEvent>> ReadEventsAsync(
         TenantId tenant, SessionId session, long since, int limit, int maxBytes, CancellationToken cancellationToken);
 
     /// <summary>
     /// Returns the session's state just after the given event (the <c>at=</c> parameter), or null if the event does not exist.
     /// </summary>
-    Task<SessionView?> ViewAt(TenantId tenant, SessionId session, long eventId, CancellationToken cancellationToken);
+    Task<SessionView?> GetViewAtEventAsync(TenantId tenant, SessionId session, long eventId, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Returns a page of sessions, newest first. Text searches and combined filters scan at most <see cref="SessionFilter.Window"/>
+    /// Returns a page of sessions, newest first. Text searches and combined filters scan at most <see cref="SessionFilter.MaxScannedSessions"/>
     /// sessions per page, so such a page can be short or empty and still have a cursor.
     /// </summary>
-    Task<Page<SessionView>> List(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken);
+    Task<Page<SessionView>> ListSessionsAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken);
 
     /// <summary>
     /// Counts the matching sessions in each state, covering all active sessions and the newest 10,000 finished sessions. Ignores the
     /// filter's state, limit and cursor.
     /// </summary>
-    Task<SessionCounts> Counts(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken);
+    Task<SessionCounts> CountByStateAsync(TenantId tenant, SessionFilter filter, CancellationToken cancellationToken);
 
     /// <summary>
     /// Groups the matching sessions by creation time. The filter must specify both <see cref="SessionFilter.Since"/> and
     /// <see cref="SessionFilter.Until"/>.
     /// </summary>
-    Task<SessionHistogram> Histogram(TenantId tenant, SessionFilter filter, TimeSpan interval, CancellationToken cancellationToken);
+    Task<SessionHistogram> GetHistogramAsync(TenantId tenant, SessionFilter filter, TimeSpan interval, CancellationToken cancellationToken);
 
-    /// <summary>Returns the last 8 KiB of each output stream for every step that has output, as of event <paramref name="upTo"/>.</summary>
-    Task<ImmutableSortedDictionary<int, StepOutputView>> OutputTails(
+    /// <summary>Returns the last 8 KiB of each output stream for every step that has output, as of event <paramref name="lastEventId"/>.</summary>
+    Task<ImmutableSortedDictionary<int, StepOutputView>> GetOutputTailsAsync(
         TenantId tenant,
         SessionId session,
-        long upTo,
+        long lastEventId,
         CancellationToken cancellationToken
     );
 
     /// <summary>Returns a byte range of a step's output.</summary>
     /// <param name="stream"><c>stdout</c>, <c>stderr</c> or <c>all</c>.</param>
     /// <param name="host">The host to filter by, or null for all hosts.</param>
-    Task<OutputSlice> Output(
+    Task<OutputSlice> ReadStepOutputAsync(
         TenantId tenant,
         SessionId session,
         int step,
@@ -69,7 +70,7 @@ public interface ISessionReader
     );
 
     /// <summary>Returns the ticket's active session, or null if there is none.</summary>
-    Task<SessionId?> LiveSession(TenantId tenant, string ticketId, CancellationToken cancellationToken);
+    Task<SessionId?> FindActiveSessionAsync(TenantId tenant, string ticketId, CancellationToken cancellationToken);
 }
 
 /// <summary>The session metadata needed to build an event's <c>meta</c> field.</summary>
@@ -86,10 +87,10 @@ public sealed record SessionHead(
 public sealed record SessionFilter
 {
     /// <summary>The maximum number of sessions scanned per page when no index covers the whole filter.</summary>
-    public const int Window = 50_000;
+    public const int MaxScannedSessions = 50_000;
 
     /// <summary>Whether to include steps and approvals.</summary>
-    public bool WithSteps { get; init; } = true;
+    public bool IncludeSteps { get; init; } = true;
 
     public SessionState? State { get; init; }
     public string? TicketId { get; init; }
@@ -144,11 +145,12 @@ public sealed record SessionHistogram(
 /// <summary>The runs created in one interval, counted by result. <paramref name="Live"/> counts the runs that have not finished.</summary>
 public sealed record HistogramBucket(DateTimeOffset At, int Completed, int Failed, int Cancelled, int Live);
 
-public static class SessionReading
+public static class SessionReaderExtensions
 {
     /// <summary>Adds each step's output tail, as of the view's last event. Returns the view unchanged if no step has started.</summary>
-    public static async ValueTask<SessionView> WithOutputs(this ISessionReader reader, SessionView view, CancellationToken cancellationToken) =>
+    public static async ValueTask<SessionView> AttachOutputTailsAsync(
+        this ISessionReader reader, SessionView view, CancellationToken cancellationToken) =>
         view.Steps.Any(s => s.Attempt > 0 || s.StartedAt is not null)
-            ? view with { Outputs = await reader.OutputTails(view.TenantId, view.SessionId, view.LastEventSeq, cancellationToken) }
+            ? view with { Outputs = await reader.GetOutputTailsAsync(view.TenantId, view.SessionId, view.LastEventSeq, cancellationToken) }
             : view;
 }

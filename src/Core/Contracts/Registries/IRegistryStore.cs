@@ -10,17 +10,17 @@ namespace Cavra.Actors.Registries;
 public interface IRegistryReader<T>
 {
     /// <summary>Returns the current registry revision of every tenant that has one.</summary>
-    Task<IReadOnlyDictionary<TenantId, long>> Revisions(CancellationToken cancellationToken);
+    Task<IReadOnlyDictionary<TenantId, long>> GetRevisionsAsync(CancellationToken cancellationToken);
 
     /// <summary>Loads all of the tenant's items.</summary>
-    Task<Registry<T>> Load(TenantId tenant, CancellationToken cancellationToken);
+    Task<Registry<T>> LoadRegistryAsync(TenantId tenant, CancellationToken cancellationToken);
 }
 
 /// <summary>Reads and updates each tenant's registry of named items of one type.</summary>
 public interface IRegistryStore<T> : IRegistryReader<T>
 {
     /// <summary>Saves a change. Returns false if the registry was modified after the revision that the change is based on.</summary>
-    Task<bool> Save(RegistryChange<T> change);
+    Task<bool> SaveAsync(RegistryChange<T> change);
 }
 
 /// <summary>An in-memory cache of a registry, used for planning. Changes made on another server appear within seconds.</summary>
@@ -30,8 +30,8 @@ public interface IRegistryDirectory<T>
     long Version { get; }
 
     /// <summary>Returns the tenant's items, keyed by name.</summary>
-    IReadOnlyDictionary<string, T> Of(TenantId tenant);
+    IReadOnlyDictionary<string, T> GetItems(TenantId tenant);
 
     /// <summary>Reloads the cache from the store so that a recent change takes effect immediately.</summary>
-    Task Refresh(CancellationToken cancellationToken);
+    Task RefreshAsync(CancellationToken cancellationToken);
 }

@@ -6,7 +6,7 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Registries;
 
 /// <summary>An item that is stored by name in a tenant's registry, such as a host, a service account or a webhook.</summary>
-public interface INamed<out T> : IVersioned
+public interface IRegistryItem<out T> : IVersioned
 {
     /// <summary>The item's name, unique within the tenant.</summary>
     string Name { get; }
@@ -18,7 +18,7 @@ public interface INamed<out T> : IVersioned
     string UpdatedBy { get; }
 
     /// <summary>Returns a copy with the given tenant, version, update time and author.</summary>
-    T Stamped(TenantId tenant, long version, DateTimeOffset at, string by);
+    T WithUpdateMetadata(TenantId tenant, long version, DateTimeOffset at, string by);
 }
 
 /// <summary>A snapshot of a tenant's items of one type.</summary>

@@ -19,13 +19,13 @@ public sealed record RetentionRules
     public TimeSpan Interval { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>Whether any environment has a retention period.</summary>
-    public bool IsOn => Output.Count + Events.Count > 0;
+    public bool IsEnabled => Output.Count + Events.Count > 0;
 
     /// <summary>
     /// Returns how long after finishing a session is archived, which is the shorter of the two retention periods. Returns null if neither
     /// period is set.
     /// </summary>
-    public TimeSpan? ArchiveAfter(TargetEnvironment environment)
+    public TimeSpan? GetArchiveDelay(TargetEnvironment environment)
     {
         var (hasOutput, hasEvents) = (Output.TryGetValue(environment, out var output), Events.TryGetValue(environment, out var events));
         if (hasOutput && hasEvents) return output < events ? output : events;

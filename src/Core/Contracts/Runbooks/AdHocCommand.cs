@@ -11,9 +11,9 @@ public sealed record AdHocCommand(string Text)
     /// <summary>The runbook ID reserved for sessions that run ad hoc commands. No stored runbook can use it.</summary>
     public const string RunbookId = "command";
 
-    public const int MostTogether = 20;
+    public const int MaxCommandsPerSession = 20;
 
-    public const int MaxText = 32 * 1024;
+    public const int MaxTextLength = 32 * 1024;
 
     /// <summary>Inventory host names or selectors; empty to run in a private sandbox on a worker.</summary>
     [Id(1)] public ImmutableArray<string> Hosts { get; init; } = [];
@@ -36,7 +36,7 @@ public sealed record AdHocCommand(string Text)
     [Id(6)] public ImmutableArray<AdHocCommand> Then { get; init; } = [];
 
     /// <summary>Returns this command followed by its follow-up commands.</summary>
-    public IEnumerable<AdHocCommand> All() => Then.IsDefaultOrEmpty ? [this] : [this, .. Then];
+    public IEnumerable<AdHocCommand> GetAllCommands() => Then.IsDefaultOrEmpty ? [this] : [this, .. Then];
 
     /// <summary>Converts the request to the inputs that the session stores alongside the generated steps.</summary>
     public ImmutableSortedDictionary<string, string> ToInputs()
@@ -45,15 +45,15 @@ public sealed record AdHocCommand(string Text)
         foreach (var (name, value) in new[]
             { ("command", Text), ("become", Become), ("timeout", Timeout), ("rollback", Rollback), ("no_rollback", NoRollback) })
         {
-            if (value is not null) inputs[name] = Json(value);
+            if (value is not null) inputs[name] = ToJsonString(value);
         }
 
-        if (!Hosts.IsDefaultOrEmpty) inputs["hosts"] = $"[{string.Join(',', Hosts.Select(Json))}]";
+        if (!Hosts.IsDefaultOrEmpty) inputs["hosts"] = $"[{string.Join(',', Hosts.Select(ToJsonString))}]";
         if (!Then.IsDefaultOrEmpty) inputs["then"] = $"[{string.Join(',', Then.Select(t => t.ToJson()))}]";
         return inputs.ToImmutable();
     }
 
-    private string ToJson() => $"{{{string.Join(',', ToInputs().Select(i => $"{Json(i.Key)}:{i.Value}"))}}}";
+    private string ToJson() => $"{{{string.Join(',', ToInputs().Select(i => $"{ToJsonString(i.Key)}:{i.Value}"))}}}";
 
-    private static string Json(string text) => $"\"{JsonEncodedText.Encode(text)}\"";
+    private static string ToJsonString(string text) => $"\"{JsonEncodedText.Encode(text)}\"";
 }

@@ -18,10 +18,10 @@ public sealed record RunbookOrigin(string Source, string Commit, string Path)
     public string? SignersDigest { get; init; }
 
     /// <summary>The length of an abbreviated commit hash.</summary>
-    public const int ShortHash = 8;
+    public const int ShortHashLength = 8;
 
     /// <inheritdoc/>
-    public override string ToString() => $"{Source}@{Commit[..Math.Min(ShortHash, Commit.Length)]}:{Path}";
+    public override string ToString() => $"{Source}@{Commit[..Math.Min(ShortHashLength, Commit.Length)]}:{Path}";
 }
 
 /// <summary>A request to save all runbooks of a commit atomically.</summary>

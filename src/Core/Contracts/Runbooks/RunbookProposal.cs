@@ -21,9 +21,9 @@ public enum ProposalState
 /// <summary>A new runbook or runbook version proposed by a user who does not have permission to save it.</summary>
 public sealed record RunbookProposal : Proposal
 {
-    public const int MaxSource = 256 * 1024;
+    public const int MaxSourceLength = 256 * 1024;
 
-    public const int MaxOpen = 100;
+    public const int MaxOpenPerTenant = 100;
 
     /// <summary>The ID of the runbook to create or update.</summary>
     [JsonPropertyOrder(2)] public required string RunbookId { get; init; }

@@ -12,7 +12,8 @@ namespace Cavra.Actors.Runbooks;
 public sealed record RunbookRetirement(string By, DateTimeOffset At, string? Reason)
 {
     /// <summary>Returns a user-facing message that says who archived the runbook, when and why.</summary>
-    public string Tell(string runbookId) => $"{runbookId} was archived by {By} on {At:yyyy-MM-dd}{(Reason is { } reason ? $": {reason}" : "")}.";
+    public string FormatArchivedMessage(string runbookId) =>
+        $"{runbookId} was archived by {By} on {At:yyyy-MM-dd}{(Reason is { } reason ? $": {reason}" : "")}.";
 }
 
 /// <summary>A lifecycle change that applies to all versions of a runbook.</summary>

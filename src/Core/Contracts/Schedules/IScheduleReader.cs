@@ -6,11 +6,11 @@ namespace Cavra.Actors.Schedules;
 public interface IScheduleReader
 {
     /// <summary>Returns all of the tenant's schedules, ordered by name.</summary>
-    Task<ImmutableArray<Schedule>> List(TenantId tenant, CancellationToken cancellationToken);
+    Task<ImmutableArray<Schedule>> ListSchedulesAsync(TenantId tenant, CancellationToken cancellationToken);
 
     /// <summary>Returns the schedule with this name, or null if the tenant has none.</summary>
-    Task<Schedule?> Find(TenantId tenant, string name, CancellationToken cancellationToken);
+    Task<Schedule?> FindByNameAsync(TenantId tenant, string name, CancellationToken cancellationToken);
 
     /// <summary>Returns the schedule's recent runs and skipped run times, newest first, or null if the schedule does not exist.</summary>
-    Task<ImmutableArray<ScheduleRun>?> Runs(TenantId tenant, string name, CancellationToken cancellationToken);
+    Task<ImmutableArray<ScheduleRun>?> GetHistoryAsync(TenantId tenant, string name, CancellationToken cancellationToken);
 }

@@ -8,7 +8,7 @@ namespace Cavra.Actors.Schedules;
 [GenerateSerializer, Alias("cavra.schedule"), Immutable]
 public sealed record Schedule : IVersioned
 {
-    public const int MaxName = 64;
+    public const int MaxNameLength = 64;
 
     public const int MaxPerTenant = 1000;
 

@@ -58,7 +58,7 @@ public enum ScheduleOutcome
 }
 
 /// <summary>The reasons for which a schedule skips a run time.</summary>
-public static class ScheduleHold
+public static class ScheduleSkipReasons
 {
     public const string Overlap = "overlap", QuietHours = "quiet_hours", Paused = "paused", Late = "late";
 }

@@ -36,5 +36,5 @@ public static class EventTypes
     public const string CertificateIssued = "certificate.issued";
 
     /// <summary>Returns true if this event type ends a session.</summary>
-    public static bool IsFinal(string eventType) => eventType is SessionCompleted or SessionFailed or SessionCancelled;
+    public static bool IsTerminalEvent(string eventType) => eventType is SessionCompleted or SessionFailed or SessionCancelled;
 }

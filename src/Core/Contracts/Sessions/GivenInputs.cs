@@ -14,11 +14,11 @@ public sealed record GivenInputs(ImmutableSortedDictionary<string, string> Json)
     /// The maximum total length of the stored inputs. Larger inputs are not stored at all, because rerunning with only some of them would
     /// do something different.
     /// </summary>
-    public const int MaxKept = 32 * 1024;
+    public const int MaxTotalLength = 32 * 1024;
 
-    /// <summary>Wraps the inputs for storage. Returns null if they are empty or exceed <see cref="MaxKept"/>.</summary>
-    public static GivenInputs? Of(ImmutableSortedDictionary<string, string> inputs) =>
-        inputs.IsEmpty || inputs.Sum(i => i.Key.Length + i.Value.Length) > MaxKept ? null : new(inputs);
+    /// <summary>Wraps the inputs for storage. Returns null if they are empty or exceed <see cref="MaxTotalLength"/>.</summary>
+    public static GivenInputs? CreateIfStorable(ImmutableSortedDictionary<string, string> inputs) =>
+        inputs.IsEmpty || inputs.Sum(i => i.Key.Length + i.Value.Length) > MaxTotalLength ? null : new(inputs);
 
     /// <inheritdoc/>
     public bool Equals(GivenInputs? other) => other is not null && Json.SequenceEqual(other.Json);

@@ -11,11 +11,11 @@ namespace Cavra.Actors.Sessions;
 public sealed record InputFile(string Input, string Name, long Size, string Sha256)
 {
     /// <summary>The reserved input name for the folder that accompanies a step. No declared input can have this name.</summary>
-    public const string OfStep = "step-folder";
+    public const string StepFolderInputName = "step-folder";
 
     public const int MaxBytes = 10 * 1024 * 1024;
 
-    public const int MaxName = 200;
+    public const int MaxNameLength = 200;
 
     /// <summary>The worker capability required to pass input files to steps.</summary>
     public const string Capability = "input-files";
@@ -29,9 +29,9 @@ public sealed record InputFile(string Input, string Name, long Size, string Sha2
     [JsonIgnore]
     public string Path => $"{Folder}/{Input}/{string.Concat(Name.Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_' ? c : '_'))}";
 
-    public static bool IsName(string name) =>
-        name.Length is > 0 and <= MaxName && name is not ("." or "..") && !name.Any(c => char.IsControl(c) || c is '/' or '\\');
+    public static bool IsValidFileName(string name) =>
+        name.Length is > 0 and <= MaxNameLength && name is not ("." or "..") && !name.Any(c => char.IsControl(c) || c is '/' or '\\');
 
     /// <summary>Returns true if the text is a SHA-256 digest in lowercase hex.</summary>
-    public static bool IsDigest(string text) => text.Length == 64 && text.All(char.IsAsciiHexDigitLower);
+    public static bool IsValidDigest(string text) => text.Length == 64 && text.All(char.IsAsciiHexDigitLower);
 }

@@ -12,37 +12,37 @@ public sealed partial record KeptFile
     public const string AnyDepth = "**";
 
     // A segment cannot be `.` or `..` and cannot contain characters that suggest shell syntax.
-    private const string Part = @"\.?[^./\\\x24`;|<>""][^/\\\x24`;|<>""]*";
+    private const string SegmentRegex = @"\.?[^./\\\x24`;|<>""][^/\\\x24`;|<>""]*";
 
     /// <summary>
     /// The regular expression for valid artifact patterns: a relative path with <c>*</c>, <c>?</c> and <c>**</c> as wildcards.
     /// </summary>
-    public const string PatternShape = "^" + Part + "(/" + Part + ")*$";
+    public const string ValidPatternRegex = "^" + SegmentRegex + "(/" + SegmentRegex + ")*$";
 
     /// <summary>Returns true if the name contains a wildcard.</summary>
-    public static bool IsPattern(string name) => name.AsSpan().ContainsAny('*', '?');
+    public static bool ContainsWildcard(string name) => name.AsSpan().ContainsAny('*', '?');
 
     /// <summary>Returns true if the pattern uses only characters that servers and workers below format level 7 accept.</summary>
-    public static bool HasPlainCharacters(string pattern) => PlainCharacters().IsMatch(pattern);
+    public static bool HasPlainCharacters(string pattern) => PlainCharactersRegex().IsMatch(pattern);
 
     /// <summary>Returns true if the pattern requires a worker with <see cref="PatternCapability"/>.</summary>
-    public static bool IsExtended(string pattern) => !HasPlainCharacters(pattern) || pattern.Split('/').Contains(AnyDepth);
+    public static bool RequiresPatternCapability(string pattern) => !HasPlainCharacters(pattern) || pattern.Split('/').Contains(AnyDepth);
 
     /// <summary>Splits a pattern into path segments. A trailing <c>**</c> is expanded to match every file below that directory.</summary>
     public static string[] SplitPattern(string pattern) => pattern.Split('/') is var parts && parts[^1] == AnyDepth ? [.. parts, "*"] : parts;
 
     /// <summary>Returns true if the pattern matches the file path. Wildcards do not match a leading dot.</summary>
-    public static bool Fits(string pattern, string name)
+    public static bool MatchesPattern(string pattern, string path)
     {
-        var names = name.Split('/');
+        var pathSegments = path.Split('/');
         // Element `i` is true if the pattern segments processed so far can match the first `i` path segments.
-        var reached = new bool[names.Length + 1];
+        var reached = new bool[pathSegments.Length + 1];
         reached[0] = true;
         foreach (var part in SplitPattern(pattern))
         {
             var next = part == AnyDepth ? reached : new bool[reached.Length];
-            for (var i = 0; i < names.Length; i++)
-                next[i + 1] |= reached[i] && FitsPart(part, names[i]);
+            for (var i = 0; i < pathSegments.Length; i++)
+                next[i + 1] |= reached[i] && MatchesSegment(part, pathSegments[i]);
             reached = next;
         }
 
@@ -50,16 +50,17 @@ public sealed partial record KeptFile
     }
 
     /// <summary>Returns true if one pattern segment matches one file or directory name.</summary>
-    public static bool FitsPart(string part, string name)
+    public static bool MatchesSegment(string segment, string name)
     {
-        if (!IsPattern(part)) return part == name;
-        if (name.StartsWith('.') && !part.StartsWith('.')) return false;
+        if (!ContainsWildcard(segment)) return segment == name;
+        if (name.StartsWith('.') && !segment.StartsWith('.')) return false;
         // The framework's `?` wildcard matches one UTF-16 code unit, so reduce each surrogate pair to a single unit.
-        return System.IO.Enumeration.FileSystemName.MatchesSimpleExpression(JoinSurrogates(part), JoinSurrogates(name), ignoreCase: false);
+        return System.IO.Enumeration.FileSystemName.MatchesSimpleExpression(
+            RemoveHighSurrogates(segment), RemoveHighSurrogates(name), ignoreCase: false);
     }
 
-    private static string JoinSurrogates(string text) => string.Concat(text.Where(c => !char.IsHighSurrogate(c)));
+    private static string RemoveHighSurrogates(string text) => string.Concat(text.Where(c => !char.IsHighSurrogate(c)));
 
     [GeneratedRegex(@"^[\w.+@=*?/-]*\z", RegexOptions.None, Timeout.Infinite)]
-    private static partial Regex PlainCharacters();
+    private static partial Regex PlainCharactersRegex();
 }

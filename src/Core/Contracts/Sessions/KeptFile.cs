@@ -13,7 +13,7 @@ public sealed partial record KeptFile(string Name, long Size, string Sha256)
     /// <summary>The worker capability required to store artifacts.</summary>
     public const string Capability = "kept-files";
 
-    public const int MaxName = 200;
+    public const int MaxNameLength = 200;
 
     /// <summary>The maximum number of artifact names and patterns per step.</summary>
     public const int MaxPatterns = 16;
@@ -22,11 +22,11 @@ public sealed partial record KeptFile(string Name, long Size, string Sha256)
     public const int MaxFiles = 20;
 
     /// <summary>The size of each chunk that is uploaded and stored.</summary>
-    public const int PieceBytes = 1024 * 1024;
+    public const int ChunkBytes = 1024 * 1024;
 
     /// <summary>Returns true if the name is a relative path without <c>..</c>, control characters or backslashes.</summary>
-    public static bool IsName(string name) =>
-        name.Length is > 0 and <= MaxName
+    public static bool IsValidName(string name) =>
+        name.Length is > 0 and <= MaxNameLength
         && name.EnumerateRunes().All(c => !System.Text.Rune.IsControl(c) && c.Value != '\\' && c != System.Text.Rune.ReplacementChar)
         && name.Split('/').All(part => part is not ("" or "." or ".."));
 }

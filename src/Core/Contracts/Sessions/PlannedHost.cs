@@ -56,12 +56,12 @@ public sealed record PlannedHost
 
     /// <summary>This host followed by its jump hosts, from the target back toward the worker.</summary>
     [JsonIgnore]
-    public IEnumerable<PlannedHost> Way
+    public IEnumerable<PlannedHost> ConnectionChain
     {
         get
         {
-            for (var next = this; next is not null; next = next.Jump)
-                yield return next;
+            for (var hop = this; hop is not null; hop = hop.Jump)
+                yield return hop;
         }
     }
 }

@@ -15,8 +15,8 @@ namespace Cavra.Actors.Sessions;
 public sealed record PlannedPreview(StepCommand Command, ImmutableArray<string> Ignore, string Found)
 {
     /// <summary>The prefix of the generated preview step's name.</summary>
-    public const string StepName = "What would change: ";
+    public const string StepNamePrefix = "What would change: ";
 
     /// <summary>The ID of the generated preview step.</summary>
-    [JsonIgnore] public string FoundBy => Found.Split('.')[1];
+    [JsonIgnore] public string PreviewStepId => Found.Split('.')[1];
 }

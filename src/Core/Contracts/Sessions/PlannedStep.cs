@@ -158,7 +158,7 @@ public sealed record PlannedStep
     /// invocation.
     /// </summary>
     [JsonIgnore]
-    public StepCommand ShownCommand => Ask is not null ? StepQuestion.Shown(Command)
+    public StepCommand DisplayCommand => Ask is not null ? StepQuestion.ToDisplayCommand(Command)
         : Connector == "ansible" ? new StepCommand { Argv = ["ansible-playbook", .. Command.Argv] }
         : Command;
 
@@ -216,7 +216,7 @@ public sealed record RollbackAction(StepCommand Command, int TimeoutSeconds, Imm
 
     /// <summary>The rollback as displayed to users. A manual rollback shows its question.</summary>
     [JsonIgnore]
-    public RollbackAction Shown => Ask is null ? this : this with { Command = StepQuestion.Shown(Command), Ask = Question };
+    public RollbackAction ForDisplay => Ask is null ? this : this with { Command = StepQuestion.ToDisplayCommand(Command), Ask = Question };
 }
 
 /// <summary>

@@ -10,7 +10,7 @@ namespace Cavra.Actors.Sessions;
 public sealed record RunFacts
 {
     /// <summary>The maximum total length of a list, in characters. A longer list is omitted.</summary>
-    public const int MaxText = 65_536;
+    public const int MaxListLength = 65_536;
 
     /// <summary>The kind of actor that requested the run.</summary>
     [Id(0)] public required SessionSource Requester { get; init; }

@@ -31,7 +31,7 @@ public enum SessionSource
 [GenerateSerializer, Alias("cavra.session-origin"), Immutable]
 public sealed record SessionOrigin(SessionSource Source, string Name, string? Reason = null)
 {
-    public const int MaxReason = 1000;
+    public const int MaxReasonLength = 1000;
 
     /// <summary>The requester's description of the expected result; null if none was given.</summary>
     [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public string? ExpectedOutcome { get; init; }

@@ -12,15 +12,15 @@ namespace Cavra.Actors.Sessions;
 public sealed record SessionPlan
 {
     /// <summary>The maximum number of steps, which allows ten steps per host in the largest possible group.</summary>
-    public const int MostSteps = 10_000;
+    public const int MaxSteps = 10_000;
 
     /// <summary>
-    /// The step count above which a worker needs <see cref="LongCapability"/>, because it receives the whole plan in one message.
+    /// The step count above which a worker needs <see cref="LongPlanCapability"/>, because it receives the whole plan in one message.
     /// </summary>
-    public const int LongFrom = 1000;
+    public const int LongPlanThreshold = 1000;
 
     /// <summary>The capability of a worker that accepts plans of any length.</summary>
-    public const string LongCapability = "long-plans";
+    public const string LongPlanCapability = "long-plans";
 
     /// <summary>The SHA-256 digest (hex) of all other plan fields. Plans are stored once per digest.</summary>
     [Id(0)] public required string Digest { get; init; }
@@ -72,7 +72,7 @@ public sealed record SessionPlan
     [Id(15), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public RunbookOrigin? Origin { get; init; }
 
     /// <summary>Returns the host batch that contains the step, or null if the step is not part of one.</summary>
-    public HostRound? RoundOf(int step) => Rounds.IsDefault ? null : Rounds.FirstOrDefault(r => r.First <= step && step <= r.Last);
+    public HostRound? FindRoundForStep(int step) => Rounds.IsDefault ? null : Rounds.FirstOrDefault(r => r.First <= step && step <= r.Last);
 }
 
 /// <summary>Consecutive steps of a group that run for one batch of hosts before the next batch starts.</summary>

@@ -125,7 +125,7 @@ public sealed record RunProgress(int Steps, int Done, ImmutableArray<StepsInStat
     [Id(3), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] public DateTimeOffset? BeganAt { get; init; }
 
     /// <summary>Summarizes a session's step states, which must be in step order.</summary>
-    public static RunProgress Of(IReadOnlyCollection<StepState> states)
+    public static RunProgress FromStepStates(IReadOnlyCollection<StepState> states)
     {
         var parts = ImmutableArray.CreateBuilder<StepsInState>();
         foreach (var state in states)

@@ -71,7 +71,7 @@ public sealed record StepTemplate
     /// <summary>
     /// Whether the step itself depends on earlier steps. If false, only its rollback is deferred, because it uses the step's own outputs.
     /// </summary>
-    [JsonIgnore] public bool IsLate => When is not null || !Needs.IsDefaultOrEmpty;
+    [JsonIgnore] public bool DependsOnEarlierSteps => When is not null || !Needs.IsDefaultOrEmpty;
 
     /// <summary>The capability of a worker that supports rollbacks which use their own step's outputs.</summary>
     public const string OwnOutputsCapability = "rollback-outputs";

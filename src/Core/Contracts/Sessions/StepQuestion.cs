@@ -8,7 +8,7 @@ namespace Cavra.Actors.Sessions;
 public sealed record StepQuestion
 {
     /// <summary>The name of the step output that holds the selected entry of <see cref="Answers"/>.</summary>
-    public const string AnswerOutput = "answer";
+    public const string AnswerOutputName = "answer";
 
     /// <summary>The instructions for the user, in Markdown.</summary>
     [Id(0)] public required string Text { get; init; }
@@ -31,8 +31,8 @@ public sealed record StepQuestion
     /// Creates the placeholder command for a manual step. It runs <c>false</c>, so if it ever reached a worker it would fail instead of
     /// passing as answered.
     /// </summary>
-    public static StepCommand Held(string text) => new() { Argv = ["false", text] };
+    public static StepCommand CreatePlaceholderCommand(string text) => new() { Argv = ["false", text] };
 
     /// <summary>Converts a manual step's placeholder command to the form shown to users.</summary>
-    public static StepCommand Shown(StepCommand held) => new() { Argv = ["ask", held.Argv[^1]] };
+    public static StepCommand ToDisplayCommand(StepCommand placeholder) => new() { Argv = ["ask", placeholder.Argv[^1]] };
 }

@@ -8,16 +8,16 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Sources;
 
 /// <summary>A Git repository from which a tenant syncs runbooks (docs/guides/git-repositories.md).</summary>
-public sealed record RunbookSource : INamed<RunbookSource>
+public sealed record RunbookSource : IRegistryItem<RunbookSource>
 {
     /// <summary>The prefix of the subject under which a source stores runbooks and proposes policies.</summary>
     public const string SubjectPrefix = "source:";
 
-    public const int MaxName = 64;
+    public const int MaxNameLength = 64;
 
-    public const int MaxSources = 50;
+    public const int MaxSourcesPerTenant = 50;
 
-    public const int ShortestInterval = 5;
+    public const int MinPollIntervalSeconds = 5;
 
     /// <summary>The repository's name, unique within the tenant.</summary>
     public required string Name { get; init; }
@@ -86,7 +86,7 @@ public sealed record RunbookSource : INamed<RunbookSource>
     public TenantId Tenant { get; init; }
 
     /// <inheritdoc/>
-    public RunbookSource Stamped(TenantId tenant, long version, DateTimeOffset at, string by) =>
+    public RunbookSource WithUpdateMetadata(TenantId tenant, long version, DateTimeOffset at, string by) =>
         this with { Tenant = tenant, Version = version, UpdatedAt = at, UpdatedBy = by };
 
     /// <summary>Computes the SHA-256 digest of the signers; null when the source requires no signature.</summary>
@@ -95,8 +95,8 @@ public sealed record RunbookSource : INamed<RunbookSource>
     /// <summary>
     /// Returns true if the text starts with a letter or digit and contains only letters, digits, dots, hyphens and underscores.
     /// </summary>
-    public static bool IsName(string text) =>
-        text.Length is > 0 and <= MaxName && char.IsAsciiLetterOrDigit(text[0])
+    public static bool IsValidName(string text) =>
+        text.Length is > 0 and <= MaxNameLength && char.IsAsciiLetterOrDigit(text[0])
         && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_');
 }
 
@@ -159,9 +159,9 @@ public sealed record SourceProblem(string Code, string Detail, DateTimeOffset Si
 public sealed record FileProblem(string Path, int Line, int Column, string Message)
 {
     /// <summary>The maximum number of problems stored for a commit.</summary>
-    public const int Most = 50;
+    public const int MaxPerCommit = 50;
 
-    public static FileProblem Of(string path, RunbookProblem problem) =>
+    public static FileProblem FromRunbookProblem(string path, RunbookProblem problem) =>
         new(path, problem.Line, problem.Column, problem.Path.Length > 0 ? $"{problem.Path}: {problem.Message}" : problem.Message);
 
     /// <inheritdoc/>
@@ -175,5 +175,5 @@ public interface ISourceDirectory : IRegistryDirectory<RunbookSource>
     IReadOnlyCollection<RunbookSource> All { get; }
 
     /// <summary>Returns the source with this push ID, or null if there is none.</summary>
-    RunbookSource? Pushed(string pushId);
+    RunbookSource? FindByPushId(string pushId);
 }

@@ -9,7 +9,7 @@ namespace Cavra.Actors.Subjects;
 public interface ISubjectDirectory
 {
     /// <summary>Returns the tenant's subjects with their roles and groups.</summary>
-    ImmutableArray<Subject> Subjects(TenantId tenant);
+    ImmutableArray<Subject> GetSubjects(TenantId tenant);
 
     /// <summary>
     /// Whether the directory contains every possible approver. With an external identity provider and no configured subjects, users are
@@ -24,7 +24,7 @@ public interface ISubjectDirectory
     /// Records that an actor's token was seen. The record is saved in the background, at most once per minute for each subject and set of
     /// roles.
     /// </summary>
-    void Seen(Actor actor);
+    void RecordSeen(Actor actor);
 }
 
 /// <summary>A person or service.</summary>

@@ -27,13 +27,13 @@ public sealed class StringIdJsonConverter<T> : JsonConverter<T>
 {
     /// <inheritdoc/>
     public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
-        T.From(reader.GetString() ?? throw new JsonException("an ID must be a string"));
+        T.FromString(reader.GetString() ?? throw new JsonException("an ID must be a string"));
 
     /// <inheritdoc/>
     public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => writer.WriteStringValue(value.Value);
 }
 
-/// <summary>Serializes timestamps in the <see cref="WireTime"/> format.</summary>
+/// <summary>Serializes timestamps in the <see cref="WireTimeFormatter"/> format.</summary>
 public sealed class InstantJsonConverter : JsonConverter<DateTimeOffset>
 {
     /// <inheritdoc/>
@@ -43,8 +43,8 @@ public sealed class InstantJsonConverter : JsonConverter<DateTimeOffset>
     /// <inheritdoc/>
     public override void Write(Utf8JsonWriter writer, DateTimeOffset value, JsonSerializerOptions options)
     {
-        Span<char> text = stackalloc char[WireTime.Length];
-        WireTime.Write(value, text);
+        Span<char> text = stackalloc char[WireTimeFormatter.Length];
+        WireTimeFormatter.WriteTimestamp(value, text);
         writer.WriteStringValue(text);
     }
 }

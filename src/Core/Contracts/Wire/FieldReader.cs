@@ -18,11 +18,11 @@ public abstract class FieldReader<TValue>(StringComparer nameComparer)
     /// <summary>The collected messages by field, or null if there are none.</summary>
     protected Dictionary<string, List<string>>? Errors { get; private set; }
 
-    /// <summary>The fields that were read or passed to <see cref="Know"/>.</summary>
+    /// <summary>The fields that were read or passed to <see cref="MarkAsKnown"/>.</summary>
     protected IReadOnlySet<string> KnownNames => _knownNames;
 
     /// <summary>Accepts fields that are read elsewhere or deliberately ignored.</summary>
-    public void Know(params ReadOnlySpan<string> names)
+    public void MarkAsKnown(params ReadOnlySpan<string> names)
     {
         foreach (var name in names) _knownNames.Add(name);
     }

@@ -23,10 +23,11 @@ public abstract class JsonObjectReader(JsonElement root) : FieldReader<JsonEleme
     protected void StartRecording() => _recordedFields = [];
 
     /// <summary>Adds a field to the schema if this reader is recording. If a field is recorded twice, the first shape is used.</summary>
-    protected void RecordField(string name, Func<Shape> shape, bool required = false) => _recordedFields?.Add(() => new(name, shape(), required));
+    protected void RecordField(string name, Func<ValueShape> shape, bool required = false) =>
+        _recordedFields?.Add(() => new(name, shape(), required));
 
     /// <summary>Returns the schema of the recorded fields.</summary>
-    protected MapShape GetRecordedShape(string description = "") =>
+    protected ObjectShape GetRecordedShape(string description = "") =>
         new(description, [.. _recordedFields!.Select(field => field()).DistinctBy(field => field.Name)]);
 
     /// <summary>Reports each field that was not read, because a misspelled field would otherwise silently get its default.</summary>
@@ -35,14 +36,15 @@ public abstract class JsonObjectReader(JsonElement root) : FieldReader<JsonEleme
         foreach (var property in root.EnumerateObject())
         {
             var name = property.Name;
-            if (!KnownNames.Contains(name)) Fail(name[..Math.Min(name.Length, MaxReportedNameLength)], NearMiss.UnknownField(name, KnownNames));
+            if (!KnownNames.Contains(name))
+                Fail(name[..Math.Min(name.Length, MaxReportedNameLength)], SpellingSuggester.FormatUnknownFieldError(name, KnownNames));
         }
     }
 
     /// <summary>Gets a field, even if it is null, and marks it as known.</summary>
     protected bool TryGetProperty(string name, out JsonElement value)
     {
-        Know(name);
+        MarkAsKnown(name);
         return root.TryGetProperty(name, out value);
     }
 

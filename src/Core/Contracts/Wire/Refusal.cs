@@ -31,12 +31,12 @@ public sealed record Refusal
     public ImmutableSortedDictionary<string, ImmutableArray<string>> Errors { get; init; } =
         ImmutableSortedDictionary<string, ImmutableArray<string>>.Empty;
 
-    public static Refusal Of(ApiError code, string detail) => new() { Code = code.Value, Detail = detail };
+    public static Refusal Create(ApiError code, string detail) => new() { Code = code.Value, Detail = detail };
 
     /// <summary>Returns the detail message followed by the validation messages for each field.</summary>
-    public string Explained() =>
+    public string FormatWithFieldErrors() =>
         Errors.Count == 0 ? Detail : $"{Detail} {string.Join(' ', Errors.Select(e => $"{e.Key}: {string.Join(' ', e.Value)}"))}";
 
     /// <summary>Returns a copy with an additional problem document member.</summary>
-    public Refusal With(string name, string value) => this with { Extra = Extra.SetItem(name, value) };
+    public Refusal WithExtra(string name, string value) => this with { Extra = Extra.SetItem(name, value) };
 }

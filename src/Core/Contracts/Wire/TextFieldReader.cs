@@ -5,9 +5,9 @@ namespace Cavra.Actors.Wire;
 public abstract class TextFieldReader(NumberStyles integerStyles = NumberStyles.None) : FieldReader<string>(StringComparer.OrdinalIgnoreCase)
 {
     /// <summary>Reads a string. Returns null if the field is absent or invalid.</summary>
-    public string? Text(string name)
+    public string? ReadText(string name)
     {
-        Know(name);
+        MarkAsKnown(name);
         return FindText(name);
     }
 
@@ -17,7 +17,7 @@ public abstract class TextFieldReader(NumberStyles integerStyles = NumberStyles.
     /// <inheritdoc/>
     protected sealed override bool TryGetValue(string name, out string value)
     {
-        var text = Text(name);
+        var text = ReadText(name);
         value = text ?? "";
         return text is not null;
     }

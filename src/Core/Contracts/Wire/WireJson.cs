@@ -28,26 +28,26 @@ namespace Cavra.Actors.Wire;
 public static class WireJson
 {
     /// <summary>Options for reading and writing the types of <see cref="WireJsonContext"/>.</summary>
-    public static JsonSerializerOptions Options { get; } = Make(JsonUnmappedMemberHandling.Skip);
+    public static JsonSerializerOptions Options { get; } = CreateOptions(JsonUnmappedMemberHandling.Skip);
 
     /// <summary>
     /// Like <see cref="Options"/>, but rejects unknown members. Used for user request bodies, where a typo such as <c>aproved</c> must not
     /// result in an approval.
     /// </summary>
-    public static JsonSerializerOptions Strict { get; } = Make(JsonUnmappedMemberHandling.Disallow);
+    public static JsonSerializerOptions Strict { get; } = CreateOptions(JsonUnmappedMemberHandling.Disallow);
 
-    private static JsonSerializerOptions Make(JsonUnmappedMemberHandling unmapped)
+    private static JsonSerializerOptions CreateOptions(JsonUnmappedMemberHandling unmappedHandling)
     {
         var options = new JsonSerializerOptions
         {
             PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
             DictionaryKeyPolicy = null,
-            UnmappedMemberHandling = unmapped,
+            UnmappedMemberHandling = unmappedHandling,
             AllowOutOfOrderMetadataProperties = true,
             AllowDuplicateProperties = false,
             MaxDepth = 32,
             Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
-            TypeInfoResolver = new RecordResolver(WireJsonContext.Default),
+            TypeInfoResolver = new RecordJsonTypeInfoResolver(WireJsonContext.Default),
         };
         options.Converters.Add(new InstantJsonConverter());
         options.MakeReadOnly();

@@ -38,17 +38,17 @@ public sealed record AgentRegistration
     /// </summary>
     public const string ResumesLabel = "resumes";
 
-    private const int MostWaiting = 1_000;
+    private const int MaxWaitingUpperBound = 1_000;
 
     /// <summary>Whether <see cref="ResumesLabel"/> is set.</summary>
     [JsonIgnore]
-    public bool Resumes => Labels.GetValueOrDefault(ResumesLabel) == "true";
+    public bool CanResumeSessions => Labels.GetValueOrDefault(ResumesLabel) == "true";
 
     /// <summary>The value of <see cref="MaxWaitingLabel"/>, or 0 if the worker does not set the label.</summary>
     [JsonIgnore]
     public int MaxWaiting =>
         Labels.TryGetValue(MaxWaitingLabel, out var text) && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            ? Math.Min(number, MostWaiting)
+            ? Math.Min(number, MaxWaitingUpperBound)
             : 0;
 }
 

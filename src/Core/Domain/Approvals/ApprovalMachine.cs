@@ -17,122 +17,123 @@ internal readonly record struct ApprovalDecision(ImmutableArray<ApprovalEvent> E
 internal static class ApprovalMachine
 {
     /// <summary>The expiry reason of an approval that breached its SLA.</summary>
-    public const string Sla = "sla";
+    public const string SlaReason = "sla";
 
     /// <summary>The expiry reason of an approval that is no longer needed.</summary>
-    public const string Voided = "voided";
+    public const string VoidedReason = "voided";
 
     /// <summary>The role whose vote can replace a quorum during break-glass.</summary>
     private const string AdminRole = "admin";
 
-    public static ApprovalDecision Decide(Approval? task, ApprovalCommand command) => (task, command) switch
+    public static ApprovalDecision HandleCommand(Approval? approval, ApprovalCommand command) => (approval, command) switch
     {
         (null, ApprovalCommand.Open open) => new([new ApprovalEvent.Opened(open.Request), new ApprovalEvent.Notified()]),
         (not null, ApprovalCommand.Open) => new([]),
-        (null, ApprovalCommand.Vote) => new([], Refusal.Of(ApiError.NotFound, "Approval not found.")),
-        (not null, ApprovalCommand.Vote vote) => Vote(task, vote),
-        (_, ApprovalCommand.Void voided) => IsOpen(task) ? new([new ApprovalEvent.Expired(Voided, voided.Reason, voided.Now)]) : new([]),
-        (_, ApprovalCommand.Tick tick) => !IsOpen(task) ? new([])
-            : task!.Request.ExpiresAt <= tick.Now ? new([Breach(tick.Now)])
-            : RemindAt(task) <= tick.Now ? new([new ApprovalEvent.Reminded(tick.Now)])
+        (null, ApprovalCommand.Vote) => new([], Refusal.Create(ApiError.NotFound, "Approval not found.")),
+        (not null, ApprovalCommand.Vote vote) => HandleVote(approval, vote),
+        (_, ApprovalCommand.Void voided) => IsOpen(approval) ? new([new ApprovalEvent.Expired(VoidedReason, voided.Reason, voided.Now)]) : new([]),
+        (_, ApprovalCommand.Tick tick) => !IsOpen(approval) ? new([])
+            : approval!.Request.ExpiresAt <= tick.Now ? new([CreateSlaBreachEvent(tick.Now)])
+            : GetReminderTime(approval) <= tick.Now ? new([new ApprovalEvent.Reminded(tick.Now)])
             : new([]),
         _ => throw new InvalidOperationException($"Unsupported command type: {command.GetType().Name}."),
     };
 
-    public static Approval? Apply(Approval? task, ImmutableArray<ApprovalEvent> events)
+    public static Approval? ApplyEvents(Approval? approval, ImmutableArray<ApprovalEvent> events)
     {
-        foreach (var e in events) task = Apply(task, e);
-        return task;
+        foreach (var e in events) approval = ApplyEvent(approval, e);
+        return approval;
     }
 
-    public static Approval Apply(Approval? task, ApprovalEvent e) =>
+    public static Approval ApplyEvent(Approval? approval, ApprovalEvent e) =>
         e switch
         {
             ApprovalEvent.Opened opened => new() { Request = opened.Request, State = ApprovalState.Pending },
-            ApprovalEvent.Notified => task! with { State = ApprovalState.Notified },
-            ApprovalEvent.Reminded reminded => task! with { RemindedAt = reminded.At },
-            ApprovalEvent.Voted voted => task! with { Votes = task.Votes.Add(voted.Vote) },
-            ApprovalEvent.Decided decided => task! with
+            ApprovalEvent.Notified => approval! with { State = ApprovalState.Notified },
+            ApprovalEvent.Reminded reminded => approval! with { RemindedAt = reminded.At },
+            ApprovalEvent.Voted voted => approval! with { Votes = approval.Votes.Add(voted.Vote) },
+            ApprovalEvent.Decided decided => approval! with
             {
                 State = decided.Approved ? ApprovalState.Approved : ApprovalState.Rejected,
                 ResolvedAt = decided.At,
             },
-            ApprovalEvent.Expired expired => task! with { State = ApprovalState.Expired, Reason = expired.Reason, ResolvedAt = expired.At },
+            ApprovalEvent.Expired expired => approval! with { State = ApprovalState.Expired, Reason = expired.Reason, ResolvedAt = expired.At },
             _ => throw new InvalidOperationException($"Unsupported event type: {e.GetType().Name}."),
         };
 
-    public static bool IsOpen(Approval? task) => task?.State.IsOpen() == true;
+    public static bool IsOpen(Approval? approval) => approval?.State.IsOpen() == true;
 
     /// <summary>Returns when the reminder is due, or null if it has been sent or none is configured.</summary>
-    public static DateTimeOffset? RemindAt(Approval task) => task.RemindedAt is null ? task.Request.RemindAt : null;
+    public static DateTimeOffset? GetReminderTime(Approval approval) => approval.RemindedAt is null ? approval.Request.RemindAt : null;
 
     /// <summary>Returns the ID of the session's next approval, which replaces this one after an SLA breach.</summary>
-    public static ApprovalId? Successor(Approval task)
+    public static ApprovalId? GetSuccessorId(Approval approval)
     {
-        var text = task.Request.ApprovalId.Value;
+        var text = approval.Request.ApprovalId.Value;
         return int.TryParse(text.AsSpan(text.LastIndexOf('-') + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var ordinal)
-            ? ApprovalId.For(task.Request.Session, ordinal + 1)
+            ? ApprovalId.ForSession(approval.Request.Session, ordinal + 1)
             : null;
     }
 
-    private static ApprovalEvent.Expired Breach(DateTimeOffset now) => new(Sla, "the approval timed out", now);
+    private static ApprovalEvent.Expired CreateSlaBreachEvent(DateTimeOffset now) => new(SlaReason, "the approval timed out", now);
 
-    private static ApprovalDecision Vote(Approval task, ApprovalCommand.Vote command)
+    private static ApprovalDecision HandleVote(Approval approval, ApprovalCommand.Vote command)
     {
-        if (!IsOpen(task)) return new([], Ended(task));
+        if (!IsOpen(approval)) return new([], CreateClosedRefusal(approval));
 
         // Check the clock: a vote after the deadline is late even if the timer has not fired yet (C04).
-        if (task.Request.ExpiresAt <= command.Now)
+        if (approval.Request.ExpiresAt <= command.Now)
         {
-            var breach = Breach(command.Now);
-            return new([breach], Ended(Apply(task, breach)));
+            var breach = CreateSlaBreachEvent(command.Now);
+            return new([breach], CreateClosedRefusal(ApplyEvent(approval, breach)));
         }
 
-        return Objection(task, command.Ballot) is { } refusal ? new([], refusal) : Count(task, command);
+        return ValidateBallot(approval, command.Ballot) is { } refusal ? new([], refusal) : TallyVote(approval, command);
     }
 
-    private static Refusal? Objection(Approval task, ApprovalBallot ballot)
+    private static Refusal? ValidateBallot(Approval approval, ApprovalBallot ballot)
     {
         var actor = ballot.Actor;
-        var request = task.Request;
+        var request = approval.Request;
         if (actor.Tenant != request.Tenant)
-            return Refusal.Of(ApiError.NotFound, "Approval not found.");
+            return Refusal.Create(ApiError.NotFound, "Approval not found.");
         if (actor.IsProgram)
-            return Refusal.Of(ApiError.PersonRequired, "Service accounts and AI agents cannot approve or reject steps, regardless of their roles.");
-        if (Eligibility.IsRequester(task, actor))
-            return Refusal.Of(ApiError.SelfApproval, "You cannot approve or reject a run that you started.");
-        if (ballot.ApproverRole is { } role && !actor.Holds(role))
-            return Refusal.Of(ApiError.RoleNotHeld, $"Your token does not have the role {role}.");
+            return Refusal.Create(
+                ApiError.PersonRequired, "Service accounts and AI agents cannot approve or reject steps, regardless of their roles.");
+        if (ApprovalEligibilityEvaluator.IsRequester(approval, actor))
+            return Refusal.Create(ApiError.SelfApproval, "You cannot approve or reject a run that you started.");
+        if (ballot.ApproverRole is { } role && !actor.HasRole(role))
+            return Refusal.Create(ApiError.RoleNotHeld, $"Your token does not have the role {role}.");
         if (ballot.Digest is { } digest && !string.Equals(digest, request.Digest, StringComparison.OrdinalIgnoreCase))
-            return Refusal.Of(ApiError.DigestMismatch, "The steps have changed since you viewed this approval. Reload it and review them again.");
-        if (Eligibility.HasVoted(task, actor))
-            return Refusal.Of(ApiError.AlreadyVoted, "You have already voted on this approval.");
-        return UnderBreakGlass(ballot) || Eligibility.Counts(task, actor, ballot.Approved)
+            return Refusal.Create(ApiError.DigestMismatch, "The steps have changed since you viewed this approval. Reload it and review them again.");
+        if (ApprovalEligibilityEvaluator.HasVoted(approval, actor))
+            return Refusal.Create(ApiError.AlreadyVoted, "You have already voted on this approval.");
+        return IsBreakGlassVote(ballot) || ApprovalEligibilityEvaluator.WouldVoteCount(approval, actor, ballot.Approved)
             ? null
-            : Refusal.Of(ApiError.NotEligible,
-                $"You are not an eligible approver. This approval requires {request.Quorum}; {Eligibility.Progress(task)}.");
+            : Refusal.Create(ApiError.NotEligible,
+                $"You are not an eligible approver. This approval requires {request.Quorum}; {ApprovalEligibilityEvaluator.DescribeQuorumProgress(approval)}.");
     }
 
-    private static ApprovalDecision Count(Approval task, ApprovalCommand.Vote command)
+    private static ApprovalDecision TallyVote(Approval approval, ApprovalCommand.Vote command)
     {
         var ballot = command.Ballot;
-        if (UnderBreakGlass(ballot))
+        if (IsBreakGlassVote(ballot))
         {
             // One admin's vote replaces the quorum. It is flagged as break-glass in the vote, the events and the audit log.
-            var word = Cast(ballot, AdminRole, command.Now) with { BreakGlass = ballot.BreakGlass };
-            return new([new ApprovalEvent.Voted(word), new ApprovalEvent.Decided(ballot.Approved, command.Now)]);
+            var adminVote = CreateVote(ballot, AdminRole, command.Now) with { BreakGlass = ballot.BreakGlass };
+            return new([new ApprovalEvent.Voted(adminVote), new ApprovalEvent.Decided(ballot.Approved, command.Now)]);
         }
 
-        var named = QuorumExpression.Parse(task.Request.Quorum).Alternatives.SelectMany(a => a).Select(c => c.Role);
-        var role = ballot.ApproverRole ?? named.FirstOrDefault(ballot.Actor.Holds) ?? QuorumJudge.ApproverRole;
-        var voted = new ApprovalEvent.Voted(Cast(ballot, role, command.Now));
+        var quorumRoles = QuorumExpression.Parse(approval.Request.Quorum).Alternatives.SelectMany(a => a).Select(c => c.Role);
+        var role = ballot.ApproverRole ?? quorumRoles.FirstOrDefault(ballot.Actor.HasRole) ?? QuorumEvaluator.ApproverRole;
+        var voted = new ApprovalEvent.Voted(CreateVote(ballot, role, command.Now));
         if (!ballot.Approved) return new([voted, new ApprovalEvent.Decided(false, command.Now)]);
-        return Eligibility.IsMet(Apply(task, voted))
+        return ApprovalEligibilityEvaluator.IsQuorumMet(ApplyEvent(approval, voted))
             ? new([voted, new ApprovalEvent.Decided(true, command.Now)])
             : new([voted]);
     }
 
-    private static ApprovalVote Cast(ApprovalBallot ballot, string role, DateTimeOffset now) =>
+    private static ApprovalVote CreateVote(ApprovalBallot ballot, string role, DateTimeOffset now) =>
         new(ballot.Actor.Subject, role, ballot.Approved, ballot.Notes, now)
         {
             Held = ballot.Actor.Roles,
@@ -144,22 +145,22 @@ internal static class ApprovalMachine
     /// Returns whether an admin cast the ballot while break-glass is active for the ticket. An admin who is also an approver specifies
     /// which role votes.
     /// </summary>
-    private static bool UnderBreakGlass(ApprovalBallot ballot) => ballot.BreakGlass is not null && ballot.Actor.Holds(AdminRole);
+    private static bool IsBreakGlassVote(ApprovalBallot ballot) => ballot.BreakGlass is not null && ballot.Actor.HasRole(AdminRole);
 
-    private static Refusal Ended(Approval task)
+    private static Refusal CreateClosedRefusal(Approval approval)
     {
-        if (task.State is ApprovalState.Approved or ApprovalState.Rejected)
+        if (approval.State is ApprovalState.Approved or ApprovalState.Rejected)
         {
-            var last = task.Votes[^1];
-            return Refusal.Of(ApiError.AlreadyDecided, $"{last.By} has already approved or rejected this request.")
-                .With("decided_by", last.By)
-                .With("decided_at", WireTime.Text(last.At));
+            var lastVote = approval.Votes[^1];
+            return Refusal.Create(ApiError.AlreadyDecided, $"{lastVote.By} has already approved or rejected this request.")
+                .WithExtra("decided_by", lastVote.By)
+                .WithExtra("decided_at", WireTimeFormatter.FormatTimestamp(lastVote.At));
         }
 
-        if (task.Reason != Sla)
-            return Refusal.Of(ApiError.NotAwaitingApproval, "This approval is no longer valid because the steps that it covers "
+        if (approval.Reason != SlaReason)
+            return Refusal.Create(ApiError.NotAwaitingApproval, "This approval is no longer valid because the steps that it covers "
                 + "have changed or finished.");
-        var refusal = Refusal.Of(ApiError.ApprovalExpired, "This approval has expired. Review the approval that replaced it.");
-        return Successor(task) is { } successor ? refusal.With("successor", successor.Value) : refusal;
+        var refusal = Refusal.Create(ApiError.ApprovalExpired, "This approval has expired. Review the approval that replaced it.");
+        return GetSuccessorId(approval) is { } successor ? refusal.WithExtra("successor", successor.Value) : refusal;
     }
 }

@@ -11,8 +11,8 @@ namespace Cavra.Actors.Domain.Approvals;
 internal static class ApprovalProjection
 {
     /// <summary>Returns one audit entry per event (invariant I8).</summary>
-    public static IReadOnlyList<AuditEntry> Audit(
-        Approval task,
+    public static IReadOnlyList<AuditEntry> BuildAuditEntries(
+        Approval approval,
         ImmutableArray<ApprovalEvent> events,
         Actor actor,
         string? traceId,
@@ -24,39 +24,41 @@ internal static class ApprovalProjection
         {
             var (action, detail) = e switch
             {
-                ApprovalEvent.Opened => ("approval.request", task.Request.Quorum),
+                ApprovalEvent.Opened => ("approval.request", approval.Request.Quorum),
                 ApprovalEvent.Notified => ("approval.notify", null),
                 ApprovalEvent.Reminded => ("approval.remind", null),
                 ApprovalEvent.Voted voted => (
                     "approval.vote",
-                    (voted.Vote.Approved ? "for" : "against") + (voted.Vote.BreakGlass is { } glass ? $", break-glass {glass}" : "")
+                    (voted.Vote.Approved ? "for" : "against") + (voted.Vote.BreakGlass is { } breakGlassId ? $", break-glass {breakGlassId}" : "")
                 ),
                 ApprovalEvent.Decided decided => ("approval.decide", decided.Approved ? "approved" : "rejected"),
                 ApprovalEvent.Expired expired => ("approval.expire", $"{expired.Reason}: {expired.Detail}"),
                 _ => throw new InvalidOperationException($"Cannot create an audit record for the unsupported event type {e.GetType().Name}."),
             };
-            rows.Add(new AuditEntry(now, actor.Subject, task.Request.Tenant, action, task.Request.ApprovalId.Value, "ok", actor.Ip, traceId, detail));
+            rows.Add(new AuditEntry(
+                now, actor.Subject, approval.Request.Tenant, action, approval.Request.ApprovalId.Value, "ok", actor.Ip, traceId, detail));
         }
 
         return rows;
     }
 
     /// <summary>Returns the notifications for the events. They contain only IDs, the title and times, never a command.</summary>
-    public static IReadOnlyList<OutboxRow> Outbox(Approval task, ImmutableArray<ApprovalEvent> events)
+    public static IReadOnlyList<OutboxRow> BuildOutboxRows(Approval approval, ImmutableArray<ApprovalEvent> events)
     {
         foreach (var e in events)
         {
-            if (e is ApprovalEvent.Opened) return [Row(NoticeTypes.ApprovalRequested, task)];
-            if (e is ApprovalEvent.Reminded) return [Row(NoticeTypes.ApprovalReminder, task)];
-            if (e is ApprovalEvent.Expired { Reason: ApprovalMachine.Sla }) return [Row(NoticeTypes.ApprovalExpired, task)];
+            if (e is ApprovalEvent.Opened) return [BuildOutboxRow(NotificationEventTypes.ApprovalRequested, approval)];
+            if (e is ApprovalEvent.Reminded) return [BuildOutboxRow(NotificationEventTypes.ApprovalReminder, approval)];
+            if (e is ApprovalEvent.Expired { Reason: ApprovalMachine.SlaReason })
+                return [BuildOutboxRow(NotificationEventTypes.ApprovalExpired, approval)];
         }
 
         return [];
     }
 
-    private static OutboxRow Row(string type, Approval task)
+    private static OutboxRow BuildOutboxRow(string type, Approval approval)
     {
-        var request = task.Request;
+        var request = approval.Request;
         using var buffer = new MemoryStream();
         using (var json = new Utf8JsonWriter(buffer))
         {
@@ -68,16 +70,16 @@ internal static class ApprovalProjection
             json.WriteString("ticket_id", request.TicketId);
             json.WriteString("runbook_id", request.RunbookId);
             json.WriteString("title", request.Title);
-            json.WriteString("environment", request.Environment.WireName());
+            json.WriteString("environment", request.Environment.ToWireName());
             json.WriteString("quorum", request.Quorum);
             json.WriteStartArray("step_numbers");
             foreach (var step in request.StepNumbers) json.WriteNumberValue(step);
             json.WriteEndArray();
             request.Origin?.Alert.WriteTo(json);
-            json.WriteString("requested_at", WireTime.Text(request.RequestedAt));
-            json.WriteString("expires_at", WireTime.Text(request.ExpiresAt));
+            json.WriteString("requested_at", WireTimeFormatter.FormatTimestamp(request.RequestedAt));
+            json.WriteString("expires_at", WireTimeFormatter.FormatTimestamp(request.ExpiresAt));
             json.WriteString("escalated_from", request.EscalatedFrom?.Value);
-            if (type == NoticeTypes.ApprovalExpired) json.WriteString("successor", ApprovalMachine.Successor(task)?.Value);
+            if (type == NotificationEventTypes.ApprovalExpired) json.WriteString("successor", ApprovalMachine.GetSuccessorId(approval)?.Value);
             json.WriteString("requested_by", request.RequestedBy);
             json.WriteString("link", string.Create(CultureInfo.InvariantCulture, $"/executions/{request.Session.Value}"));
             json.WriteEndObject();

@@ -7,7 +7,8 @@ namespace Cavra.Actors.Domain.BreakGlass;
 /// <summary>A command for a tenant's break-glass state machine. Each command carries the ID and the current time.</summary>
 internal abstract record BreakGlassCommand(string Id, DateTimeOffset Now)
 {
-    public sealed record Ask(string Id, Actor Actor, string TicketId, string Reason, int Hours, DateTimeOffset Now) : BreakGlassCommand(Id, Now);
+    public sealed record RequestAccess(string Id, Actor Actor, string TicketId, string Reason, int Hours, DateTimeOffset Now)
+        : BreakGlassCommand(Id, Now);
 
     public sealed record Confirm(string Id, Actor Actor, DateTimeOffset Now) : BreakGlassCommand(Id, Now);
 
@@ -15,7 +16,7 @@ internal abstract record BreakGlassCommand(string Id, DateTimeOffset Now)
 
     /// <summary>Declares an emergency change that the on-call engineer makes without approval.</summary>
     public sealed record Declare(
-        string Id, Actor Actor, SessionId Session, string TicketId, string Reason, ImmutableArray<string> NotAsked, DateTimeOffset Now)
+        string Id, Actor Actor, SessionId Session, string TicketId, string Reason, ImmutableArray<string> SkippedApprovers, DateTimeOffset Now)
         : BreakGlassCommand(Id, Now);
 
     /// <summary>Withdraws an emergency change whose session did not start.</summary>
@@ -38,7 +39,7 @@ internal enum BreakGlassChange
 }
 
 /// <summary>The result of a break-glass command: the updated item and the kind of change, no change, or a refusal.</summary>
-internal readonly record struct BreakGlassDecision(BreakGlassItem? After, BreakGlassChange? Change, Refusal? Refusal = null);
+internal readonly record struct BreakGlassDecision(BreakGlassItem? UpdatedItem, BreakGlassChange? Change, Refusal? Refusal = null);
 
 /// <summary>
 /// The pure state machine for break-glass. Its state is the tenant's open items by ID. Tests explore it to generate the table in
@@ -47,23 +48,23 @@ internal readonly record struct BreakGlassDecision(BreakGlassItem? After, BreakG
 internal static class BreakGlassMachine
 {
     /// <summary>The maximum number of hours that break-glass can stay active.</summary>
-    public const int MostHours = 4;
+    public const int MaxHours = 4;
 
     /// <summary>The time from activation until the review is due.</summary>
-    public static readonly TimeSpan ReviewWithin = TimeSpan.FromHours(24);
+    public static readonly TimeSpan ReviewPeriod = TimeSpan.FromHours(24);
 
-    public static BreakGlassDecision Decide(ImmutableDictionary<string, BreakGlassItem> items, BreakGlassCommand command)
+    public static BreakGlassDecision HandleCommand(ImmutableDictionary<string, BreakGlassItem> items, BreakGlassCommand command)
     {
-        var item = items.GetValueOrDefault(command.Id)?.At(command.Now);
+        var item = items.GetValueOrDefault(command.Id)?.ExpireIfDue(command.Now);
         return command switch
         {
-            BreakGlassCommand.Ask when item is not null => new(item, null),
-            BreakGlassCommand.Ask ask => Ask(items, ask),
-            BreakGlassCommand.Declare declare => item is not null ? new(item, null) : new(Declare(declare), BreakGlassChange.Declared),
-            BreakGlassCommand.Tick tick => item is null ? default : Tick(items[tick.Id], tick.Now),
-            _ when item is null => Refused(ApiError.NotFound, "Break-glass request not found."),
-            BreakGlassCommand.Confirm confirm => Confirm(items, item, confirm),
-            BreakGlassCommand.Review review => Review(item, review),
+            BreakGlassCommand.RequestAccess when item is not null => new(item, null),
+            BreakGlassCommand.RequestAccess request => HandleRequest(items, request),
+            BreakGlassCommand.Declare declare => item is not null ? new(item, null) : new(CreateEmergencyItem(declare), BreakGlassChange.Declared),
+            BreakGlassCommand.Tick tick => item is null ? default : HandleTick(items[tick.Id], tick.Now),
+            _ when item is null => CreateRefusal(ApiError.NotFound, "Break-glass request not found."),
+            BreakGlassCommand.Confirm confirm => HandleConfirm(items, item, confirm),
+            BreakGlassCommand.Review review => HandleReview(item, review),
             BreakGlassCommand.Withdraw withdraw => new(
                 item with { State = BreakGlassState.Reviewed, ReviewedBy = "system", ReviewedAt = withdraw.Now, Notes = "the run did not start" },
                 BreakGlassChange.Withdrawn),
@@ -72,31 +73,31 @@ internal static class BreakGlassMachine
     }
 
     /// <summary>Returns the ID of the break-glass item that records the session's emergency change.</summary>
-    public static string IdOf(SessionId session) => $"em-{session}";
+    public static string GetEmergencyId(SessionId session) => $"em-{session}";
 
     /// <summary>Returns the time of the item's next automatic state change, or null if there is none.</summary>
-    public static DateTimeOffset? NextDeadline(BreakGlassItem item) => item.State switch
+    public static DateTimeOffset? GetNextDeadline(BreakGlassItem item) => item.State switch
     {
         BreakGlassState.Requested or BreakGlassState.Active => item.ExpiresAt,
-        BreakGlassState.Expired when item is { ReviewOpen: true, ReviewOverdue: false } => item.ReviewDueAt,
+        BreakGlassState.Expired when item is { IsAwaitingReview: true, ReviewOverdue: false } => item.ReviewDueAt,
         _ => null,
     };
 
-    private static BreakGlassDecision Ask(ImmutableDictionary<string, BreakGlassItem> items, BreakGlassCommand.Ask ask)
+    private static BreakGlassDecision HandleRequest(ImmutableDictionary<string, BreakGlassItem> items, BreakGlassCommand.RequestAccess request)
     {
-        if (UnderReview(items, ask.Now) is { } open) return open;
+        if (RefuseIfReviewPending(items, request.Now) is { } refusal) return refusal;
         var item = new BreakGlassItem
         {
-            BreakGlassId = ask.Id,
-            TenantId = ask.Actor.Tenant,
+            BreakGlassId = request.Id,
+            TenantId = request.Actor.Tenant,
             State = BreakGlassState.Requested,
-            TicketId = ask.TicketId,
-            Reason = ask.Reason,
-            Hours = Math.Clamp(ask.Hours, 1, MostHours),
-            RequestedBy = ask.Actor.Subject,
-            RequestedByOwner = ask.Actor.Owner,
-            RequestedAt = ask.Now,
-            ExpiresAt = ask.Now + TimeSpan.FromHours(Math.Clamp(ask.Hours, 1, MostHours)),
+            TicketId = request.TicketId,
+            Reason = request.Reason,
+            Hours = Math.Clamp(request.Hours, 1, MaxHours),
+            RequestedBy = request.Actor.Subject,
+            RequestedByOwner = request.Actor.Owner,
+            RequestedAt = request.Now,
+            ExpiresAt = request.Now + TimeSpan.FromHours(Math.Clamp(request.Hours, 1, MaxHours)),
         };
         return new(item, BreakGlassChange.Requested);
     }
@@ -104,7 +105,7 @@ internal static class BreakGlassMachine
     /// <summary>
     /// Creates an item that is already expired and only awaits review. It grants no access, because the emergency session has its own plan.
     /// </summary>
-    private static BreakGlassItem Declare(BreakGlassCommand.Declare declare) => new()
+    private static BreakGlassItem CreateEmergencyItem(BreakGlassCommand.Declare declare) => new()
     {
         BreakGlassId = declare.Id,
         TenantId = declare.Actor.Tenant,
@@ -116,12 +117,12 @@ internal static class BreakGlassMachine
         RequestedAt = declare.Now,
         ConfirmedAt = declare.Now,
         ExpiresAt = declare.Now,
-        ReviewDueAt = declare.Now + ReviewWithin,
+        ReviewDueAt = declare.Now + ReviewPeriod,
         SessionId = declare.Session,
-        NotAsked = declare.NotAsked,
+        NotAsked = declare.SkippedApprovers,
     };
 
-    private static BreakGlassDecision Confirm(
+    private static BreakGlassDecision HandleConfirm(
         ImmutableDictionary<string, BreakGlassItem> items,
         BreakGlassItem item,
         BreakGlassCommand.Confirm confirm
@@ -133,14 +134,14 @@ internal static class BreakGlassMachine
             case BreakGlassState.Active when confirm.Actor.Subject == item.ConfirmedBy:
                 return new(item, null);
             case BreakGlassState.Active:
-                return Refused(ApiError.AlreadyConfirmed, $"{item.ConfirmedBy} has already confirmed this break-glass request.");
+                return CreateRefusal(ApiError.AlreadyConfirmed, $"{item.ConfirmedBy} has already confirmed this break-glass request.");
             case BreakGlassState.Expired or BreakGlassState.Reviewed:
-                return Refused(ApiError.BreakGlassOver, "This break-glass request has expired. Create a new one.");
+                return CreateRefusal(ApiError.BreakGlassOver, "This break-glass request has expired. Create a new one.");
         }
 
-        if (Same(confirm.Actor, item.RequestedBy, item.RequestedByOwner))
-            return Refused(ApiError.SelfConfirm, "You cannot confirm your own break-glass request. Ask another admin.");
-        if (UnderReview(items, confirm.Now) is { } open) return open;
+        if (IsSamePerson(confirm.Actor, item.RequestedBy, item.RequestedByOwner))
+            return CreateRefusal(ApiError.SelfConfirm, "You cannot confirm your own break-glass request. Ask another admin.");
+        if (RefuseIfReviewPending(items, confirm.Now) is { } refusal) return refusal;
         var active = item with
         {
             State = BreakGlassState.Active,
@@ -148,20 +149,21 @@ internal static class BreakGlassMachine
             ConfirmedByOwner = confirm.Actor.Owner,
             ConfirmedAt = confirm.Now,
             ExpiresAt = confirm.Now + TimeSpan.FromHours(item.Hours),
-            ReviewDueAt = confirm.Now + ReviewWithin,
+            ReviewDueAt = confirm.Now + ReviewPeriod,
         };
         return new(active, BreakGlassChange.Activated);
     }
 
-    private static BreakGlassDecision Review(BreakGlassItem item, BreakGlassCommand.Review review)
+    private static BreakGlassDecision HandleReview(BreakGlassItem item, BreakGlassCommand.Review review)
     {
         if (item.State == BreakGlassState.Reviewed && (item.ReviewedBy, item.Notes) == (review.Actor.Subject, review.Notes)) return new(item, null);
         if (item.State == BreakGlassState.Reviewed)
-            return Refused(ApiError.AlreadyReviewed, $"{item.ReviewedBy} has already reviewed this break-glass request.");
-        if (!item.ReviewOpen) return Refused(ApiError.NothingToReview, "This break-glass request was never active, so there is nothing to review.");
-        if (Same(review.Actor, item.RequestedBy, item.RequestedByOwner)
-            || (item.ConfirmedBy is { } second && Same(review.Actor, second, item.ConfirmedByOwner)))
-            return Refused(ApiError.SelfReview, "You cannot review your own break-glass request.");
+            return CreateRefusal(ApiError.AlreadyReviewed, $"{item.ReviewedBy} has already reviewed this break-glass request.");
+        if (!item.IsAwaitingReview)
+            return CreateRefusal(ApiError.NothingToReview, "This break-glass request was never active, so there is nothing to review.");
+        if (IsSamePerson(review.Actor, item.RequestedBy, item.RequestedByOwner)
+            || (item.ConfirmedBy is { } confirmedBy && IsSamePerson(review.Actor, confirmedBy, item.ConfirmedByOwner)))
+            return CreateRefusal(ApiError.SelfReview, "You cannot review your own break-glass request.");
         var reviewed = item with
         {
             State = BreakGlassState.Reviewed,
@@ -174,29 +176,30 @@ internal static class BreakGlassMachine
         return new(reviewed, BreakGlassChange.Reviewed);
     }
 
-    private static BreakGlassDecision Tick(BreakGlassItem item, DateTimeOffset now)
+    private static BreakGlassDecision HandleTick(BreakGlassItem item, DateTimeOffset now)
     {
-        if (NextDeadline(item) is not { } deadline || deadline > now) return new(item, null);
+        if (GetNextDeadline(item) is not { } deadline || deadline > now) return new(item, null);
         return item.State == BreakGlassState.Expired
             ? new(item with { ReviewOverdue = true }, BreakGlassChange.ReviewOverdue)
             : new(item with { State = BreakGlassState.Expired }, BreakGlassChange.Expired);
     }
 
-    private static BreakGlassDecision? UnderReview(ImmutableDictionary<string, BreakGlassItem> items, DateTimeOffset now) =>
-        items.Values.Where(i => i.SessionId is null && i.At(now).ReviewOpen).MinBy(i => i.BreakGlassId, StringComparer.Ordinal) is { } open
+    private static BreakGlassDecision? RefuseIfReviewPending(ImmutableDictionary<string, BreakGlassItem> items, DateTimeOffset now) =>
+        items.Values.Where(i => i.SessionId is null && i.ExpireIfDue(now).IsAwaitingReview)
+            .MinBy(i => i.BreakGlassId, StringComparer.Ordinal) is { } unreviewed
             ? new(
                 null,
                 null,
                 Refusal
-                    .Of(
+                    .Create(
                         ApiError.ReviewOpen,
-                        $"Break-glass request {open.BreakGlassId} for {open.TicketId} has not been reviewed. An auditor must review it first.")
-                    .With("break_glass_id", open.BreakGlassId)
+                        $"Break-glass request {unreviewed.BreakGlassId} for {unreviewed.TicketId} has not been reviewed. An auditor must review it first.")
+                    .WithExtra("break_glass_id", unreviewed.BreakGlassId)
             )
             : null;
 
-    private static bool Same(Actor actor, string subject, string? owner) =>
+    private static bool IsSamePerson(Actor actor, string subject, string? owner) =>
         actor.Subject == subject || actor.Person == (owner ?? subject) || actor.Person == subject;
 
-    private static BreakGlassDecision Refused(ApiError code, string detail) => new(null, null, Refusal.Of(code, detail));
+    private static BreakGlassDecision CreateRefusal(ApiError code, string detail) => new(null, null, Refusal.Create(code, detail));
 }

@@ -10,21 +10,21 @@ namespace Cavra.Actors.Domain.BreakGlass;
 public interface IBreakGlassStore
 {
     /// <summary>Returns the tenant's items that are not closed.</summary>
-    Task<IReadOnlyList<StoredBreakGlass>> Open(TenantId tenant);
+    Task<IReadOnlyList<StoredBreakGlass>> ListOpenItemsAsync(TenantId tenant);
 
     /// <summary>Returns the item in any state, or null if the tenant has no item with this ID.</summary>
-    Task<StoredBreakGlass?> Load(TenantId tenant, string id);
+    Task<StoredBreakGlass?> LoadItemAsync(TenantId tenant, string id);
 
     /// <summary>
     /// Saves the row if the stored version is one less than the row's version (0 means no stored row). Writes the audit and outbox rows in
     /// the same transaction.
     /// </summary>
-    ValueTask<AppendOutcome> Save(StoredBreakGlass row, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox);
+    ValueTask<AppendOutcome> SaveItemAsync(StoredBreakGlass row, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox);
 }
 
 /// <summary>A break-glass item with its row version.</summary>
 public sealed record StoredBreakGlass(BreakGlassItem Item, long Version)
 {
-    /// <summary>Whether the item can still change. <see cref="IBreakGlassStore.Open"/> omits closed items.</summary>
-    public bool IsOpen => Item.State is BreakGlassState.Requested or BreakGlassState.Active || Item.ReviewOpen;
+    /// <summary>Whether the item can still change. <see cref="IBreakGlassStore.ListOpenItemsAsync"/> omits closed items.</summary>
+    public bool IsOpen => Item.State is BreakGlassState.Requested or BreakGlassState.Active || Item.IsAwaitingReview;
 }

@@ -11,63 +11,63 @@ namespace Cavra.Actors.Domain.Dispatch;
 internal sealed class WorkerRoster
 {
     /// <summary>The match cache is cleared when it reaches this size.</summary>
-    private const int KindLimit = 1_000;
+    private const int MaxCachedMatches = 1_000;
 
-    private readonly Dictionary<WorkerId, WorkerSlot> _slots = [];
-    private readonly Dictionary<string, Fits> _fits = new(StringComparer.Ordinal);
-    private long _choices;
+    private readonly Dictionary<WorkerId, TrackedWorker> _workers = [];
+    private readonly Dictionary<string, CachedWorkerMatches> _matchCache = new(StringComparer.Ordinal);
+    private long _selectionCount;
 
-    public WorkerSlot? Find(WorkerId worker) => _slots.GetValueOrDefault(worker);
+    public TrackedWorker? FindWorker(WorkerId worker) => _workers.GetValueOrDefault(worker);
 
-    public IEnumerable<WorkerSlot> Seats => _slots.Values;
+    public IEnumerable<TrackedWorker> Workers => _workers.Values;
 
-    public void Update(WorkerView view)
+    public void UpdateWorker(WorkerView view)
     {
-        if (WorkerProjection.IsOvertaken(view, Find(view.WorkerId)?.View)) return;
+        if (WorkerProjection.IsStaleView(view, FindWorker(view.WorkerId)?.View)) return;
         if (!view.Registered)
         {
-            if (_slots.Remove(view.WorkerId)) _fits.Clear();
+            if (_workers.Remove(view.WorkerId)) _matchCache.Clear();
         }
-        else if (_slots.TryGetValue(view.WorkerId, out var slot))
+        else if (_workers.TryGetValue(view.WorkerId, out var tracked))
         {
-            if (slot.Heard(view)) _fits.Clear();
+            if (tracked.UpdateView(view)) _matchCache.Clear();
         }
         else
         {
-            _slots[view.WorkerId] = new WorkerSlot(view);
-            _fits.Clear();
+            _workers[view.WorkerId] = new TrackedWorker(view);
+            _matchCache.Clear();
         }
     }
 
-    public void Replace(IReadOnlyCollection<WorkerView> views)
+    public void ReplaceWorkers(IReadOnlyCollection<WorkerView> views)
     {
         var known = views.Select(v => v.WorkerId).ToHashSet();
-        foreach (var gone in _slots.Keys.Where(id => !known.Contains(id)).ToArray())
+        foreach (var removedId in _workers.Keys.Where(id => !known.Contains(id)).ToArray())
         {
-            _slots.Remove(gone);
-            _fits.Clear();
+            _workers.Remove(removedId);
+            _matchCache.Clear();
         }
 
-        foreach (var view in views) Update(view);
+        foreach (var view in views) UpdateWorker(view);
     }
 
     /// <summary>Makes workers that refused a reservation selectable again, in case their capacity notification was lost.</summary>
-    public void ForgetRefusals()
+    public void ClearRefusals()
     {
-        foreach (var slot in _slots.Values) slot.Refusing = false;
+        foreach (var worker in _workers.Values) worker.IsRefusing = false;
     }
 
     /// <summary>
     /// Returns the least loaded matching worker that has not refused a reservation, even if it appears to be full. Returns null if no
     /// worker matches or all have refused.
     /// </summary>
-    public WorkerSlot? Choose(SessionNeeds needs, DateTimeOffset now)
+    public TrackedWorker? SelectWorker(PendingDispatch pending, DateTimeOffset now)
     {
-        var fits = FitsOf(needs, now);
+        var matches = GetMatchingWorkers(pending, now);
 
         // Fall back to a worker that has already failed this session, because the others may stay full for a long time.
-        var best = Best(fits.Preferred) ?? Best(fits.Avoided);
-        if (best is not null) best.ChosenAt = ++_choices;
+        var best = FindLeastLoaded(matches.Preferred) ?? FindLeastLoaded(matches.Avoided);
+        if (best is not null) best.LastSelection = ++_selectionCount;
         return best;
     }
 
@@ -75,47 +75,47 @@ internal sealed class WorkerRoster
     /// Returns the worker for which the session's next step was approved, if it matches. The worker is returned even if it has refused
     /// other sessions, because it holds slots for returning sessions.
     /// </summary>
-    public WorkerSlot? Approved(SessionNeeds needs, DateTimeOffset now)
+    public TrackedWorker? FindApprovedWorker(PendingDispatch pending, DateTimeOffset now)
     {
-        if (needs.Request.ApprovedFor is not { } worker) return null;
-        var fits = FitsOf(needs, now);
-        return fits.Preferred.Concat(fits.Avoided).FirstOrDefault(s => s.Id == worker);
+        if (pending.Request.ApprovedFor is not { } worker) return null;
+        var matches = GetMatchingWorkers(pending, now);
+        return matches.Preferred.Concat(matches.Avoided).FirstOrDefault(s => s.Id == worker);
     }
 
-    private static WorkerSlot? Best(WorkerSlot[] slots)
+    private static TrackedWorker? FindLeastLoaded(TrackedWorker[] workers)
     {
-        WorkerSlot? best = null;
-        foreach (var slot in slots)
+        TrackedWorker? best = null;
+        foreach (var worker in workers)
         {
-            if (!slot.Refusing && (best is null || IsBetter(slot, best))) best = slot;
+            if (!worker.IsRefusing && (best is null || IsPreferredOver(worker, best))) best = worker;
         }
 
         return best;
     }
 
-    private static bool IsBetter(WorkerSlot a, WorkerSlot b)
+    private static bool IsPreferredOver(TrackedWorker a, TrackedWorker b)
     {
         // Cross-multiply to compare load relative to capacity without dividing.
         var left = (long)a.Load * b.View.MaxConcurrency;
         var right = (long)b.Load * a.View.MaxConcurrency;
-        return left != right ? left < right : a.ChosenAt < b.ChosenAt;
+        return left != right ? left < right : a.LastSelection < b.LastSelection;
     }
 
-    private Fits FitsOf(SessionNeeds needs, DateTimeOffset now)
+    private CachedWorkerMatches GetMatchingWorkers(PendingDispatch pending, DateTimeOffset now)
     {
-        if (_fits.TryGetValue(needs.Kind, out var known) && now < known.Until) return known;
-        if (_fits.Count >= KindLimit) _fits.Clear();
-        var until = DateTimeOffset.MaxValue;
-        List<WorkerSlot> preferred = [], avoided = [];
-        foreach (var slot in _slots.Values)
+        if (_matchCache.TryGetValue(pending.MatchKey, out var cached) && now < cached.ExpiresAt) return cached;
+        if (_matchCache.Count >= MaxCachedMatches) _matchCache.Clear();
+        var expiresAt = DateTimeOffset.MaxValue;
+        List<TrackedWorker> preferred = [], avoided = [];
+        foreach (var worker in _workers.Values)
         {
-            if (WorkerMatching.HealthyFrom(slot.View, now) is { } from && from < until) until = from;
-            if (WorkerMatching.FirstUnmet(slot.View, needs.Request, now) is not null) continue;
-            (needs.Request.Avoid.Contains(slot.Id) ? avoided : preferred).Add(slot);
+            if (WorkerMatcher.GetCooldownEnd(worker.View, now) is { } cooldownEnd && cooldownEnd < expiresAt) expiresAt = cooldownEnd;
+            if (WorkerMatcher.FindUnmetRule(worker.View, pending.Request, now) is not null) continue;
+            (pending.Request.Avoid.Contains(worker.Id) ? avoided : preferred).Add(worker);
         }
 
-        return _fits[needs.Kind] = new Fits([.. preferred], [.. avoided], until);
+        return _matchCache[pending.MatchKey] = new CachedWorkerMatches([.. preferred], [.. avoided], expiresAt);
     }
 
-    private sealed record Fits(WorkerSlot[] Preferred, WorkerSlot[] Avoided, DateTimeOffset Until);
+    private sealed record CachedWorkerMatches(TrackedWorker[] Preferred, TrackedWorker[] Avoided, DateTimeOffset ExpiresAt);
 }

@@ -6,25 +6,26 @@ namespace Cavra.Actors.Domain.Journal;
 public interface INotificationStore
 {
     /// <summary>
-    /// Claims up to <paramref name="limit"/> due notifications of a provider, exclusively until <paramref name="until"/>. If the sender
+    /// Claims up to <paramref name="limit"/> due notifications of a provider, exclusively until <paramref name="claimedUntil"/>. If the sender
     /// crashes, they become due again at that time.
     /// </summary>
-    Task<IReadOnlyList<DueNotification>> Claim(string connector, int limit, DateTimeOffset now, DateTimeOffset until);
+    Task<IReadOnlyList<DueNotification>> ClaimDueNotificationsAsync(string provider, int limit, DateTimeOffset now, DateTimeOffset claimedUntil);
 
     /// <summary>Records a successful delivery.</summary>
-    /// <param name="remark">A warning about the delivery, or null.</param>
-    Task Delivered(DueNotification notification, int? status, DateTimeOffset at, string? remark = null);
+    /// <param name="warning">A warning about the delivery, or null.</param>
+    Task MarkDeliveredAsync(DueNotification notification, int? status, DateTimeOffset deliveredAt, string? warning = null);
 
     /// <summary>Records a failed delivery attempt.</summary>
     /// <param name="nextAttempt">When to retry, or null to dead-letter the notification until a user resends it.</param>
     /// <param name="progress">State to pass to the next attempt, or null to keep the current state.</param>
-    Task Failed(DueNotification notification, int? status, string error, DateTimeOffset? nextAttempt, DateTimeOffset at, string? progress = null);
+    Task MarkFailedAsync(
+        DueNotification notification, int? status, string error, DateTimeOffset? nextAttempt, DateTimeOffset failedAt, string? progress = null);
 
     /// <summary>Returns the unique ID that all servers of this installation share.</summary>
-    Task<string> InstallationId();
+    Task<string> GetInstallationIdAsync();
 
     /// <summary>Dead-letters the pending notifications of providers that are no longer configured, and returns their count.</summary>
-    Task<int> DeadLetterOrphans(IReadOnlyCollection<string> connectors, DateTimeOffset at);
+    Task<int> DeadLetterOrphansAsync(IReadOnlyCollection<string> providers, DateTimeOffset now);
 }
 
 /// <summary>A notification claimed by a sender. Its ID is stable across retries and restarts.</summary>

@@ -14,40 +14,40 @@ public interface IRecoveryReader
 {
     /// <summary>Returns active sessions with IDs greater than <paramref name="after"/>, ordered by ID.</summary>
     /// <param name="dueBefore">If set, returns only sessions with a deadline before this time.</param>
-    Task<IReadOnlyList<SessionId>> LiveSessions(SessionId after, int limit, DateTimeOffset? dueBefore);
+    Task<IReadOnlyList<SessionId>> ListActiveSessionsAsync(SessionId after, int limit, DateTimeOffset? dueBefore);
 
     /// <summary>Returns open approvals with IDs greater than <paramref name="after"/>, ordered by ID.</summary>
-    Task<IReadOnlyList<ApprovalId>> OpenApprovals(ApprovalId? after, int limit);
+    Task<IReadOnlyList<ApprovalId>> ListOpenApprovalsAsync(ApprovalId? after, int limit);
 }
 
 /// <summary>Stores approvals. A row version fences out stale writers.</summary>
 public interface IApprovalStore
 {
     /// <summary>Returns the approval, or null if it does not exist.</summary>
-    Task<Approval?> Load(ApprovalId id);
+    Task<Approval?> LoadApprovalAsync(ApprovalId id);
 
     /// <summary>
     /// Saves the approval if the stored version is one less than its version (0 means no stored row). Writes the audit and outbox rows in
     /// the same transaction.
     /// </summary>
-    ValueTask<AppendOutcome> Save(Approval task, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox);
+    ValueTask<AppendOutcome> SaveApprovalAsync(Approval approval, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox);
 }
 
 /// <summary>Stores registered workers as versioned rows.</summary>
 public interface IWorkerStore
 {
     /// <summary>Returns the worker, or null if it never registered.</summary>
-    Task<WorkerRecord?> Load(WorkerId id);
+    Task<WorkerRecord?> LoadWorkerAsync(WorkerId id);
 
-    Task<IReadOnlyList<WorkerRecord>> All();
+    Task<IReadOnlyList<WorkerRecord>> ListWorkersAsync();
 
     /// <summary>Returns the worker's rows in <c>agent_worker_assignments</c> that are neither released nor failed.</summary>
-    Task<IReadOnlyList<OpenAssignment>> OpenAssignments(WorkerId id);
+    Task<IReadOnlyList<OpenAssignment>> ListOpenAssignmentsAsync(WorkerId id);
 
     /// <summary>
     /// Saves the worker and the audit rows if the stored version is one less than the record's version (0 means no stored row).
     /// </summary>
-    ValueTask<AppendOutcome> Save(WorkerRecord record, IReadOnlyList<AuditEntry> audit);
+    ValueTask<AppendOutcome> SaveWorkerAsync(WorkerRecord record, IReadOnlyList<AuditEntry> audit);
 }
 
 /// <summary>The persistent part of a worker: its registration and administrative state. Heartbeats are not stored.</summary>
@@ -71,7 +71,7 @@ public sealed record WorkerRecord
     public required DateTimeOffset UpdatedAt { get; init; }
 
     /// <summary>When the worker last became errored or offline.</summary>
-    public DateTimeOffset? LastBadAt { get; init; }
+    public DateTimeOffset? LastUnhealthyAt { get; init; }
 
     /// <summary>False after the worker has unregistered.</summary>
     public bool Registered { get; init; } = true;
@@ -83,48 +83,48 @@ public sealed record OpenAssignment(AssignmentId AssignmentId, SessionId Session
 public interface IRunbookStore
 {
     /// <summary>Returns the latest version of each of the tenant's runbooks.</summary>
-    Task<IReadOnlyList<RunbookDocument>> Newest(TenantId tenant);
+    Task<IReadOnlyList<RunbookDocument>> ListLatestVersionsAsync(TenantId tenant);
 
     /// <summary>Returns the given version of a runbook, or the latest if <paramref name="version"/> is null.</summary>
-    Task<RunbookDocument?> Load(TenantId tenant, string runbookId, int? version);
+    Task<RunbookDocument?> LoadVersionAsync(TenantId tenant, string runbookId, int? version);
 
     /// <summary>
     /// Adds a runbook version and its audit row. Returns <see cref="AppendOutcome.Conflict"/> if the version exists or the accepted
     /// proposal is no longer open.
     /// </summary>
-    ValueTask<AppendOutcome> Add(
-        TenantId tenant, RunbookDocument document, AuditEntry audit, ProposalAcceptance? accepts = null);
+    ValueTask<AppendOutcome> AddVersionAsync(
+        TenantId tenant, RunbookDocument document, AuditEntry audit, ProposalAcceptance? acceptance = null);
 
     /// <summary>
     /// Adds versions, retires and restores runbooks, and writes the audit rows in one transaction. Returns a conflict if another version of
     /// one of the runbooks was added concurrently.
     /// </summary>
-    ValueTask<AppendOutcome> Take(
-        TenantId tenant, IReadOnlyList<RunbookDocument> added, ImmutableArray<string> gone, RunbookRetirement retirement,
-        ImmutableArray<string> back, IReadOnlyList<AuditEntry> audit);
+    ValueTask<AppendOutcome> ApplyChangesAsync(
+        TenantId tenant, IReadOnlyList<RunbookDocument> added, ImmutableArray<string> retiredIds, RunbookRetirement retirement,
+        ImmutableArray<string> restoredIds, IReadOnlyList<AuditEntry> audit);
 
     /// <summary>Returns the retired runbooks by ID.</summary>
-    Task<IReadOnlyDictionary<string, RunbookRetirement>> Retired(TenantId tenant);
+    Task<IReadOnlyDictionary<string, RunbookRetirement>> ListRetirementsAsync(TenantId tenant);
 
     /// <summary>
     /// Retires a runbook, or restores it if <paramref name="retirement"/> is null. Returns a conflict if the runbook does not exist.
     /// </summary>
-    ValueTask<AppendOutcome> Retire(TenantId tenant, string runbookId, RunbookRetirement? retirement, AuditEntry audit);
+    ValueTask<AppendOutcome> SetRetirementAsync(TenantId tenant, string runbookId, RunbookRetirement? retirement, AuditEntry audit);
 
     /// <summary>Deletes a runbook and all of its versions. Returns a conflict if the runbook has ever run.</summary>
-    ValueTask<AppendOutcome> Remove(TenantId tenant, string runbookId, AuditEntry audit);
+    ValueTask<AppendOutcome> DeleteRunbookAsync(TenantId tenant, string runbookId, AuditEntry audit);
 
     /// <summary>Returns the schedules and hooks that reference the runbook.</summary>
-    Task<IReadOnlyList<string>> UsedBy(TenantId tenant, string runbookId);
+    Task<IReadOnlyList<string>> ListDependentsAsync(TenantId tenant, string runbookId);
 }
 
 public interface IFeatureFlagStore
 {
     /// <summary>Returns all flag settings. A row with a null tenant is the global setting.</summary>
-    Task<IReadOnlyList<FeatureFlagRow>> All();
+    Task<IReadOnlyList<FeatureFlagRow>> ListFlagsAsync();
 
     /// <summary>Saves a flag setting and its audit row.</summary>
-    ValueTask<AppendOutcome> Save(FeatureFlagRow row, AuditEntry audit);
+    ValueTask<AppendOutcome> SaveFlagAsync(FeatureFlagRow row, AuditEntry audit);
 }
 
 /// <summary>The value of a feature flag for one tenant, or the global value if the tenant is null.</summary>

@@ -15,23 +15,23 @@ public interface ISessionJournal
     /// Appends the commit if the session's last sequence number is still <see cref="SessionCommit.ExpectedSeq"/>. Completes when the commit
     /// is durable or has definitely failed. Outcomes listed in <see cref="AppendOutcome"/> are returned, never thrown.
     /// </summary>
-    ValueTask<AppendResult> Append(SessionCommit commit);
+    ValueTask<AppendResult> AppendCommitAsync(SessionCommit commit);
 
     /// <summary>
     /// Returns the plan and ordered events needed to rebuild a session, or null if it does not exist. Only the last output event of each
     /// (step, attempt, rollback) execution is included.
     /// </summary>
-    Task<SessionHistory?> Load(SessionId session);
+    Task<SessionHistory?> LoadHistoryAsync(SessionId session);
 
     /// <summary>
     /// Returns the sequence number of the session's last event, or 0 if the session does not exist. Reads one row, so it is much cheaper
-    /// than <see cref="Load"/>.
+    /// than <see cref="LoadHistoryAsync"/>.
     /// </summary>
-    Task<long> LastSeq(SessionId session);
+    Task<long> GetLastSequenceAsync(SessionId session);
 }
 
 /// <summary>The result of appending a commit to the session journal.</summary>
-public readonly record struct AppendResult(AppendOutcome Outcome, SessionId? Other = null, IdempotencyRecord? Earlier = null);
+public readonly record struct AppendResult(AppendOutcome Outcome, SessionId? OtherSession = null, IdempotencyRecord? EarlierRequest = null);
 
 /// <summary>Everything that one session turn writes to the database.</summary>
 public sealed record SessionCommit
@@ -89,7 +89,7 @@ public sealed record SessionRow
 
     /// <summary>The session's earliest deadline. Recovery reactivates sessions whose deadline has passed.</summary>
     public DateTimeOffset? DeadlineAt { get; init; }
-    public bool Live => State is not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled);
+    public bool IsActive => State is not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled);
 
     /// <summary>The immutable columns, written only when the session is created.</summary>
     public SessionStaticRow? Static { get; init; }

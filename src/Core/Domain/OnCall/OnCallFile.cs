@@ -20,60 +20,62 @@ public sealed record OnCallFile(ImmutableArray<OnCallSource> Schedules, Immutabl
             using var reader = new StreamReader(path, new UTF8Encoding(true, throwOnInvalidBytes: true), detectEncodingFromByteOrderMarks: true);
             var buffer = new char[MaxBytes + 1];
             var length = reader.ReadBlock(buffer);
-            return length > MaxBytes ? Fail("the file is larger than 1 MiB. Remove past shifts.") : Parse(new(buffer, 0, length));
+            return length > MaxBytes ? FromError("the file is larger than 1 MiB. Remove past shifts.") : Parse(new(buffer, 0, length));
         }
         catch (DecoderFallbackException)
         {
-            return Fail("the file is not valid UTF-8. Save it as UTF-8.");
+            return FromError("the file is not valid UTF-8. Save it as UTF-8.");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return Fail(e.Message);
+            return FromError(e.Message);
         }
     }
 
     /// <summary>Validates the text of a file.</summary>
     public static OnCallFile Parse(string text)
     {
-        if (string.IsNullOrWhiteSpace(text)) return Fail("the file is empty. Use [] if there are no schedules.");
+        if (string.IsNullOrWhiteSpace(text)) return FromError("the file is empty. Use [] if there are no schedules.");
         try
         {
             using var document = JsonDocument.Parse(text, Options);
             var root = document.RootElement;
-            if (root.ValueKind != JsonValueKind.Array) return Fail("the file must be a JSON list of schedules: [{...}, {...}].");
+            if (root.ValueKind != JsonValueKind.Array) return FromError("the file must be a JSON list of schedules: [{...}, {...}].");
             return root.GetArrayLength() > MaxSchedules
-                ? Fail($"the file has {root.GetArrayLength()} schedules; the limit is {MaxSchedules}.")
+                ? FromError($"the file has {root.GetArrayLength()} schedules; the limit is {MaxSchedules}.")
                 : ReadSchedules(root);
         }
         catch (JsonException e)
         {
             var reason = e.Message.Split(" LineNumber:")[0];
-            return Fail($"line {e.LineNumber + 1}, column {e.BytePositionInLine + 1}: invalid JSON. {reason}");
+            return FromError($"line {e.LineNumber + 1}, column {e.BytePositionInLine + 1}: invalid JSON. {reason}");
         }
         catch (InvalidOperationException)
         {
-            return Fail("a string has an incomplete \\u escape. Replace it with the literal character.");
+            return FromError("a string has an incomplete \\u escape. Replace it with the literal character.");
         }
     }
 
-    private static OnCallFile Fail(string error) => new([], [error], []);
+    private static OnCallFile FromError(string error) => new([], [error], []);
 
     private static OnCallFile ReadSchedules(JsonElement list)
     {
         var (schedules, errors, warnings) = (new List<OnCallSource>(), new List<string>(), new List<string>());
         foreach (var (index, item) in list.EnumerateArray().Index())
         {
-            var name = item.ValueKind == JsonValueKind.Object && item.TryGetProperty("name", out var value) ? $" ({OnCallFields.Show(value)})" : "";
-            var fields = new OnCallFields(item, $"schedule {index + 1}{name}", errors, warnings);
+            var name = item.ValueKind == JsonValueKind.Object && item.TryGetProperty("name", out var value)
+                ? $" ({OnCallFieldReader.FormatValue(value)})"
+                : "";
+            var fields = new OnCallFieldReader(item, $"schedule {index + 1}{name}", errors, warnings);
             if (OnCallScheduleReader.Read(fields) is not { } schedule) continue;
             if (schedules.Exists(s => (s.Tenant, s.Name) == (schedule.Tenant, schedule.Name)))
-                fields.Fail("name", $"is used twice in the tenant '{schedule.Tenant}'. Rename or merge the schedules.");
+                fields.AddFieldError("name", $"is used twice in the tenant '{schedule.Tenant}'. Rename or merge the schedules.");
             schedules.Add(schedule);
         }
 
-        return new(errors.Count > 0 ? [] : [.. schedules], Limit(errors), Limit(warnings));
+        return new(errors.Count > 0 ? [] : [.. schedules], TruncateMessages(errors), TruncateMessages(warnings));
     }
 
-    private static ImmutableArray<string> Limit(List<string> messages) =>
+    private static ImmutableArray<string> TruncateMessages(List<string> messages) =>
         messages.Count <= MaxMessages ? [.. messages] : [.. messages.Take(MaxMessages), $"and {messages.Count - MaxMessages} more."];
 }

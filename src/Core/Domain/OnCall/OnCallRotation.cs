@@ -9,14 +9,15 @@ namespace Cavra.Actors.Domain.OnCall;
 public sealed record OnCallRotation(ImmutableArray<string> People, DateTime Start, int Days, TimeZoneInfo Zone)
 {
     /// <summary>Returns the shift at the given time, or null before the first shift.</summary>
-    public OnCallShift? At(DateTimeOffset now)
+    public OnCallShift? GetShiftAt(DateTimeOffset now)
     {
-        var turn = (int)Math.Floor((TimeZoneInfo.ConvertTime(now, Zone).DateTime - Start).TotalDays / Days);
+        var shiftIndex = (int)Math.Floor((TimeZoneInfo.ConvertTime(now, Zone).DateTime - Start).TotalDays / Days);
         // Correct the estimate: a handover can fall in an hour that daylight saving time repeats or skips.
-        while (turn >= 0 && Handover(turn) > now) turn--;
-        while (turn >= -1 && Handover(turn + 1) <= now) turn++;
-        return turn < 0 ? null : new(People[turn % People.Length], Handover(turn), Handover(turn + 1));
+        while (shiftIndex >= 0 && GetHandoverTime(shiftIndex) > now) shiftIndex--;
+        while (shiftIndex >= -1 && GetHandoverTime(shiftIndex + 1) <= now) shiftIndex++;
+        return shiftIndex < 0 ? null : new(People[shiftIndex % People.Length], GetHandoverTime(shiftIndex), GetHandoverTime(shiftIndex + 1));
     }
 
-    private DateTimeOffset Handover(int turn) => ZoneTime.InstantOf(Start.AddDays((double)turn * Days), Zone, DateTimeOffset.MinValue);
+    private DateTimeOffset GetHandoverTime(int shiftIndex) =>
+        IanaTimeZoneResolver.ToUtcInstant(Start.AddDays((double)shiftIndex * Days), Zone, DateTimeOffset.MinValue);
 }

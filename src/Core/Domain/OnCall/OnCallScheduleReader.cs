@@ -15,23 +15,23 @@ internal static class OnCallScheduleReader
     private static readonly string[] Fields = ["name", "tenant", .. Kinds, "start", "days", "zone", "token_file", "url", "people"];
     private static readonly string[] ShiftFields = ["person", "from", "until"];
 
-    private static readonly (string Field, string Kind)[] FieldsOfOneKind =
+    private static readonly (string Field, string Kind)[] KindSpecificFields =
         [("start", "rotation"), ("days", "rotation"), ("token_file", "pagerduty"), ("url", "pagerduty"), ("people", "pagerduty")];
 
     /// <summary>Returns the schedule, or null after recording its errors.</summary>
-    public static OnCallSource? Read(OnCallFields fields)
+    public static OnCallSource? Read(OnCallFieldReader fields)
     {
         var errorsBefore = fields.ErrorCount;
-        if (!fields.CheckObject(Fields)) return null;
+        if (!fields.ValidateObject(Fields)) return null;
         var (source, zone) = (new OnCallSource(ReadName(fields), ReadTenant(fields)), ReadZone(fields));
-        if (Array.FindAll(Kinds, k => fields.Find(k) is not null) is not [var kind])
+        if (Array.FindAll(Kinds, k => fields.FindField(k) is not null) is not [var kind])
         {
-            fields.Fail("specify exactly one of rotation, shifts or pagerduty.");
+            fields.AddError("specify exactly one of rotation, shifts or pagerduty.");
             return null;
         }
 
-        foreach (var (field, other) in FieldsOfOneKind.Where(f => f.Kind != kind && fields.Find(f.Field) is not null))
-            fields.Warn(field, $"is ignored: it applies only to {other}. Remove it.");
+        foreach (var (field, fieldKind) in KindSpecificFields.Where(f => f.Kind != kind && fields.FindField(f.Field) is not null))
+            fields.AddFieldWarning(field, $"is ignored: it applies only to {fieldKind}. Remove it.");
         source = kind switch
         {
             "rotation" => source with { Rotation = ReadRotation(fields, zone) },
@@ -41,96 +41,99 @@ internal static class OnCallScheduleReader
         return fields.ErrorCount == errorsBefore ? source : null;
     }
 
-    private static string ReadName(OnCallFields fields)
+    private static string ReadName(OnCallFieldReader fields)
     {
         var name = fields.ReadText("name", "payments") ?? "";
         if (name.Length > MaxNameLength || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
-            fields.Fail("name", $"must have 1 to {MaxNameLength} letters, digits, '-', '_' or '.'.");
+            fields.AddFieldError("name", $"must have 1 to {MaxNameLength} letters, digits, '-', '_' or '.'.");
         return name;
     }
 
-    private static string ReadTenant(OnCallFields fields)
+    private static string ReadTenant(OnCallFieldReader fields)
     {
         var tenant = fields.ReadText("tenant", "demo") ?? "";
         if (tenant.Any(char.IsUpper))
-            fields.Warn("tenant", $"has capital letters, but tenant names are case-sensitive. If your tokens use \"{tenant.ToLowerInvariant()}\", use the same spelling here.");
+            fields.AddFieldWarning("tenant", $"has capital letters, but tenant names are case-sensitive. If your tokens use \"{tenant.ToLowerInvariant()}\", use the same spelling here.");
         return tenant;
     }
 
-    private static TimeZoneInfo ReadZone(OnCallFields fields)
+    private static TimeZoneInfo ReadZone(OnCallFieldReader fields)
     {
-        if (fields.Find("zone") is null || fields.ReadText("zone", "Europe/Berlin") is not { } name) return TimeZoneInfo.Utc;
-        if (ZoneTime.Find(name, out var problem) is { } zone) return zone;
-        fields.Fail("zone", problem);
+        if (fields.FindField("zone") is null || fields.ReadText("zone", "Europe/Berlin") is not { } name) return TimeZoneInfo.Utc;
+        if (IanaTimeZoneResolver.FindTimeZone(name, out var problem) is { } zone) return zone;
+        fields.AddFieldError("zone", problem);
         return TimeZoneInfo.Utc;
     }
 
-    private static OnCallRotation ReadRotation(OnCallFields fields, TimeZoneInfo zone)
+    private static OnCallRotation ReadRotation(OnCallFieldReader fields, TimeZoneInfo zone)
     {
         var entries = fields.ReadList("rotation", MaxPeople);
-        if (entries is []) fields.Fail("rotation", "is empty. List the people in rotation order.");
+        if (entries is []) fields.AddFieldError("rotation", "is empty. List the people in rotation order.");
         ImmutableArray<string> people = [.. (entries ?? []).Select((p, i) => fields.ReadText($"rotation entry {i + 1}", p, "ann") ?? "")];
         var start = fields.ReadTime("start") ?? default;
-        if (start.Kind != DateTimeKind.Unspecified) fields.Fail("start", "must not have an offset from UTC. Use local time and specify the time zone in 'zone'.");
+        if (start.Kind != DateTimeKind.Unspecified)
+            fields.AddFieldError("start", "must not have an offset from UTC. Use local time and specify the time zone in 'zone'.");
         var days = DefaultDays;
-        if (fields.Find("days") is { } value && (value.ValueKind != JsonValueKind.Number || !value.TryGetInt32(out days) || days is < 1 or > MaxDays))
-            fields.Fail("days", $"must be a whole number from 1 to {MaxDays}, without quotes.");
+        if (fields.FindField("days") is { } value
+            && (value.ValueKind != JsonValueKind.Number || !value.TryGetInt32(out days) || days is < 1 or > MaxDays))
+            fields.AddFieldError("days", $"must be a whole number from 1 to {MaxDays}, without quotes.");
         return new(people, start, days, zone);
     }
 
-    private static ImmutableArray<OnCallShift> ReadShifts(OnCallFields fields, TimeZoneInfo zone)
+    private static ImmutableArray<OnCallShift> ReadShifts(OnCallFieldReader fields, TimeZoneInfo zone)
     {
         var entries = fields.ReadList("shifts", MaxShifts);
-        if (entries is []) fields.Warn("shifts", "is empty, so nobody is on call.");
-        return [.. (entries ?? []).Select((entry, i) => ReadShift(fields.Enter(entry, $"shift {i + 1}"), zone)).OfType<OnCallShift>()];
+        if (entries is []) fields.AddFieldWarning("shifts", "is empty, so nobody is on call.");
+        return [.. (entries ?? []).Select((entry, i) => ReadShift(fields.CreateChildReader(entry, $"shift {i + 1}"), zone)).OfType<OnCallShift>()];
     }
 
-    private static OnCallShift? ReadShift(OnCallFields fields, TimeZoneInfo zone)
+    private static OnCallShift? ReadShift(OnCallFieldReader fields, TimeZoneInfo zone)
     {
-        if (!fields.CheckObject(ShiftFields)) return null;
+        if (!fields.ValidateObject(ShiftFields)) return null;
         if ((fields.ReadText("person", "ann"), fields.ReadTime("from"), fields.ReadTime("until")) is not ({ } person, { } from, { } until))
             return null;
         try
         {
-            var shift = OnCallShift.Of(person, from, until, zone);
-            if (shift.Until <= shift.From) fields.Fail("until", "must be later than 'from': this shift ends before it starts.");
+            var shift = OnCallShift.FromLocalTimes(person, from, until, zone);
+            if (shift.Until <= shift.From) fields.AddFieldError("until", "must be later than 'from': this shift ends before it starts.");
             return shift;
         }
         catch (ArgumentException)
         {
-            fields.Fail("'from' or 'until' is out of range. Use a year from 2 to 9998.");
+            fields.AddError("'from' or 'until' is out of range. Use a year from 2 to 9998.");
             return null;
         }
     }
 
-    private static PagerDutySource ReadPagerDuty(OnCallFields fields)
+    private static PagerDutySource ReadPagerDuty(OnCallFieldReader fields)
     {
         var id = fields.ReadText("pagerduty", "PI7DH85") ?? "";
         if (!id.All(char.IsAsciiLetterOrDigit))
-            fields.Warn("pagerduty", "does not look like a schedule ID. Use the last part of the schedule's URL.");
+            fields.AddFieldWarning("pagerduty", "does not look like a schedule ID. Use the last part of the schedule's URL.");
         var tokenFile = fields.ReadText("token_file", "/run/secrets/pagerduty-api") ?? "";
         var url = new Uri("https://api.pagerduty.com");
-        if (fields.Find("url") is not null && fields.ReadText("url", "https://api.eu.pagerduty.com") is { } text)
+        if (fields.FindField("url") is not null && fields.ReadText("url", "https://api.eu.pagerduty.com") is { } text)
         {
-            if (Uri.TryCreate(text, UriKind.Absolute, out var given) && (given.Scheme == "https" || (given.Scheme == "http" && given.IsLoopback)))
-                url = given;
-            else fields.Fail("url", "must be an https URL, such as \"https://api.eu.pagerduty.com\".");
+            if (Uri.TryCreate(text, UriKind.Absolute, out var parsedUrl)
+                && (parsedUrl.Scheme == "https" || (parsedUrl.Scheme == "http" && parsedUrl.IsLoopback)))
+                url = parsedUrl;
+            else fields.AddFieldError("url", "must be an https URL, such as \"https://api.eu.pagerduty.com\".");
         }
 
         return new(id, tokenFile, url, ReadPeople(fields));
     }
 
-    private static ImmutableDictionary<string, string> ReadPeople(OnCallFields schedule)
+    private static ImmutableDictionary<string, string> ReadPeople(OnCallFieldReader schedule)
     {
         var people = ImmutableDictionary.Create<string, string>(StringComparer.OrdinalIgnoreCase);
-        if (schedule.Find("people") is not { } map) return people;
-        var fields = schedule.Enter(map, "people");
-        if (!fields.CheckObject(known: null)) return people;
+        if (schedule.FindField("people") is not { } map) return people;
+        var fields = schedule.CreateChildReader(map, "people");
+        if (!fields.ValidateObject(knownFields: null)) return people;
         foreach (var entry in map.EnumerateObject())
         {
             if (fields.ReadText(entry.Name, "ann") is not { } subject) continue;
             if (people.TryGetValue(entry.Name.Trim(), out var other) && other != subject)
-                fields.Fail(entry.Name, $"conflicts with \"{other}\": email addresses are case-insensitive. Keep one entry.");
+                fields.AddFieldError(entry.Name, $"conflicts with \"{other}\": email addresses are case-insensitive. Keep one entry.");
             people = people.SetItem(entry.Name.Trim(), subject);
         }
 

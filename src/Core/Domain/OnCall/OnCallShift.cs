@@ -9,13 +9,15 @@ namespace Cavra.Actors.Domain.OnCall;
 public sealed record OnCallShift(string Person, DateTimeOffset From, DateTimeOffset? Until)
 {
     /// <summary>Creates a shift from configured times. Times without an offset are interpreted in <paramref name="zone"/>.</summary>
-    public static OnCallShift Of(string person, DateTime from, DateTime until, TimeZoneInfo zone) =>
-        new(person, Instant(from, zone), Instant(until, zone));
+    public static OnCallShift FromLocalTimes(string person, DateTime from, DateTime until, TimeZoneInfo zone) =>
+        new(person, ToInstant(from, zone), ToInstant(until, zone));
 
     /// <summary>Converts a time to an instant, using <paramref name="zone"/> if the time has no offset.</summary>
-    internal static DateTimeOffset Instant(DateTime time, TimeZoneInfo zone) =>
-        time.Kind == DateTimeKind.Unspecified ? ZoneTime.InstantOf(time, zone, DateTimeOffset.MinValue) : new DateTimeOffset(time).ToUniversalTime();
+    internal static DateTimeOffset ToInstant(DateTime time, TimeZoneInfo zone) =>
+        time.Kind == DateTimeKind.Unspecified
+            ? IanaTimeZoneResolver.ToUtcInstant(time, zone, DateTimeOffset.MinValue)
+            : new DateTimeOffset(time).ToUniversalTime();
 
     /// <summary>Returns whether the time falls within this shift.</summary>
-    public bool Holds(DateTimeOffset at) => From <= at && (Until is null || at < Until);
+    public bool IsActiveAt(DateTimeOffset time) => From <= time && (Until is null || time < Until);
 }

@@ -10,53 +10,55 @@ namespace Cavra.Actors.Domain.Schedules;
 public interface IScheduleStore
 {
     /// <summary>Returns the stored schedule, or null if the tenant has none with this name.</summary>
-    Task<StoredSchedule?> Load(TenantId tenant, string name);
+    Task<StoredSchedule?> LoadScheduleAsync(TenantId tenant, string name);
 
-    Task<int> Count(TenantId tenant);
+    Task<int> CountSchedulesAsync(TenantId tenant);
 
     /// <summary>
-    /// Saves a schedule with its audit and outbox rows in one transaction, if the stored version equals <paramref name="before"/> (0 means
+    /// Saves a schedule with its audit and outbox rows in one transaction, if the stored version equals <paramref name="expectedVersion"/> (0 means
     /// no stored row).
     /// </summary>
-    ValueTask<AppendOutcome> Save(StoredSchedule schedule, long before, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox);
+    ValueTask<AppendOutcome> SaveScheduleAsync(
+        StoredSchedule schedule, long expectedVersion, IReadOnlyList<AuditEntry> audit, IReadOnlyList<OutboxRow> outbox);
 
     /// <summary>Deletes a schedule if its stored version is unchanged.</summary>
-    ValueTask<AppendOutcome> Remove(StoredSchedule schedule, AuditEntry audit);
+    ValueTask<AppendOutcome> DeleteScheduleAsync(StoredSchedule schedule, AuditEntry audit);
 
     /// <summary>Returns an active session of the schedule, or null if there is none.</summary>
-    Task<SessionId?> LiveRun(TenantId tenant, string name);
+    Task<SessionId?> FindActiveSessionAsync(TenantId tenant, string name);
 
     /// <summary>Returns the session that the schedule started with this idempotency key, regardless of age, or null if there is none.</summary>
-    Task<SessionId?> RunOf(TenantId tenant, string name, string key);
+    Task<SessionId?> FindSessionByIdempotencyKeyAsync(TenantId tenant, string name, string key);
 }
 
 /// <summary>A schedule together with its grain's internal state.</summary>
-/// <param name="Decided">Occurrences up to and including this time have been processed.</param>
-/// <param name="Starting">
+/// <param name="ProcessedThrough">Occurrences up to and including this time have been processed.</param>
+/// <param name="StartingOccurrence">
 /// The occurrence whose session is being started. It is saved before the start, so that a server crash neither loses nor duplicates the
 /// session.
 /// </param>
-/// <param name="Runs">The history, newest first.</param>
+/// <param name="History">The history, newest first.</param>
 /// <param name="RowVersion">
 /// Increases on every write. A new schedule starts at its creation timestamp, so it never reuses a deleted schedule's version.
 /// </param>
 public sealed record StoredSchedule(
-    TenantId Tenant, Schedule Schedule, DateTimeOffset Decided, DateTimeOffset? Starting, ImmutableArray<ScheduleRun> Runs, long RowVersion)
+    TenantId Tenant, Schedule Schedule, DateTimeOffset ProcessedThrough, DateTimeOffset? StartingOccurrence, ImmutableArray<ScheduleRun> History,
+    long RowVersion)
 {
-    public const int MaxRuns = 50;
+    public const int MaxHistoryEntries = 50;
 
     /// <summary>Returns a copy with the entries added to the history. Pass the entries oldest first.</summary>
-    public StoredSchedule With(params IEnumerable<ScheduleRun> lines)
+    public StoredSchedule WithHistoryEntries(params IEnumerable<ScheduleRun> entries)
     {
-        var runs = Runs;
-        foreach (var line in lines) runs = runs.Insert(0, line);
-        return this with { Runs = runs.Length > MaxRuns ? runs[..MaxRuns] : runs };
+        var history = History;
+        foreach (var entry in entries) history = history.Insert(0, entry);
+        return this with { History = history.Length > MaxHistoryEntries ? history[..MaxHistoryEntries] : history };
     }
 }
 
 /// <summary>Checks whether a schedule's owner is still allowed to start sessions.</summary>
-public interface IScheduleOwners
+public interface IScheduleOwnerValidator
 {
     /// <summary>Returns a sentence fragment that explains why the owner cannot start sessions, or null if the owner can.</summary>
-    Task<string?> Objection(TenantId tenant, string owner);
+    Task<string?> GetDenialReasonAsync(TenantId tenant, string owner);
 }

@@ -10,32 +10,32 @@ namespace Cavra.Actors.Domain.Sessions;
 /// </summary>
 internal sealed class PlanCache
 {
-    private const int Limit = 1024;
+    private const int MaxEntries = 1024;
     private readonly Dictionary<string, Task<CompiledPlan>> _plans = new(StringComparer.Ordinal);
-    private readonly Dictionary<QuickKey, PlanReply> _quick = [];
+    private readonly Dictionary<PlanReplyCacheKey, PlanReply> _replies = [];
 
     /// <summary>Returns the cached reply for a request evaluated under the same policy and directory version, or null on a miss.</summary>
-    internal PlanReply? Find(in QuickKey key) => _quick.TryGetValue(key, out var reply) ? reply : null;
+    internal PlanReply? FindReply(in PlanReplyCacheKey key) => _replies.TryGetValue(key, out var reply) ? reply : null;
 
     /// <summary>Caches the reply to a request that has no inputs.</summary>
-    internal void Add(in QuickKey key, PlanReply reply)
+    internal void AddReply(in PlanReplyCacheKey key, PlanReply reply)
     {
-        if (_quick.Count >= Limit) _quick.Clear();
-        _quick[key] = reply;
+        if (_replies.Count >= MaxEntries) _replies.Clear();
+        _replies[key] = reply;
     }
 
     /// <summary>Returns the cached plan, or compiles it. Concurrent identical requests share one compilation.</summary>
     internal Task<CompiledPlan> GetOrCompileAsync(CompileRequest request, Func<CompileRequest, Task<CompiledPlan>> compile)
     {
-        var cacheKey = request.CacheKey();
-        if (_plans.TryGetValue(cacheKey, out var known) && known is { IsFaulted: false, IsCanceled: false }) return known;
-        if (_plans.Count >= Limit) _plans.Clear();
+        var cacheKey = request.ComputeCacheKey();
+        if (_plans.TryGetValue(cacheKey, out var cached) && cached is { IsFaulted: false, IsCanceled: false }) return cached;
+        if (_plans.Count >= MaxEntries) _plans.Clear();
         return _plans[cacheKey] = compile(request);
     }
 }
 
 /// <summary>Everything that determines the reply to a plan request without inputs.</summary>
-internal readonly record struct QuickKey(
+internal readonly record struct PlanReplyCacheKey(
     string RunbookDigest,
     int Version,
     EnvironmentProfile Profile,

@@ -7,8 +7,8 @@ namespace Cavra.Actors.Domain.Sessions;
 public sealed record SessionOptions
 {
     // Enough doublings for any configurable SLA to exceed a day, without overflowing a `TimeSpan`.
-    private const int MostDoublings = 17;
-    private static readonly TimeSpan RarestApproval = TimeSpan.FromDays(1);
+    private const int MaxSlaDoublings = 17;
+    private static readonly TimeSpan MaxEscalatedSla = TimeSpan.FromDays(1);
 
     /// <summary>
     /// The time for a selected worker to acknowledge its assignment (<c>CAVRA_ASSIGNMENT__ACK_TIMEOUT</c>). The default is 5 seconds.
@@ -33,7 +33,7 @@ public sealed record SessionOptions
     /// <summary>
     /// The extra time after a step's timeout before a missing result marks the worker as unreachable. The default is 30 seconds.
     /// </summary>
-    public TimeSpan ResultSlack { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan ResultGracePeriod { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>The time allowed for stopping a running step. The default is 30 seconds.</summary>
     public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(30);
@@ -57,10 +57,10 @@ public sealed record SessionOptions
     /// How long before an approval expires its approvers are reminded (<c>CAVRA_APPROVALS__REMIND_BEFORE</c>), capped at half of the SLA.
     /// The default is 2 minutes; zero disables reminders.
     /// </summary>
-    public TimeSpan ApprovalReminder { get; init; } = TimeSpan.FromMinutes(2);
+    public TimeSpan ApprovalReminderLeadTime { get; init; } = TimeSpan.FromMinutes(2);
 
     /// <summary>The delays after which reminders are sent for an unanswered question (<c>CAVRA_QUESTIONS__REMIND_AFTER</c>).</summary>
-    public ImmutableArray<TimeSpan> QuestionReminders { get; init; } = [TimeSpan.FromMinutes(10), TimeSpan.FromHours(1), TimeSpan.FromDays(1)];
+    public ImmutableArray<TimeSpan> QuestionReminderDelays { get; init; } = [TimeSpan.FromMinutes(10), TimeSpan.FromHours(1), TimeSpan.FromDays(1)];
 
     /// <summary>How long a session keeps its worker slot while it waits for target locks. The default is 15 seconds.</summary>
     public TimeSpan TargetWaitTimeout { get; init; } = TimeSpan.FromSeconds(15);
@@ -71,17 +71,17 @@ public sealed record SessionOptions
     public TimeSpan RestartGrace { get; init; } = TimeSpan.FromSeconds(20);
 
     /// <summary>Waits shorter than this do not register a durable Orleans reminder (docs/adr/0003). The default is 2 seconds.</summary>
-    public TimeSpan ReminderAfter { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan DurableReminderThreshold { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>The delay before retrying a failed side effect, such as sending a frame or calling a grain. The default is 1 second.</summary>
-    public TimeSpan EffectRetry { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan EffectRetryDelay { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>How often a session that is waiting for a worker repeats its request to the dispatcher. The default is 1 minute.</summary>
-    public TimeSpan SearchRefresh { get; init; } = TimeSpan.FromMinutes(1);
+    public TimeSpan DispatchRefreshInterval { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>Returns how long an approval stays open: the environment's SLA, doubled for each earlier expiry, up to one day.</summary>
-    /// <param name="unanswered">The number of earlier requests for the same approval that expired.</param>
-    public TimeSpan ApprovalSla(TargetEnvironment environment, int unanswered = 0)
+    /// <param name="expiredCount">The number of earlier requests for the same approval that expired.</param>
+    public TimeSpan GetApprovalSla(TargetEnvironment environment, int expiredCount = 0)
     {
         var sla = environment switch
         {
@@ -89,18 +89,18 @@ public sealed record SessionOptions
             TargetEnvironment.Staging => ApprovalSlaStaging,
             _ => ApprovalSlaDev,
         };
-        return RetryDelay.Calculate(Math.Min(unanswered, MostDoublings) + 1, sla, sla > RarestApproval ? sla : RarestApproval);
+        return RetryDelay.CalculateBackoff(Math.Min(expiredCount, MaxSlaDoublings) + 1, sla, sla > MaxEscalatedSla ? sla : MaxEscalatedSla);
     }
 
     /// <summary>Returns when to remind the approvers of an approval, or null if no reminder is sent.</summary>
-    public DateTimeOffset? RemindAt(DateTimeOffset requested, DateTimeOffset expires)
+    public DateTimeOffset? GetApprovalReminderTime(DateTimeOffset requested, DateTimeOffset expires)
     {
-        if (ApprovalReminder <= TimeSpan.Zero || expires <= requested) return null;
+        if (ApprovalReminderLeadTime <= TimeSpan.Zero || expires <= requested) return null;
         var half = (expires - requested) / 2;
-        return expires - (ApprovalReminder < half ? ApprovalReminder : half);
+        return expires - (ApprovalReminderLeadTime < half ? ApprovalReminderLeadTime : half);
     }
 
     /// <summary>Returns the delay after the given number of failed assignments, starting at 1.</summary>
-    public TimeSpan Backoff(int failures) =>
+    public TimeSpan GetAssignmentBackoff(int failures) =>
         AssignmentBackoff.IsEmpty ? TimeSpan.Zero : AssignmentBackoff[Math.Clamp(failures, 1, AssignmentBackoff.Length) - 1];
 }

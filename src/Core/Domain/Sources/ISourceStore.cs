@@ -9,5 +9,5 @@ namespace Cavra.Actors.Domain.Sources;
 public interface ISourceStore : IRegistryStore<RunbookSource>
 {
     /// <summary>Saves a source's sync state with its audit entry and notifications. Returns false if the source no longer exists.</summary>
-    Task<bool> Note(RunbookSource source, SourceState state, AuditEntry audit, IReadOnlyList<OutboxRow> outbox);
+    Task<bool> SaveSyncStateAsync(RunbookSource source, SourceState state, AuditEntry audit, IReadOnlyList<OutboxRow> outbox);
 }

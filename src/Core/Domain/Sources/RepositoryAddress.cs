@@ -11,25 +11,25 @@ public sealed partial record RepositoryAddress(bool IsSsh, string Host, int Port
     private const int HttpsPort = 443;
 
     /// <summary>The validation message for an invalid repository URL.</summary>
-    public const string Rule = "must be https://HOST/PATH, ssh://USER@HOST/PATH or USER@HOST:PATH, without a password";
+    public const string FormatErrorMessage = "must be https://HOST/PATH, ssh://USER@HOST/PATH or USER@HOST:PATH, without a password";
 
     /// <summary>Parses a repository URL, or returns null if it is invalid.</summary>
-    public static RepositoryAddress? Read(string text)
+    public static RepositoryAddress? ParseUrl(string text)
     {
-        if (Pattern().Match(text) is not { Success: true } match) return null;
+        if (RepositoryUrlRegex().Match(text) is not { Success: true } match) return null;
         var isSsh = !match.Groups["https"].Success;
-        var port = match.Groups["port"] is { Success: true } given ? int.Parse(given.ValueSpan, CultureInfo.InvariantCulture)
+        var port = match.Groups["port"] is { Success: true } portGroup ? int.Parse(portGroup.ValueSpan, CultureInfo.InvariantCulture)
             : isSsh ? SshPort : HttpsPort;
         return port is > 0 and <= ushort.MaxValue ? new(isSsh, match.Groups["host"].Value.Trim('[', ']'), port) : null;
     }
 
     /// <summary>Returns whether the text is a valid Git branch or tag name.</summary>
-    public static bool IsRef(string text) => Ref().IsMatch(text) && !text.Contains("..", StringComparison.Ordinal)
+    public static bool IsValidRefName(string text) => RefNameRegex().IsMatch(text) && !text.Contains("..", StringComparison.Ordinal)
         && !text.Contains("//", StringComparison.Ordinal) && !text.Contains("@{", StringComparison.Ordinal)
         && !text.Split('/').Any(part => part.StartsWith('.') || part.EndsWith(".lock", StringComparison.Ordinal));
 
     /// <summary>Returns whether the text is a valid folder path in a repository. An empty path means the root.</summary>
-    public static bool IsFolder(string text) =>
+    public static bool IsValidFolderPath(string text) =>
         !text.StartsWith('/') && !text.Any(c => char.IsControl(c) || c == '\\') && !text.Split('/').Any(part => part is "." or ".." or ".git");
 
     [GeneratedRegex("""
@@ -39,8 +39,8 @@ public sealed partial record RepositoryAddress(bool IsSsh, string Host, int Port
           | [A-Za-z0-9_][A-Za-z0-9._-]*@(?<host>[A-Za-z0-9][A-Za-z0-9.-]*):(?!-)[^\s\\:]+
         )\z
         """, RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex Pattern();
+    private static partial Regex RepositoryUrlRegex();
 
     [GeneratedRegex("""\A(?![-/])[^\s~^:?*\[\\\p{Cc}]{1,200}(?<![/.])\z""", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
-    private static partial Regex Ref();
+    private static partial Regex RefNameRegex();
 }

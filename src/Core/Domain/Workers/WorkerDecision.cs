@@ -10,12 +10,12 @@ internal readonly record struct WorkerDecision(ImmutableArray<WorkerEvent> Event
 {
     public static WorkerDecision NoOp { get; } = new([], null);
 
-    public bool Accepted => Refusal is null;
+    public bool IsAccepted => Refusal is null;
 
-    public static WorkerDecision Of(params ImmutableArray<WorkerEvent> events) => new(events, null);
+    public static WorkerDecision FromEvents(params ImmutableArray<WorkerEvent> events) => new(events, null);
 
-    public static WorkerDecision Refused(ApiError code, string detail) => new([], Refusal.Of(code, detail));
+    public static WorkerDecision FromRefusal(ApiError code, string detail) => new([], Refusal.Create(code, detail));
 
     /// <summary>Refuses a reservation. The code is the name of a dispatch rule, such as <c>draining</c>, and never becomes an HTTP error.</summary>
-    public static WorkerDecision RefuseReservation(string rule, string detail) => Refused(ApiError.FromWire(rule), detail);
+    public static WorkerDecision RefuseReservation(string rule, string detail) => FromRefusal(ApiError.FromWire(rule), detail);
 }

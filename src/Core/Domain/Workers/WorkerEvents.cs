@@ -8,61 +8,61 @@ namespace Cavra.Actors.Domain.Workers;
 internal abstract record WorkerEvent
 {
     /// <summary>Whether the event results from an explicit request and must be saved before it is applied and acknowledged.</summary>
-    public virtual bool IsDecision => false;
+    public virtual bool RequiresSaveBeforeApply => false;
 
     /// <summary>Whether the event is saved. Observed events are applied immediately and saved as soon as possible.</summary>
-    public virtual bool IsStored => IsDecision;
+    public virtual bool IsPersisted => RequiresSaveBeforeApply;
 
     public sealed record Registered(AgentRegistration Registration, DateTimeOffset At) : WorkerEvent
     {
-        public override bool IsDecision => true;
+        public override bool RequiresSaveBeforeApply => true;
     }
 
-    public sealed record HeartbeatTaken(DateTimeOffset At) : WorkerEvent;
+    public sealed record HeartbeatReceived(DateTimeOffset At) : WorkerEvent;
 
     /// <summary>The worker registered again with unchanged settings, which only proves that it is alive.</summary>
-    public sealed record SeenAgain(DateTimeOffset At) : WorkerEvent;
+    public sealed record RegistrationRepeated(DateTimeOffset At) : WorkerEvent;
 
     public sealed record WentOffline(DateTimeOffset At) : WorkerEvent
     {
-        public override bool IsStored => true;
+        public override bool IsPersisted => true;
     }
 
-    public sealed record CameBack(DateTimeOffset At) : WorkerEvent
+    public sealed record CameOnline(DateTimeOffset At) : WorkerEvent
     {
-        public override bool IsStored => true;
+        public override bool IsPersisted => true;
     }
 
     public sealed record Faulted(DateTimeOffset At) : WorkerEvent
     {
-        public override bool IsStored => true;
+        public override bool IsPersisted => true;
     }
 
     public sealed record FaultEnded(DateTimeOffset At) : WorkerEvent
     {
-        public override bool IsStored => true;
+        public override bool IsPersisted => true;
     }
 
     public sealed record ChannelOpened(string ChannelId, TransportChannel Transport, DateTimeOffset At) : WorkerEvent;
 
-    public sealed record ChannelSeen(int RoundTripMs, DateTimeOffset At) : WorkerEvent;
+    public sealed record PongReceived(int RoundTripMs, DateTimeOffset At) : WorkerEvent;
 
     /// <summary>The channel was lost. If the worker holds sessions, the failover grace period starts.</summary>
     public sealed record ChannelLost(DateTimeOffset? GraceEndsAt) : WorkerEvent;
 
     /// <summary>The worker's sessions must be notified that the worker is lost.</summary>
-    public sealed record SessionsLost : WorkerEvent;
+    public sealed record LossAnnounced : WorkerEvent;
 
     /// <summary>
     /// The worker's sessions must be notified that the worker is connected, so that they resend frames that it may have missed.
     /// </summary>
-    public sealed record SessionsBack : WorkerEvent;
+    public sealed record ReconnectAnnounced : WorkerEvent;
 
-    public sealed record PlaceTaken(SlotReservation Place) : WorkerEvent;
+    public sealed record SlotReserved(SlotReservation Slot) : WorkerEvent;
 
-    public sealed record PlaceUsed(AssignmentId Assignment) : WorkerEvent;
+    public sealed record SlotUsed(AssignmentId Assignment) : WorkerEvent;
 
-    public sealed record PlaceReleased(AssignmentId Assignment) : WorkerEvent;
+    public sealed record SlotReleased(AssignmentId Assignment) : WorkerEvent;
 
     public sealed record RunningChanged(AssignmentId Assignment, bool Running) : WorkerEvent;
 
@@ -70,18 +70,18 @@ internal abstract record WorkerEvent
 
     public sealed record DrainStarted(string Reason) : WorkerEvent
     {
-        public override bool IsDecision => true;
+        public override bool RequiresSaveBeforeApply => true;
     }
 
     public sealed record DrainEnded : WorkerEvent
     {
-        public override bool IsDecision => true;
+        public override bool RequiresSaveBeforeApply => true;
     }
 
-    public sealed record LeaveWasAsked : WorkerEvent;
+    public sealed record UnregisterRequested : WorkerEvent;
 
     public sealed record Unregistered(DateTimeOffset At) : WorkerEvent
     {
-        public override bool IsDecision => true;
+        public override bool RequiresSaveBeforeApply => true;
     }
 }

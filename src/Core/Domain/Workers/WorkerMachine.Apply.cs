@@ -6,116 +6,116 @@ namespace Cavra.Actors.Domain.Workers;
 /// <summary>Applies events to a worker's status. Any event can be applied in any state; stale events are harmless.</summary>
 internal static partial class WorkerMachine
 {
-    public static WorkerStatus Apply(WorkerStatus status, ImmutableArray<WorkerEvent> events)
+    public static WorkerStatus ApplyEvents(WorkerStatus status, ImmutableArray<WorkerEvent> events)
     {
         foreach (var e in events)
-            status = Apply(status, e);
+            status = ApplyEvent(status, e);
         return status;
     }
 
-    public static WorkerStatus Apply(WorkerStatus status, WorkerEvent e) =>
+    public static WorkerStatus ApplyEvent(WorkerStatus status, WorkerEvent e) =>
         e switch
         {
-            WorkerEvent.Registered registered => Registered(status, registered),
-            WorkerEvent.HeartbeatTaken taken => status with { SignOfLifeAt = taken.At, LastHeartbeatAt = taken.At },
-            WorkerEvent.SeenAgain seen => status with { SignOfLifeAt = seen.At },
-            WorkerEvent.WentOffline offline => status with { Silent = true, LastBadAt = offline.At, GraceEndsAt = null },
-            WorkerEvent.CameBack back => status with { Silent = false, LastBadAt = back.At },
-            WorkerEvent.Faulted faulted => status with { Faulty = true, LastBadAt = faulted.At },
-            WorkerEvent.FaultEnded ended => status with { Faulty = false, LastBadAt = ended.At },
+            WorkerEvent.Registered registered => ApplyRegistered(status, registered),
+            WorkerEvent.HeartbeatReceived heartbeat => status with { LastSeenAt = heartbeat.At, LastHeartbeatAt = heartbeat.At },
+            WorkerEvent.RegistrationRepeated seen => status with { LastSeenAt = seen.At },
+            WorkerEvent.WentOffline offline => status with { IsSilent = true, LastUnhealthyAt = offline.At, GraceEndsAt = null },
+            WorkerEvent.CameOnline online => status with { IsSilent = false, LastUnhealthyAt = online.At },
+            WorkerEvent.Faulted faulted => status with { IsFaulted = true, LastUnhealthyAt = faulted.At },
+            WorkerEvent.FaultEnded ended => status with { IsFaulted = false, LastUnhealthyAt = ended.At },
             WorkerEvent.ChannelOpened opened => status with { Channel = new(opened.ChannelId, opened.Transport, opened.At), GraceEndsAt = null },
-            WorkerEvent.ChannelSeen seen => status.Channel is null
+            WorkerEvent.PongReceived pong => status.Channel is null
                 ? status
                 : status with
                 {
-                    Channel = status.Channel with { AliveAt = seen.At, RoundTripMs = seen.RoundTripMs },
+                    Channel = status.Channel with { LastPongAt = pong.At, RoundTripMs = pong.RoundTripMs },
                 },
             WorkerEvent.ChannelLost lost => status with { Channel = null, GraceEndsAt = lost.GraceEndsAt },
-            WorkerEvent.SessionsLost => status with
+            WorkerEvent.LossAnnounced => status with
             {
-                SessionsToldLost = true,
+                IsLossAnnounced = true,
                 GraceEndsAt = null,
-                Held = status.Held.SetItems(status.Held.Values.Select(p => KeyValuePair.Create(p.Assignment, p with { Doubtful = true }))),
+                Slots = status.Slots.SetItems(status.Slots.Values.Select(p => KeyValuePair.Create(p.Assignment, p with { IsUnconfirmed = true }))),
             },
-            WorkerEvent.SessionsBack => status with { SessionsToldLost = false },
-            WorkerEvent.PlaceTaken taken => status with { Held = status.Held.SetItem(taken.Place.Assignment, taken.Place) },
-            WorkerEvent.PlaceUsed used => status.Held.TryGetValue(used.Assignment, out var place)
+            WorkerEvent.ReconnectAnnounced => status with { IsLossAnnounced = false },
+            WorkerEvent.SlotReserved reserved => status with { Slots = status.Slots.SetItem(reserved.Slot.Assignment, reserved.Slot) },
+            WorkerEvent.SlotUsed used => status.Slots.TryGetValue(used.Assignment, out var slot)
                 ? status with
                 {
-                    Held = status.Held.SetItem(used.Assignment, place with { Used = true, Doubtful = false }),
+                    Slots = status.Slots.SetItem(used.Assignment, slot with { IsUsed = true, IsUnconfirmed = false }),
                 }
                 : status,
-            WorkerEvent.PlaceReleased released => Released(status, released),
-            WorkerEvent.RunningChanged changed => RunningChanged(status, changed),
-            WorkerEvent.WaitingChanged changed => WaitingChanged(status, changed.Assignment, changed.Waiting, changed.HasFiles),
+            WorkerEvent.SlotReleased released => ApplySlotReleased(status, released),
+            WorkerEvent.RunningChanged changed => ApplyRunningChanged(status, changed),
+            WorkerEvent.WaitingChanged changed => ApplyWaitingChanged(status, changed.Assignment, changed.Waiting, changed.HasFiles),
             WorkerEvent.DrainStarted drain => status with { DrainReason = drain.Reason },
-            WorkerEvent.DrainEnded => status with { DrainReason = null, LeaveAsked = false },
-            WorkerEvent.LeaveWasAsked => status with { LeaveAsked = true },
+            WorkerEvent.DrainEnded => status with { DrainReason = null, IsUnregisterPending = false },
+            WorkerEvent.UnregisterRequested => status with { IsUnregisterPending = true },
             WorkerEvent.Unregistered => status with
             {
                 Registered = false,
                 DrainReason = null,
-                LeaveAsked = false,
-                Faulty = false,
+                IsUnregisterPending = false,
+                IsFaulted = false,
                 Channel = null,
                 GraceEndsAt = null,
-                SessionsToldLost = status.Held.Count > 0,
+                IsLossAnnounced = status.Slots.Count > 0,
             },
             _ => throw new InvalidOperationException($"Unsupported event type: {e.GetType().Name}."),
         };
 
-    private static WorkerStatus Registered(WorkerStatus status, WorkerEvent.Registered e) =>
+    private static WorkerStatus ApplyRegistered(WorkerStatus status, WorkerEvent.Registered e) =>
         status with
         {
             Registration = e.Registration,
-            Outdated = PlanFormat.ProblemOf(e.Registration),
+            OutdatedReason = PlanFormatVersion.FindIncompatibility(e.Registration),
             Registered = true,
             RegisteredAt = status.Registered ? status.RegisteredAt : e.At,
-            DrainReason = status.DrainReason == OwnDrain ? null : status.DrainReason,
-            LeaveAsked = status.DrainReason != OwnDrain && status.LeaveAsked,
-            LastBadAt = status.Registered && (status.Silent || status.Faulty) ? e.At : status.LastBadAt,
-            Silent = false,
-            Faulty = false,
+            DrainReason = status.DrainReason == SelfDrainReason ? null : status.DrainReason,
+            IsUnregisterPending = status.DrainReason != SelfDrainReason && status.IsUnregisterPending,
+            LastUnhealthyAt = status.Registered && (status.IsSilent || status.IsFaulted) ? e.At : status.LastUnhealthyAt,
+            IsSilent = false,
+            IsFaulted = false,
 
             // A registration whose write initially got no response is applied late. It must not overwrite a newer sign of life.
-            SignOfLifeAt = e.At > status.SignOfLifeAt ? e.At : status.SignOfLifeAt,
+            LastSeenAt = e.At > status.LastSeenAt ? e.At : status.LastSeenAt,
         };
 
-    private static WorkerStatus Released(WorkerStatus status, WorkerEvent.PlaceReleased e)
+    private static WorkerStatus ApplySlotReleased(WorkerStatus status, WorkerEvent.SlotReleased e)
     {
-        if (!status.Held.TryGetValue(e.Assignment, out var place))
+        if (!status.Slots.TryGetValue(e.Assignment, out var slot))
             return status;
-        var held = status.Held.Remove(e.Assignment);
-        var none = held.Count == 0;
+        var held = status.Slots.Remove(e.Assignment);
+        var isEmpty = held.Count == 0;
         return status with
         {
-            Held = held,
-            RunningCount = status.RunningCount - (place.Running ? 1 : 0),
-            WaitingCount = status.WaitingCount - (place.Waiting ? 1 : 0),
-            GraceEndsAt = none ? null : status.GraceEndsAt,
-            SessionsToldLost = !none && status.SessionsToldLost,
+            Slots = held,
+            RunningCount = status.RunningCount - (slot.IsRunning ? 1 : 0),
+            WaitingCount = status.WaitingCount - (slot.IsWaiting ? 1 : 0),
+            GraceEndsAt = isEmpty ? null : status.GraceEndsAt,
+            IsLossAnnounced = !isEmpty && status.IsLossAnnounced,
         };
     }
 
-    private static WorkerStatus RunningChanged(WorkerStatus status, WorkerEvent.RunningChanged e)
+    private static WorkerStatus ApplyRunningChanged(WorkerStatus status, WorkerEvent.RunningChanged e)
     {
         // A running assignment cannot be waiting, regardless of earlier reports.
         if (e.Running)
-            status = WaitingChanged(status, e.Assignment, waiting: false);
-        return status.Held.TryGetValue(e.Assignment, out var place) && place.Running != e.Running
+            status = ApplyWaitingChanged(status, e.Assignment, waiting: false);
+        return status.Slots.TryGetValue(e.Assignment, out var slot) && slot.IsRunning != e.Running
             ? status with
             {
-                Held = status.Held.SetItem(e.Assignment, place with { Running = e.Running, Used = true }),
+                Slots = status.Slots.SetItem(e.Assignment, slot with { IsRunning = e.Running, IsUsed = true }),
                 RunningCount = status.RunningCount + (e.Running ? 1 : -1),
             }
             : status;
     }
 
-    private static WorkerStatus WaitingChanged(WorkerStatus status, AssignmentId assignment, bool waiting, bool hasFiles = false) =>
-        status.Held.TryGetValue(assignment, out var place) && place.Waiting != waiting
+    private static WorkerStatus ApplyWaitingChanged(WorkerStatus status, AssignmentId assignment, bool waiting, bool hasFiles = false) =>
+        status.Slots.TryGetValue(assignment, out var slot) && slot.IsWaiting != waiting
             ? status with
             {
-                Held = status.Held.SetItem(assignment, place with { Waiting = waiting, HasFiles = hasFiles }),
+                Slots = status.Slots.SetItem(assignment, slot with { IsWaiting = waiting, HasFiles = hasFiles }),
                 WaitingCount = status.WaitingCount + (waiting ? 1 : -1),
             }
             : status;

@@ -10,108 +10,111 @@ namespace Cavra.Actors.Domain.Workers;
 internal static partial class WorkerMachine
 {
     /// <summary>The reason recorded when a worker drains itself. Such a drain ends when the worker registers again.</summary>
-    public const string OwnDrain = "the worker requested to be drained";
+    public const string SelfDrainReason = "the worker requested to be drained";
 
-    public static WorkerDecision Decide(WorkerStatus status, WorkerCommand command, WorkerTiming timing) => command switch
+    public static WorkerDecision HandleCommand(WorkerStatus status, WorkerCommand command, WorkerTimingOptions timing) => command switch
     {
-        WorkerCommand.Register register => Register(status, register),
-        WorkerCommand.Heartbeat heartbeat => Heartbeat(status, heartbeat),
-        WorkerCommand.Tick tick => Tick(status, tick, timing),
-        WorkerCommand.OpenChannel open => OpenChannel(status, open),
+        WorkerCommand.Register register => HandleRegister(status, register),
+        WorkerCommand.Heartbeat heartbeat => HandleHeartbeat(status, heartbeat),
+        WorkerCommand.Tick tick => HandleTick(status, tick, timing),
+        WorkerCommand.OpenChannel open => HandleOpenChannel(status, open),
         WorkerCommand.ChannelAlive alive => status.Channel?.ChannelId == alive.ChannelId
-            ? WorkerDecision.Of(new WorkerEvent.ChannelSeen(alive.RoundTripMs, alive.Now))
+            ? WorkerDecision.FromEvents(new WorkerEvent.PongReceived(alive.RoundTripMs, alive.Now))
             : WorkerDecision.NoOp,
         WorkerCommand.CloseChannel close => status.Channel?.ChannelId == close.ChannelId
-            ? WorkerDecision.Of(ChannelLost(status, close.Now, timing))
+            ? WorkerDecision.FromEvents(CreateChannelLostEvent(status, close.Now, timing))
             : WorkerDecision.NoOp,
-        WorkerCommand.Reserve reserve => Reserve(status, reserve),
-        WorkerCommand.Use use => Use(status, use, timing),
-        WorkerCommand.Release release => Release(status, release),
-        WorkerCommand.MarkRunning mark => status.Held.TryGetValue(mark.Assignment, out var place) && place.Running != mark.Running
-            ? WorkerDecision.Of(new WorkerEvent.RunningChanged(mark.Assignment, mark.Running))
+        WorkerCommand.ReserveSlot reserve => HandleReserveSlot(status, reserve),
+        WorkerCommand.UseSlot use => HandleUseSlot(status, use, timing),
+        WorkerCommand.ReleaseSlot release => HandleReleaseSlot(status, release),
+        WorkerCommand.MarkRunning mark => status.Slots.TryGetValue(mark.Assignment, out var slot) && slot.IsRunning != mark.Running
+            ? WorkerDecision.FromEvents(new WorkerEvent.RunningChanged(mark.Assignment, mark.Running))
             : WorkerDecision.NoOp,
-        WorkerCommand.MarkWaiting mark => status.Held.TryGetValue(mark.Assignment, out var place) && place.Waiting != mark.Waiting && !place.Running
-            ? WorkerDecision.Of(new WorkerEvent.WaitingChanged(mark.Assignment, mark.Waiting, mark.HasFiles))
+        WorkerCommand.MarkWaiting mark => status.Slots.TryGetValue(mark.Assignment, out var slot) && slot.IsWaiting != mark.Waiting && !slot.IsRunning
+            ? WorkerDecision.FromEvents(new WorkerEvent.WaitingChanged(mark.Assignment, mark.Waiting, mark.HasFiles))
             : WorkerDecision.NoOp,
-        WorkerCommand.Drain drain => Drain(status, drain),
-        WorkerCommand.Undrain => Undrain(status),
-        WorkerCommand.Unregister unregister => Unregister(status, unregister),
+        WorkerCommand.Drain drain => HandleDrain(status, drain),
+        WorkerCommand.Undrain => HandleUndrain(status),
+        WorkerCommand.Unregister unregister => HandleUnregister(status, unregister),
         _ => throw new InvalidOperationException($"Unsupported command type: {command.GetType().Name}."),
     };
 
-    private static WorkerDecision Register(WorkerStatus status, WorkerCommand.Register command)
+    private static WorkerDecision HandleRegister(WorkerStatus status, WorkerCommand.Register command)
     {
-        var known = status.Registration;
-        if (status.Registered && known is not null && known.CertificateKey != command.Registration.CertificateKey)
+        var existing = status.Registration;
+        if (status.Registered && existing is not null && existing.CertificateKey != command.Registration.CertificateKey)
         {
             // An offline worker without sessions may return with a new key that the CA signed for its name. An active worker's registration
             // cannot be taken over (B07).
-            if (!status.Silent || status.Held.Count > 0)
-                return WorkerDecision.Refused(
+            if (!status.IsSilent || status.Slots.Count > 0)
+                return WorkerDecision.FromRefusal(
                     ApiError.WorkerMismatch,
                     "This worker ID is registered with a different certificate. Stop that worker and unregister it (cavra worker "
                         + "unregister), or enroll under a different name."
                 );
         }
 
-        var same = status.Registered && !status.Silent && !status.Faulty && status.DrainReason != OwnDrain
-            && known is not null && RegistrationComparison.Same(known, command.Registration);
-        if (same) return WorkerDecision.Of(new WorkerEvent.SeenAgain(command.Now));
+        var isUnchanged = status.Registered && !status.IsSilent && !status.IsFaulted && status.DrainReason != SelfDrainReason
+            && existing is not null && WorkerRegistrationComparer.AreEquivalent(existing, command.Registration);
+        if (isUnchanged) return WorkerDecision.FromEvents(new WorkerEvent.RegistrationRepeated(command.Now));
         var registered = new WorkerEvent.Registered(command.Registration, command.Now);
-        return status is { Silent: true, Channel: not null, Held.Count: > 0 }
-            ? WorkerDecision.Of(registered, new WorkerEvent.SessionsBack())
-            : WorkerDecision.Of(registered);
+        return status is { IsSilent: true, Channel: not null, Slots.Count: > 0 }
+            ? WorkerDecision.FromEvents(registered, new WorkerEvent.ReconnectAnnounced())
+            : WorkerDecision.FromEvents(registered);
     }
 
-    private static WorkerDecision Heartbeat(WorkerStatus status, WorkerCommand.Heartbeat command)
+    private static WorkerDecision HandleHeartbeat(WorkerStatus status, WorkerCommand.Heartbeat command)
     {
-        if (!status.Registered) return NotRegistered();
+        if (!status.Registered) return RefuseAsNotRegistered();
         var events = ImmutableArray.CreateBuilder<WorkerEvent>(4);
-        events.Add(new WorkerEvent.HeartbeatTaken(command.Now));
+        events.Add(new WorkerEvent.HeartbeatReceived(command.Now));
         var faulty = command.Body.State == WorkerState.Errored;
-        if (faulty && !status.Faulty) events.Add(new WorkerEvent.Faulted(command.Now));
-        if (!faulty && status.Faulty) events.Add(new WorkerEvent.FaultEnded(command.Now));
-        if (status.Silent)
+        if (faulty && !status.IsFaulted) events.Add(new WorkerEvent.Faulted(command.Now));
+        if (!faulty && status.IsFaulted) events.Add(new WorkerEvent.FaultEnded(command.Now));
+        if (status.IsSilent)
         {
-            events.Add(new WorkerEvent.CameBack(command.Now));
-            if (status.Channel is not null && status.Held.Count > 0) events.Add(new WorkerEvent.SessionsBack());
+            events.Add(new WorkerEvent.CameOnline(command.Now));
+            if (status.Channel is not null && status.Slots.Count > 0) events.Add(new WorkerEvent.ReconnectAnnounced());
         }
 
         return new(events.DrainToImmutable(), null);
     }
 
-    private static WorkerDecision OpenChannel(WorkerStatus status, WorkerCommand.OpenChannel command)
+    private static WorkerDecision HandleOpenChannel(WorkerStatus status, WorkerCommand.OpenChannel command)
     {
-        if (!status.Registered) return NotRegistered();
+        if (!status.Registered) return RefuseAsNotRegistered();
         if (status.Channel?.ChannelId == command.ChannelId) return WorkerDecision.NoOp;
         var opened = new WorkerEvent.ChannelOpened(command.ChannelId, command.Transport, command.Now);
-        return status.Held.Count > 0 ? WorkerDecision.Of(opened, new WorkerEvent.SessionsBack()) : WorkerDecision.Of(opened);
+        return status.Slots.Count > 0 ? WorkerDecision.FromEvents(opened, new WorkerEvent.ReconnectAnnounced()) : WorkerDecision.FromEvents(opened);
     }
 
-    private static WorkerEvent.ChannelLost ChannelLost(WorkerStatus status, DateTimeOffset now, WorkerTiming timing) =>
-        new(status.Held.Count > 0 && !status.SessionsToldLost ? now + timing.FailoverGrace : null);
+    private static WorkerEvent.ChannelLost CreateChannelLostEvent(WorkerStatus status, DateTimeOffset now, WorkerTimingOptions timing) =>
+        new(status.Slots.Count > 0 && !status.IsLossAnnounced ? now + timing.FailoverGrace : null);
 
-    private static WorkerDecision Drain(WorkerStatus status, WorkerCommand.Drain command)
+    private static WorkerDecision HandleDrain(WorkerStatus status, WorkerCommand.Drain command)
     {
-        if (!status.Registered) return NotRegistered();
-        return status.Draining ? WorkerDecision.NoOp : WorkerDecision.Of(new WorkerEvent.DrainStarted(command.Reason));
+        if (!status.Registered) return RefuseAsNotRegistered();
+        return status.IsDraining ? WorkerDecision.NoOp : WorkerDecision.FromEvents(new WorkerEvent.DrainStarted(command.Reason));
     }
 
-    private static WorkerDecision Undrain(WorkerStatus status)
+    private static WorkerDecision HandleUndrain(WorkerStatus status)
     {
-        if (!status.Registered) return NotRegistered();
-        return status.Draining ? WorkerDecision.Of(new WorkerEvent.DrainEnded()) : WorkerDecision.NoOp;
+        if (!status.Registered) return RefuseAsNotRegistered();
+        return status.IsDraining ? WorkerDecision.FromEvents(new WorkerEvent.DrainEnded()) : WorkerDecision.NoOp;
     }
 
-    private static WorkerDecision Unregister(WorkerStatus status, WorkerCommand.Unregister command)
+    private static WorkerDecision HandleUnregister(WorkerStatus status, WorkerCommand.Unregister command)
     {
         if (!status.Registered) return WorkerDecision.NoOp;
-        if (status.Held.Keys.All(a => command.LetGo?.Contains(a) == true)) return WorkerDecision.Of(new WorkerEvent.Unregistered(command.Now));
-        var refusal = Refusal.Of(ApiError.WorkerHasSessions,
-            $"The worker has {status.Held.Count} active run(s). Drain it and wait for them to finish.");
-        return new(status is { Draining: true, LeaveAsked: false } && !command.IsRemoval ? [new WorkerEvent.LeaveWasAsked()] : [], refusal);
+        if (status.Slots.Keys.All(a => command.IdleAssignments?.Contains(a) == true))
+            return WorkerDecision.FromEvents(new WorkerEvent.Unregistered(command.Now));
+        var refusal = Refusal.Create(ApiError.WorkerHasSessions,
+            $"The worker has {status.Slots.Count} active run(s). Drain it and wait for them to finish.");
+        return new(status is { IsDraining: true, IsUnregisterPending: false } && !command.IsRemoval
+            ? [new WorkerEvent.UnregisterRequested()]
+            : [], refusal);
     }
 
-    private static WorkerDecision NotRegistered() =>
-        WorkerDecision.Refused(ApiError.WorkerNotRegistered, "The worker is not registered. Register it first.");
+    private static WorkerDecision RefuseAsNotRegistered() =>
+        WorkerDecision.FromRefusal(ApiError.WorkerNotRegistered, "The worker is not registered. Register it first.");
 }

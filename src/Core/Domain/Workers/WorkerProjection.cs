@@ -8,23 +8,23 @@ namespace Cavra.Actors.Domain.Workers;
 /// <summary>Converts a worker's status to its API view, and to and from its stored record.</summary>
 internal static class WorkerProjection
 {
-    private static readonly TimeSpan MostAhead = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxReorderingWindow = TimeSpan.FromMinutes(1);
 
-    public static WorkerView? View(WorkerId id, WorkerStatus status, WorkerTiming timing)
+    public static WorkerView? ToView(WorkerId id, WorkerStatus status, WorkerTimingOptions timing)
     {
         if (status.Registration is not { } registration) return null;
         return new WorkerView
         {
             WorkerId = id,
             State = status.State,
-            Reason = Reason(status, timing),
+            Reason = DescribeStateReason(status, timing),
             Capabilities = registration.Capabilities,
             Environments = registration.Environments,
             NetworkSegment = registration.NetworkSegment,
             MaxConcurrency = registration.MaxConcurrency,
-            CurrentLoad = status.Held.Count,
-            Waiting = status.Aside,
-            Sessions = [.. status.Held.Values.Select(p => p.Session).Order(SessionOrder)],
+            CurrentLoad = status.Slots.Count,
+            Waiting = status.ParkedCount,
+            Sessions = [.. status.Slots.Values.Select(p => p.Session).Order(SessionOrder)],
             LastHeartbeatAt = status.LastHeartbeatAt,
             RegisteredAt = status.RegisteredAt,
             Version = registration.Version,
@@ -32,27 +32,27 @@ internal static class WorkerProjection
             Sandbox = registration.Sandbox,
             Assignments =
             [
-                .. status.Held.Values.OrderBy(p => p.Session.Value).Select(p => new WorkerAssignmentView(p.Assignment, p.Session, p.Running)),
+                .. status.Slots.Values.OrderBy(p => p.Session.Value).Select(p => new WorkerAssignmentView(p.Assignment, p.Session, p.IsRunning)),
             ],
             Labels = registration.Labels,
             RoundTripMs = status.Channel?.RoundTripMs,
             Tenants = registration.Tenants,
             InProcess = registration.InProcess,
-            LastBadAt = status.LastBadAt,
+            LastBadAt = status.LastUnhealthyAt,
             Registered = status.Registered,
-            HeardAt = status.Channel?.AliveAt,
-            LostAt = WorkerMachine.LostAt(status, timing),
+            HeardAt = status.Channel?.LastPongAt,
+            LostAt = WorkerMachine.GetFailoverTime(status, timing),
         };
     }
 
     /// <summary>
-    /// Returns whether the view is older than the known one. A gap of <see cref="MostAhead"/> or more is not treated as stale, because it
+    /// Returns whether the view is older than the known one. A gap of <see cref="MaxReorderingWindow"/> or more is not treated as stale, because it
     /// indicates a wrong clock or a server that sends no timestamp.
     /// </summary>
-    public static bool IsOvertaken(WorkerView view, WorkerView? known) =>
-        known is not null && view.AsOf < known.AsOf && known.AsOf - view.AsOf < MostAhead;
+    public static bool IsStaleView(WorkerView view, WorkerView? known) =>
+        known is not null && view.AsOf < known.AsOf && known.AsOf - view.AsOf < MaxReorderingWindow;
 
-    public static WorkerRecord Record(WorkerId id, WorkerStatus status, long version, DateTimeOffset now) => new()
+    public static WorkerRecord ToRecord(WorkerId id, WorkerStatus status, long version, DateTimeOffset now) => new()
     {
         WorkerId = id,
         Version = version,
@@ -60,47 +60,48 @@ internal static class WorkerProjection
 
         // Draining takes priority over offline: a drain must survive a restart, while missing heartbeats are detected again.
         State = !status.Registered ? WorkerState.Offline
-            : status.Draining ? WorkerState.Draining
-            : status.Silent ? WorkerState.Offline
-            : status.Faulty ? WorkerState.Errored
+            : status.IsDraining ? WorkerState.Draining
+            : status.IsSilent ? WorkerState.Offline
+            : status.IsFaulted ? WorkerState.Errored
             : WorkerState.Idle,
         Reason = status.DrainReason,
         RegisteredAt = status.RegisteredAt ?? now,
         UpdatedAt = now,
-        LastBadAt = status.LastBadAt,
+        LastUnhealthyAt = status.LastUnhealthyAt,
         Registered = status.Registered,
     };
 
     /// <summary>Restores a worker's status after a server start. The worker gets a full grace period from now.</summary>
-    public static WorkerStatus Restore(WorkerRecord record, IReadOnlyCollection<OpenAssignment> open, WorkerTiming timing, DateTimeOffset now)
+    public static WorkerStatus RestoreStatus(
+        WorkerRecord record, IReadOnlyCollection<OpenAssignment> openAssignments, WorkerTimingOptions timing, DateTimeOffset now)
     {
         var status = new WorkerStatus
         {
             Registration = record.Registration,
-            Outdated = PlanFormat.ProblemOf(record.Registration),
+            OutdatedReason = PlanFormatVersion.FindIncompatibility(record.Registration),
             Registered = record.Registered,
             RegisteredAt = record.RegisteredAt,
             DrainReason = record.State == WorkerState.Draining ? record.Reason ?? "draining" : null,
-            Silent = record is { Registered: true, State: WorkerState.Offline },
-            Faulty = record.State == WorkerState.Errored,
-            LastBadAt = record.LastBadAt,
-            SignOfLifeAt = now,
-            GraceEndsAt = record.Registered && open.Count > 0 ? now + timing.OfflineAfter : null,
-            SessionsToldLost = !record.Registered && open.Count > 0,
+            IsSilent = record is { Registered: true, State: WorkerState.Offline },
+            IsFaulted = record.State == WorkerState.Errored,
+            LastUnhealthyAt = record.LastUnhealthyAt,
+            LastSeenAt = now,
+            GraceEndsAt = record.Registered && openAssignments.Count > 0 ? now + timing.OfflineTimeout : null,
+            IsLossAnnounced = !record.Registered && openAssignments.Count > 0,
         };
-        return open.Aggregate(status, (s, a) => WorkerMachine.Apply(
-            s, new WorkerEvent.PlaceTaken(new SlotReservation(a.AssignmentId, a.SessionId, null, now, Used: true))));
+        return openAssignments.Aggregate(status, (s, a) => WorkerMachine.ApplyEvent(
+            s, new WorkerEvent.SlotReserved(new SlotReservation(a.AssignmentId, a.SessionId, null, now, IsUsed: true))));
     }
 
     private static Comparer<SessionId> SessionOrder { get; } = Comparer<SessionId>.Create((a, b) => a.Value.CompareTo(b.Value));
 
-    private static string? Reason(WorkerStatus status, WorkerTiming timing) => status switch
+    private static string? DescribeStateReason(WorkerStatus status, WorkerTimingOptions timing) => status switch
     {
         { Registered: false } => "unregistered",
-        { Silent: true } => string.Create(CultureInfo.InvariantCulture, $"no heartbeat for {timing.OfflineAfter.TotalSeconds:0.###} s"),
-        { Faulty: true } => "the worker reported an internal fault",
-        { Draining: true } => status.DrainReason,
-        { Outdated: { } outdated } => outdated,
+        { IsSilent: true } => string.Create(CultureInfo.InvariantCulture, $"no heartbeat for {timing.OfflineTimeout.TotalSeconds:0.###} s"),
+        { IsFaulted: true } => "the worker reported an internal fault",
+        { IsDraining: true } => status.DrainReason,
+        { OutdatedReason: { } outdated } => outdated,
         { Channel: null } => "not connected",
         _ => null,
     };

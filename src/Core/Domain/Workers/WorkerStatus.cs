@@ -15,11 +15,11 @@ internal sealed record WorkerStatus
     public bool Registered { get; init; }
     public DateTimeOffset? RegisteredAt { get; init; }
     public string? DrainReason { get; init; }
-    public bool Silent { get; init; }
-    public bool Faulty { get; init; }
+    public bool IsSilent { get; init; }
+    public bool IsFaulted { get; init; }
 
     /// <summary>When the worker last entered or left the errored or offline state.</summary>
-    public DateTimeOffset? LastBadAt { get; init; }
+    public DateTimeOffset? LastUnhealthyAt { get; init; }
 
     // In-memory state.
 
@@ -27,62 +27,62 @@ internal sealed record WorkerStatus
     /// The reason that the worker cannot run this release's plans, or null if it can. An outdated worker finishes its sessions but gets no
     /// new ones.
     /// </summary>
-    public string? Outdated { get; init; }
+    public string? OutdatedReason { get; init; }
 
     /// <summary>The time of the last heartbeat, registration or grain activation. The offline timeout is measured from this time.</summary>
-    public DateTimeOffset SignOfLifeAt { get; init; }
+    public DateTimeOffset LastSeenAt { get; init; }
     public DateTimeOffset? LastHeartbeatAt { get; init; }
-    public OpenedChannel? Channel { get; init; }
+    public OpenWorkerChannel? Channel { get; init; }
 
     /// <summary>When the worker's sessions will be notified that it is lost, unless a channel opens first.</summary>
     public DateTimeOffset? GraceEndsAt { get; init; }
 
     /// <summary>Whether the worker's sessions have been notified that it is lost.</summary>
-    public bool SessionsToldLost { get; init; }
+    public bool IsLossAnnounced { get; init; }
 
     /// <summary>Whether the worker asked to unregister while it held sessions. It is unregistered when the last session ends.</summary>
-    public bool LeaveAsked { get; init; }
+    public bool IsUnregisterPending { get; init; }
 
-    public ImmutableDictionary<AssignmentId, SlotReservation> Held { get; init; } = ImmutableDictionary<AssignmentId, SlotReservation>.Empty;
+    public ImmutableDictionary<AssignmentId, SlotReservation> Slots { get; init; } = ImmutableDictionary<AssignmentId, SlotReservation>.Empty;
     public int RunningCount { get; init; }
     public int WaitingCount { get; init; }
 
-    public bool Draining => DrainReason is not null;
+    public bool IsDraining => DrainReason is not null;
 
     /// <summary>
     /// The number of sessions waiting for a person that are excluded from the load. Otherwise a few open approvals could block the worker.
     /// </summary>
-    public int Aside => Math.Min(WaitingCount, Registration?.MaxWaiting ?? 0);
-    public int Load => Held.Count - Aside;
-    public bool HasRoom => Load < (Registration?.MaxConcurrency ?? 0);
+    public int ParkedCount => Math.Min(WaitingCount, Registration?.MaxWaiting ?? 0);
+    public int Load => Slots.Count - ParkedCount;
+    public bool HasCapacity => Load < (Registration?.MaxConcurrency ?? 0);
 
     /// <summary>The worker's overall state. Offline, errored and draining take priority over activity states.</summary>
     public WorkerState State =>
-        !Registered || Silent ? WorkerState.Offline
-        : Faulty ? WorkerState.Errored
-        : Draining || Outdated is not null ? WorkerState.Draining
+        !Registered || IsSilent ? WorkerState.Offline
+        : IsFaulted ? WorkerState.Errored
+        : IsDraining || OutdatedReason is not null ? WorkerState.Draining
         : RunningCount > 0 ? WorkerState.Executing
-        : Held.Count > 0 ? WorkerState.Assigned
+        : Slots.Count > 0 ? WorkerState.Assigned
         : WorkerState.Idle;
 }
 
 /// <summary>The open channel for sending frames to a worker.</summary>
-internal sealed record OpenedChannel(string ChannelId, TransportChannel Transport, DateTimeOffset AliveAt, int? RoundTripMs = null);
+internal sealed record OpenWorkerChannel(string ChannelId, TransportChannel Transport, DateTimeOffset LastPongAt, int? RoundTripMs = null);
 
 /// <summary>A worker slot that a session holds.</summary>
-/// <param name="Used">Whether a frame has been sent for the slot. An unused slot can expire.</param>
-/// <param name="Number">Identifies the reservation.</param>
-/// <param name="Doubtful">True from when the session is notified that the worker is lost until the session confirms the assignment.</param>
+/// <param name="IsUsed">Whether a frame has been sent for the slot. An unused slot can expire.</param>
+/// <param name="ReservationNumber">Identifies the reservation.</param>
+/// <param name="IsUnconfirmed">True from when the session is notified that the worker is lost until the session confirms the assignment.</param>
 /// <param name="HasFiles">Whether the waiting session has files on the worker. Such slots are reclaimed last.</param>
 internal sealed record SlotReservation(
     AssignmentId Assignment,
     SessionId Session,
     string? DispatchKey,
     DateTimeOffset ReservedAt,
-    bool Used = false,
-    bool Running = false,
-    long Number = 0,
-    bool Waiting = false,
-    bool Doubtful = false,
+    bool IsUsed = false,
+    bool IsRunning = false,
+    long ReservationNumber = 0,
+    bool IsWaiting = false,
+    bool IsUnconfirmed = false,
     bool HasFiles = false
 );

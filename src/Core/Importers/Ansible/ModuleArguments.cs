@@ -13,36 +13,36 @@ internal sealed partial class ModuleArguments
 
     /// <summary>Parses the arguments of a module call.</summary>
     /// <param name="value">A mapping, or a string such as <c>name=nginx state=restarted</c>.</param>
-    /// <param name="more">The task's <c>args</c> mapping.</param>
+    /// <param name="taskArgs">The task's <c>args</c> mapping.</param>
     /// <param name="isCommand">Whether the string is a command line, in which only a few names such as <c>chdir</c> are arguments.</param>
-    internal ModuleArguments(RawNode value, RawNode? more, bool isCommand)
+    internal ModuleArguments(RawNode value, RawNode? taskArgs, bool isCommand)
     {
-        foreach (var field in Fields(value).Concat(Fields(more))) _values.TryAdd(field.Name, field.Value);
+        foreach (var field in GetFields(value).Concat(GetFields(taskArgs))) _values.TryAdd(field.Name, field.Value);
         if (value is not RawScalar { Text: var text }) return;
         if (isCommand)
         {
-            foreach (Match option in CommandOption().Matches(text))
+            foreach (Match option in CommandOptionRegex().Matches(text))
                 _values.TryAdd(option.Groups["name"].Value, new RawScalar(value.Line, option.Groups["value"].Value));
-            Free = CommandOption().Replace(text, "").Trim();
+            FreeForm = CommandOptionRegex().Replace(text, "").Trim();
             return;
         }
 
-        foreach (var word in AnsibleWords.Split(text) ?? [text])
+        foreach (var word in AnsibleCommandTokenizer.Tokenize(text) ?? [text])
         {
-            var sign = word.IndexOf('=', StringComparison.Ordinal);
-            if (sign > 0) _values.TryAdd(word[..sign], new RawScalar(value.Line, word[(sign + 1)..]));
-            else Free = $"{Free} {word}".Trim();
+            var equalsIndex = word.IndexOf('=', StringComparison.Ordinal);
+            if (equalsIndex > 0) _values.TryAdd(word[..equalsIndex], new RawScalar(value.Line, word[(equalsIndex + 1)..]));
+            else FreeForm = $"{FreeForm} {word}".Trim();
         }
     }
 
     /// <summary>The free-form text that remains after the <c>name=value</c> pairs are removed.</summary>
-    internal string Free { get; private set; } = "";
+    internal string FreeForm { get; private set; } = "";
 
     /// <summary>The name of the first argument that has not been consumed, or null.</summary>
-    internal string? Left => _values.Count > 0 ? _values.Keys.First() : null;
+    internal string? FirstUnusedName => _values.Count > 0 ? _values.Keys.First() : null;
 
     /// <summary>Removes and returns the first scalar argument with one of these names, or returns null.</summary>
-    internal string? Take(params ReadOnlySpan<string> names)
+    internal string? ConsumeString(params ReadOnlySpan<string> names)
     {
         foreach (var name in names)
         {
@@ -53,7 +53,7 @@ internal sealed partial class ModuleArguments
     }
 
     /// <summary>Removes and returns an argument given as either a list or a comma-separated string.</summary>
-    internal IReadOnlyList<string> TakeAll(params ReadOnlySpan<string> names)
+    internal IReadOnlyList<string> ConsumeList(params ReadOnlySpan<string> names)
     {
         foreach (var name in names)
         {
@@ -62,11 +62,13 @@ internal sealed partial class ModuleArguments
             return [.. list.Items.Cast<RawScalar>().Select(i => i.Text)];
         }
 
-        return Take(names) is { Length: > 0 } one ? one.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) : [];
+        return ConsumeString(names) is { Length: > 0 } text
+            ? text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            : [];
     }
 
     /// <summary>Removes a mapping argument and returns its names and values.</summary>
-    internal IReadOnlyList<(string Name, string Value)> TakeMap(string name)
+    internal IReadOnlyList<(string Name, string Value)> ConsumeMap(string name)
     {
         if (_values.GetValueOrDefault(name) is not RawMap map || !map.Fields.All(f => f.Value is RawScalar)) return [];
         _values.Remove(name);
@@ -74,11 +76,11 @@ internal sealed partial class ModuleArguments
     }
 
     /// <summary>Removes and returns a Boolean argument, or returns null if it is absent.</summary>
-    internal bool? TakeYes(params ReadOnlySpan<string> names) => Take(names) is { } text ? new RawScalar(0, text).IsYes : null;
+    internal bool? ConsumeBoolean(params ReadOnlySpan<string> names) => ConsumeString(names) is { } text ? new RawScalar(0, text).IsTruthy : null;
 
-    private static IEnumerable<RawField> Fields(RawNode? node) => node is RawMap map ? map.Fields : [];
+    private static IEnumerable<RawField> GetFields(RawNode? node) => node is RawMap map ? map.Fields : [];
 
     [GeneratedRegex("""(?<=^|\s)(?<name>chdir|creates|removes|executable|warn|stdin)=("(?<value>[^"]*)"|'(?<value>[^']*)'|(?<value>\S+))(\s+|$)""",
         RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
-    private static partial Regex CommandOption();
+    private static partial Regex CommandOptionRegex();
 }

@@ -10,11 +10,11 @@ internal sealed class AwxInventory
 
     internal AwxInventory(AwxKey key, RawMap map, string group)
     {
-        (Key, _map, Group) = (key, map, group);
+        (Key, _map, GroupName) = (key, map, group);
         var related = map["related"] as RawMap;
-        Groups = [.. Objects(related, "groups").Select(g => new AwxGroup(g.Text("name") ?? "", g))];
-        Hosts = [.. Objects(related, "hosts").Select(h => new AwxHost(h.Text("name") ?? "", h, GroupsOf(h)))];
-        ByName = Hosts.DistinctBy(h => h.Name).ToDictionary(h => h.Name, StringComparer.Ordinal);
+        Groups = [.. GetRelatedObjects(related, "groups").Select(g => new AwxGroup(g.GetText("name") ?? "", g))];
+        Hosts = [.. GetRelatedObjects(related, "hosts").Select(h => new AwxHost(h.GetText("name") ?? "", h, GetHostGroups(h)))];
+        HostsByName = Hosts.DistinctBy(h => h.Name).ToDictionary(h => h.Name, StringComparer.Ordinal);
     }
 
     internal AwxKey Key { get; }
@@ -27,33 +27,33 @@ internal sealed class AwxInventory
     /// The Cavra group that all hosts of this inventory join, in addition to their own groups. It is needed because a tenant has only one
     /// inventory.
     /// </summary>
-    internal string Group { get; }
+    internal string GroupName { get; }
 
     internal IReadOnlyList<AwxHost> Hosts { get; }
 
     internal IReadOnlyList<AwxGroup> Groups { get; }
 
-    internal IReadOnlyDictionary<string, AwxHost> ByName { get; }
+    internal IReadOnlyDictionary<string, AwxHost> HostsByName { get; }
 
     /// <summary>Whether this is a smart or constructed inventory, whose hosts are computed from other inventories.</summary>
-    internal bool IsFound => _map.Text("kind") is not null;
+    internal bool IsComputed => _map.GetText("kind") is not null;
 
     /// <summary>The host filter of a smart inventory, or null for any other kind.</summary>
-    internal string? Filter => _map.Text("kind") == "smart" ? _map.Text("host_filter") : null;
+    internal string? HostFilter => _map.GetText("kind") == "smart" ? _map.GetText("host_filter") : null;
 
     /// <summary>Whether the inventory has hosts and all of them are the AWX machine itself.</summary>
     internal bool IsLocal => Hosts.Count > 0 && Hosts.All(h => h.IsLocal);
 
-    private static IEnumerable<RawMap> Objects(RawMap? related, string name) =>
+    private static IEnumerable<RawMap> GetRelatedObjects(RawMap? related, string name) =>
         ((related?[name] as RawList)?.Items ?? []).OfType<RawMap>();
 
     /// <summary>Returns a host's groups. The export may record a membership on either the host or the group.</summary>
-    private IReadOnlyList<string> GroupsOf(RawMap host)
+    private IReadOnlyList<string> GetHostGroups(RawMap host)
     {
-        var name = host.Text("name");
-        var own = Objects(host["related"] as RawMap, "groups").Select(g => g.Text("name"));
-        var others = Groups.Where(g => g.Hosts.Contains(name)).Select(g => g.Name);
-        return [.. own.OfType<string>().Union(others, StringComparer.Ordinal).Order(StringComparer.Ordinal)];
+        var name = host.GetText("name");
+        var listedOnHost = GetRelatedObjects(host["related"] as RawMap, "groups").Select(g => g.GetText("name"));
+        var listedOnGroups = Groups.Where(g => g.Hosts.Contains(name)).Select(g => g.Name);
+        return [.. listedOnHost.OfType<string>().Union(listedOnGroups, StringComparer.Ordinal).Order(StringComparer.Ordinal)];
     }
 }
 
@@ -65,19 +65,19 @@ internal sealed class AwxHost(string name, RawMap map, IReadOnlyList<string> gro
 
     internal IReadOnlyList<string> Groups { get; } = groups;
 
-    internal IReadOnlyList<RawField>? Variables { get; } = AwxVariables.Read(map["variables"]);
+    internal IReadOnlyList<RawField>? Variables { get; } = AwxVariableParser.ParseVariables(map["variables"]);
 
-    internal bool IsOff => map["enabled"] is RawScalar { IsNo: true };
+    internal bool IsDisabled => map["enabled"] is RawScalar { IsFalsy: true };
 
     /// <summary>Whether plays that target this host run on the AWX machine itself.</summary>
     internal bool IsLocal => Name is "localhost" or "127.0.0.1" or "::1"
         || Variables?.Any(v => v is { Name: "ansible_connection", Value: RawScalar { Text: "local" } }) == true;
 
-    internal bool HasName => InventoryHost.IsName(Name);
+    internal bool HasValidName => InventoryHost.IsValidName(Name);
 
     /// <summary>Returns whether another inventory's entry for this host has the same groups, enabled state and variables.</summary>
-    internal bool IsSame(AwxHost other) =>
-        Groups.SequenceEqual(other.Groups, StringComparer.Ordinal) && IsOff == other.IsOff
+    internal bool HasSameDefinition(AwxHost other) =>
+        Groups.SequenceEqual(other.Groups, StringComparer.Ordinal) && IsDisabled == other.IsDisabled
         && (map["variables"] as RawScalar)?.Text.Trim() == (other.Map["variables"] as RawScalar)?.Text.Trim();
 
     private RawMap Map => map;
@@ -91,10 +91,11 @@ internal sealed class AwxGroup(string name, RawMap map)
 
     internal RawNode? Variables => map["variables"];
 
-    internal IReadOnlySet<string?> Hosts { get; } = Names(map, "hosts");
+    internal IReadOnlySet<string?> Hosts { get; } = GetRelatedNames(map, "hosts");
 
-    internal IReadOnlySet<string?> Children { get; } = Names(map, "children");
+    internal IReadOnlySet<string?> Children { get; } = GetRelatedNames(map, "children");
 
-    private static HashSet<string?> Names(RawMap map, string related) =>
-        (((map["related"] as RawMap)?[related] as RawList)?.Items ?? []).Select(i => AwxKey.Of(i)?.Name).ToHashSet(StringComparer.Ordinal);
+    private static HashSet<string?> GetRelatedNames(RawMap map, string relation) =>
+        (((map["related"] as RawMap)?[relation] as RawList)?.Items ?? []).Select(i => AwxKey.FromReference(i)?.Name)
+            .ToHashSet(StringComparer.Ordinal);
 }

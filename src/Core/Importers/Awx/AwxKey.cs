@@ -7,23 +7,23 @@ namespace Cavra.Actors.Importers.Awx;
 internal sealed record AwxKey(string Type, string Organization, string Name)
 {
     /// <summary>Returns the key that a reference points to, or null if the reference is missing.</summary>
-    internal static AwxKey? Of(RawNode? reference) => reference switch
+    internal static AwxKey? FromReference(RawNode? reference) => reference switch
     {
-        RawMap map when map.Text("name") is { } name => new(map.Text("type") ?? "", OrganizationOf(map), name),
+        RawMap map when map.GetText("name") is { } name => new(map.GetText("type") ?? "", GetOrganizationName(map), name),
         RawScalar { Text.Length: > 0 } text => new("", "", text.Text),
         _ => null,
     };
 
     /// <summary>Returns an object's own key.</summary>
-    internal static AwxKey OfObject(RawMap map) =>
-        Of(map["natural_key"]) ?? new("", OrganizationOf(map), map.Text("name") ?? "");
+    internal static AwxKey FromObject(RawMap map) =>
+        FromReference(map["natural_key"]) ?? new("", GetOrganizationName(map), map.GetText("name") ?? "");
 
     /// <summary>
     /// Returns whether both keys identify the same object in a list. An empty organization matches any other, because some AWX versions
     /// omit it.
     /// </summary>
-    internal bool Fits(AwxKey other) =>
+    internal bool Matches(AwxKey other) =>
         Name == other.Name && (Organization.Length == 0 || other.Organization.Length == 0 || Organization == other.Organization);
 
-    private static string OrganizationOf(RawMap map) => Of(map["organization"])?.Name ?? "";
+    private static string GetOrganizationName(RawMap map) => FromReference(map["organization"])?.Name ?? "";
 }

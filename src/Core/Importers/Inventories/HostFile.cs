@@ -62,13 +62,13 @@ public sealed record ListedHost(string Name, int Line)
     public ImmutableSortedDictionary<string, string> Labels { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
 
     /// <summary>The user to use for a jump host that specifies none. It is taken from a host that connects through the jump host.</summary>
-    public string? OtherUser { get; init; }
+    public string? FallbackUser { get; init; }
 
-    /// <summary>The jump hosts in connection order, before <see cref="ListedWays"/> resolves them to host names.</summary>
-    internal ImmutableArray<ListedHost> Way { get; init; }
+    /// <summary>The jump hosts in connection order, before <see cref="JumpChainResolver"/> resolves them to host names.</summary>
+    internal ImmutableArray<ListedHost> JumpChain { get; init; }
 
     /// <summary>For a jump host, whether its address, port and user are complete, so that ssh would not take them from anywhere else.</summary>
-    internal bool IsExact { get; init; }
+    internal bool IsFullySpecified { get; init; }
 }
 
 /// <summary>The result of parsing a host file.</summary>

@@ -7,103 +7,103 @@ namespace Cavra.Actors.Importers.Inventories;
 
 /// <summary>Collects the hosts, errors and warnings that a reader finds in a host file.</summary>
 /// <param name="environments">Maps the file's environment names to Cavra environments.</param>
-internal sealed class HostFileBuilder(EnvironmentWords environments)
+internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
 {
-    private const int MostMessages = 20;
+    private const int MaxMessages = 20;
     private readonly Dictionary<string, ListedHost> _hosts = new(StringComparer.Ordinal);
     private readonly List<string> _problems = [];
     private readonly List<string> _warnings = [];
-    private readonly SortedSet<string> _noLabels = new(StringComparer.Ordinal);
-    private readonly SortedSet<string> _tooMany = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _rejectedLabels = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _excessLabels = new(StringComparer.Ordinal);
     private readonly HashSet<string> _unknownEnvironments = new(StringComparer.OrdinalIgnoreCase);
-    private readonly SortedSet<string> _passwords = new(StringComparer.Ordinal);
-    private readonly SortedDictionary<string, SortedSet<string>> _accounts = new(StringComparer.Ordinal);
-    private readonly List<string> _leftOut = [];
-    private int _leftOutCount;
+    private readonly SortedSet<string> _hostsWithPasswords = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, SortedSet<string>> _hostsByBecomeUser = new(StringComparer.Ordinal);
+    private readonly List<string> _skippedMessages = [];
+    private int _skippedCount;
 
     /// <summary>Adds a host, or records an error if its name is invalid or a duplicate.</summary>
-    public void Add(ListedHost host)
+    public void AddHost(ListedHost host)
     {
-        if (!InventoryHost.IsName(host.Name))
-            Problem(host.Line,
-                $"'{HostSelector.Shown(host.Name)}' is not a valid host name. Use letters, digits, dots, underscores or dashes, starting with a "
+        if (!InventoryHost.IsValidName(host.Name))
+            AddProblem(host.Line,
+                $"'{HostSelector.SanitizeForMessage(host.Name)}' is not a valid host name. Use letters, digits, dots, underscores or dashes, starting with a "
                     + "letter or digit.");
-        else if (_hosts.Count >= InventoryHost.MaxHosts)
-            throw new HostFileException(host.Line, $"The file lists more than {InventoryHost.MaxHosts} hosts.");
-        else if (!_hosts.TryAdd(host.Name, host)) Problem(host.Line, $"Host {host.Name} is listed twice, first on line {_hosts[host.Name].Line}.");
+        else if (_hosts.Count >= InventoryHost.MaxHostsPerTenant)
+            throw new HostFileException(host.Line, $"The file lists more than {InventoryHost.MaxHostsPerTenant} hosts.");
+        else if (!_hosts.TryAdd(host.Name, host)) AddProblem(host.Line, $"Host {host.Name} is listed twice, first on line {_hosts[host.Name].Line}.");
     }
 
     /// <summary>Records that a host is not imported, and why.</summary>
-    public void LeaveOut(string host, string reason)
+    public void SkipHost(string host, string reason)
     {
-        _leftOutCount++;
-        var message = $"Host {HostSelector.Shown(host)} was skipped: {reason}.";
-        if (_leftOut.Count < MostMessages) _leftOut.Add(message);
-        Warn(message);
+        _skippedCount++;
+        var message = $"Host {HostSelector.SanitizeForMessage(host)} was skipped: {reason}.";
+        if (_skippedMessages.Count < MaxMessages) _skippedMessages.Add(message);
+        AddWarning(message);
     }
 
     /// <summary>Records an error that prevents the import.</summary>
-    public void Problem(int line, string message)
+    public void AddProblem(int line, string message)
     {
-        if (_problems.Count < MostMessages) _problems.Add(line > 0 ? $"Line {line.ToString(CultureInfo.InvariantCulture)}: {message}" : message);
-        else if (_problems.Count == MostMessages) _problems.Add("More problems were found but are not shown.");
+        if (_problems.Count < MaxMessages) _problems.Add(line > 0 ? $"Line {line.ToString(CultureInfo.InvariantCulture)}: {message}" : message);
+        else if (_problems.Count == MaxMessages) _problems.Add("More problems were found but are not shown.");
     }
 
     /// <summary>Records a warning, ignoring duplicates.</summary>
-    public void Warn(string message)
+    public void AddWarning(string message)
     {
-        if (_warnings.Count < MostMessages && !_warnings.Contains(message, StringComparer.Ordinal)) _warnings.Add(message);
+        if (_warnings.Count < MaxMessages && !_warnings.Contains(message, StringComparer.Ordinal)) _warnings.Add(message);
     }
 
     /// <summary>Warns that a jump host could not be parsed from an ssh proxy option.</summary>
-    public void WarnOfProxy(string host, string option) =>
-        Warn($"The {option} of {HostSelector.Shown(host)} was not imported; set its jump host manually.");
+    public void WarnUnsupportedProxy(string host, string option) =>
+        AddWarning($"The {option} of {HostSelector.SanitizeForMessage(host)} was not imported; set its jump host manually.");
 
     /// <summary>Parses a port number. Records an error and returns null if it is invalid.</summary>
-    public int? Port(string? text, int line)
+    public int? ParsePort(string? text, int line)
     {
         if (string.IsNullOrWhiteSpace(text)) return null;
         // Spreadsheets may write integers as `22.0`.
         var number = text.Trim();
         if (number.EndsWith(".0", StringComparison.Ordinal)) number = number[..^2];
         if (int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port is > 0 and < 65536) return port;
-        Problem(line, $"'{HostSelector.Shown(text)}' is not a valid port. Use an integer from 1 to 65535.");
+        AddProblem(line, $"'{HostSelector.SanitizeForMessage(text)}' is not a valid port. Use an integer from 1 to 65535.");
         return null;
     }
 
     /// <summary>Parses a privilege escalation method. Records a warning and returns null if it is unsupported.</summary>
-    public BecomeMethod? BecomeMethod(string? text)
+    public BecomeMethod? ParseBecomeMethod(string? text)
     {
         if (string.IsNullOrWhiteSpace(text)) return null;
         var name = text.Trim();
         if (WireNames<BecomeMethod>.TryParse(name[(name.LastIndexOf('.') + 1)..], out var method)) return method;
-        Warn($"The privilege escalation method {HostSelector.Shown(name)} is not supported (only sudo and doas are); using sudo.");
+        AddWarning($"The privilege escalation method {HostSelector.SanitizeForMessage(name)} is not supported (only sudo and doas are); using sudo.");
         return null;
     }
 
     /// <summary>Parses an environment name. Each unknown name is reported only once, because many hosts usually share it.</summary>
-    public TargetEnvironment? Environment(string? text, int line)
+    public TargetEnvironment? ParseEnvironment(string? text, int line)
     {
         if (string.IsNullOrWhiteSpace(text)) return null;
-        if (environments.Find(text.Trim()) is { } known) return known;
+        if (environments.FindEnvironment(text.Trim()) is { } environment) return environment;
         if (_unknownEnvironments.Add(text.Trim()))
-            Problem(line, $"'{HostSelector.Shown(text)}' is not a valid environment (dev, staging or prod). {EnvironmentWords.Advice(text.Trim())}");
+            AddProblem(line, $"'{HostSelector.SanitizeForMessage(text)}' is not a valid environment (dev, staging or prod). {EnvironmentAliasMap.FormatMappingHint(text.Trim())}");
         return null;
     }
 
     /// <summary>
     /// Converts fields to labels in order, up to the per-host limit. Invalid labels and possible secrets are skipped with a warning.
     /// </summary>
-    public ImmutableSortedDictionary<string, string> Labels(IEnumerable<KeyValuePair<string, string?>> fields)
+    public ImmutableSortedDictionary<string, string> BuildLabels(IEnumerable<KeyValuePair<string, string?>> fields)
     {
         var labels = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
         foreach (var (key, value) in fields)
         {
             if (string.IsNullOrWhiteSpace(value)) continue;
-            if (value.Contains("{{", StringComparison.Ordinal) || HostRules.LabelProblem(key, value.Trim()) is not null
-                || SecretNames.IsLikely(key, value)) _noLabels.Add(key);
-            else if (labels.Count < HostRules.MaxLabels || labels.ContainsKey(key)) labels[key] = value.Trim();
-            else _tooMany.Add(key);
+            if (value.Contains("{{", StringComparison.Ordinal) || InventoryHostValidator.ValidateLabel(key, value.Trim()) is not null
+                || SecretFieldDetector.IsLikelySecret(key, value)) _rejectedLabels.Add(key);
+            else if (labels.Count < InventoryHostValidator.MaxLabels || labels.ContainsKey(key)) labels[key] = value.Trim();
+            else _excessLabels.Add(key);
         }
 
         return labels.ToImmutable();
@@ -112,78 +112,79 @@ internal sealed class HostFileBuilder(EnvironmentWords environments)
     /// <summary>
     /// Joins values into one multi-valued label, such as a host's groups. Values that a selector cannot match are skipped with a warning.
     /// </summary>
-    public string? Words(string key, IEnumerable<string> words)
+    public string? JoinLabelValues(string key, IEnumerable<string> values)
     {
-        var taken = new List<string>();
+        var accepted = new List<string>();
         var length = 0;
-        foreach (var word in words.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
+        foreach (var value in values.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
         {
-            var isTaken = !word.Contains(' ', StringComparison.Ordinal) && HostRules.LabelProblem(key, word) is null
-                && length + word.Length < HostRules.MaxLabelWords;
-            if (isTaken) taken.Add(word);
-            else Warn($"Value not imported for the label {key}: {HostSelector.Shown(word)}.");
-            length += isTaken ? word.Length + 1 : 0;
+            var isAccepted = !value.Contains(' ', StringComparison.Ordinal) && InventoryHostValidator.ValidateLabel(key, value) is null
+                && length + value.Length < InventoryHostValidator.MaxListLabelLength;
+            if (isAccepted) accepted.Add(value);
+            else AddWarning($"Value not imported for the label {key}: {HostSelector.SanitizeForMessage(value)}.");
+            length += isAccepted ? value.Length + 1 : 0;
         }
 
-        return taken.Count == 0 ? null : string.Join(' ', taken);
+        return accepted.Count == 0 ? null : string.Join(' ', accepted);
     }
 
     /// <summary>Records that a host has a sudo password, which is not imported.</summary>
-    public void LeaveOutPassword(string host) => _passwords.Add(host);
+    public void RecordSkippedPassword(string host) => _hostsWithPasswords.Add(host);
 
     /// <summary>Records that Ansible runs all tasks on a host as another user. In Cavra, each step sets that user.</summary>
-    public void NoteAccount(string host, string account)
+    public void RecordBecomeUser(string host, string becomeUser)
     {
-        if (!_accounts.TryGetValue(account, out var hosts)) _accounts[account] = hosts = new(StringComparer.Ordinal);
+        if (!_hostsByBecomeUser.TryGetValue(becomeUser, out var hosts)) _hostsByBecomeUser[becomeUser] = hosts = new(StringComparer.Ordinal);
         hosts.Add(host);
     }
 
     /// <summary>Records a field that cannot be a label because its value is a list or a mapping.</summary>
-    public void NoLabel(string key) => _noLabels.Add(key);
+    public void RecordRejectedLabel(string key) => _rejectedLabels.Add(key);
 
     /// <summary>Resolves jump hosts and returns the collected hosts, errors and warnings.</summary>
     public HostFile Build()
     {
-        if (_problems.Count == 0) Connect();
-        Name("Not imported as labels (lists, templates, long values or possible secrets)", _noLabels);
-        Name($"Not imported because a host can have at most {HostRules.MaxLabels} labels", _tooMany);
-        Name("Sudo passwords are not imported. Save them with cavra credential put and assign them with --become-credential. Affected "
-            + "hosts", _passwords);
-        foreach (var (account, hosts) in _accounts.Take(MostMessages))
-            Name($"Ansible runs tasks as {HostSelector.Shown(account)}; set become: {HostSelector.Shown(account)} on the steps. Affected "
+        if (_problems.Count == 0) ResolveJumpsAndCheckAddresses();
+        AddListWarning("Not imported as labels (lists, templates, long values or possible secrets)", _rejectedLabels);
+        AddListWarning($"Not imported because a host can have at most {InventoryHostValidator.MaxLabels} labels", _excessLabels);
+        AddListWarning("Sudo passwords are not imported. Save them with cavra credential put and assign them with --become-credential. Affected "
+            + "hosts", _hostsWithPasswords);
+        foreach (var (account, hosts) in _hostsByBecomeUser.Take(MaxMessages))
+            AddListWarning($"Ansible runs tasks as {HostSelector.SanitizeForMessage(account)}; set become: {HostSelector.SanitizeForMessage(account)} on the steps. Affected "
                 + "hosts", hosts);
         if (_hosts.Count == 0 && _problems.Count == 0)
         {
-            Problem(0, _leftOutCount == 0 ? "The file lists no hosts."
-                : $"The file has no hosts that can be imported: all {_leftOutCount} were skipped.");
-            foreach (var message in _leftOut) Problem(0, message);
+            AddProblem(0, _skippedCount == 0 ? "The file lists no hosts."
+                : $"The file has no hosts that can be imported: all {_skippedCount} were skipped.");
+            foreach (var message in _skippedMessages) AddProblem(0, message);
         }
 
         return new(_problems.Count > 0 ? [] : [.. _hosts.Values], [.. _problems], [.. _warnings]);
     }
 
-    private void Name(string what, SortedSet<string> keys)
+    private void AddListWarning(string message, SortedSet<string> keys)
     {
-        if (keys.Count > 0) Warn($"{what}: {string.Join(", ", keys.Take(10).Select(HostSelector.Shown))}{(keys.Count > 10 ? ", ..." : "")}.");
+        if (keys.Count > 0)
+            AddWarning($"{message}: {string.Join(", ", keys.Take(10).Select(HostSelector.SanitizeForMessage))}{(keys.Count > 10 ? ", ..." : "")}.");
     }
 
-    private void Connect()
+    private void ResolveJumpsAndCheckAddresses()
     {
         try
         {
-            ListedWays.Resolve(_hosts);
+            JumpChainResolver.ResolveAll(_hosts);
         }
         catch (HostFileException e)
         {
-            Problem(e.Line, e.Message);
+            AddProblem(e.Line, e.Message);
         }
 
         var machines = _hosts.Values.Where(h => h.Address is not (null or "localhost" or "127.0.0.1" or "::1"))
             .GroupBy(h => (h.Address!.ToLowerInvariant(), h.Port ?? 22, h.JumpHost ?? ""));
-        foreach (var same in machines.Where(m => m.Skip(1).Any()).Take(MostMessages))
+        foreach (var duplicates in machines.Where(m => m.Skip(1).Any()).Take(MaxMessages))
         {
-            var names = string.Join(", ", same.Select(h => h.Name).Take(5)) + (same.Skip(5).Any() ? ", ..." : "");
-            Warn($"Multiple hosts share one address: {names}. A step that selects all of them runs on that machine more than once.");
+            var names = string.Join(", ", duplicates.Select(h => h.Name).Take(5)) + (duplicates.Skip(5).Any() ? ", ..." : "");
+            AddWarning($"Multiple hosts share one address: {names}. A step that selects all of them runs on that machine more than once.");
         }
     }
 }

@@ -9,61 +9,61 @@ public static partial class HostFileReader
     /// <param name="bytes">The file contents, in UTF-8 or UTF-16.</param>
     /// <param name="format">The file format, or null to detect it from the content.</param>
     /// <param name="environments">The environment aliases, or null to use the built-in ones.</param>
-    public static HostFile Read(ReadOnlySpan<byte> bytes, HostFileFormat? format, EnvironmentWords? environments = null)
+    public static HostFile Read(ReadOnlySpan<byte> bytes, HostFileFormat? format, EnvironmentAliasMap? environments = null)
     {
-        var found = new HostFileBuilder(environments ?? EnvironmentWords.Common);
+        var builder = new HostFileBuilder(environments ?? EnvironmentAliasMap.Default);
         try
         {
-            var text = FileText.Decode(bytes);
+            var text = HostFileDecoder.Decode(bytes);
             if (string.IsNullOrWhiteSpace(text)) throw new HostFileException(0, "The file is empty.");
-            Read(text, format ?? FormatOf(text), found);
+            ReadHosts(text, format ?? DetectFormat(text), builder);
         }
         catch (HostFileException e)
         {
-            found.Problem(e.Line, e.Message);
+            builder.AddProblem(e.Line, e.Message);
         }
 
-        return found.Build();
+        return builder.Build();
     }
 
-    private static void Read(string text, HostFileFormat format, HostFileBuilder found)
+    private static void ReadHosts(string text, HostFileFormat format, HostFileBuilder builder)
     {
         switch (format)
         {
             case HostFileFormat.Csv:
-                CsvHosts.Read(text, found);
+                CsvHostReader.Read(text, builder);
                 return;
             case HostFileFormat.SshConfig:
-                SshConfig.Read(text, found);
+                SshConfigHostReader.Read(text, builder);
                 return;
         }
 
         var isJson = format == HostFileFormat.Json || IsJson(text);
         var root = isJson ? InventoryDialect.ReadJson(text) : IsYaml(text) ? InventoryDialect.ReadYaml(text) : null;
-        if (root is not null && JsonHosts.ListOf(root) is { } list)
+        if (root is not null && JsonHostReader.FindHostList(root) is { } list)
         {
-            JsonHosts.Read(list, found);
+            JsonHostReader.Read(list, builder);
             return;
         }
 
-        var groups = new AnsibleGroups(found);
-        if (root is null) AnsibleIni.Read(text, groups);
-        else AnsibleTree.Read(root, groups, found);
-        groups.Finish();
+        var groups = new AnsibleInventoryBuilder(builder);
+        if (root is null) AnsibleIniParser.Parse(text, groups);
+        else AnsibleTreeInventoryReader.Read(root, groups, builder);
+        groups.ResolveAndAddHosts();
     }
 
-    private static HostFileFormat FormatOf(string text)
+    private static HostFileFormat DetectFormat(string text)
     {
         if (IsJson(text)) return HostFileFormat.Json;
         // Check for INI sections first, because an Ansible inventory may have a variable named `host`.
-        if (!Section().IsMatch(text) && SshHost().IsMatch(text)) return HostFileFormat.SshConfig;
+        if (!IniSectionRegex().IsMatch(text) && SshHostLineRegex().IsMatch(text)) return HostFileFormat.SshConfig;
         if (IsYaml(text)) return HostFileFormat.Ansible;
-        var first = text.AsSpan().TrimStart();
-        var end = first.IndexOf('\n');
-        if (end >= 0) first = first[..end];
+        var firstLine = text.AsSpan().TrimStart();
+        var end = firstLine.IndexOf('\n');
+        if (end >= 0) firstLine = firstLine[..end];
         // INI host lines and section headers have no such delimiters, except for commas in quoted variable values, so exclude lines with
         // `=`.
-        var isTable = first is not ['[' or '#', ..] && first.IndexOfAny(",;\t|") > 0 && !first.Contains('=');
+        var isTable = firstLine is not ['[' or '#', ..] && firstLine.IndexOfAny(",;\t|") > 0 && !firstLine.Contains('=');
         return isTable ? HostFileFormat.Csv : HostFileFormat.Ansible;
     }
 
@@ -76,16 +76,16 @@ public static partial class HostFileReader
         return start is ['{', ..] || (start is ['[', .. var rest] && rest.TrimStart() is ['{' or ']', ..]);
     }
 
-    private static bool IsYaml(string text) => FirstYaml().IsMatch(text);
+    private static bool IsYaml(string text) => YamlStartRegex().IsMatch(text);
 
-    private const RegexOptions Lines = RegexOptions.Multiline | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking;
+    private const RegexOptions LineRegexOptions = RegexOptions.Multiline | RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking;
 
-    [GeneratedRegex(@"\A(\s*(#.*)?\n)*(---|- |[A-Za-z0-9_-]+:(\s|$))", Lines)]
-    private static partial Regex FirstYaml();
+    [GeneratedRegex(@"\A(\s*(#.*)?\n)*(---|- |[A-Za-z0-9_-]+:(\s|$))", LineRegexOptions)]
+    private static partial Regex YamlStartRegex();
 
-    [GeneratedRegex(@"^[ \t]*\[[^\]\n]+\][ \t]*([#;].*)?$", Lines)]
-    private static partial Regex Section();
+    [GeneratedRegex(@"^[ \t]*\[[^\]\n]+\][ \t]*([#;].*)?$", LineRegexOptions)]
+    private static partial Regex IniSectionRegex();
 
-    [GeneratedRegex(@"^[ \t]*Host[ \t=]+[^,;|\t\n]+$", Lines | RegexOptions.IgnoreCase)]
-    private static partial Regex SshHost();
+    [GeneratedRegex(@"^[ \t]*Host[ \t=]+[^,;|\t\n]+$", LineRegexOptions | RegexOptions.IgnoreCase)]
+    private static partial Regex SshHostLineRegex();
 }

@@ -8,13 +8,13 @@ namespace Cavra.Actors.Importers.Inventories;
 public sealed record HostImportOptions(string Source)
 {
     /// <summary>The maximum length of a source name.</summary>
-    public const int MaxSource = 200;
+    public const int MaxSourceLength = 200;
 
     /// <summary>The default environment for hosts that have none in the file.</summary>
     public TargetEnvironment? Environment { get; init; }
 
     /// <summary>Maps the file's environment names to Cavra environments.</summary>
-    public EnvironmentWords Environments { get; init; } = EnvironmentWords.Common;
+    public EnvironmentAliasMap EnvironmentAliases { get; init; } = EnvironmentAliasMap.Default;
 
     /// <summary>The default user for hosts that have none in the file.</summary>
     public string? User { get; init; }
@@ -45,7 +45,7 @@ public sealed record HostImportPlan
     public ImmutableArray<InventoryHost> Missing { get; init; } = [];
 
     /// <summary>The number of hosts in the file that do not change.</summary>
-    public int Unchanged { get; init; }
+    public int UnchangedCount { get; init; }
 
     /// <summary>The errors that prevent the import. If there are any, the other lists are empty.</summary>
     public ImmutableArray<string> Problems { get; init; } = [];

@@ -15,7 +15,7 @@ internal static class InventoryDialect
         new(new JsonReaderOptions { MaxDepth = MaxDepth, AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip })
         {
             OmitPositions = true,
-            OnDuplicateKey = field => throw new TreeException(TreeError.DuplicateKey, field.Mark, field.Name),
+            OnDuplicateKey = field => throw new TreeReadException(TreeReadError.DuplicateKey, field.Mark, field.Name),
         };
 
     /// <exception cref="HostFileException">The document is empty, is invalid or exceeds a limit.</exception>
@@ -23,11 +23,11 @@ internal static class InventoryDialect
     {
         try
         {
-            return YamlTree.Read(text, YamlOptions) ?? throw new HostFileException(0, "The file lists no hosts.");
+            return YamlTreeReader.Parse(text, YamlOptions) ?? throw new HostFileException(0, "The file lists no hosts.");
         }
-        catch (TreeException error)
+        catch (TreeReadException error)
         {
-            throw new HostFileException(error.Error == TreeError.MultipleDocuments ? 0 : error.Mark.Line, DescribeYamlError(error));
+            throw new HostFileException(error.Error == TreeReadError.MultipleDocuments ? 0 : error.Mark.Line, DescribeYamlError(error));
         }
     }
 
@@ -36,28 +36,29 @@ internal static class InventoryDialect
     {
         try
         {
-            return JsonTree.Read(text, JsonOptions);
+            return JsonTreeReader.Parse(text, JsonOptions);
         }
-        catch (TreeException error)
+        catch (TreeReadException error)
         {
             throw new HostFileException(error.Mark.Line, "Not valid JSON: " + error.Error switch
             {
-                TreeError.UnpairedSurrogate => "a string contains an unpaired surrogate.",
-                TreeError.DuplicateKey => $"Duplicate property '{HostSelector.Shown(error.Detail)}' encountered during deserialization.",
+                TreeReadError.UnpairedSurrogate => "a string contains an unpaired surrogate.",
+                TreeReadError.DuplicateKey =>
+                    $"Duplicate property '{HostSelector.SanitizeForMessage(error.Detail)}' encountered during deserialization.",
                 _ => error.Detail,
             });
         }
     }
 
-    private static string DescribeYamlError(TreeException error) => error.Error switch
+    private static string DescribeYamlError(TreeReadException error) => error.Error switch
     {
-        TreeError.Syntax => error.Detail,
-        TreeError.MultipleDocuments => "Only one YAML document is allowed in a file.",
-        TreeError.TooDeep => $"The YAML is nested deeper than {MaxDepth} levels.",
-        TreeError.TooManyNodes => $"The file has more than {MaxNodes} values after aliases are expanded.",
-        TreeError.NonScalarKey => "A key must be plain text.",
-        TreeError.DuplicateKey => $"Duplicate key '{HostSelector.Shown(error.Detail)}'.",
-        TreeError.UndefinedAlias => $"The alias *{HostSelector.Shown(error.Detail)} refers to an undefined anchor.",
+        TreeReadError.Syntax => error.Detail,
+        TreeReadError.MultipleDocuments => "Only one YAML document is allowed in a file.",
+        TreeReadError.TooDeep => $"The YAML is nested deeper than {MaxDepth} levels.",
+        TreeReadError.TooManyNodes => $"The file has more than {MaxNodes} values after aliases are expanded.",
+        TreeReadError.NonScalarKey => "A key must be plain text.",
+        TreeReadError.DuplicateKey => $"Duplicate key '{HostSelector.SanitizeForMessage(error.Detail)}'.",
+        TreeReadError.UndefinedAlias => $"The alias *{HostSelector.SanitizeForMessage(error.Detail)} refers to an undefined anchor.",
         _ => "Unexpected content.",
     };
 
@@ -67,9 +68,10 @@ internal static class InventoryDialect
         { Tag.Length: > 0 } => new RawList(scalar.Mark, []),
         { IsPlain: false } => scalar,
         // A colon before a non-breaking space is not a separator, so the key and its value were parsed as one scalar.
-        _ when scalar.Text.Contains(":\u00A0", StringComparison.Ordinal) => throw new HostFileException(scalar.Line, YamlProblem.NonBreakingSpace),
+        _ when scalar.Text.Contains(":\u00A0", StringComparison.Ordinal) =>
+            throw new HostFileException(scalar.Line, YamlErrorFormatter.NonBreakingSpaceMessage),
         { Text: "" or "~" or "null" } => scalar with { Scalar = ScalarKind.Null, Text = "" },
-        _ when AnsibleFlag.IsOne(scalar.Text) => scalar with { Scalar = ScalarKind.Boolean },
+        _ when AnsibleBoolean.IsBoolean(scalar.Text) => scalar with { Scalar = ScalarKind.Boolean },
         _ => scalar,
     };
 }

@@ -14,27 +14,27 @@ namespace Cavra.Actors.Policy.Cases;
 public sealed class PolicyCase
 {
     private const string Tenant = "cases";
-    private readonly RawReader _row;
+    private readonly RawMapReader _row;
     private readonly StepCommand _command;
     private readonly ImmutableDictionary<string, InventoryHost> _hosts;
     private readonly Actor _requester;
-    private readonly DateTimeOffset _at;
+    private readonly DateTimeOffset _requestTime;
 
-    internal PolicyCase(RawMap row, DateTimeOffset at)
+    internal PolicyCase(RawMap row, DateTimeOffset requestTime)
     {
-        _row = new RawReader(row);
+        _row = new RawMapReader(row);
         Line = row.Mark.Line;
         _command = row["command"] is RawScalar script
             ? new StepCommand { Argv = [script.Text], Shell = true }
-            : new StepCommand { Argv = _row.Texts("command") };
-        _hosts = _row.List("on").OfType<RawMap>().Select(Host).ToImmutableDictionary(h => h.Name, StringComparer.Ordinal);
-        _at = at;
+            : new StepCommand { Argv = _row.GetStringList("command") };
+        _hosts = _row.GetList("on").OfType<RawMap>().Select(ParseHost).ToImmutableDictionary(h => h.Name, StringComparer.Ordinal);
+        _requestTime = requestTime;
         _requester = new Actor
         {
-            Subject = _row.Map("requester")?.Text("name") ?? "ann",
+            Subject = _row.GetMap("requester")?.GetString("name") ?? "ann",
             Tenant = new TenantId(Tenant),
-            Roles = _row.Map("requester")?.Texts("groups") ?? [],
-            Source = _row.Map("requester")?.Choice<SessionSource>("kind") ?? SessionSource.Person,
+            Roles = _row.GetMap("requester")?.GetStringList("groups") ?? [],
+            Source = _row.GetMap("requester")?.GetEnum<SessionSource>("kind") ?? SessionSource.Person,
         };
     }
 
@@ -45,28 +45,28 @@ public sealed class PolicyCase
     public string Command => _command.ToString();
 
     /// <summary>The expected verdict for each profile column.</summary>
-    public ImmutableArray<string> Verdicts => _row.Texts("verdicts");
+    public ImmutableArray<string> ExpectedVerdicts => _row.GetStringList("verdicts");
 
     /// <summary>The rule that must match whenever the verdict is not <c>allow</c>, or null to accept any rule.</summary>
-    public string? Rule => _row.Text("rule");
+    public string? ExpectedRule => _row.GetString("rule");
 
     /// <summary>The expected quorum whenever approval is required, or null to skip this check.</summary>
-    public string? Approval => _row.Text("approval");
+    public string? ExpectedQuorum => _row.GetString("approval");
 
     /// <summary>Evaluates the test case against the policy in one profile.</summary>
-    public CaseAnswer Judge(EnvironmentProfile profile, PolicyData data)
+    public PolicyCaseResult Evaluate(EnvironmentProfile profile, PolicyData data)
     {
-        var question = Question(profile);
+        var question = BuildPolicyQuestion(profile);
         var decision = PolicyEvaluator.Evaluate(question, data);
         if (!data.HasRequirements)
-            return new CaseAnswer(decision, null);
-        var environment = EnvironmentProfiles.Of(profile).Environment;
+            return new PolicyCaseResult(decision, null);
+        var environment = EnvironmentProfileCatalog.GetRules(profile).Environment;
         var step = new RunbookStep
         {
             Name = "case",
             Command = _command,
-            Become = question.As,
-            Connector = _hosts.IsEmpty ? StepConnectorTable.Default : StepConnectorTable.DefaultWithHosts,
+            Become = question.BecomeUser,
+            Connector = _hosts.IsEmpty ? StepConnectorRegistry.Default : StepConnectorRegistry.DefaultWithHosts,
             Hosts = [.. _hosts.Keys.Order(StringComparer.Ordinal)],
             BlastRadius = question.BlastRadius,
             Destructive = question.Destructive,
@@ -80,28 +80,29 @@ public sealed class PolicyCase
             Policy = data,
             Hosts = _hosts.ToImmutableDictionary(h => h.Key, h => h.Value with { Environment = environment }, StringComparer.Ordinal),
         };
-        var found = PlanCompiler.Compile(request).Plan is { } plan
-            ? RequirementJudge.Judge(data, plan, ChangeRequest.Of(_requester, _row.Text("ticket") ?? "CASE-1", _at, request, plan))
+        var findings = PlanCompiler.Compile(request).Plan is { } plan
+            ? PlanRequirementChecker.EvaluatePlan(
+                data, plan, ChangeRequest.ForNewSession(_requester, _row.GetString("ticket") ?? "CASE-1", _requestTime, request, plan))
             : null;
-        var quorum = found is null ? null : PlanCompiler.Compile(request with { Requirements = found }).Plan?.Steps[0].Quorum;
-        return new CaseAnswer(found?.With(decision, 1) ?? decision, quorum);
+        var quorum = findings is null ? null : PlanCompiler.Compile(request with { Requirements = findings }).Plan?.Steps[0].Quorum;
+        return new PolicyCaseResult(findings?.ApplyToDecision(decision, 1) ?? decision, quorum);
     }
 
-    private PolicyQuestion Question(EnvironmentProfile profile) => new()
+    private PolicyQuestion BuildPolicyQuestion(EnvironmentProfile profile) => new()
     {
         Profile = profile,
         Command = _command,
-        BlastRadius = _row.Choice<BlastRadius>("blast_radius") ?? BlastRadius.Low,
-        Destructive = _row.Bool("destructive"),
-        IsOnHosts = _row.Bool("hosts") || !_hosts.IsEmpty,
-        As = _row.Text("as"),
-        WithoutWayBack = _row.Bool("irreversible") && EnvironmentProfiles.Of(profile).RollbackMandatory,
-        Network = _row.Texts("network"),
+        BlastRadius = _row.GetEnum<BlastRadius>("blast_radius") ?? BlastRadius.Low,
+        Destructive = _row.GetBoolean("destructive"),
+        IsOnHosts = _row.GetBoolean("hosts") || !_hosts.IsEmpty,
+        BecomeUser = _row.GetString("as"),
+        LacksMandatoryRollback = _row.GetBoolean("irreversible") && EnvironmentProfileCatalog.GetRules(profile).RollbackMandatory,
+        Network = _row.GetStringList("network"),
     };
 
-    private static InventoryHost Host(RawMap map) => new()
+    private static InventoryHost ParseHost(RawMap map) => new()
     {
-        Name = new RawReader(map).Text("name") ?? "",
+        Name = new RawMapReader(map).GetString("name") ?? "",
         Address = "host",
         User = "case",
         KeyCredential = "case",
@@ -114,19 +115,19 @@ public sealed class PolicyCase
 
 /// <summary>The result of evaluating a policy test case in one profile.</summary>
 /// <param name="Quorum">The required approvers, or null if no requirement demands approval.</param>
-public sealed record CaseAnswer(PolicyDecision Decision, string? Quorum)
+public sealed record PolicyCaseResult(PolicyDecision Decision, string? Quorum)
 {
     /// <summary>Describes how this result differs from what the test case expects. Returns null if the result matches.</summary>
-    public string? Mismatch(PolicyCase expected, string verdict)
+    public string? DescribeMismatch(PolicyCase expected, string expectedVerdict)
     {
-        if (Verdict != verdict)
-            return $"expected {verdict}, got {Verdict}: {Decision.Reason}";
+        if (Verdict != expectedVerdict)
+            return $"expected {expectedVerdict}, got {Verdict}: {Decision.Reason}";
         if (Verdict is "allow")
             return null;
-        if (expected.Rule is { } rule && Decision.Rules.All(r => r.Id != rule))
+        if (expected.ExpectedRule is { } rule && Decision.Rules.All(r => r.Id != rule))
             return $"expected rule {rule}, but the matching rules are {string.Join(", ", Decision.Rules.Select(r => r.Id))}";
-        return Verdict == "deny" || expected.Approval is not { } people || people == Quorum ? null
-            : $"expected approval by {people}, got {Quorum ?? "no approval requirement"}";
+        return Verdict == "deny" || expected.ExpectedQuorum is not { } expectedQuorum || expectedQuorum == Quorum ? null
+            : $"expected approval by {expectedQuorum}, got {Quorum ?? "no approval requirement"}";
     }
 
     /// <summary>The verdict as it is written in test case files.</summary>

@@ -10,5 +10,5 @@ public sealed record EmergencyGrant(RuleHit Rule)
     public ImmutableHashSet<int> ExcludedSteps { get; init; } = [];
 
     /// <summary>Whether a step may run without approval.</summary>
-    public bool Covers(int step) => !ExcludedSteps.Contains(step);
+    public bool CoversStep(int step) => !ExcludedSteps.Contains(step);
 }

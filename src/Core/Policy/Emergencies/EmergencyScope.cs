@@ -7,22 +7,22 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Policy.Emergencies;
 
 /// <summary>Decides which steps of a plan the condition of one emergency rule covers.</summary>
-internal sealed class EmergencyScope(Emergency rule, PolicyData data, SessionPlan plan, ChangeRequest change, EvaluationBudget budget)
+internal sealed class EmergencyScope(EmergencyRule rule, PolicyData data, SessionPlan plan, ChangeRequest change, EvaluationBudget budget)
 {
-    private readonly ChangeFacts _facts = new(plan, change, rule.When.Labels.ToHashSet(StringComparer.Ordinal));
-    private readonly Dictionary<string, object?> _now = ChangeFacts.Time(change.At, TimeZoneInfo.Utc);
+    private readonly ChangeFactsBuilder _facts = new(plan, change, rule.When.Labels.ToHashSet(StringComparer.Ordinal));
+    private readonly Dictionary<string, object?> _now = ChangeFactsBuilder.BuildTimeFacts(change.At, TimeZoneInfo.Utc);
 
     /// <summary>Returns whether the rule's condition is true for a step. Returns false if the condition cannot be evaluated.</summary>
-    public bool Covers(PlannedStep step, bool changes)
+    public bool CoversStep(PlannedStep step, bool isMutating)
     {
-        var isOnHosts = IsOnHosts(step, changes);
-        return _facts.ListViews(step, reads: !changes && RequirementJudge.OnlyReads(data, plan, step)).TrueForAll(facts =>
+        var isOnHosts = ActsOnItsHosts(step, isMutating);
+        return _facts.BuildStepViews(step, isReadOnly: !isMutating && PlanRequirementChecker.IsReadOnlyStep(data, plan, step)).TrueForAll(facts =>
         {
             facts["now"] = _now;
             // Otherwise `hosts.all(...)` would hold for every step without hosts.
             if (!isOnHosts)
-                ChangeFacts.HideHosts(facts);
-            return rule.When.Holds(facts, budget, out var problem) && problem is null;
+                ChangeFactsBuilder.HideHosts(facts);
+            return rule.When.IsMet(facts, budget, out var problem) && problem is null;
         });
     }
 
@@ -30,14 +30,16 @@ internal sealed class EmergencyScope(Emergency rule, PolicyData data, SessionPla
     /// Returns whether a step acts on its hosts. A step in a host group without direct hosts counts only if it connects to nothing else.
     /// Otherwise, wrapping a statement for another team's database in a group would bring it under the rule.
     /// </summary>
-    public bool IsOnHosts(PlannedStep step, bool changes)
+    public bool ActsOnItsHosts(PlannedStep step, bool isMutating)
     {
         if (!step.Hosts.IsDefaultOrEmpty)
             return true;
-        var addresses = AffectedHosts.ListForStep(plan, step).SelectMany(name => new[] { name, change.Inventory.GetValueOrDefault(name)?.Address })
+        var addresses = AffectedHostResolver.ListForStep(plan, step)
+            .SelectMany(name => new[] { name, change.Inventory.GetValueOrDefault(name)?.Address })
             .ToHashSet(StringComparer.OrdinalIgnoreCase);
-        return addresses.Count > 0 && (step.Network.IsDefaultOrEmpty ? !changes : step.Network.All(entry => addresses.Contains(GetHost(entry))));
+        return addresses.Count > 0
+            && (step.Network.IsDefaultOrEmpty ? !isMutating : step.Network.All(entry => addresses.Contains(ParseHostName(entry))));
     }
 
-    private static string GetHost(string entry) => (entry.LastIndexOf(':') is var port and > 0 ? entry[..port] : entry).Trim('[', ']');
+    private static string ParseHostName(string entry) => (entry.LastIndexOf(':') is var port and > 0 ? entry[..port] : entry).Trim('[', ']');
 }

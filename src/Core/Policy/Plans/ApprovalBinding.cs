@@ -13,7 +13,7 @@ public static class ApprovalBinding
     /// Computes a command's <c>approval_token</c>: <c>appr-</c> followed by a digest. The worker recomputes the digest from the step that
     /// it is about to run.
     /// </summary>
-    public static string Token(
+    public static string ComputeToken(
         TenantId tenant,
         SessionId session,
         WorkerId worker,
@@ -24,7 +24,7 @@ public static class ApprovalBinding
     )
     {
         using var digest = new DigestWriter("cavra.approval-token.v2");
-        digest.Text(tenant.Value).Number(session.Value).Text(worker.Value).Number(stepNumber).Number(attempt);
-        return "appr-" + digest.Text(stepDigest).Text(policyRevision).Finish();
+        digest.WriteString(tenant.Value).WriteNumber(session.Value).WriteString(worker.Value).WriteNumber(stepNumber).WriteNumber(attempt);
+        return "appr-" + digest.WriteString(stepDigest).WriteString(policyRevision).ComputeDigest();
     }
 }

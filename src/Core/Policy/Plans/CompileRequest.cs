@@ -24,7 +24,7 @@ public sealed record CompileRequest
     /// <summary>The stored version of the runbook.</summary>
     public required int Version { get; init; }
 
-    /// <summary>The digest of the runbook version. See <see cref="RunbookCanonical.Digest"/>.</summary>
+    /// <summary>The digest of the runbook version. See <see cref="CanonicalRunbookSerializer.ComputeDigest"/>.</summary>
     public required string RunbookDigest { get; init; }
 
     /// <summary>The repository that the runbook was synced from, or null if a user saved it directly.</summary>
@@ -39,7 +39,7 @@ public sealed record CompileRequest
     public bool ApproveOnce { get; init; }
 
     /// <summary>Whether to omit steps that are mutating or that prompt a user.</summary>
-    public bool OnlyReads { get; init; }
+    public bool IsReadOnly { get; init; }
 
     /// <summary>The input values by name, each as JSON text.</summary>
     public ImmutableSortedDictionary<string, string> InputsJson { get; init; } = ImmutableSortedDictionary<string, string>.Empty;
@@ -56,10 +56,10 @@ public sealed record CompileRequest
     public IReadOnlyDictionary<string, InventoryHost> Hosts { get; init; } = ImmutableDictionary<string, InventoryHost>.Empty;
 
     /// <summary>The sizes of the stored files that the inputs refer to, by digest.</summary>
-    public IReadOnlyDictionary<string, long> Files { get; init; } = ImmutableDictionary<string, long>.Empty;
+    public IReadOnlyDictionary<string, long> FileSizes { get; init; } = ImmutableDictionary<string, long>.Empty;
 
     /// <summary>The external policy engine's decisions on the plan as compiled without them, or null if no engine is configured.</summary>
-    public SecondOpinions? Opinions { get; init; }
+    public ExternalPolicyDecisions? ExternalDecisions { get; init; }
 
     /// <summary>
     /// The result of evaluating the organization's requirements against the plan as compiled without them, or null if none apply.
@@ -70,19 +70,19 @@ public sealed record CompileRequest
     public EmergencyGrant? Emergency { get; init; }
 
     /// <summary>The combined revision of the built-in policy and the external policy engine, if any.</summary>
-    internal string PolicyRevision => Opinions is null ? Policy.Revision : Policy.Revision + "+" + Opinions.Revision;
+    internal string PolicyRevision => ExternalDecisions is null ? Policy.Revision : Policy.Revision + "+" + ExternalDecisions.Revision;
 
     /// <summary>
     /// Computes a key for caching the compiled plan. Callers must invalidate entries when <see cref="Credentials"/> or <see cref="Hosts"/>
-    /// change, and must not cache plans compiled with <see cref="Opinions"/>.
+    /// change, and must not cache plans compiled with <see cref="ExternalDecisions"/>.
     /// </summary>
-    public string CacheKey()
+    public string ComputeCacheKey()
     {
         using var digest = new DigestWriter("cavra.compile.v1");
-        digest.Text(Runbook.RunbookId).Number(Version).Text(RunbookDigest).Flag(Origin is { Signed: true });
-        digest.Number((int)Profile).Number((int?)Mode).Flag(ApproveOnce).Flag(OnlyReads).Text(PolicyRevision);
-        digest.List(InputsJson, i => digest.Text(i.Key).Text(i.Value));
-        return digest.Text(Requirements?.Key).Finish();
+        digest.WriteString(Runbook.RunbookId).WriteNumber(Version).WriteString(RunbookDigest).WriteBoolean(Origin is { Signed: true });
+        digest.WriteNumber((int)Profile).WriteNumber((int?)Mode).WriteBoolean(ApproveOnce).WriteBoolean(IsReadOnly).WriteString(PolicyRevision);
+        digest.WriteList(InputsJson, i => digest.WriteString(i.Key).WriteString(i.Value));
+        return digest.WriteString(Requirements?.CacheKey).ComputeDigest();
     }
 }
 

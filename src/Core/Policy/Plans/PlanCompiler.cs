@@ -15,50 +15,50 @@ namespace Cavra.Actors.Policy.Plans;
 /// <summary>
 /// Compiles a runbook into a session plan: numbers the steps across phases, substitutes inputs, evaluates policy for each step, and
 /// computes gates and digests. Compilation is pure, so sessions that start from the same request can share the result. Checks that depend
-/// on users are in <see cref="PlanAudience"/>.
+/// on users are in <see cref="PlanApproverResolver"/>.
 /// </summary>
 public static class PlanCompiler
 {
     /// <summary>Compiles the plan. Problems are ordered by priority, and the first one supplies the response's error code.</summary>
     public static CompiledPlan Compile(CompileRequest request)
     {
-        var profile = EnvironmentProfiles.Of(request.Profile);
-        request = request with { Runbook = request.Runbook.In(profile.Environment) };
+        var profile = EnvironmentProfileCatalog.GetRules(request.Profile);
+        request = request with { Runbook = request.Runbook.ForEnvironment(profile.Environment) };
         var problems = new List<Refusal>();
         if (!request.Runbook.Environments.Contains(profile.Environment))
-            problems.Add(PlanProblems.EnvironmentNotAllowed(request.Runbook, profile));
-        var mode = request.Mode ?? ValidationModes.Default(request.Runbook, profile.Environment);
-        if (ValidationModes.Problem(mode, request.Runbook, profile.Environment) is { } refused)
-            problems.Add(Refusal.Of(ApiError.ValidationModeNotAllowed, refused));
-        var inputs = InputValues.Check(request.Runbook.Inputs, request.InputsJson, request.Files, request.Runbook.Arguments);
-        if (!inputs.Valid)
-            return new CompiledPlan(null, [.. problems, PlanProblems.InputsInvalid(inputs.Problems)]);
+            problems.Add(PlanValidator.CreateEnvironmentRefusal(request.Runbook, profile));
+        var mode = request.Mode ?? ValidationModeRules.GetDefaultMode(request.Runbook, profile.Environment);
+        if (ValidationModeRules.ValidateMode(mode, request.Runbook, profile.Environment) is { } modeProblem)
+            problems.Add(Refusal.Create(ApiError.ValidationModeNotAllowed, modeProblem));
+        var inputs = InputValueValidator.ValidateInputs(request.Runbook.Inputs, request.InputsJson, request.FileSizes, request.Runbook.Arguments);
+        if (!inputs.IsValid)
+            return new CompiledPlan(null, [.. problems, PlanValidator.CreateInvalidInputsRefusal(inputs.Problems)]);
 
-        var waves = new WavePlanner(request.Hosts, profile.Environment, inputs.Values);
-        request = request with { Runbook = StepPreview.Expand(waves.Expand(request.Runbook)) };
+        var wavePlanner = new WavePlanner(request.Hosts, profile.Environment, inputs.Values);
+        request = request with { Runbook = StepPreview.InsertPreviewSteps(wavePlanner.ExpandRollingUpdates(request.Runbook)) };
         var planner = new StepPlanner(request, inputs);
-        var steps = request.Runbook.Numbered().Select((s, i) => (Planned: planner.Plan(i + 1, s.Phase, s.Step), s.Step)).ToList();
-        steps = [.. RepeatedSteps.Mark(steps.Select(s => (planner.Decide(s.Planned, s.Step), s.Step)))];
-        foreach (var (number, problem) in HostData.Problems([.. steps.Select(s => s.Planned)]))
+        var steps = request.Runbook.EnumerateAllSteps().Select((s, i) => (Planned: planner.PlanStep(i + 1, s.Phase, s.Step), s.Step)).ToList();
+        steps = [.. RepeatedStepMerger.MarkRepeatedSteps(steps.Select(s => (planner.ApplyPolicyDecision(s.Planned, s.Step), s.Step)))];
+        foreach (var (number, problem) in PerHostOutputResolver.ValidateHostCoverage([.. steps.Select(s => s.Planned)]))
             planner.HostProblems.TryAdd(number, problem);
-        foreach (var (key, problem) in waves.Problems)
+        foreach (var (key, problem) in wavePlanner.Problems)
             planner.HostProblems[steps.FindIndex(s => s.Step.Wave?.Key == key) + 1] = problem;
-        if (PlanProblems.HostsInvalid(planner.HostProblems) is { } hosts)
-            problems.Add(hosts);
-        problems.AddRange(planner.ConditionProblems.Select(p => Refusal.Of(
-            p.Value == EvaluationBudget.Problem ? ApiError.ConditionTooCostly : ApiError.ConditionInvalid,
+        if (PlanValidator.CreateInvalidHostsRefusal(planner.HostProblems) is { } hostsRefusal)
+            problems.Add(hostsRefusal);
+        problems.AddRange(planner.ConditionProblems.Select(p => Refusal.Create(
+            p.Value == EvaluationBudget.ExceededMessage ? ApiError.ConditionTooCostly : ApiError.ConditionInvalid,
             $"The condition of step {p.Key} cannot be evaluated: {p.Value}")));
-        if (request.Requirements?.Refusal is { } tooCostly)
-            problems.Add(tooCostly);
-        problems.AddRange(PlanProblems.Of(request, [.. steps.Where(s => s.Planned.Omitted is null)], planner.ValueProblems, profile));
+        if (request.Requirements?.Refusal is { } budgetRefusal)
+            problems.Add(budgetRefusal);
+        problems.AddRange(PlanValidator.ValidateSteps(request, [.. steps.Where(s => s.Planned.Omitted is null)], planner.ValueProblems, profile));
         if (planner.HasTooManyQuorums)
-            problems.Add(Refusal.Of(ApiError.QuorumUnsatisfiable,
+            problems.Add(Refusal.Create(ApiError.QuorumUnsatisfiable,
                 "The approval requirements that apply to a step are too complex to combine into one approval rule."));
-        var plan = Assemble(request, profile, mode, steps, problems);
-        return new CompiledPlan(plan, [.. problems]) { Hosts = PlanFacts.Hosts(plan, request.Hosts) };
+        var plan = AssemblePlan(request, profile, mode, steps, problems);
+        return new CompiledPlan(plan, [.. problems]) { Hosts = SessionFactsBuilder.GroupHostsByLabels(plan, request.Hosts) };
     }
 
-    private static SessionPlan Assemble(
+    private static SessionPlan AssemblePlan(
         CompileRequest request,
         ProfileRules profile,
         ValidationMode mode,
@@ -70,16 +70,17 @@ public static class PlanCompiler
         for (var i = 0; i < steps.Count; i++)
         {
             var step = steps[i].Planned;
-            steps[i] = (step with { Digest = StepDigest.Of(step, origin), RollbackDigest = StepDigest.OfRollback(step, origin) }, steps[i].Step);
+            steps[i] = (step with { Digest = StepDigest.ComputeForStep(step, origin), RollbackDigest = StepDigest.ComputeForRollback(step, origin) },
+                steps[i].Step);
         }
 
         var gatePlanner = new GatePlanner(
             [.. steps.Where(s => s.Planned is { Omitted: null, Ask: null })], steps.Count,
-            new AutoApproval(request.Profile, request.Policy), request.Mode is not null, request.Emergency);
-        var gates = request.ApproveOnce ? gatePlanner.PlanOnce() : gatePlanner.Plan(mode);
-        if (gatePlanner.TooManyQuorums)
+            new AutoApprovalEvaluator(request.Profile, request.Policy), request.Mode is not null, request.Emergency);
+        var gates = request.ApproveOnce ? gatePlanner.PlanSingleApproval() : gatePlanner.PlanGates(mode);
+        if (gatePlanner.HasTooManyQuorums)
             problems.Add(
-                Refusal.Of(ApiError.QuorumUnsatisfiable,
+                Refusal.Create(ApiError.QuorumUnsatisfiable,
                     "The approval rules of these steps are too complex to combine into one approval request. Use the per_step approval mode.")
             );
         var plan = new SessionPlan
@@ -93,51 +94,54 @@ public static class PlanCompiler
             Environment = profile.Environment,
             ValidationMode = mode,
             SandboxProfile = profile.Name,
-            Requirements = Requirements(request, profile.Environment, steps),
-            Steps = [.. steps.Select(s => WithGates(s.Planned, gates))],
+            Requirements = BuildWorkerRequirements(request, profile.Environment, steps),
+            Steps = [.. steps.Select(s => ApplyGatesToDecision(s.Planned, gates))],
             Gates = gates,
             PolicyRevision = request.PolicyRevision,
             Origin = request.Origin,
-            Rounds = Rounds(steps),
+            Rounds = BuildHostRounds(steps),
             PointOfNoReturn = steps.Find(s => s.Planned is { Irreversible: true, Omitted: null }).Planned?.Number,
         };
-        return plan with { Digest = PlanDigest(plan) };
+        return plan with { Digest = ComputePlanDigest(plan) };
     }
 
-    private static ImmutableArray<HostRound> Rounds(List<(PlannedStep Planned, RunbookStep Step)> steps)
+    private static ImmutableArray<HostRound> BuildHostRounds(List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
         var rounds = steps.Where(s => s.Step.Wave is not null).GroupBy(s => (s.Step.Wave!.Key, s.Step.Wave.Round)).Select(round =>
         {
-            var hosts = round.SelectMany(s => s.Step.Wave!.For).Distinct(StringComparer.Ordinal);
+            var hosts = round.SelectMany(s => s.Step.Wave!.TargetHosts).Distinct(StringComparer.Ordinal);
             return new HostRound(round.Key.Key, round.First().Planned.Number, round.Last().Planned.Number, [.. hosts]);
         }).ToList();
         return rounds.Count == 0 ? default : [.. rounds];
     }
 
     /// <summary>Combines the runbook's worker requirements with the capabilities that its connectors and credentials require.</summary>
-    private static WorkerRequirements Requirements(
+    private static WorkerRequirements BuildWorkerRequirements(
         CompileRequest request, TargetEnvironment environment, List<(PlannedStep Planned, RunbookStep Step)> steps)
     {
-        var needs = request.Runbook.WorkerRequirements;
-        var bound = steps.SelectMany(s => s.Planned.Credentials)
+        var declared = request.Runbook.WorkerRequirements;
+        var forCredentials = steps.SelectMany(s => s.Planned.Credentials)
             .Select(c => request.Credentials?.GetValueOrDefault(c.Id)?.Environments.GetValueOrDefault(environment)).OfType<string>();
-        var connectors = steps.SelectMany(s => StepConnectorTable.Of(s.Planned).Capabilities(s.Planned).Concat(PlannedFields.Needs(s.Step)));
+        var forConnectors = steps.SelectMany(s =>
+            StepConnectorRegistry.GetForStep(s.Planned).GetRequiredCapabilities(s.Planned).Concat(PlannedStepFields.GetRequiredCapabilities(s.Step)));
         // Require a capability for each newer feature, because older workers would compute a different digest.
-        string[] files = steps.Exists(s =>
+        string[] forFiles = steps.Exists(s =>
             !s.Planned.Files.IsDefaultOrEmpty || s.Planned is { Hosts.IsDefaultOrEmpty: false, Outputs.IsDefaultOrEmpty: false }
         )
             ? [InputFile.Capability]
             : [];
-        string[] arguments = steps.Exists(s => s.Planned.Template is { Arguments.IsDefault: false }) ? [StepTemplate.ArgumentsCapability] : [];
-        string[] own = steps.Exists(s => s.Planned is { Template.Rollback: { } undo, StepId: { } id } && StepTemplates.OwnNeeds(id, undo).Any())
+        string[] forArguments = steps.Exists(s => s.Planned.Template is { Arguments.IsDefault: false }) ? [StepTemplate.ArgumentsCapability] : [];
+        string[] forOwnOutputs = steps.Exists(s => s.Planned is { Template.Rollback: { } rollback, StepId: { } id }
+            && StepOutputSubstitution.GetOwnOutputReferences(id, rollback).Any())
             ? [StepTemplate.OwnOutputsCapability]
             : [];
-        string[] length = steps.Count > SessionPlan.LongFrom ? [SessionPlan.LongCapability] : [];
-        return needs with
+        string[] forLongPlan = steps.Count > SessionPlan.LongPlanThreshold ? [SessionPlan.LongPlanCapability] : [];
+        return declared with
         {
             Capabilities =
             [
-                .. needs.Capabilities.Concat(bound).Concat(connectors).Concat(files).Concat(arguments).Concat(own).Concat(length)
+                .. declared.Capabilities.Concat(forCredentials).Concat(forConnectors).Concat(forFiles).Concat(forArguments).Concat(forOwnOutputs)
+                    .Concat(forLongPlan)
                     .Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal),
             ],
         };
@@ -147,20 +151,20 @@ public static class PlanCompiler
     /// Merges the covering gates into the step's decision. A manual gate changes the verdict to <c>require_approval</c> and puts the gate's
     /// reason first.
     /// </summary>
-    private static PlannedStep WithGates(PlannedStep step, ImmutableArray<PlannedGate> gates)
+    private static PlannedStep ApplyGatesToDecision(PlannedStep step, ImmutableArray<PlannedGate> gates)
     {
         var covering = gates.Where(g => g.StepNumbers.Contains(step.Number)).ToList();
-        var human = covering.FindLast(g => !g.Automatic);
-        var policy = human?.Quorum ?? (covering.Count > 0 ? "automatic" : "none");
+        var manualGate = covering.FindLast(g => !g.Automatic);
+        var policy = manualGate?.Quorum ?? (covering.Count > 0 ? "automatic" : "none");
         var decision = step.Decision;
-        if (human is not null && decision.Verdict == Verdict.Allow)
+        if (manualGate is not null && decision.Verdict == Verdict.Allow)
             decision = decision with
             {
                 Verdict = Verdict.RequireApproval,
-                Reason = human.Rules[0].Reason,
-                Rules = [.. human.Rules, .. decision.Rules],
+                Reason = manualGate.Rules[0].Reason,
+                Rules = [.. manualGate.Rules, .. decision.Rules],
             };
-        else if (human is null && covering.Count > 0 && decision.Verdict == Verdict.Allow)
+        else if (manualGate is null && covering.Count > 0 && decision.Verdict == Verdict.Allow)
             decision = decision with
             {
                 Reason = covering[0].Rules[0].Reason,
@@ -169,6 +173,6 @@ public static class PlanCompiler
         return step with { Decision = decision, ApprovalPolicy = policy };
     }
 
-    private static string PlanDigest(SessionPlan plan) =>
+    private static string ComputePlanDigest(SessionPlan plan) =>
         Convert.ToHexStringLower(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(plan, WireJson.Options)));
 }

@@ -36,7 +36,7 @@ public sealed record ChangeRequest
     public bool HasOrigin { get; init; }
 
     /// <summary>The labels of each host, by host name.</summary>
-    public required ImmutableDictionary<string, ImmutableSortedDictionary<string, string>> Labels { get; init; }
+    public required ImmutableDictionary<string, ImmutableSortedDictionary<string, string>> HostLabels { get; init; }
 
     /// <summary>The current inventory, or empty if it was not loaded.</summary>
     public IReadOnlyDictionary<string, InventoryHost> Inventory { get; init; } = ImmutableDictionary<string, InventoryHost>.Empty;
@@ -45,13 +45,13 @@ public sealed record ChangeRequest
     public string? BreakGlass { get; init; }
 
     /// <summary>The result of looking up the ticket's change record, or null if it was not looked up.</summary>
-    public ChangeAnswer? Record { get; init; }
+    public ChangeRecordLookupResult? Record { get; init; }
 
     /// <summary>The current on-call engineers, which are named in approval reasons. Empty for past runs.</summary>
     public ImmutableArray<OnCallNow> OnCall { get; init; } = [];
 
     /// <summary>Creates the context for a change that is being requested now.</summary>
-    public static ChangeRequest Of(Actor actor, string ticket, DateTimeOffset now, CompileRequest request, SessionPlan plan) => new()
+    public static ChangeRequest ForNewSession(Actor actor, string ticket, DateTimeOffset now, CompileRequest request, SessionPlan plan) => new()
     {
         Requester = actor.Subject,
         Person = actor.Person,
@@ -61,20 +61,21 @@ public sealed record ChangeRequest
         At = now,
         RunbookOwner = request.Runbook.Owner ?? "",
         HasOrigin = true,
-        Labels = AffectedHosts.ListForRun(plan).ToImmutableDictionary(name => name, name => request.Hosts[name].Labels, StringComparer.Ordinal),
+        HostLabels = AffectedHostResolver.ListForSession(plan)
+            .ToImmutableDictionary(name => name, name => request.Hosts[name].Labels, StringComparer.Ordinal),
         Inventory = request.Hosts,
     };
 
     /// <summary>Creates the context for an existing session from its recorded facts.</summary>
-    public static ChangeRequest Of(RunFacts facts, string requester, string? owner, string ticket, DateTimeOffset at) => new()
+    public static ChangeRequest FromRecordedFacts(RunFacts facts, string requester, string? owner, string ticket, DateTimeOffset time) => new()
     {
         Requester = requester,
         Person = owner ?? requester,
         Kind = facts.Requester,
         Groups = facts.Groups,
         TicketId = ticket,
-        At = at,
-        Labels = facts.Hosts.IsDefault ? ImmutableDictionary<string, ImmutableSortedDictionary<string, string>>.Empty
+        At = time,
+        HostLabels = facts.Hosts.IsDefault ? ImmutableDictionary<string, ImmutableSortedDictionary<string, string>>.Empty
             : facts.Hosts.SelectMany(h => h.Names, (h, name) => (Name: name, h.Labels))
                 .ToImmutableDictionary(h => h.Name, h => h.Labels, StringComparer.Ordinal),
     };

@@ -5,7 +5,7 @@ using Cavra.Actors.Runbooks.Schema;
 namespace Cavra.Actors.Policy.Requirements;
 
 /// <summary>
-/// A requirement's condition. It uses the same expression language as a step's <c>when</c>, over the facts in <see cref="ChangeFacts"/>.
+/// A requirement's condition. It uses the same expression language as a step's <c>when</c>, over the facts in <see cref="ChangeFactsBuilder"/>.
 /// </summary>
 internal sealed partial class RequirementCondition
 {
@@ -14,14 +14,14 @@ internal sealed partial class RequirementCondition
     private RequirementCondition(CelExpression expression, string text)
     {
         (_expression, Text) = (expression, text);
-        var names = Names(expression).ToList();
+        var names = ListFactReferences(expression).ToList();
         Facts = [.. names.Select(n => (n.Name, n.Member)).Distinct()];
-        ReadsSteps = names.Exists(n => n.Name is "hosts" or "step");
-        ReadsChange = names.Exists(n => n.Name == "change");
-        ReadsTime = names.Exists(n => n.Name == "now");
+        DependsOnStep = names.Exists(n => n.Name is "hosts" or "step");
+        DependsOnChangeRecord = names.Exists(n => n.Name == "change");
+        DependsOnTime = names.Exists(n => n.Name == "now");
         // `has(h.team)` tests whether a label exists, so missing labels must not be filled with defaults.
         TestsPresence = expression.Tokens.Any(t => t.Text == "has");
-        Labels = TestsPresence ? [] : [.. Members(expression).Distinct(StringComparer.Ordinal)];
+        Labels = TestsPresence ? [] : [.. ListMemberNames(expression).Distinct(StringComparer.Ordinal)];
     }
 
     /// <summary>The condition as written in the policy file.</summary>
@@ -31,13 +31,13 @@ internal sealed partial class RequirementCondition
     public ImmutableArray<(string Name, string? Member)> Facts { get; }
 
     /// <summary>Whether the result can differ between the steps of a run.</summary>
-    public bool ReadsSteps { get; }
+    public bool DependsOnStep { get; }
 
     /// <summary>Whether the condition reads the ticket's change record.</summary>
-    public bool ReadsChange { get; }
+    public bool DependsOnChangeRecord { get; }
 
     /// <summary>Whether the condition reads the current time.</summary>
-    public bool ReadsTime { get; }
+    public bool DependsOnTime { get; }
 
     /// <summary>Whether the condition uses <c>has</c> and therefore handles missing facts itself.</summary>
     public bool TestsPresence { get; }
@@ -50,19 +50,19 @@ internal sealed partial class RequirementCondition
     {
         if (CelExpression.Parse(text, out problem, out column) is not { } expression)
             return null;
-        foreach (var (name, member, at) in Names(expression))
+        foreach (var (name, member, offset) in ListFactReferences(expression))
         {
             (string Word, IEnumerable<string> Known)? unknown =
-                !ChangeFacts.Names.TryGetValue(name, out var members) ? (name, ChangeFacts.Names.Keys)
+                !ChangeFactsBuilder.MembersByFact.TryGetValue(name, out var members) ? (name, ChangeFactsBuilder.MembersByFact.Keys)
                 : member is not null && members.Length > 0 && !members.Contains(member) ? (member, members)
                 : null;
             if (unknown is not { } missing)
                 continue;
-            var known = missing.Known.Order(StringComparer.Ordinal).ToList();
-            var near = NearMiss.Find(missing.Word, known);
-            column = at + 1 + (missing.Word == member ? name.Length + 1 : 0);
+            var knownNames = missing.Known.Order(StringComparer.Ordinal).ToList();
+            var suggestion = SpellingSuggester.FindClosestMatch(missing.Word, knownNames);
+            column = offset + 1 + (missing.Word == member ? name.Length + 1 : 0);
             problem = $"{missing.Word} is not a known field{(missing.Word == member ? $" ({name})" : "")}. "
-                + (near is null ? $"Available fields: {string.Join(", ", known)}." : $"Did you mean {near}?");
+                + (suggestion is null ? $"Available fields: {string.Join(", ", knownNames)}." : $"Did you mean {suggestion}?");
             return null;
         }
 
@@ -70,32 +70,32 @@ internal sealed partial class RequirementCondition
     }
 
     /// <summary>Evaluates the condition. Returns true if it cannot be evaluated, so that a missing fact never relaxes a decision.</summary>
-    public bool Holds(Dictionary<string, object?> facts, EvaluationBudget budget, out string? problem)
+    public bool IsMet(Dictionary<string, object?> facts, EvaluationBudget budget, out string? problem)
     {
-        if (_expression.Holds(facts, budget, out problem) is not { } holds)
+        if (_expression.Evaluate(facts, budget, out problem) is not { } result)
             return true;
-        if (!ReadsChange || TestsPresence || facts["change"] is not Dictionary<string, object?> { Count: 0 })
-            return holds;
+        if (!DependsOnChangeRecord || TestsPresence || facts["change"] is not Dictionary<string, object?> { Count: 0 })
+            return result;
         // `exists` treats some errors as false. A result without the change record counts only if no record could alter it.
-        foreach (var record in ChangeFacts.PossibleRecords)
+        foreach (var record in ChangeFactsBuilder.PossibleRecords)
         {
-            if (_expression.Holds(new(facts, StringComparer.Ordinal) { ["change"] = record }, budget, out problem) == holds)
+            if (_expression.Evaluate(new(facts, StringComparer.Ordinal) { ["change"] = record }, budget, out problem) == result)
                 continue;
             problem ??= "the change record is unavailable";
             return true;
         }
 
-        return holds;
+        return result;
     }
 
     /// <summary>Describes a part of the condition that can never be true, or returns null if there is none.</summary>
-    public string? FindImpossiblePart() => _expression.FindImpossiblePart(FactDomains.FindDomain);
+    public string? FindImpossiblePart() => _expression.FindImpossiblePart(FactDomainCatalog.FindDomain);
 
     /// <summary>
     /// Lists the root name and first member of each path in the expression, excluding macro variables such as <c>h</c> in
     /// <c>exists(h, ...)</c>.
     /// </summary>
-    private static IEnumerable<(string Name, string? Member, int Column)> Names(CelExpression expression)
+    private static IEnumerable<(string Name, string? Member, int Column)> ListFactReferences(CelExpression expression)
     {
         var tokens = expression.Tokens;
         var variables = new HashSet<string>(StringComparer.Ordinal);
@@ -106,18 +106,20 @@ internal sealed partial class RequirementCondition
         {
             var word = tokens[i].Text;
             var isCall = i + 1 < tokens.Length && tokens[i + 1].Text == "(";
-            if (!Word().IsMatch(word) || word is "true" or "false" or "null" or "in" || isCall || variables.Contains(word) || IsMember(i))
+            if (!IdentifierRegex().IsMatch(word) || word is "true" or "false" or "null" or "in" || isCall || variables.Contains(word)
+                || IsMemberAccess(i))
                 continue;
             var hasMember = i + 2 < tokens.Length && tokens[i + 1].Text == "." && !(i + 3 < tokens.Length && tokens[i + 3].Text == "(");
             yield return (word, hasMember ? tokens[i + 2].Text : null, tokens[i].Column);
         }
 
-        bool IsMember(int at) => at > 0 && tokens[at - 1].Text == ".";
+        bool IsMemberAccess(int index) => index > 0 && tokens[index - 1].Text == ".";
     }
 
-    private static IEnumerable<string> Members(CelExpression expression) =>
-        expression.Tokens.Skip(1).Zip(expression.Tokens).Where(p => p.Second.Text == "." && Word().IsMatch(p.First.Text)).Select(p => p.First.Text);
+    private static IEnumerable<string> ListMemberNames(CelExpression expression) =>
+        expression.Tokens.Skip(1).Zip(expression.Tokens).Where(p => p.Second.Text == "." && IdentifierRegex().IsMatch(p.First.Text))
+            .Select(p => p.First.Text);
 
     [GeneratedRegex("^[A-Za-z_][A-Za-z0-9_]*$", RegexOptions.None, 1000)]
-    private static partial Regex Word();
+    private static partial Regex IdentifierRegex();
 }

@@ -6,53 +6,54 @@ namespace Cavra.Actors.Policy.Requirements;
 /// <summary>The approvals and denials that the active requirements impose on the steps of one plan.</summary>
 public sealed class RequirementFindings
 {
-    private readonly ImmutableDictionary<int, ImmutableArray<Demand>> _steps;
+    private readonly ImmutableDictionary<int, ImmutableArray<RequirementDemand>> _demandsByStep;
 
-    internal RequirementFindings(ImmutableDictionary<int, ImmutableArray<Demand>> steps) => _steps = steps;
+    internal RequirementFindings(ImmutableDictionary<int, ImmutableArray<RequirementDemand>> demandsByStep) => _demandsByStep = demandsByStep;
 
     /// <summary>Set when the conditions exceeded the cost limit. The findings are then incomplete, and the plan must not start.</summary>
     public Refusal? Refusal { get; internal init; }
 
     /// <summary>Whether any condition was treated as true because it read an unknown fact.</summary>
-    public bool HasUndecided => _steps.Values.Any(s => s.Any(d => d.IsUndecided));
+    public bool HasUndecided => _demandsByStep.Values.Any(s => s.Any(d => d.IsUndecided));
 
     /// <summary>The rule IDs of the requirements that apply to at least one step.</summary>
-    internal IEnumerable<string> Rules => _steps.Values.SelectMany(s => s.Select(d => d.Hit.Id)).Distinct(StringComparer.Ordinal);
+    internal IEnumerable<string> RuleIds => _demandsByStep.Values.SelectMany(s => s.Select(d => d.Hit.Id)).Distinct(StringComparer.Ordinal);
 
     /// <summary>A cache key that is equal for equal findings.</summary>
-    internal string Key => string.Join(
-        '\n', _steps.OrderBy(s => s.Key).SelectMany(s => s.Value.Select(d => $"{s.Key} {d.IsDenial} {d.Quorum?.Text} {d.Hit.Id} {d.Hit.Reason}")));
+    internal string CacheKey => string.Join(
+        '\n', _demandsByStep.OrderBy(s => s.Key)
+            .SelectMany(s => s.Value.Select(d => $"{s.Key} {d.IsDenial} {d.Quorum?.Text} {d.Hit.Id} {d.Hit.Reason}")));
 
     /// <summary>Returns the quorums that requirements add to the step's own quorum.</summary>
-    internal IEnumerable<QuorumExpression> Quorums(int step) => Of(step).Select(d => d.Quorum).OfType<QuorumExpression>();
+    internal IEnumerable<QuorumExpression> GetRequiredQuorums(int step) => GetDemands(step).Select(d => d.Quorum).OfType<QuorumExpression>();
 
     /// <summary>Merges the approvals and denials that requirements impose on a step into its decision.</summary>
-    internal PolicyDecision With(PolicyDecision own, int step)
+    internal PolicyDecision ApplyToDecision(PolicyDecision decision, int step)
     {
-        var demands = Of(step);
+        var demands = GetDemands(step);
         if (demands.IsEmpty)
-            return own;
+            return decision;
         var denials = demands.Where(d => d.IsDenial).Select(d => d.Hit).ToImmutableArray();
         var hits = denials.IsEmpty ? demands.Select(d => d.Hit).ToImmutableArray() : denials;
         // A denial takes precedence over the command's own rules. A required approval is appended as another reason for the gate.
-        if (denials.IsEmpty && own.Verdict != Verdict.Allow)
-            return own with { Rules = [.. own.Rules, .. hits] };
-        return own with
+        if (denials.IsEmpty && decision.Verdict != Verdict.Allow)
+            return decision with { Rules = [.. decision.Rules, .. hits] };
+        return decision with
         {
             Verdict = denials.IsEmpty ? Verdict.RequireApproval : Verdict.Deny,
             Reason = hits[0].Reason,
-            Rules = own.Verdict == Verdict.Allow ? hits : [.. hits, .. own.Rules],
-            TwoKey = denials.IsEmpty && own.TwoKey,
+            Rules = decision.Verdict == Verdict.Allow ? hits : [.. hits, .. decision.Rules],
+            TwoKey = denials.IsEmpty && decision.TwoKey,
         };
     }
 
-    private ImmutableArray<Demand> Of(int step) => _steps.GetValueOrDefault(step, []);
+    private ImmutableArray<RequirementDemand> GetDemands(int step) => _demandsByStep.GetValueOrDefault(step, []);
 }
 
 /// <summary>The approval or denial that one requirement imposes on one step.</summary>
 /// <param name="Hit">The rule ID and reason.</param>
 /// <param name="Quorum">The required approvers. Null for a denial, including one that break-glass access overrides.</param>
-internal sealed record Demand(RuleHit Hit, QuorumExpression? Quorum, bool IsDenial)
+internal sealed record RequirementDemand(RuleHit Hit, QuorumExpression? Quorum, bool IsDenial)
 {
     /// <summary>Whether the condition could not be evaluated and was treated as true.</summary>
     public bool IsUndecided { get; init; }

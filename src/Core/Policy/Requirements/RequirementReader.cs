@@ -11,30 +11,30 @@ namespace Cavra.Actors.Policy.Requirements;
 /// </summary>
 internal static class RequirementReader
 {
-    public static ImmutableArray<Requirement> Read(RawReader data, ProblemList problems, ProblemList impossible)
+    public static ImmutableArray<PolicyRequirement> Read(RawMapReader data, RunbookProblemCollector problems, RunbookProblemCollector unsatisfiable)
     {
-        var requirements = ImmutableArray.CreateBuilder<Requirement>();
-        foreach (var (map, i) in data.List("requirements").OfType<RawMap>().Select((m, i) => (m, i)))
+        var requirements = ImmutableArray.CreateBuilder<PolicyRequirement>();
+        foreach (var (map, i) in data.GetList("requirements").OfType<RawMap>().Select((m, i) => (m, i)))
         {
             var path = $"requirements[{i}]";
-            if (One(map, path, problems) is not { } requirement)
+            if (ReadRequirement(map, path, problems) is not { } requirement)
                 continue;
             if (requirements.Any(r => r.Id == requirement.Id))
                 problems.Add(map.Mark, path + ".id", $"Duplicate requirement ID {requirement.Id}.");
             if (requirement.When.FindImpossiblePart() is { } problem)
-                impossible.Add(map["when"]!.Mark, path + ".when", problem, ImpossibleConditions.ErrorCode);
+                unsatisfiable.Add(map["when"]!.Mark, path + ".when", problem, ImpossibleConditionAnalyzer.ErrorCode);
             requirements.Add(requirement);
         }
 
         return requirements.ToImmutable();
     }
 
-    private static Requirement? One(RawMap map, string path, ProblemList problems)
+    private static PolicyRequirement? ReadRequirement(RawMap map, string path, RunbookProblemCollector problems)
     {
-        var read = new RawReader(map);
-        var (deny, approval) = (read.Text("deny"), read.Text("approval"));
+        var reader = new RawMapReader(map);
+        var (deny, approval) = (reader.GetString("deny"), reader.GetString("approval"));
         // Shape validation has already reported the missing fields.
-        if (read.Text("id") is not { } id || read.Text("when") is not { } text)
+        if (reader.GetString("id") is not { } id || reader.GetString("when") is not { } text)
             return null;
         if (deny is null == approval is null)
         {
@@ -50,27 +50,27 @@ internal static class RequirementReader
         }
 
         QuorumExpression? quorum = null;
-        if (approval is not null && !QuorumExpression.TryParse(approval, out quorum, out var malformed))
-            problems.Add(map["approval"]!.Mark, path + ".approval", malformed);
-        if (approval is not null && read.Has("except"))
+        if (approval is not null && !QuorumExpression.TryParse(approval, out quorum, out var quorumProblem))
+            problems.Add(map["approval"]!.Mark, path + ".approval", quorumProblem);
+        if (approval is not null && reader.HasField("except"))
             problems.Add(map["except"]!.Mark, path + ".except", "The 'except' field can only be used together with 'deny'.");
         var zone = TimeZoneInfo.Utc;
-        if (read.Text("zone") is { } name && ZoneTime.Find(name, out var unknown) is var found)
+        if (reader.GetString("zone") is { } name && IanaTimeZoneResolver.FindTimeZone(name, out var zoneProblem) is var found)
         {
             if (found is null)
-                problems.Add(map["zone"]!.Mark, path + ".zone", $"{name} {unknown}.");
+                problems.Add(map["zone"]!.Mark, path + ".zone", $"{name} {zoneProblem}.");
             zone = found ?? zone;
         }
 
-        return new Requirement
+        return new PolicyRequirement
         {
             Id = id,
             When = when,
             Zone = zone,
             Approval = quorum,
-            Reason = deny ?? read.Text("reason"),
-            Reads = read.Bool("reads"),
-            ExceptBreakGlass = read.Has("except"),
+            Reason = deny ?? reader.GetString("reason"),
+            AppliesToReadOnlySteps = reader.GetBoolean("reads"),
+            AllowsBreakGlass = reader.HasField("except"),
             Line = map.Mark.Line,
         };
     }

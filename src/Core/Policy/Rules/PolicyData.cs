@@ -23,7 +23,7 @@ internal enum RuleEffect
     Approval,
 }
 
-internal sealed record AllowEntry(
+internal sealed record AllowListEntry(
     ImmutableArray<string> Programs,
     ImmutableArray<string> Subcommands,
     bool StepShell,
@@ -43,10 +43,10 @@ internal sealed record AllowEntry(
     public ImmutableArray<string> Accounts { get; init; } = [];
 
     /// <summary>Whether the entry is limited to read-only use of the programs.</summary>
-    public bool Reads { get; init; }
+    public bool IsReadOnly { get; init; }
 
     /// <summary>The only files that the command may write. Empty allows any file.</summary>
-    public ImmutableArray<string> Writes { get; init; } = [];
+    public ImmutableArray<string> WritableFiles { get; init; } = [];
 
     /// <summary>The entry's line number in the policy file.</summary>
     public int Line { get; init; }
@@ -76,7 +76,7 @@ internal sealed record CommandRule
 
     public ImmutableArray<string> Sql { get; init; } = [];
 
-    public ImmutableArray<string> Opaque { get; init; } = [];
+    public ImmutableArray<string> OpaqueTypes { get; init; } = [];
 
     /// <summary>The rule matches if the command names any of these services.</summary>
     public ImmutableArray<string> Services { get; init; } = [];
@@ -91,21 +91,22 @@ internal sealed record CommandRule
 /// <summary>
 /// The host counts at which a change has a medium or high blast radius, and the commands whose impact extends beyond their hosts.
 /// </summary>
-internal sealed record BlastBounds(int Medium, int High, ImmutableArray<EnvironmentProfile> Profiles)
+internal sealed record BlastRadiusThresholds(int Medium, int High, ImmutableArray<EnvironmentProfile> Profiles)
 {
     /// <summary>Command rules and the minimum blast radius of the commands that they match.</summary>
     public ImmutableArray<(CommandRule Rule, BlastRadius Radius)> Commands { get; init; } = [];
 
     /// <summary>Returns the blast radius of a command in a run that changes the given number of hosts.</summary>
-    public BlastRadius Of(int hosts, PolicyQuestion question)
+    public BlastRadius ComputeBlastRadius(int hostCount, PolicyQuestion question)
     {
         if (!Profiles.IsEmpty && !Profiles.Contains(question.Profile))
             return BlastRadius.Low;
-        var counted = hosts >= High ? BlastRadius.High : hosts >= Medium ? BlastRadius.Medium : BlastRadius.Low;
-        if (Commands.IsEmpty || counted == BlastRadius.High)
-            return counted;
+        var radiusByHosts = hostCount >= High ? BlastRadius.High : hostCount >= Medium ? BlastRadius.Medium : BlastRadius.Low;
+        if (Commands.IsEmpty || radiusByHosts == BlastRadius.High)
+            return radiusByHosts;
         var facts = question.AnalyzeCommand();
-        return Commands.Where(c => RuleMatching.Match(c.Rule, question, facts) is not null).Select(c => c.Radius).Append(counted).Max();
+        return Commands.Where(c => CommandRuleMatcher.FindMatch(c.Rule, question, facts) is not null).Select(c => c.Radius)
+            .Append(radiusByHosts).Max();
     }
 }
 
@@ -116,9 +117,9 @@ internal sealed record BlastBounds(int Medium, int High, ImmutableArray<Environm
 public sealed class PolicyData
 {
     /// <summary>The maximum size of a policy file.</summary>
-    public const int MaxBytes = TreeLimits.Bytes;
+    public const int MaxBytes = RunbookDocumentLimits.MaxBytes;
 
-    private const string ShippedFile = "policies/data.yaml";
+    private const string BuiltInPolicyFile = "policies/data.yaml";
 
     internal PolicyData(string revision) => Revision = revision;
 
@@ -126,16 +127,16 @@ public sealed class PolicyData
     public string Revision { get; }
 
     /// <summary>The name of the policy file, as shown in denial messages.</summary>
-    public string Source { get; internal init; } = ShippedFile;
+    public string Source { get; internal init; } = BuiltInPolicyFile;
 
     /// <summary>The original text of the policy file.</summary>
     public string Text { get; internal init; } = "";
 
     /// <summary>If the policy could not be read, the reason why every command is denied; otherwise null.</summary>
-    internal string? Closed { get; private init; }
+    internal string? DenyAllReason { get; private init; }
 
     /// <summary>The line number at which the allow list starts in the policy file.</summary>
-    internal int AllowLine { get; init; }
+    internal int AllowListLine { get; init; }
 
     internal ImmutableArray<string> TrustedFolders { get; init; } = [];
 
@@ -143,33 +144,33 @@ public sealed class PolicyData
 
     internal FrozenSet<string> DeniedHosts { get; init; } = FrozenSet<string>.Empty;
 
-    internal ImmutableArray<AllowEntry> Allow { get; init; } = [];
+    internal ImmutableArray<AllowListEntry> AllowList { get; init; } = [];
 
     internal ImmutableArray<CommandRule> Rules { get; init; } = [];
 
-    internal ImmutableArray<Requirement> Requirements { get; init; } = [];
+    internal ImmutableArray<PolicyRequirement> Requirements { get; init; } = [];
 
-    internal ImmutableArray<Emergency> Emergencies { get; init; } = [];
+    internal ImmutableArray<EmergencyRule> Emergencies { get; init; } = [];
 
     /// <summary>Whether decisions depend on the requester, ticket or time.</summary>
     public bool HasRequirements => !Requirements.IsEmpty;
 
-    /// <summary>Conditions that can never be true. Only <see cref="LoadInForce"/> accepts a policy that has any.</summary>
+    /// <summary>Conditions that can never be true. Only <see cref="LoadAllowingWarnings"/> accepts a policy that has any.</summary>
     public IReadOnlyList<RunbookProblem> Warnings { get; internal init; } = [];
 
     /// <summary>Whether break-glass access can override any requirement's denial.</summary>
-    public bool HasBreakGlassExceptions => Requirements.Any(r => r.ExceptBreakGlass);
+    public bool HasBreakGlassExceptions => Requirements.Any(r => r.AllowsBreakGlass);
 
     /// <summary>Whether decisions depend on the ticket's change record.</summary>
-    public bool ReadsChangeRecords => Requirements.Any(r => r.When.ReadsChange) || Emergencies.Any(e => e.When.ReadsChange);
+    public bool ReadsChangeRecords => Requirements.Any(r => r.When.DependsOnChangeRecord) || Emergencies.Any(e => e.When.DependsOnChangeRecord);
 
     /// <summary>The prod profiles in which steps that are proven read-only need no approval.</summary>
-    internal ImmutableArray<EnvironmentProfile> ReadingUnasked { get; init; } = [];
+    internal ImmutableArray<EnvironmentProfile> ReadAutoApprovalProfiles { get; init; } = [];
 
     /// <summary>The thresholds that raise a change's blast radius above the value that its author declared.</summary>
-    internal BlastBounds? Blast { get; init; }
+    internal BlastRadiusThresholds? BlastThresholds { get; init; }
 
-    internal bool ReadsUnasked(EnvironmentProfile profile) => ReadingUnasked.Contains(profile);
+    internal bool ShouldAutoApproveReads(EnvironmentProfile profile) => ReadAutoApprovalProfiles.Contains(profile);
 
     /// <summary>The built-in policy that ships with this build.</summary>
     public static PolicyData Default { get; } = LoadDefault();
@@ -178,14 +179,14 @@ public sealed class PolicyData
     /// Creates a policy that denies everything. It replaces an accepted policy that this release cannot read when no earlier version is
     /// available, so that nothing the accepted policy forbids becomes allowed.
     /// </summary>
-    public static PolicyData Unusable(string text, string problem) => new(Digest(text)) { Text = text, Closed = problem };
+    public static PolicyData CreateDenyAll(string text, string problem) => new(ComputeRevision(text)) { Text = text, DenyAllReason = problem };
 
     /// <summary>Parses a policy. Returns null if it has any errors or warnings.</summary>
     /// <param name="problems">The problems found, each with its line and column.</param>
     /// <param name="source">The file name to show in denial messages.</param>
     public static PolicyData? Load(string text, out IReadOnlyList<RunbookProblem> problems, string? source = null)
     {
-        if (LoadInForce(text, out problems, source) is not { } data)
+        if (LoadAllowingWarnings(text, out problems, source) is not { } data)
             return null;
         problems = data.Warnings;
         return problems.Count == 0 ? data : null;
@@ -195,24 +196,28 @@ public sealed class PolicyData
     /// Parses a policy that is already active. Unlike <see cref="Load"/>, this accepts conditions that can never be true and lists them in
     /// <see cref="Warnings"/>. Earlier releases accepted them, and an upgrade must not block all runs.
     /// </summary>
-    public static PolicyData? LoadInForce(string text, out IReadOnlyList<RunbookProblem> problems, string? source = null)
+    public static PolicyData? LoadAllowingWarnings(string text, out IReadOnlyList<RunbookProblem> problems, string? source = null)
     {
-        var list = new ProblemList();
-        var root = Encoding.UTF8.GetByteCount(text) > TreeLimits.Bytes ? TooLarge(list) : RunbookDialect.ReadYaml(text, list);
+        var problemList = new RunbookProblemCollector();
+        var root = Encoding.UTF8.GetByteCount(text) > RunbookDocumentLimits.MaxBytes
+            ? ReportFileTooLarge(problemList)
+            : RunbookDialect.ReadYaml(text, problemList);
         if (root is not null)
-            new ShapeChecker(list).Check(root, PolicyShapes.Data, "");
-        var data = !list.Any && root is RawMap map ? PolicyDataBinder.Bind(map, list, text, Digest(text), source ?? ShippedFile) : null;
-        problems = list.Any ? list.ToList() : [];
-        return list.Any ? null : data;
+            new ShapeValidator(problemList).ValidateNode(root, PolicyFileSchema.Root, "");
+        var data = !problemList.HasProblems && root is RawMap map
+            ? PolicyDataBinder.Bind(map, problemList, text, ComputeRevision(text), source ?? BuiltInPolicyFile)
+            : null;
+        problems = problemList.HasProblems ? problemList.ToSortedList() : [];
+        return problemList.HasProblems ? null : data;
     }
 
-    private static RawNode? TooLarge(ProblemList problems)
+    private static RawNode? ReportFileTooLarge(RunbookProblemCollector problems)
     {
-        problems.Add(Mark.Start, "", $"The file is larger than {TreeLimits.Bytes} bytes.");
+        problems.Add(SourcePosition.Start, "", $"The file is larger than {RunbookDocumentLimits.MaxBytes} bytes.");
         return null;
     }
 
-    private static string Digest(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+    private static string ComputeRevision(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 
     private static PolicyData LoadDefault()
     {

@@ -9,80 +9,81 @@ namespace Cavra.Actors.Policy.Rules;
 /// <summary>Binds validated YAML nodes to a <see cref="PolicyData"/>.</summary>
 internal static class PolicyDataBinder
 {
-    public static PolicyData Bind(RawMap root, ProblemList problems, string text, string revision, string source)
+    public static PolicyData Bind(RawMap root, RunbookProblemCollector problems, string text, string revision, string source)
     {
-        var read = new RawReader(root);
-        var allow = root.Fields.FirstOrDefault(f => f.Name == "allow")?.Mark.Line ?? 1;
-        var impossible = new ProblemList();
+        var reader = new RawMapReader(root);
+        var allowListLine = root.Fields.FirstOrDefault(f => f.Name == "allow")?.Mark.Line ?? 1;
+        var unsatisfiable = new RunbookProblemCollector();
         return new PolicyData(revision)
         {
             Source = source,
             Text = text,
-            AllowLine = allow,
-            TrustedFolders = read.Texts("trusted_folders"),
-            ShellBuiltins = read.Texts("shell_builtins").ToFrozenSet(StringComparer.Ordinal),
-            DeniedHosts = read.Texts("denied_hosts").ToFrozenSet(StringComparer.OrdinalIgnoreCase),
-            Allow = [.. read.List("allow").OfType<RawMap>().Select(Allow)],
-            Rules = Rules(read, problems),
-            Requirements = RequirementReader.Read(read, problems, impossible),
-            Emergencies = EmergencyReader.Read(read, problems, impossible),
-            Warnings = impossible.ToList(),
-            ReadingUnasked = Profiles(read, "reading_asks_nobody"),
-            Blast = root["blast_radius"] is RawMap bounds ? Blast(bounds, problems) : null,
+            AllowListLine = allowListLine,
+            TrustedFolders = reader.GetStringList("trusted_folders"),
+            ShellBuiltins = reader.GetStringList("shell_builtins").ToFrozenSet(StringComparer.Ordinal),
+            DeniedHosts = reader.GetStringList("denied_hosts").ToFrozenSet(StringComparer.OrdinalIgnoreCase),
+            AllowList = [.. reader.GetList("allow").OfType<RawMap>().Select(BindAllowListEntry)],
+            Rules = BindCommandRules(reader, problems),
+            Requirements = RequirementReader.Read(reader, problems, unsatisfiable),
+            Emergencies = EmergencyRuleReader.Read(reader, problems, unsatisfiable),
+            Warnings = unsatisfiable.ToSortedList(),
+            ReadAutoApprovalProfiles = BindProfiles(reader, "reading_asks_nobody"),
+            BlastThresholds = root["blast_radius"] is RawMap bounds ? BindBlastThresholds(bounds, problems) : null,
         };
     }
 
-    private static BlastBounds Blast(RawMap map, ProblemList problems)
+    private static BlastRadiusThresholds BindBlastThresholds(RawMap map, RunbookProblemCollector problems)
     {
-        var read = new RawReader(map);
-        var bounds = new BlastBounds(read.Int("medium")!.Value, read.Int("high")!.Value, Profiles(read))
+        var reader = new RawMapReader(map);
+        var thresholds = new BlastRadiusThresholds(reader.GetInt32("medium")!.Value, reader.GetInt32("high")!.Value, BindProfiles(reader))
         {
             Commands =
             [
-                .. read.List("commands").OfType<RawMap>().Select(m => new RawReader(m))
-                    .Select(c => (Reaching(c), c.Choice<BlastRadius>("radius")!.Value)),
+                .. reader.GetList("commands").OfType<RawMap>().Select(m => new RawMapReader(m))
+                    .Select(c => (BindBlastRadiusRule(c), c.GetEnum<BlastRadius>("radius")!.Value)),
             ],
         };
-        if (bounds.High < bounds.Medium)
+        if (thresholds.High < thresholds.Medium)
             problems.Add(map.Mark, "blast_radius", "The 'high' threshold must be greater than or equal to the 'medium' threshold.");
-        return bounds;
+        return thresholds;
     }
 
-    private static CommandRule Reaching(RawReader read) => new()
+    private static CommandRule BindBlastRadiusRule(RawMapReader reader) => new()
     {
         Id = "blast-radius",
         Effect = RuleEffect.Approval,
         Reason = "",
-        Programs = read.Texts("programs"),
-        Arguments = read.Texts("arguments"),
-        Options = read.Texts("options"),
+        Programs = reader.GetStringList("programs"),
+        Arguments = reader.GetStringList("arguments"),
+        Options = reader.GetStringList("options"),
     };
 
-    private static AllowEntry Allow(RawMap map)
+    private static AllowListEntry BindAllowListEntry(RawMap map)
     {
-        var read = new RawReader(map);
-        return new AllowEntry(read.Texts("programs"), read.Texts("subcommands"), read.Bool("step_shell"), Profiles(read))
+        var reader = new RawMapReader(map);
+        return new AllowListEntry(
+            reader.GetStringList("programs"), reader.GetStringList("subcommands"), reader.GetBoolean("step_shell"), BindProfiles(reader))
         {
-            Services = read.Texts("services"),
-            Targets = read.Texts("targets"),
-            Accounts = read.Texts("accounts"),
-            Reads = read.Bool("reads"),
-            Writes = read.Texts("writes"),
+            Services = reader.GetStringList("services"),
+            Targets = reader.GetStringList("targets"),
+            Accounts = reader.GetStringList("accounts"),
+            IsReadOnly = reader.GetBoolean("reads"),
+            WritableFiles = reader.GetStringList("writes"),
             Line = map.Mark.Line,
         };
     }
 
-    private static ImmutableArray<CommandRule> Rules(RawReader read, ProblemList problems)
+    private static ImmutableArray<CommandRule> BindCommandRules(RawMapReader reader, RunbookProblemCollector problems)
     {
         var rules = ImmutableArray.CreateBuilder<CommandRule>();
         var ids = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var (map, i) in read.List("rules").OfType<RawMap>().Select((m, i) => (m, i)))
+        foreach (var (map, i) in reader.GetList("rules").OfType<RawMap>().Select((m, i) => (m, i)))
         {
-            var rule = Rule(new RawReader(map)) with { Line = map.Mark.Line };
+            var rule = BindCommandRule(new RawMapReader(map)) with { Line = map.Mark.Line };
             rules.Add(rule);
             if (!ids.Add(rule.Id))
                 problems.Add(map.Mark, $"rules[{i}].id", $"Duplicate rule ID {rule.Id}.");
-            if (rule.Programs.IsEmpty && rule.Sql.IsEmpty && rule.Opaque.IsEmpty && rule.Accounts.IsEmpty && rule.Targets.IsEmpty)
+            if (rule.Programs.IsEmpty && rule.Sql.IsEmpty && rule.OpaqueTypes.IsEmpty && rule.Accounts.IsEmpty && rule.Targets.IsEmpty)
                 problems.Add(
                     map.Mark,
                     $"rules[{i}]",
@@ -93,23 +94,23 @@ internal static class PolicyDataBinder
         return rules.ToImmutable();
     }
 
-    private static CommandRule Rule(RawReader read) => new()
+    private static CommandRule BindCommandRule(RawMapReader reader) => new()
     {
-        Id = read.Text("id")!,
-        Effect = read.Text("effect") switch { "deny" => RuleEffect.Deny, "two_keys" => RuleEffect.TwoKeys, _ => RuleEffect.Approval },
-        Reason = read.Text("reason")!,
-        Profiles = Profiles(read),
-        Programs = read.Texts("programs"),
-        Arguments = read.Texts("arguments"),
-        ArgumentPrefixes = read.Texts("argument_prefixes"),
-        Options = read.Texts("options"),
-        Sql = read.Texts("sql"),
-        Opaque = read.Texts("opaque"),
-        Services = read.Texts("services"),
-        Accounts = read.Texts("accounts"),
-        Targets = read.Texts("targets"),
+        Id = reader.GetString("id")!,
+        Effect = reader.GetString("effect") switch { "deny" => RuleEffect.Deny, "two_keys" => RuleEffect.TwoKeys, _ => RuleEffect.Approval },
+        Reason = reader.GetString("reason")!,
+        Profiles = BindProfiles(reader),
+        Programs = reader.GetStringList("programs"),
+        Arguments = reader.GetStringList("arguments"),
+        ArgumentPrefixes = reader.GetStringList("argument_prefixes"),
+        Options = reader.GetStringList("options"),
+        Sql = reader.GetStringList("sql"),
+        OpaqueTypes = reader.GetStringList("opaque"),
+        Services = reader.GetStringList("services"),
+        Accounts = reader.GetStringList("accounts"),
+        Targets = reader.GetStringList("targets"),
     };
 
-    private static ImmutableArray<EnvironmentProfile> Profiles(RawReader read, string name = "profiles") =>
-        [.. read.Texts(name).Select(n => EnvironmentProfiles.Find(n)!.Profile)];
+    private static ImmutableArray<EnvironmentProfile> BindProfiles(RawMapReader reader, string fieldName = "profiles") =>
+        [.. reader.GetStringList(fieldName).Select(n => EnvironmentProfileCatalog.FindByName(n)!.Profile)];
 }

@@ -20,10 +20,10 @@ public sealed record PolicyQuestion
     public bool IsOnHosts { get; init; }
 
     /// <summary>The user that the step switches to on its hosts, or null for the login user.</summary>
-    public string? As { get; init; }
+    public string? BecomeUser { get; init; }
 
     /// <summary>The programs, such as sudo or doas, that the hosts use to switch users.</summary>
-    public ImmutableArray<string> BecomeBy { get; init; } = ["sudo"];
+    public ImmutableArray<string> BecomePrograms { get; init; } = ["sudo"];
 
     public BlastRadius BlastRadius { get; init; }
 
@@ -31,7 +31,7 @@ public sealed record PolicyQuestion
     public bool Destructive { get; init; }
 
     /// <summary>Whether the step is irreversible in a profile that requires rollbacks.</summary>
-    public bool WithoutWayBack { get; init; }
+    public bool LacksMandatoryRollback { get; init; }
 
     /// <summary>The requested egress destinations, as <c>host:port</c>.</summary>
     public ImmutableArray<string> Network { get; init; } = [];
@@ -42,52 +42,55 @@ public sealed record PolicyQuestion
     internal DeclaredCredentials Credentials { get; init; } = DeclaredCredentials.None;
 
     /// <summary>Finds every program that the command may start.</summary>
-    internal CommandFacts AnalyzeCommand() => CommandAnalyzer.Analyze(Command, IsOnHosts, As, BecomeBy);
+    internal CommandAnalysisResult AnalyzeCommand() => CommandAnalyzer.Analyze(Command, IsOnHosts, BecomeUser, BecomePrograms);
 
     /// <summary>Creates the policy question for a planned step. The worker evaluates it again before running the step.</summary>
-    public static PolicyQuestion Of(PlannedStep step, EnvironmentProfile profile) => new()
+    public static PolicyQuestion ForStep(PlannedStep step, EnvironmentProfile profile) => new()
     {
         Profile = profile,
-        Command = StepConnectorTable.Of(step).Judged(step.Command),
-        IsOnHosts = StepConnectorTable.Of(step).NeedsHosts,
-        As = StepConnectorTable.Of(step).AccountOf(step.Become),
-        BecomeBy = ProgramsOf(step),
-        Credentials = DeclaredCredentials.Create(step.Credentials, StepConnectorTable.Of(step).NeedsHosts),
+        Command = StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step.Command),
+        IsOnHosts = StepConnectorRegistry.GetForStep(step).RequiresHosts,
+        BecomeUser = StepConnectorRegistry.GetForStep(step).GetEffectiveUser(step.Become),
+        BecomePrograms = GetBecomePrograms(step),
+        Credentials = DeclaredCredentials.Create(step.Credentials, StepConnectorRegistry.GetForStep(step).RequiresHosts),
         BlastRadius = step.BlastRadius,
         Destructive = step.Destructive,
-        WithoutWayBack = step.Irreversible && EnvironmentProfiles.Of(profile).RollbackMandatory,
-        Network = NetworkOf(step),
+        LacksMandatoryRollback = step.Irreversible && EnvironmentProfileCatalog.GetRules(profile).RollbackMandatory,
+        Network = GetNetworkDestinations(step),
         Targets = step.Targets,
     };
 
     /// <summary>Creates the policy question for a step's rollback, or returns null if the step has none.</summary>
-    public static PolicyQuestion? OfRollback(PlannedStep step, EnvironmentProfile profile) => step.Rollback is null ? null : new()
+    public static PolicyQuestion? ForRollback(PlannedStep step, EnvironmentProfile profile) => step.Rollback is null ? null : new()
     {
         Profile = profile,
-        Command = StepConnectorTable.Of(step).Judged(step.Rollback.Command),
-        IsOnHosts = StepConnectorTable.Of(step).NeedsHosts,
-        As = StepConnectorTable.Of(step).AccountOf(step.Rollback?.Become),
-        Credentials = DeclaredCredentials.Create(step.Credentials, StepConnectorTable.Of(step).NeedsHosts),
-        BecomeBy = ProgramsOf(step),
-        Network = NetworkOf(step),
+        Command = StepConnectorRegistry.GetForStep(step).ToPolicyCommand(step.Rollback.Command),
+        IsOnHosts = StepConnectorRegistry.GetForStep(step).RequiresHosts,
+        BecomeUser = StepConnectorRegistry.GetForStep(step).GetEffectiveUser(step.Rollback?.Become),
+        Credentials = DeclaredCredentials.Create(step.Credentials, StepConnectorRegistry.GetForStep(step).RequiresHosts),
+        BecomePrograms = GetBecomePrograms(step),
+        Network = GetNetworkDestinations(step),
         Targets = step.Targets,
     };
 
     /// <summary>Creates the policy question for the preview that runs again just before a step, or returns null if the step has none.</summary>
-    public static PolicyQuestion? OfPreview(PlannedStep step, EnvironmentProfile profile) => step.Preview is null ? null
-        : Of(PreviewCall.Of(step), profile) with { BlastRadius = BlastRadius.Low, Destructive = false, WithoutWayBack = false };
+    public static PolicyQuestion? ForPreview(PlannedStep step, EnvironmentProfile profile) => step.Preview is null ? null
+        : ForStep(PreviewStepFactory.CreateFromStep(step),
+            profile) with
+        { BlastRadius = BlastRadius.Low, Destructive = false, LacksMandatoryRollback = false };
 
-    private static ImmutableArray<string> NetworkOf(PlannedStep step) => step.Network.AddRange(StepConnectorTable.Of(step).NetworkOf(step.Hosts));
+    private static ImmutableArray<string> GetNetworkDestinations(PlannedStep step) =>
+        step.Network.AddRange(StepConnectorRegistry.GetForStep(step).GetHostEndpoints(step.Hosts));
 
     /// <summary>Whether any part of the command runs as a user other than the login user.</summary>
-    public bool IsAsAnother => As is not null || FindSudoAccounts().Any();
+    public bool RunsAsAnotherUser => BecomeUser is not null || FindSudoAccounts().Any();
 
     /// <summary>Finds the accounts that sudo or doas in the command's own text switch to on its hosts.</summary>
     internal IEnumerable<string> FindSudoAccounts() =>
-        IsOnHosts ? CommandAnalyzer.Analyze(Command, isOnHosts: true).Commands.Select(c => c.As).OfType<string>() : [];
+        IsOnHosts ? CommandAnalyzer.Analyze(Command, isOnHosts: true).Commands.Select(c => c.BecomeUser).OfType<string>() : [];
 
-    private static ImmutableArray<string> ProgramsOf(PlannedStep step) =>
-        step.Hosts.IsDefaultOrEmpty ? ["sudo"] : [.. step.Hosts.Select(h => h.BecomeMethod).Distinct().Order().Select(m => m.WireName())];
+    private static ImmutableArray<string> GetBecomePrograms(PlannedStep step) =>
+        step.Hosts.IsDefaultOrEmpty ? ["sudo"] : [.. step.Hosts.Select(h => h.BecomeMethod).Distinct().Order().Select(m => m.ToWireName())];
 }
 
 /// <summary>
@@ -103,7 +106,7 @@ public static class PolicyEvaluator
     public const string DeclaredDestructiveRule = "two-key.declared-destructive";
 
     /// <summary>The ID of the rule that requires two approvals for an irreversible step where rollback is mandatory.</summary>
-    public const string NoWayBackRule = "two-key.irreversible";
+    public const string IrreversibleRule = "two-key.irreversible";
 
     /// <summary>The ID of the rule that denies programs that are not on the allow list.</summary>
     public const string AllowListRule = "scope.allow-list";
@@ -121,136 +124,145 @@ public static class PolicyEvaluator
     public static PolicyDecision Evaluate(PolicyQuestion question, PolicyData data)
     {
         var hits = new List<(RuleEffect Effect, RuleHit Rule)>();
-        if (data.Closed is { } problem)
-            return Decide(question.Profile, data, [(RuleEffect.Deny, new RuleHit(UnreadableRule, problem))]);
+        if (data.DenyAllReason is { } problem)
+            return BuildDecision(question.Profile, data, [(RuleEffect.Deny, new RuleHit(UnreadableRule, problem))]);
         var facts = question.AnalyzeCommand();
         foreach (var rule in data.Rules)
         {
-            if (RuleMatching.Match(rule, question, facts) is { } found)
-                hits.Add((rule.Effect, new RuleHit(rule.Id, Because(rule, found, data))));
+            if (CommandRuleMatcher.FindMatch(rule, question, facts) is { } match)
+                hits.Add((rule.Effect, new RuleHit(rule.Id, FormatRuleReason(rule, match, data))));
         }
 
-        CheckScope(question, facts, data, hits);
+        CheckAllowList(question, facts, data, hits);
         foreach (var target in question.Network.Where(t => data.DeniedHosts.Contains(t[..Math.Max(0, t.LastIndexOf(':'))].Trim('[', ']'))))
             hits.Add((RuleEffect.Deny, new RuleHit("network.denied-host", $"Steps are not allowed to connect to {target}.")));
-        if (!question.Network.IsEmpty && SandboxProfile.Find(EnvironmentProfiles.Of(question.Profile).Name) is { AllowsNetwork: false } profile)
+        if (!question.Network.IsEmpty
+            && SandboxProfile.FindByName(EnvironmentProfileCatalog.GetRules(question.Profile).Name) is { AllowsNetwork: false } profile)
             hits.Add((RuleEffect.Deny, new RuleHit(NoNetworkRule,
                 $"{profile.Name} does not allow network access for steps on the worker. Use prod-standard, or run the step on an inventory host.")));
         if (question.BlastRadius == BlastRadius.High)
             hits.Add((RuleEffect.TwoKeys, new RuleHit(HighBlastRule, "A step with a high blast radius needs two approvals.")));
         if (question.Destructive)
             hits.Add((RuleEffect.TwoKeys, new RuleHit(DeclaredDestructiveRule, "A destructive step needs two approvals.")));
-        if (question.WithoutWayBack)
+        if (question.LacksMandatoryRollback)
             hits.Add(
-                (RuleEffect.TwoKeys, new RuleHit(NoWayBackRule, "An irreversible step needs two approvals in a profile that requires rollbacks."))
+                (RuleEffect.TwoKeys, new RuleHit(IrreversibleRule, "An irreversible step needs two approvals in a profile that requires rollbacks."))
             );
-        return Decide(question.Profile, data, hits);
+        return BuildDecision(question.Profile, data, hits);
     }
 
     /// <summary>
     /// Formats the reason for a matched rule. A denial also names the rule's file and line so that an administrator can change it.
     /// </summary>
-    private static string Because(CommandRule rule, string found, PolicyData data)
+    private static string FormatRuleReason(CommandRule rule, string match, PolicyData data)
     {
-        var reason = !rule.Opaque.IsEmpty ? $"{rule.Reason.TrimEnd('.')}: {found}." : rule.Reason;
+        var reason = !rule.OpaqueTypes.IsEmpty ? $"{rule.Reason.TrimEnd('.')}: {match}." : rule.Reason;
         return rule.Effect == RuleEffect.Deny ? $"{reason} This is rule {rule.Id} in {data.Source} (line {rule.Line})." : reason;
     }
 
-    private static void CheckScope(PolicyQuestion question, CommandFacts facts, PolicyData data, List<(RuleEffect Effect, RuleHit Rule)> hits)
+    private static void CheckAllowList(
+        PolicyQuestion question, CommandAnalysisResult facts, PolicyData data, List<(RuleEffect Effect, RuleHit Rule)> hits)
     {
-        var rules = EnvironmentProfiles.Of(question.Profile);
-        if (!rules.AllowListOnly)
+        var profile = EnvironmentProfileCatalog.GetRules(question.Profile);
+        if (!profile.AllowListOnly)
             return;
         foreach (var command in facts.Commands.Where(c => c.Program != "(write)"))
         {
             var inScript =
                 command.Origin == CommandOrigin.Script && (facts.Functions.Contains(command.Path) || data.ShellBuiltins.Contains(command.Path));
-            if (inScript || data.Allow.Any(e => RuleMatching.Allows(data, e, question, command)))
+            if (inScript || data.AllowList.Any(e => CommandRuleMatcher.IsAllowedByEntry(data, e, question, command)))
                 continue;
             // The same name is also used outside a function call, so report that use instead.
             if (command.IsFunction && facts.Commands.Any(c => c.Path == command.Path && !c.IsFunction))
                 continue;
             var hit = (RuleEffect.Deny,
-                new RuleHit(AllowListRule, $"{Shown(command)} is not on the allow-list of {rules.Name}. {HowToAllow(data, question, command)}"));
+                new RuleHit(AllowListRule,
+                    $"{FormatDeniedCommand(command)} is not on the allow-list of {profile.Name}. {SuggestHowToAllow(data, question, command)}"));
             if (!hits.Contains(hit))
                 hits.Add(hit);
         }
     }
 
-    private static string HowToAllow(PolicyData data, PolicyQuestion question, FoundCommand command)
+    private static string SuggestHowToAllow(PolicyData data, PolicyQuestion question, AnalyzedCommand command)
     {
-        if (command.As is null && BecomeWords.IsBecome(command.Program))
+        if (command.BecomeUser is null && BecomeInvocation.IsSudoOrDoas(command.Program))
             return question.IsOnHosts
                 ? "Policy does not recognize these options. Set become: USER on the step instead."
                 : "Steps on the worker run as unprivileged users. For a step on inventory hosts, set become: root.";
-        if (data.Allow.FirstOrDefault(e => e.Programs.Contains(command.Program)) is not { } entry)
-            return $"To allow it, add it to `allow` in {data.Source} (line {data.AllowLine}).";
-        if (command.Reads && entry.Reads && question.Credentials.HasUndeclaredKubeconfig(command.Program, command.Arguments))
-            return $"The kubeconfig must be one of the step's credentials: list it under `credentials` and pass {ConnectorLaunch.Credentials}/ID.";
-        var missing = command.Hosts.Where(h => !question.Network.Contains(h, StringComparer.OrdinalIgnoreCase)).ToList();
-        if (missing.Count > 0 && data.Allow.Any(e => RuleMatching.AllowsBesideHosts(data, e, question, command)))
-            return $"The command can only connect to hosts that the step lists: add {missing[0]} to the step's `network`.";
-        if (data.Allow.FirstOrDefault(e => !e.Writes.IsEmpty && e.Programs.Contains(command.Program)) is { } writer)
-            return $"The files that it is allowed to write are listed in {data.Source} (line {writer.Line}). The command must use absolute paths.";
-        if (LineFor(data, question, command) is { } line)
+        if (data.AllowList.FirstOrDefault(e => e.Programs.Contains(command.Program)) is not { } entry)
+            return $"To allow it, add it to `allow` in {data.Source} (line {data.AllowListLine}).";
+        if (command.AppearsReadOnly && entry.IsReadOnly && question.Credentials.HasUndeclaredKubeconfig(command.Program, command.Arguments))
+            return $"The kubeconfig must be one of the step's credentials: list it under `credentials` and pass {ConnectorLaunch.CredentialsDirectory}/ID.";
+        var unlistedHosts = command.Hosts.Where(h => !question.Network.Contains(h, StringComparer.OrdinalIgnoreCase)).ToList();
+        if (unlistedHosts.Count > 0 && data.AllowList.Any(e => CommandRuleMatcher.IsAllowedIgnoringHosts(data, e, question, command)))
+            return $"The command can only connect to hosts that the step lists: add {unlistedHosts[0]} to the step's `network`.";
+        if (data.AllowList.FirstOrDefault(e => !e.WritableFiles.IsEmpty && e.Programs.Contains(command.Program)) is { } writeEntry)
+            return $"The files that it is allowed to write are listed in {data.Source} (line {writeEntry.Line}). The command must use absolute paths.";
+        if (SuggestAllowListEntry(data, question, command) is { } line)
             return $"The allowed uses of {command.Program} are listed in {data.Source} (line {entry.Line}). To allow this command, add `{line}` to "
                 + "`allow` in that file.";
-        if (data.Allow.Where(e => e.Programs.Contains(command.Program)).All(e => !e.Profiles.IsEmpty && !e.Profiles.Contains(question.Profile)))
-            return Elsewhere(data, question.Profile, entry);
-        var only = !entry.Reads ? ""
-            : ReadingCommands.Knows(command.Program) ? "; that entry allows read-only use only"
+        if (data.AllowList.Where(e => e.Programs.Contains(command.Program)).All(e => !e.Profiles.IsEmpty && !e.Profiles.Contains(question.Profile)))
+            return SuggestOtherProfiles(data, question.Profile, entry);
+        var readOnlyNote = !entry.IsReadOnly ? ""
+            : ReadOnlyCommandCatalog.ContainsProgram(command.Program) ? "; that entry allows read-only use only"
             : "; that entry allows read-only use only, but Cavra cannot tell which options of this program are read-only. Add an entry without reads";
-        return $"The allowed uses of {command.Program} are listed in {data.Source} (line {entry.Line}){only}.";
+        return $"The allowed uses of {command.Program} are listed in {data.Source} (line {entry.Line}){readOnlyNote}.";
     }
 
     /// <summary>Suggests a fix when a program is allowed only in other profiles.</summary>
-    private static string Elsewhere(PolicyData data, EnvironmentProfile profile, AllowEntry entry)
+    private static string SuggestOtherProfiles(PolicyData data, EnvironmentProfile profile, AllowListEntry entry)
     {
-        var (own, others) = (EnvironmentProfiles.Of(profile).Name, string.Join(" and ", entry.Profiles.Select(p => EnvironmentProfiles.Of(p).Name)));
+        var (currentProfile, otherProfiles) = (EnvironmentProfileCatalog.GetRules(profile).Name,
+            string.Join(" and ", entry.Profiles.Select(p => EnvironmentProfileCatalog.GetRules(p).Name)));
         return entry.StepShell
-            ? $"{own} does not allow scripts. Write the command as a list of arguments, or use {others}."
-            : $"It is allowed in {others}. Switch profiles, or add {own} to the entry's `profiles` in {data.Source} (line {entry.Line}).";
+            ? $"{currentProfile} does not allow scripts. Write the command as a list of arguments, or use {otherProfiles}."
+            : $"It is allowed in {otherProfiles}. Switch profiles, or add {currentProfile} to the entry's `profiles` in {data.Source} (line {entry.Line}).";
     }
 
     /// <summary>Returns the narrowest allow list entry that would allow the subcommand, as a line of YAML, or null if no entry would.</summary>
-    private static string? LineFor(PolicyData data, PolicyQuestion question, FoundCommand command)
+    private static string? SuggestAllowListEntry(PolicyData data, PolicyQuestion question, AnalyzedCommand command)
     {
-        if (command.Subcommand.Verb is not { Dynamic: false } verb || !Subcommand.IsNameOfOne(verb.Text)
-            || !(Subcommand.Knows(command.Program) || data.Allow.Any(e => !e.Subcommands.IsEmpty && e.Programs.Contains(command.Program))))
+        if (command.Subcommand.Verb is not { Dynamic: false } verb || !Subcommand.IsValidSubcommandName(verb.Text)
+            || !(Subcommand.SupportsProgram(command.Program)
+                || data.AllowList.Any(e => !e.Subcommands.IsEmpty && e.Programs.Contains(command.Program))))
             return null;
-        var entry = new AllowEntry([command.Program], [verb.Text], StepShell: false, [question.Profile]);
-        return RuleMatching.AllowsBesideHosts(data, entry, question, command)
-            ? $"- {{programs: [{command.Program}], subcommands: [{verb.Text}], profiles: [{EnvironmentProfiles.Of(question.Profile).Name}]}}"
+        var entry = new AllowListEntry([command.Program], [verb.Text], StepShell: false, [question.Profile]);
+        return CommandRuleMatcher.IsAllowedIgnoringHosts(data, entry, question, command)
+            ? $"- {{programs: [{command.Program}], subcommands: [{verb.Text}], profiles: [{EnvironmentProfileCatalog.GetRules(question.Profile).Name}]}}"
             : null;
     }
 
     /// <summary>Formats the part of a command that was denied: the HTTP request, the subcommand, or the option that is not read-only.</summary>
-    private static string Shown(FoundCommand command)
+    private static string FormatDeniedCommand(AnalyzedCommand command)
     {
         if (command is { Program: "curl", Subcommand: { Verb: { Dynamic: false } method, Operands: [var host, ..] } })
             return $"A {method.Text} request to {host.Text}";
         IEnumerable<string> words = command.Arguments.Where(a => !a.Dynamic).Take(2).Select(a => a.Text);
-        if (Subcommand.Knows(command.Program) && command.Subcommand.Verb is { Dynamic: false } verb)
+        if (Subcommand.SupportsProgram(command.Program) && command.Subcommand.Verb is { Dynamic: false } verb)
             words = [verb.Text, .. command.Subcommand.Operands.Where(o => !o.Dynamic).Take(1).Select(o => o.Text)];
-        else if (Subcommand.Knows(command.Program))
+        else if (Subcommand.SupportsProgram(command.Program))
             // The action is given by an option that may follow the connection options, so show all arguments.
             words = command.Arguments.Where(a => !a.Dynamic).Select(a => a.Text);
         var text = new string([.. string.Join(' ', words.Prepend(command.Path)).Select(c => char.IsControl(c) ? '?' : c)]);
         text = text.Length > 60 ? text[..60] + "..." : text;
-        if (command.As is { } account && !BecomeWords.IsBecome(command.Program))
+        if (command.BecomeUser is { } account && !BecomeInvocation.IsSudoOrDoas(command.Program))
             text += $" as {account}";
-        return ReadingCommands.Unknown(command.Program, command.Arguments) is { } option && !words.Contains(option) ? $"{text} with {option}" : text;
+        return ReadOnlyCommandCatalog.FindUnknownOption(command.Program, command.Arguments) is { } option && !words.Contains(option)
+            ? $"{text} with {option}"
+            : text;
     }
 
-    private static string InScope(ProfileRules rules) =>
-        rules.AllowListOnly ? $"Allowed: every command is on the allow-list of {rules.Name}." : $"Allowed: no deny rule in {rules.Name} matched.";
+    private static string FormatAllowedReason(ProfileRules profile) =>
+        profile.AllowListOnly
+            ? $"Allowed: every command is on the allow-list of {profile.Name}."
+            : $"Allowed: no deny rule in {profile.Name} matched.";
 
-    private static PolicyDecision Decide(EnvironmentProfile profile, PolicyData data, List<(RuleEffect Effect, RuleHit Rule)> hits)
+    private static PolicyDecision BuildDecision(EnvironmentProfile profile, PolicyData data, List<(RuleEffect Effect, RuleHit Rule)> hits)
     {
         var ordered = hits.OrderBy(h => h.Effect).ToList();
         var verdict = ordered.Count == 0 ? Verdict.Allow : ordered[0].Effect == RuleEffect.Deny ? Verdict.Deny : Verdict.RequireApproval;
         var rules = verdict == Verdict.Allow
-            ? [new RuleHit(InScopeRule, InScope(EnvironmentProfiles.Of(profile)))]
+            ? [new RuleHit(InScopeRule, FormatAllowedReason(EnvironmentProfileCatalog.GetRules(profile)))]
             : ordered.Select(h => h.Rule).ToImmutableArray();
         return new PolicyDecision
         {

@@ -26,26 +26,27 @@ public sealed record SandboxLimits(int Processes, long MemoryBytes, int CpuPerce
 /// so that no tenant or operator setting can weaken them.
 /// </summary>
 /// <param name="Required">The controls that the machine must support for any step to run.</param>
-/// <param name="Wanted">The controls that are used if available and reported if not.</param>
+/// <param name="Optional">The controls that are used if available and reported if not.</param>
 /// <param name="Seccomp">The type of system call filter.</param>
-/// <param name="Proven">Whether every control must have been probed recently, inside a sandbox, before a step runs.</param>
+/// <param name="RequiresProbe">Whether every control must have been probed recently, inside a sandbox, before a step runs.</param>
 public sealed record SandboxProfile(
-    string Name, ImmutableArray<string> Required, ImmutableArray<string> Wanted, SeccompKind Seccomp, bool Proven, SandboxLimits Limits)
+    string Name, ImmutableArray<string> Required, ImmutableArray<string> Optional, SeccompKind Seccomp, bool RequiresProbe, SandboxLimits Limits)
 {
     private const long MiB = 1024 * 1024;
     private const long GiB = 1024 * MiB;
 
-    private static readonly ImmutableArray<string> Base =
+    private static readonly ImmutableArray<string> BaseControls =
     [
-        SandboxControls.Namespaces, SandboxControls.UidMapping, SandboxControls.Seccomp, SandboxControls.ReadOnlyRoot, SandboxControls.EphemeralFiles,
-        SandboxControls.NoCapabilities, SandboxControls.Limits, SandboxControls.CleanEnvironment,
+        SandboxControlNames.Namespaces, SandboxControlNames.UidMapping, SandboxControlNames.Seccomp, SandboxControlNames.ReadOnlyRoot,
+        SandboxControlNames.EphemeralFiles,
+        SandboxControlNames.NoCapabilities, SandboxControlNames.Limits, SandboxControlNames.CleanEnvironment,
     ];
 
-    private static readonly FrozenDictionary<string, SandboxProfile> Rows = new SandboxProfile[]
+    private static readonly FrozenDictionary<string, SandboxProfile> ProfilesByName = new SandboxProfile[]
     {
         new(
             "prod-critical",
-            [.. Base, SandboxControls.NoEgress, SandboxControls.Cgroup, SandboxControls.Mac],
+            [.. BaseControls, SandboxControlNames.NoEgress, SandboxControlNames.Cgroup, SandboxControlNames.Mac],
             [],
             SeccompKind.AllowList,
             true,
@@ -53,7 +54,7 @@ public sealed record SandboxProfile(
         ),
         new(
             "prod-standard",
-            [.. Base, SandboxControls.EgressByList, SandboxControls.Cgroup],
+            [.. BaseControls, SandboxControlNames.EgressByList, SandboxControlNames.Cgroup],
             [],
             SeccompKind.DenyList,
             true,
@@ -61,16 +62,16 @@ public sealed record SandboxProfile(
         ),
         new(
             "staging-standard",
-            [.. Base, SandboxControls.EgressByList],
-            [SandboxControls.Cgroup],
+            [.. BaseControls, SandboxControlNames.EgressByList],
+            [SandboxControlNames.Cgroup],
             SeccompKind.DenyList,
             false,
             new(256, 2 * GiB, 200, 1024, 4 * GiB, 512 * MiB)
         ),
         new(
             "dev-flex",
-            [.. Base, SandboxControls.EgressByList],
-            [SandboxControls.Cgroup],
+            [.. BaseControls, SandboxControlNames.EgressByList],
+            [SandboxControlNames.Cgroup],
             SeccompKind.DenyList,
             false,
             new(512, 2 * GiB, 400, 4096, 8 * GiB, 512 * MiB)
@@ -81,11 +82,11 @@ public sealed record SandboxProfile(
     public static ImmutableArray<string> Names { get; } = ["prod-critical", "prod-standard", "staging-standard", "dev-flex"];
 
     /// <summary>All controls, with the required ones first.</summary>
-    public ImmutableArray<string> Controls => [.. Required, .. Wanted];
+    public ImmutableArray<string> Controls => [.. Required, .. Optional];
 
     /// <summary>Whether a step may list network targets.</summary>
-    public bool AllowsNetwork => Required.Contains(SandboxControls.EgressByList);
+    public bool AllowsNetwork => Required.Contains(SandboxControlNames.EgressByList);
 
     /// <summary>Returns the profile with this name, or null if there is none.</summary>
-    public static SandboxProfile? Find(string name) => Rows.GetValueOrDefault(name);
+    public static SandboxProfile? FindByName(string name) => ProfilesByName.GetValueOrDefault(name);
 }

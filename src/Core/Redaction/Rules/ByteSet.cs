@@ -6,28 +6,28 @@ internal sealed class ByteSet
 
     internal bool this[byte b] => _members[b];
 
-    internal static ByteSet Of(byte b) => new ByteSet().Add(b, b);
+    internal static ByteSet FromByte(byte b) => new ByteSet().AddRange(b, b);
 
-    internal ByteSet Add(byte from, byte to)
+    internal ByteSet AddRange(byte from, byte to)
     {
         for (int b = from; b <= to; b++)
             _members[b] = true;
         return this;
     }
 
-    internal ByteSet Add(ByteSet other)
+    internal ByteSet UnionWith(ByteSet other)
     {
         for (var b = 0; b < 256; b++)
             _members[b] |= other._members[b];
         return this;
     }
 
-    internal ByteSet Complement()
+    internal ByteSet CreateComplement()
     {
-        var rest = new ByteSet();
+        var complement = new ByteSet();
         for (var b = 0; b < 256; b++)
-            rest._members[b] = !_members[b];
-        return rest;
+            complement._members[b] = !_members[b];
+        return complement;
     }
 
     internal bool IsEmpty => !_members.Contains(value: true);

@@ -14,7 +14,7 @@ public sealed class QuorumExpression : IEquatable<QuorumExpression>
     public const int MaxLength = 500;
 
     /// <summary>The maximum number of people that one clause can require.</summary>
-    public const int MaxCount = 20;
+    public const int MaxPeoplePerClause = 20;
 
     internal const int MaxAlternatives = 32;
     internal const int MaxClauses = 16;
@@ -38,7 +38,7 @@ public sealed class QuorumExpression : IEquatable<QuorumExpression>
     public ImmutableArray<ImmutableArray<QuorumClause>> Alternatives { get; }
 
     /// <summary>The minimum number of different people who can meet the quorum.</summary>
-    public int FewestPeople => Alternatives.Min(a => a.Sum(c => c.Count));
+    public int MinApprovers => Alternatives.Min(a => a.Sum(c => c.Count));
 
     /// <summary>Parses an expression and throws if it is malformed. Use this method only for configuration and other trusted text.</summary>
     public static QuorumExpression Parse(string text) =>
@@ -53,21 +53,22 @@ public sealed class QuorumExpression : IEquatable<QuorumExpression>
     /// added.
     /// </summary>
     public QuorumExpression WithTwoKeys() =>
-        FewestPeople >= 2 ? this : Parse(Alternatives.Length > 1 ? $"({Text}) and 1 of approver" : $"{Text} and 1 of approver");
+        MinApprovers >= 2 ? this : Parse(Alternatives.Length > 1 ? $"({Text}) and 1 of approver" : $"{Text} and 1 of approver");
 
     /// <summary>
     /// Combines quorums into one expression that requires all of them. A quorum that another implies is dropped: for example,
     /// <c>2 of sre</c> implies <c>1 of sre</c>. Returns null if there are no quorums or the result exceeds the limits.
     /// </summary>
-    internal static QuorumExpression? Together(IEnumerable<QuorumExpression> quorums, out bool isTooLarge)
+    internal static QuorumExpression? CombineQuorums(IEnumerable<QuorumExpression> quorums, out bool isTooLarge)
     {
-        var all = quorums.Distinct().ToList();
-        all.RemoveAll(q => all.Exists(other => !other.Equals(q) && other.Implies(q) && (!q.Implies(other) || all.IndexOf(other) < all.IndexOf(q))));
+        var remaining = quorums.Distinct().ToList();
+        remaining.RemoveAll(q => remaining.Exists(
+            other => !other.Equals(q) && other.Implies(q) && (!q.Implies(other) || remaining.IndexOf(other) < remaining.IndexOf(q))));
         isTooLarge = false;
-        if (all.Count < 2) return all.FirstOrDefault();
-        var text = string.Join(" and ", all.Select(q => q.Alternatives.Length > 1 ? $"({q.Text})" : q.Text));
-        isTooLarge = !TryParse(text, out var together, out _);
-        return together;
+        if (remaining.Count < 2) return remaining.FirstOrDefault();
+        var text = string.Join(" and ", remaining.Select(q => q.Alternatives.Length > 1 ? $"({q.Text})" : q.Text));
+        isTooLarge = !TryParse(text, out var combined, out _);
+        return combined;
     }
 
     /// <summary>
@@ -75,8 +76,8 @@ public sealed class QuorumExpression : IEquatable<QuorumExpression>
     /// </summary>
     private bool Implies(QuorumExpression other) => Alternatives.All(mine => other.Alternatives.Any(theirs =>
     {
-        var named = theirs.Where(c => c.Role != QuorumJudge.ApproverRole).ToList();
-        return named.TrueForAll(c => mine.Any(m => m.Role == c.Role && m.Count >= c.Count))
+        var roleClauses = theirs.Where(c => c.Role != QuorumEvaluator.ApproverRole).ToList();
+        return roleClauses.TrueForAll(c => mine.Any(m => m.Role == c.Role && m.Count >= c.Count))
             && mine.Sum(m => m.Count) >= theirs.Sum(c => c.Count);
     }));
 

@@ -9,48 +9,48 @@ namespace Cavra.Actors.Runbooks.Digests;
 /// </summary>
 internal sealed class DigestWriter : IDisposable
 {
-    private static readonly UTF8Encoding Strict = new(false, throwOnInvalidBytes: true);
+    private static readonly UTF8Encoding StrictUtf8 = new(false, throwOnInvalidBytes: true);
 
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
 
-    public DigestWriter(string version) => Text(version);
+    public DigestWriter(string version) => WriteString(version);
 
-    public DigestWriter Text(string? value)
+    public DigestWriter WriteString(string? value)
     {
         if (value is null)
-            return Header('0', 0);
-        var bytes = Strict.GetBytes(value);
-        Header('t', bytes.Length);
+            return WriteHeader('0', 0);
+        var bytes = StrictUtf8.GetBytes(value);
+        WriteHeader('t', bytes.Length);
         _hash.AppendData(bytes);
         return this;
     }
 
-    public DigestWriter Number(long? value) => value is { } number ? Header('n', number) : Header('0', 0);
+    public DigestWriter WriteNumber(long? value) => value is { } number ? WriteHeader('n', number) : WriteHeader('0', 0);
 
-    public DigestWriter Flag(bool value) => Header('b', value ? 1 : 0);
+    public DigestWriter WriteBoolean(bool value) => WriteHeader('b', value ? 1 : 0);
 
-    public DigestWriter Texts(IReadOnlyCollection<string> values)
+    public DigestWriter WriteStrings(IReadOnlyCollection<string> values)
     {
-        Header('l', values.Count);
+        WriteHeader('l', values.Count);
         foreach (var value in values)
-            Text(value);
+            WriteString(value);
         return this;
     }
 
-    public DigestWriter List<T>(IReadOnlyCollection<T> values, Action<T> write)
+    public DigestWriter WriteList<T>(IReadOnlyCollection<T> values, Action<T> writeItem)
     {
-        Header('l', values.Count);
+        WriteHeader('l', values.Count);
         foreach (var value in values)
-            write(value);
+            writeItem(value);
         return this;
     }
 
     /// <summary>Returns the digest as lowercase hex and resets the hash.</summary>
-    public string Finish() => Convert.ToHexStringLower(_hash.GetHashAndReset());
+    public string ComputeDigest() => Convert.ToHexStringLower(_hash.GetHashAndReset());
 
     public void Dispose() => _hash.Dispose();
 
-    private DigestWriter Header(char kind, long value)
+    private DigestWriter WriteHeader(char kind, long value)
     {
         Span<byte> header = stackalloc byte[9];
         header[0] = (byte)kind;

@@ -14,8 +14,8 @@ internal sealed partial class CelExpression
     public const int MaxLength = 1000;
 
     // Each macro iterates over a list, so nested macros multiply the cost.
-    private const int MostMacros = 2;
-    private const int DeepestNesting = 20;
+    private const int MaxMacros = 2;
+    private const int MaxNestingDepth = 20;
     private readonly IParseTree _tree;
     private readonly CelProgram _program;
 
@@ -27,16 +27,17 @@ internal sealed partial class CelExpression
     public static CelExpression? Parse(string text, out string problem, out int column)
     {
         (problem, column) = ("", 1);
-        if (Strange(text) is { } strange)
+        if (FindInvalidCharacter(text) is { } invalidIndex)
         {
-            var sign = text[strange];
-            (problem, column) = ($"Unexpected character {sign}" + (sign is '=' or '&' or '|' ? $"; use {sign}{sign}." : "."), strange + 1);
+            var character = text[invalidIndex];
+            (problem, column) = ($"Unexpected character {character}"
+                + (character is '=' or '&' or '|' ? $"; use {character}{character}." : "."), invalidIndex + 1);
             return null;
         }
 
-        if (text.Length > MaxLength || Depth(text) > DeepestNesting)
+        if (text.Length > MaxLength || GetNestingDepth(text) > MaxNestingDepth)
         {
-            problem = $"A condition can have at most {MaxLength} characters and {DeepestNesting} levels of nested brackets.";
+            problem = $"A condition can have at most {MaxLength} characters and {MaxNestingDepth} levels of nested brackets.";
             return null;
         }
 
@@ -44,15 +45,15 @@ internal sealed partial class CelExpression
         {
             var tree = CelSyntax.Language.Parse(text);
             ImmutableArray<IToken> tokens = [.. CelSyntax.ListTokens(tree)];
-            if (Skipped(text, tokens) is { } at)
+            if (FindSkippedCharacter(text, tokens) is { } skippedIndex)
             {
-                (problem, column) = ($"Unexpected character {text[at]}.", at + 1);
+                (problem, column) = ($"Unexpected character {text[skippedIndex]}.", skippedIndex + 1);
                 return null;
             }
 
-            if (tokens.Count(t => CelSyntax.Macros.Contains(t.Text)) > MostMacros)
+            if (tokens.Count(t => CelSyntax.Macros.Contains(t.Text)) > MaxMacros)
             {
-                problem = $"A condition can contain at most {MostMacros} list operations, such as all() or exists().";
+                problem = $"A condition can contain at most {MaxMacros} list operations, such as all() or exists().";
                 return null;
             }
 
@@ -60,49 +61,49 @@ internal sealed partial class CelExpression
         }
         catch (CelException error)
         {
-            var place = Place().Match(error.Message);
-            column = place.Success ? int.Parse(place.Groups["column"].ValueSpan) + 1 : 1;
-            problem = $"Invalid condition: {(place.Success ? place.Groups["rest"].Value : error.Message)}";
+            var positionMatch = ErrorPositionRegex().Match(error.Message);
+            column = positionMatch.Success ? int.Parse(positionMatch.Groups["column"].ValueSpan) + 1 : 1;
+            problem = $"Invalid condition: {(positionMatch.Success ? positionMatch.Groups["rest"].Value : error.Message)}";
             return null;
         }
     }
 
     /// <summary>Returns the tokens of an expression that is known to be valid.</summary>
-    public static ImmutableArray<IToken> Read(string text) => [.. CelSyntax.ListTokens(CelSyntax.Language.Parse(text))];
+    public static ImmutableArray<IToken> Tokenize(string text) => [.. CelSyntax.ListTokens(CelSyntax.Language.Parse(text))];
 
     /// <summary>Evaluates the condition. Returns null if it cannot be evaluated to true or false.</summary>
-    /// <param name="known">
+    /// <param name="variables">
     /// The variables by name. Integers are <c>long</c> and lists are arrays. Other values are strings, Booleans or nested dictionaries.
     /// </param>
     /// <param name="budget">The remaining cost budget of the request.</param>
     /// <param name="problem">The reason that evaluation failed, or null.</param>
-    public bool? Holds(Dictionary<string, object?> known, EvaluationBudget budget, out string? problem)
+    public bool? Evaluate(Dictionary<string, object?> variables, EvaluationBudget budget, out string? problem)
     {
         object? result = null;
         problem = "it does not evaluate to true or false";
         try
         {
             if (!budget.IsExceeded)
-                result = _program.Evaluate(known, budget);
+                result = _program.Evaluate(variables, budget);
         }
         catch (Exception error) when (CelSyntax.IsEvaluationError(error))
         {
             problem = error.Message;
         }
 
-        problem = budget.IsExceeded ? EvaluationBudget.Problem : result is bool ? null : problem;
+        problem = budget.IsExceeded ? EvaluationBudget.ExceededMessage : result is bool ? null : problem;
         return problem is null ? (bool?)result : null;
     }
 
     /// <summary>Returns an error message for a subexpression that can never be true, or null if there is none.</summary>
     /// <param name="findDomain">Returns the possible values of a dotted path, or null if they are unknown.</param>
-    public string? FindImpossiblePart(Func<string, ValueDomain?> findDomain) => ImpossibleConditions.FindProblem(_tree, findDomain);
+    public string? FindImpossiblePart(Func<string, ValueDomain?> findDomain) => ImpossibleConditionAnalyzer.FindImpossiblePart(_tree, findDomain);
 
     /// <summary>
     /// Returns the index of the first unquoted character that is not valid in CEL, or null. The CEL lexer would silently skip such a
     /// character.
     /// </summary>
-    private static int? Strange(string text)
+    private static int? FindInvalidCharacter(string text)
     {
         var quote = '\0';
         for (var i = 0; i < text.Length; i++)
@@ -130,39 +131,39 @@ internal sealed partial class CelExpression
         return null;
     }
 
-    private static int Depth(string text)
+    private static int GetNestingDepth(string text)
     {
-        var (depth, deepest) = (0, 0);
+        var (depth, maxDepth) = (0, 0);
         foreach (var c in text)
         {
             depth += c is '(' or '[' or '{' ? 1 : c is ')' or ']' or '}' ? -1 : 0;
-            deepest = Math.Max(deepest, depth);
+            maxDepth = Math.Max(maxDepth, depth);
         }
 
-        return deepest;
+        return maxDepth;
     }
 
     /// <summary>
     /// Returns the index of the first character that the lexer silently skipped, or null. This prevents <c>a = b</c> from being parsed as
     /// <c>a b</c>.
     /// </summary>
-    private static int? Skipped(string text, ImmutableArray<IToken> tokens)
+    private static int? FindSkippedCharacter(string text, ImmutableArray<IToken> tokens)
     {
-        var at = 0;
+        var index = 0;
         foreach (var token in tokens)
         {
-            while (at < token.StartIndex && char.IsWhiteSpace(text[at]))
-                at++;
-            if (at < token.StartIndex)
-                return at;
-            at = token.StopIndex + 1;
+            while (index < token.StartIndex && char.IsWhiteSpace(text[index]))
+                index++;
+            if (index < token.StartIndex)
+                return index;
+            index = token.StopIndex + 1;
         }
 
-        while (at < text.Length && char.IsWhiteSpace(text[at]))
-            at++;
-        return at < text.Length ? at : null;
+        while (index < text.Length && char.IsWhiteSpace(text[index]))
+            index++;
+        return index < text.Length ? index : null;
     }
 
     [GeneratedRegex(@"^Line \d+:(?<column>\d+) (?<rest>[^\n]*)", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex Place();
+    private static partial Regex ErrorPositionRegex();
 }

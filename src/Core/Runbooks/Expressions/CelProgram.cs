@@ -18,16 +18,16 @@ internal sealed class CelProgram
     public static readonly object Unavailable = new();
 
     private readonly Dictionary<string, CelProgram> _loops = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, CelCost> _meters = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, CelCostEstimator> _meters = new(StringComparer.Ordinal);
     private readonly ImmutableArray<string[]> _paths;
     private readonly CelProgramDelegate _program;
-    private readonly CelCost _cost;
+    private readonly CelCostEstimator _cost;
 
     private CelProgram(IParseTree root, string prefix)
     {
         _paths = [.. CelSyntax.ListPaths(root)];
         var hasLoops = CelSyntax.ListNodes(root).Any(node => CelSyntax.GetLoop(node) is not null);
-        var tree = root is StartContext whole && !hasLoops ? whole : CelSyntax.Language.Parse(Rewrite(root, root, prefix));
+        var tree = root is StartContext whole && !hasLoops ? whole : CelSyntax.Language.Parse(RewriteLoops(root, root, prefix));
         _cost = new(tree, tree);
         _program = CelSyntax.Language.Compile(tree);
     }
@@ -48,20 +48,20 @@ internal sealed class CelProgram
     /// </summary>
     public object? Evaluate(Dictionary<string, object?> variables, EvaluationBudget budget)
     {
-        Charge(budget, 1);
-        var call = new Call(this, [.. _paths.Select(path => CelCost.Resolve(variables, path))]);
-        if (!budget.Results.TryGetValue(call, out var result))
-            budget.Results[call] = result = Run(variables, budget);
+        ChargeOrAbort(budget, 1);
+        var call = new EvaluationCacheKey(this, [.. _paths.Select(path => CelCostEstimator.ResolvePath(variables, path))]);
+        if (!budget.ResultCache.TryGetValue(call, out var result))
+            budget.ResultCache[call] = result = EvaluateUncached(variables, budget);
         result.Error?.Throw();
         return result.Value;
     }
 
-    private Result Run(Dictionary<string, object?> variables, EvaluationBudget budget)
+    private CachedEvaluation EvaluateUncached(Dictionary<string, object?> variables, EvaluationBudget budget)
     {
         try
         {
-            Charge(budget, _cost.Calculate(variables));
-            return new(_program(new Scope(this, variables, budget)), null);
+            ChargeOrAbort(budget, _cost.CalculateCost(variables));
+            return new(_program(new MeteredVariableScope(this, variables, budget)), null);
         }
         catch (Exception error) when (CelSyntax.IsEvaluationError(error))
         {
@@ -70,20 +70,20 @@ internal sealed class CelProgram
     }
 
     // Abort with this exception type because CEL loops and logical operators swallow every other type and continue.
-    private static CelNoSuchFieldException CreateAbort(string message) => new(message);
+    private static CelNoSuchFieldException CreateAbortException(string message) => new(message);
 
-    private static void Charge(EvaluationBudget budget, long cost)
+    private static void ChargeOrAbort(EvaluationBudget budget, long cost)
     {
         if (!budget.TryCharge(cost))
-            throw CreateAbort(EvaluationBudget.Problem);
+            throw CreateAbortException(EvaluationBudget.ExceededMessage);
     }
 
-    private string Rewrite(IParseTree node, IParseTree root, string prefix)
+    private string RewriteLoops(IParseTree node, IParseTree root, string prefix)
     {
         if (node is ITerminalNode leaf)
             return leaf.Symbol.Type == TokenConstants.EOF ? "" : leaf.Symbol.Text;
         if (CelSyntax.GetLoop(node) is not var (variable, body))
-            return string.Join(' ', Enumerable.Range(0, node.ChildCount).Select(i => Rewrite(node.GetChild(i), root, prefix)));
+            return string.Join(' ', Enumerable.Range(0, node.ChildCount).Select(i => RewriteLoops(node.GetChild(i), root, prefix)));
         var name = string.Create(CultureInfo.InvariantCulture, $"{prefix}{_loops.Count + _meters.Count}");
         if (root is StartContext)
         {
@@ -93,34 +93,34 @@ internal sealed class CelProgram
 
         _meters[name] = new(body, root);
         var loop = (MemberCallContext)node;
-        return $"{Rewrite(loop.member(), root, prefix)}.{loop.id.Text}({variable}, {name} ? ({Rewrite(body, root, prefix)}) : false)";
+        return $"{RewriteLoops(loop.member(), root, prefix)}.{loop.id.Text}({variable}, {name} ? ({RewriteLoops(body, root, prefix)}) : false)";
     }
 
     /// <summary>
     /// A cache key made of a program and the values that it reads. Lists and maps are compared by reference, so callers must not modify
     /// them.
     /// </summary>
-    internal sealed record Call(CelProgram Program, object?[] Values)
+    internal sealed record EvaluationCacheKey(CelProgram Program, object?[] Values)
     {
-        public bool Equals(Call? other) => other is not null && Program == other.Program && Values.SequenceEqual(other.Values);
+        public bool Equals(EvaluationCacheKey? other) => other is not null && Program == other.Program && Values.SequenceEqual(other.Values);
 
         public override int GetHashCode() => Values.Aggregate(Program.GetHashCode(), HashCode.Combine);
     }
 
     /// <summary>The cached outcome of an evaluation: a value or an exception.</summary>
-    internal readonly record struct Result(object? Value, ExceptionDispatchInfo? Error);
+    internal readonly record struct CachedEvaluation(object? Value, ExceptionDispatchInfo? Error);
 
     /// <summary>Resolves variables for the CEL library and charges the cost of loops. The library calls only <c>TryGetValue</c>.</summary>
-    private sealed class Scope(CelProgram program, Dictionary<string, object?> variables, EvaluationBudget budget)
+    private sealed class MeteredVariableScope(CelProgram program, Dictionary<string, object?> variables, EvaluationBudget budget)
         : Dictionary<string, object?>, IDictionary<string, object?>
     {
-        private readonly Dictionary<string, long> _costs = program._meters.ToDictionary(m => m.Key, m => m.Value.Calculate(variables));
+        private readonly Dictionary<string, long> _costs = program._meters.ToDictionary(m => m.Key, m => m.Value.CalculateCost(variables));
 
         bool IDictionary<string, object?>.TryGetValue(string key, out object? value)
         {
             if (_costs.TryGetValue(key, out var cost))
             {
-                Charge(budget, cost);
+                ChargeOrAbort(budget, cost);
                 value = true;
             }
             else if (program._loops.TryGetValue(key, out var loop))
@@ -132,7 +132,7 @@ internal sealed class CelProgram
                 return false;
             }
 
-            return value == Unavailable ? throw CreateAbort($"{key} is not available") : true;
+            return value == Unavailable ? throw CreateAbortException($"{key} is not available") : true;
         }
     }
 }

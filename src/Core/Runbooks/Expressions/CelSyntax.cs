@@ -13,7 +13,7 @@ internal static class CelSyntax
     public static readonly ImmutableArray<string> Macros = ["all", "exists", "exists_one", "filter", "map"];
 
     /// <summary>The CEL environment that parses and compiles expressions.</summary>
-    public static CelEnvironment Language { get; } = CreateLanguage();
+    public static CelEnvironment Language { get; } = CreateEnvironment();
 
     /// <summary>Enumerates a node and all of its descendants in source order.</summary>
     public static IEnumerable<IParseTree> ListNodes(IParseTree root)
@@ -86,10 +86,11 @@ internal static class CelSyntax
     public static bool MatchPattern(string text, string pattern) =>
         Regex.IsMatch(text, pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, TimeSpan.FromSeconds(1));
 
-    private static CelEnvironment CreateLanguage()
+    private static CelEnvironment CreateEnvironment()
     {
         var language = new CelEnvironment(null, null);
-        language.RegisterFunction("matches", [typeof(string), typeof(string)], static words => MatchPattern((string)words[0]!, (string)words[1]!));
+        language.RegisterFunction(
+            "matches", [typeof(string), typeof(string)], static arguments => MatchPattern((string)arguments[0]!, (string)arguments[1]!));
         return language;
     }
 }

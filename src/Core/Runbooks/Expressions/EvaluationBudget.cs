@@ -10,7 +10,7 @@ public sealed class EvaluationBudget
     public const long MaxCost = 5_000_000;
 
     /// <summary>The error message for a condition that exceeds the cost limit.</summary>
-    internal static readonly string Problem = string.Create(
+    internal static readonly string ExceededMessage = string.Create(
         CultureInfo.InvariantCulture,
         $"it exceeds the cost limit of {MaxCost:N0} operations per request; avoid nested loops, or select fewer hosts or values");
 
@@ -21,7 +21,7 @@ public sealed class EvaluationBudget
     public bool IsExceeded => Spent > MaxCost;
 
     /// <summary>Caches evaluation results for this request, because most steps of a plan evaluate a condition with the same values.</summary>
-    internal Dictionary<CelProgram.Call, CelProgram.Result> Results { get; } = [];
+    internal Dictionary<CelProgram.EvaluationCacheKey, CelProgram.CachedEvaluation> ResultCache { get; } = [];
 
     /// <summary>Adds the cost to the total. Returns false if the limit is exceeded.</summary>
     internal bool TryCharge(long cost)

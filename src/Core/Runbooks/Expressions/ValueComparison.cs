@@ -18,13 +18,13 @@ internal sealed record ValueComparison(string Name, string Operator, ImmutableAr
     public bool IsOrdering => Operator is "<" or "<=" or ">" or ">=";
 
     /// <summary>Converts a parse tree node to a comparison, or returns null if the node is not a comparison with literals.</summary>
-    public static ValueComparison? Read(IParseTree node) => node switch
+    public static ValueComparison? FromNode(IParseTree node) => node switch
     {
         RelationContext { op.Text: "in" } relation => CelSyntax.Unwrap(relation.relation(1)) is CreateListContext { elems._elems: { } items }
             ? Create(relation.relation(0), "in", [.. items])
             : null,
         RelationContext { op.Text: { } sign } relation =>
-            Create(relation.relation(0), sign, [relation.relation(1)]) ?? Create(relation.relation(1), Reverse(sign), [relation.relation(0)]),
+            Create(relation.relation(0), sign, [relation.relation(1)]) ?? Create(relation.relation(1), MirrorOperator(sign), [relation.relation(0)]),
         MemberCallContext { id.Text: "startsWith" or "endsWith" or "contains" or "matches", args._e: [var text] } call =>
             Create(call.member(), call.id.Text, [text]),
         _ => null,
@@ -41,15 +41,15 @@ internal sealed record ValueComparison(string Name, string Operator, ImmutableAr
 
         return (value, Literals[0].Value) switch
         {
-            (double left, double right) when IsOrdering => IsOrdered(left.CompareTo(right)),
-            (string left, string right) => IsOrdering ? IsOrdered(string.CompareOrdinal(left, right)) : MatchText(left, right),
+            (double left, double right) when IsOrdering => SatisfiesOrdering(left.CompareTo(right)),
+            (string left, string right) => IsOrdering ? SatisfiesOrdering(string.CompareOrdinal(left, right)) : EvaluateStringFunction(left, right),
             _ => null,
         };
     }
 
-    private bool IsOrdered(int order) => Operator switch { "<" => order < 0, "<=" => order <= 0, ">" => order > 0, _ => order >= 0 };
+    private bool SatisfiesOrdering(int order) => Operator switch { "<" => order < 0, "<=" => order <= 0, ">" => order > 0, _ => order >= 0 };
 
-    private bool? MatchText(string text, string part)
+    private bool? EvaluateStringFunction(string text, string part)
     {
         try
         {
@@ -67,7 +67,7 @@ internal sealed record ValueComparison(string Name, string Operator, ImmutableAr
         }
     }
 
-    private static ValueComparison? Create(IParseTree name, string sign, IParseTree[] operands)
+    private static ValueComparison? Create(IParseTree name, string op, IParseTree[] operands)
     {
         if (CelSyntax.GetPath(name) is not { } path)
             return null;
@@ -81,8 +81,8 @@ internal sealed record ValueComparison(string Name, string Operator, ImmutableAr
             }
         }
 
-        return literals.Count == 0 ? null : new(string.Join('.', path), sign, literals.ToImmutable(), literals.Count == operands.Length);
+        return literals.Count == 0 ? null : new(string.Join('.', path), op, literals.ToImmutable(), literals.Count == operands.Length);
     }
 
-    private static string Reverse(string sign) => sign switch { "<" => ">", "<=" => ">=", ">" => "<", ">=" => "<=", _ => sign };
+    private static string MirrorOperator(string op) => op switch { "<" => ">", "<=" => ">=", ">" => "<", ">=" => "<=", _ => op };
 }

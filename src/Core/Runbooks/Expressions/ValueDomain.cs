@@ -21,16 +21,17 @@ internal sealed partial class ValueDomain
     public static ValueDomain Number { get; } = new("a number, without quotes", value => value is double);
 
     /// <summary>A time of day such as <c>09:00</c>. Times are compared as strings, so each component must have two digits.</summary>
-    public static ValueDomain Time { get; } = new("a time from '00:00' to '23:59', with two digits for the hour", v => IsFormatted(v, "HH:mm"))
+    public static ValueDomain Time { get; } = new(
+        "a time from '00:00' to '23:59', with two digits for the hour", v => MatchesDateTimeFormat(v, "HH:mm"))
     {
         Values = [.. Enumerable.Range(0, 24 * 60).Select(m => string.Create(CultureInfo.InvariantCulture, $"{m / 60:00}:{m % 60:00}"))],
-        IsValidBound = value => value is string text && TimeBound().IsMatch(text),
+        IsValidBound = value => value is string text && TimeBoundRegex().IsMatch(text),
     };
 
     /// <summary>A date such as <c>2026-12-24</c>, compared as a string.</summary>
-    public static ValueDomain Date { get; } = new("a date such as '2026-12-24'", value => IsFormatted(value, "yyyy-MM-dd"))
+    public static ValueDomain Date { get; } = new("a date such as '2026-12-24'", value => MatchesDateTimeFormat(value, "yyyy-MM-dd"))
     {
-        IsValidBound = value => value is string text && DateBound().IsMatch(text),
+        IsValidBound = value => value is string text && DateBoundRegex().IsMatch(text),
     };
 
     /// <summary>A description of the valid values, for use in error messages.</summary>
@@ -67,7 +68,7 @@ internal sealed partial class ValueDomain
         };
 
     /// <summary>Creates a domain of the integers greater than or equal to a minimum.</summary>
-    public static ValueDomain CreateMinimum(int min) =>
+    public static ValueDomain CreateAtLeast(int min) =>
         new($"a whole number of at least {min}", value => value is double number && double.IsInteger(number) && number >= min)
         {
             IsValidBound = value => value is double,
@@ -89,7 +90,7 @@ internal sealed partial class ValueDomain
     };
 
     /// <summary>Returns enough sample values to produce every possible outcome of comparisons with the given literals.</summary>
-    public IEnumerable<object> ListSamples(IReadOnlyCollection<object> literals)
+    public IEnumerable<object> GetSampleValues(IReadOnlyCollection<object> literals)
     {
         if (!Values.IsDefault)
             return Values;
@@ -106,19 +107,19 @@ internal sealed partial class ValueDomain
         if (value is not string { Length: > 0 } text || Values.IsDefault || this == Time)
             return null;
         var choices = Values.OfType<string>().Where(choice => choice.Length > 0).ToList();
-        var near = NearMiss.Find(text, choices.Select(Normalize));
-        return choices.Find(choice => Normalize(choice) == near)
+        var closest = SpellingSuggester.FindClosestMatch(text, choices.Select(Normalize));
+        return choices.Find(choice => Normalize(choice) == closest)
             ?? choices.Find(c => c.StartsWith(text, StringComparison.OrdinalIgnoreCase) || text.StartsWith(c, StringComparison.OrdinalIgnoreCase));
 
         static string Normalize(string choice) => choice.Replace('-', '_').ToLowerInvariant();
     }
 
-    private static bool IsFormatted(object value, string format) =>
+    private static bool MatchesDateTimeFormat(object value, string format) =>
         value is string text && DateTime.TryParseExact(text, format, CultureInfo.InvariantCulture, DateTimeStyles.None, out _);
 
     [GeneratedRegex(@"\A(([01][0-9]|2[0-3])(:[0-5][0-9]){0,2}|24(:00){0,2})\z", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex TimeBound();
+    private static partial Regex TimeBoundRegex();
 
     [GeneratedRegex(@"\A[0-9]{4}(-(0[1-9]|1[0-2])(-(0[1-9]|[12][0-9]|3[01]))?)?\z", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex DateBound();
+    private static partial Regex DateBoundRegex();
 }

@@ -21,60 +21,61 @@ public static class HostSelector
     public const string All = "all";
 
     /// <summary>The maximum length of a selector: enough to list <see cref="MaxHosts"/> names of maximum length.</summary>
-    public const int MaxLength = MaxHosts * (InventoryHost.MaxName + 2);
+    public const int MaxLength = MaxHosts * (InventoryHost.MaxNameLength + 2);
 
     /// <summary>Returns the hosts in the given environment that match the selector.</summary>
-    public static HostSelection Select(string selector, IReadOnlyDictionary<string, InventoryHost> inventory, TargetEnvironment environment)
+    public static HostSelection SelectHosts(string selector, IReadOnlyDictionary<string, InventoryHost> inventory, TargetEnvironment environment)
     {
-        if (selector.Length > MaxLength) return None($"The selector has more than {MaxLength} characters; select by label instead.");
+        if (selector.Length > MaxLength) return CreateFailure($"The selector has more than {MaxLength} characters; select by label instead.");
         var parts = selector.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        if (parts.Length == 0) return None("The selector is empty. Specify host names (web-1, web-2), labels (role=web, site=fra) or all.");
-        var scope = new SelectorScope(inventory, environment);
-        var labels = new List<LabelTerm>();
-        foreach (var part in parts.Where(IsLabel))
+        if (parts.Length == 0) return CreateFailure("The selector is empty. Specify host names (web-1, web-2), labels (role=web, site=fra) or all.");
+        var scope = new HostSelectorScope(inventory, environment);
+        var labels = new List<LabelSelectorTerm>();
+        foreach (var part in parts.Where(IsLabelTerm))
         {
-            if (LabelTerm.Parse(part) is not { } term) return None(
-                $"'{Shown(part)}' is not a valid label selector. Use a form such as role=web or site=fra|ams.");
+            if (LabelSelectorTerm.Parse(part) is not { } term) return CreateFailure(
+                $"'{SanitizeForMessage(part)}' is not a valid label selector. Use a form such as role=web or site=fra|ams.");
             labels.Add(term);
         }
 
-        var named = parts.Where(p => !IsLabel(p)).ToList();
-        var names = named.Where(p => !IsPattern(p)).ToList();
-        if (names.Count > 0 && labels.Count > 0) return None($"'{Shown(selector)}' mixes names and labels. Use either names or labels.");
-        if (scope.NamesProblem(names) is { } unknown) return None(unknown);
-        var found = names.Select(n => scope.Named(n)!).ToHashSet<InventoryHost>(ReferenceEqualityComparer.Instance);
-        foreach (var pattern in named.Where(IsPattern))
+        var nameParts = parts.Where(p => !IsLabelTerm(p)).ToList();
+        var names = nameParts.Where(p => !IsNamePattern(p)).ToList();
+        if (names.Count > 0 && labels.Count > 0)
+            return CreateFailure($"'{SanitizeForMessage(selector)}' mixes names and labels. Use either names or labels.");
+        if (scope.ValidateNames(names) is { } nameError) return CreateFailure(nameError);
+        var found = names.Select(n => scope.FindByNameOrAlias(n)!).ToHashSet<InventoryHost>(ReferenceEqualityComparer.Instance);
+        foreach (var pattern in nameParts.Where(IsNamePattern))
         {
             var prefix = pattern == All ? "" : pattern[..^1];
             var matches = scope.Hosts.Where(h => h.Name.StartsWith(prefix, StringComparison.Ordinal)).ToList();
-            if (matches.Count == 0) return None(scope.NoPrefix(prefix));
+            if (matches.Count == 0) return CreateFailure(scope.FormatUnmatchedPrefixError(prefix));
             found.UnionWith(matches);
         }
 
-        var hosts = (named.Count > 0 ? found.AsEnumerable() : scope.Hosts).Where(h => labels.TrueForAll(l => l.Fits(h))).ToList();
-        return hosts.Count == 0 ? None(scope.NoLabel(labels)) : Check(hosts, inventory);
+        var hosts = (nameParts.Count > 0 ? found.AsEnumerable() : scope.Hosts).Where(h => labels.TrueForAll(l => l.MatchesHost(h))).ToList();
+        return hosts.Count == 0 ? CreateFailure(scope.FormatUnmatchedLabelsError(labels)) : ValidateAndSortHosts(hosts, inventory);
     }
 
     /// <summary>Truncates user input and replaces its control characters so that it can be quoted in an error message.</summary>
-    internal static string Shown(string text) =>
+    internal static string SanitizeForMessage(string text) =>
         new([.. (text.Length <= 80 ? text : text[..77] + "...").Select(c => char.IsControl(c) ? ' ' : c)]);
 
-    private static bool IsLabel(string part) => part.Contains('=', StringComparison.Ordinal);
+    private static bool IsLabelTerm(string part) => part.Contains('=', StringComparison.Ordinal);
 
-    private static bool IsPattern(string part) => part == All || part.EndsWith('*');
+    private static bool IsNamePattern(string part) => part == All || part.EndsWith('*');
 
-    private static HostSelection Check(List<InventoryHost> hosts, IReadOnlyDictionary<string, InventoryHost> inventory)
+    private static HostSelection ValidateAndSortHosts(List<InventoryHost> hosts, IReadOnlyDictionary<string, InventoryHost> inventory)
     {
         if (hosts.Count > MaxHosts)
         {
-            return None(string.Create(
+            return CreateFailure(string.Create(
                 CultureInfo.InvariantCulture, $"The selector matches {hosts.Count:N0} hosts, but a step can run on at most {MaxHosts:N0}."));
         }
 
-        hosts.Sort((a, b) => NaturalOrder.Instance.Compare(a.Name, b.Name));
-        var problem = hosts.Select(h => JumpHosts.Problem(h, inventory)).FirstOrDefault(p => p is not null);
-        return problem is null ? new([.. hosts], null) : None(problem);
+        hosts.Sort((a, b) => NaturalStringComparer.Instance.Compare(a.Name, b.Name));
+        var problem = hosts.Select(h => JumpHostValidator.ValidateChain(h, inventory)).FirstOrDefault(p => p is not null);
+        return problem is null ? new([.. hosts], null) : CreateFailure(problem);
     }
 
-    private static HostSelection None(string problem) => new([], problem);
+    private static HostSelection CreateFailure(string problem) => new([], problem);
 }

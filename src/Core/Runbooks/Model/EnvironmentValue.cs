@@ -16,7 +16,7 @@ namespace Cavra.Actors.Runbooks.Model;
 public sealed record EnvironmentValue(string Name, InputType Type, ImmutableSortedDictionary<TargetEnvironment, string> Texts)
 {
     /// <summary>The name prefix of the inputs generated for environment values.</summary>
-    internal const string Prefix = "values_";
+    internal const string InputNamePrefix = "values_";
 
     /// <summary>The runbook field in which authors declare environment values.</summary>
     internal const string Field = "values";
@@ -27,7 +27,7 @@ public sealed record EnvironmentValue(string Name, InputType Type, ImmutableSort
     /// <summary>
     /// Creates the input declaration for one environment. The input has no value in an environment where the runbook is not allowed to run.
     /// </summary>
-    internal InputDeclaration In(TargetEnvironment environment)
+    internal InputDeclaration ToInputDeclaration(TargetEnvironment environment)
     {
         var text = Texts.GetValueOrDefault(environment);
         return new()
@@ -35,9 +35,9 @@ public sealed record EnvironmentValue(string Name, InputType Type, ImmutableSort
             Name = Name,
             Type = Type,
             // Declare the value as the only allowed choice, so that an injection-safe value can be used in code.
-            Enum = text is null ? [] : Type == InputType.List ? [.. ListInputs.Read(text)!.Distinct(StringComparer.Ordinal)] : [text],
+            Enum = text is null ? [] : Type == InputType.List ? [.. ListInputExpander.ParseItems(text)!.Distinct(StringComparer.Ordinal)] : [text],
             MaxLength = 32 * 1024,
-            Description = $"the value {Name[(Name.LastIndexOf(Prefix, StringComparison.Ordinal) + Prefix.Length)..]}",
+            Description = $"the value {Name[(Name.LastIndexOf(InputNamePrefix, StringComparison.Ordinal) + InputNamePrefix.Length)..]}",
             Value = text,
         };
     }
@@ -46,37 +46,38 @@ public sealed record EnvironmentValue(string Name, InputType Type, ImmutableSort
     /// Returns the environment's value if it can be inlined into the runbook text. Returns null for a list, or for a value with braces that
     /// could form a template.
     /// </summary>
-    internal string? Constant(TargetEnvironment environment) =>
+    internal string? GetInlineValue(TargetEnvironment environment) =>
         Type != InputType.List && Texts.GetValueOrDefault(environment) is { } text && text.AsSpan().IndexOfAny('{', '}') < 0 ? text : null;
 
-    internal static ImmutableArray<EnvironmentValue> Read(RawReader runbook) =>
+    internal static ImmutableArray<EnvironmentValue> ReadFromRunbook(RawMapReader runbook) =>
     [
-        .. (runbook.Map(Field)?.Fields ?? []).Select(f => Of(Prefix + f.Name, f.Value as RawMap, f.Value)),
-        .. runbook.List(StoredField).OfType<RawMap>().Select(v => Of(new RawReader(v).Text("name") ?? "", v, null)),
+        .. (runbook.GetMap(Field)?.Fields ?? []).Select(f => FromRawNode(InputNamePrefix + f.Name, f.Value as RawMap, f.Value)),
+        .. runbook.GetList(StoredField).OfType<RawMap>().Select(v => FromRawNode(new RawMapReader(v).GetString("name") ?? "", v, null)),
     ];
 
-    internal static void Write(NormalFormWriter json, EnvironmentValue value)
+    internal static void WriteNormalForm(NormalFormWriter json, EnvironmentValue value)
     {
-        json.Text("name", value.Name);
-        json.Text("type", value.Type.WireName());
+        json.WriteString("name", value.Name);
+        json.WriteString("type", value.Type.ToWireName());
         foreach (var (environment, text) in value.Texts)
         {
             if (value.Type == InputType.List)
-                json.Texts(environment.WireName(), [.. ListInputs.Read(text)!], always: true);
+                json.WriteStringArray(environment.ToWireName(), [.. ListInputExpander.ParseItems(text)!], writeIfEmpty: true);
             else
-                json.Text(environment.WireName(), text);
+                json.WriteString(environment.ToWireName(), text);
         }
     }
 
     /// <summary>
     /// Returns an error message if the value is invalid, or missing for one of the given environments. Otherwise returns null.
     /// </summary>
-    internal string? Problem(ImmutableArray<TargetEnvironment> environments)
+    internal string? Validate(ImmutableArray<TargetEnvironment> environments)
     {
-        var missing = environments.Where(e => !Texts.ContainsKey(e)).Select(e => e.WireName()).ToList();
+        var missing = environments.Where(e => !Texts.ContainsKey(e)).Select(e => e.ToWireName()).ToList();
         return missing.Count > 0 ? $"No value is set for {string.Join(" and ", missing)}, where the runbook is allowed to run."
-            : Texts.Values.Any(InputTemplate.HasTemplate) ? "The value must be plain text and cannot contain templates."
-            : Texts.Select(t => InputValues.Problem(In(t.Key), t.Value)).FirstOrDefault(p => p is not null) is { } problem
+            : Texts.Values.Any(InputTemplateParser.HasTemplate) ? "The value must be plain text and cannot contain templates."
+            : Texts.Select(t => InputValueValidator.ValidateValue(ToInputDeclaration(t.Key), t.Value))
+                .FirstOrDefault(p => p is not null) is { } problem
                 ? $"The value {problem}"
             : null;
     }
@@ -85,43 +86,44 @@ public sealed record EnvironmentValue(string Name, InputType Type, ImmutableSort
     /// Returns the step with one environment's values inlined, as if the author had written them there. In scripts they remain templates,
     /// so that a space does not split a value into two words.
     /// </summary>
-    internal static RunbookStep Fill(RunbookStep step, IReadOnlyDictionary<string, string> texts)
+    internal static RunbookStep InlineValues(RunbookStep step, IReadOnlyDictionary<string, string> texts)
     {
         var filled = step with { };
-        StepTexts.Rewrite(filled, name => texts.GetValueOrDefault(name) ?? InputTemplate.Written(name), isOfScripts: false);
+        StepTemplateRewriter.RewriteTemplates(
+            filled, name => texts.GetValueOrDefault(name) ?? InputTemplateParser.FormatTemplate(name), includeScripts: false);
         return filled;
     }
 
     /// <summary>Rewrites the step's <c>values.*</c> references as references to the generated inputs.</summary>
-    internal static void UseInputs(RunbookStep step)
+    internal static void RewriteValuesAsInputs(RunbookStep step)
     {
-        StepTexts.Rewrite(step, InputTemplate.Written, isOfScripts: true);
-        step.When = step.When is { } when ? StepCondition.ValuesAsInputs(when) : null;
+        StepTemplateRewriter.RewriteTemplates(step, InputTemplateParser.FormatTemplate, includeScripts: true);
+        step.When = step.When is { } when ? StepCondition.RewriteValuesAsInputs(when) : null;
     }
 
-    private static EnvironmentValue Of(string name, RawMap? map, RawNode? single)
+    private static EnvironmentValue FromRawNode(string name, RawMap? map, RawNode? sharedValue)
     {
-        var byName = map is null
-            ? Environments().Select(e => (Environment: e, Value: single))
-            : Environments().Select(e => (Environment: e, Value: map[e.WireName()]));
-        var given = byName.Where(v => v.Value is RawList or RawScalar { Scalar: not ScalarKind.Null }).ToList();
-        var isList = given.Exists(v => v.Value is RawList);
-        var scalars = given.Select(v => v.Value).OfType<RawScalar>().ToList();
-        var type = map is not null && new RawReader(map).Choice<InputType>("type") is { } stored ? stored
+        var byEnvironment = map is null
+            ? GetAllEnvironments().Select(e => (Environment: e, Value: sharedValue))
+            : GetAllEnvironments().Select(e => (Environment: e, Value: map[e.ToWireName()]));
+        var definedValues = byEnvironment.Where(v => v.Value is RawList or RawScalar { Scalar: not ScalarKind.Null }).ToList();
+        var isList = definedValues.Exists(v => v.Value is RawList);
+        var scalars = definedValues.Select(v => v.Value).OfType<RawScalar>().ToList();
+        var type = map is not null && new RawMapReader(map).GetEnum<InputType>("type") is { } stored ? stored
             : isList ? InputType.List
-            : scalars.Count > 0 && scalars.TrueForAll(s => s.Scalar == ScalarKind.Integer && IsWhole(s.Text)) ? InputType.Integer
+            : scalars.Count > 0 && scalars.TrueForAll(s => s.Scalar == ScalarKind.Integer && IsInteger(s.Text)) ? InputType.Integer
             : scalars.Count > 0 && scalars.TrueForAll(s => s.Scalar == ScalarKind.Boolean && s.Text is "true" or "false") ? InputType.Boolean
             : InputType.String;
-        return new EnvironmentValue(name, type, given.ToImmutableSortedDictionary(v => v.Environment, v => Text(v.Value!, isList)));
+        return new EnvironmentValue(name, type, definedValues.ToImmutableSortedDictionary(v => v.Environment, v => SerializeValue(v.Value!, isList)));
     }
 
-    private static string Text(RawNode value, bool isList)
+    private static string SerializeValue(RawNode value, bool isList)
     {
         var texts = value is RawList list ? list.Items.OfType<RawScalar>().Select(i => i.Text) : [((RawScalar)value).Text];
-        return isList ? ListInputs.Write(texts) : texts.Single();
+        return isList ? ListInputExpander.SerializeItems(texts) : texts.Single();
     }
 
-    private static bool IsWhole(string text) => long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _);
+    private static bool IsInteger(string text) => long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out _);
 
-    private static TargetEnvironment[] Environments() => Enum.GetValues<TargetEnvironment>();
+    private static TargetEnvironment[] GetAllEnvironments() => Enum.GetValues<TargetEnvironment>();
 }

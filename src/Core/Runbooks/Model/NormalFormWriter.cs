@@ -10,40 +10,40 @@ internal sealed class NormalFormWriter
     private NormalFormWriter(Utf8JsonWriter json) => _json = json;
 
     /// <summary>Serializes a value as a JSON object and returns the JSON text.</summary>
-    public static string Write<T>(T of, Action<NormalFormWriter, T> fields)
+    public static string Serialize<T>(T value, Action<NormalFormWriter, T> writeFields)
     {
         using var stream = new MemoryStream();
         using (var json = new Utf8JsonWriter(stream, new JsonWriterOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping }))
         {
             json.WriteStartObject();
-            fields(new NormalFormWriter(json), of);
+            writeFields(new NormalFormWriter(json), value);
             json.WriteEndObject();
         }
 
         return Encoding.UTF8.GetString(stream.GetBuffer(), 0, (int)stream.Length);
     }
 
-    public void Text(string name, string? value)
+    public void WriteString(string name, string? value)
     {
         if (value is not null)
             _json.WriteString(name, value);
     }
 
-    public void Flag(string name, bool value) => _json.WriteBoolean(name, value);
+    public void WriteBoolean(string name, bool value) => _json.WriteBoolean(name, value);
 
-    public void Fraction(string name, double value) => _json.WriteNumber(name, value);
+    public void WriteDouble(string name, double value) => _json.WriteNumber(name, value);
 
-    public void Number(string name, int? value)
+    public void WriteInteger(string name, int? value)
     {
         if (value is { } number)
             _json.WriteNumber(name, number);
     }
 
-    public void Duration(string name, TimeSpan value) => _json.WriteString(name, DurationText.Format(value));
+    public void WriteDuration(string name, TimeSpan value) => _json.WriteString(name, DurationFormat.Format(value));
 
-    public void Texts(string name, ImmutableArray<string> values, bool always = false)
+    public void WriteStringArray(string name, ImmutableArray<string> values, bool writeIfEmpty = false)
     {
-        if (values.IsEmpty && !always)
+        if (values.IsEmpty && !writeIfEmpty)
             return;
         _json.WriteStartArray(name);
         foreach (var value in values)
@@ -52,15 +52,15 @@ internal sealed class NormalFormWriter
     }
 
     /// <summary>Writes a nested JSON object.</summary>
-    /// <param name="fields">Writes the object's properties. Pass a static delegate to avoid an allocation.</param>
-    public void Object<T>(string name, T of, Action<NormalFormWriter, T> fields)
+    /// <param name="writeFields">Writes the object's properties. Pass a static delegate to avoid an allocation.</param>
+    public void WriteObject<T>(string name, T value, Action<NormalFormWriter, T> writeFields)
     {
         _json.WriteStartObject(name);
-        fields(this, of);
+        writeFields(this, value);
         _json.WriteEndObject();
     }
 
-    public void List<T>(string name, ImmutableArray<T> items, Action<NormalFormWriter, T> fields)
+    public void WriteObjectArray<T>(string name, ImmutableArray<T> items, Action<NormalFormWriter, T> writeFields)
     {
         if (items.IsEmpty)
             return;
@@ -68,7 +68,7 @@ internal sealed class NormalFormWriter
         foreach (var item in items)
         {
             _json.WriteStartObject();
-            fields(this, item);
+            writeFields(this, item);
             _json.WriteEndObject();
         }
 

@@ -52,27 +52,27 @@ public sealed record Runbook
     public ImmutableArray<RunbookStep> Postchecks { get; init; } = [];
 
     /// <summary>Returns the inputs and arguments, which a template can refer to as <c>{{inputs.name}}</c>.</summary>
-    public ImmutableArray<InputDeclaration> Declared() => Inputs.AddRange(Arguments);
+    public ImmutableArray<InputDeclaration> GetAllInputDeclarations() => Inputs.AddRange(Arguments);
 
     /// <summary>Returns a copy of the runbook with its environment values resolved for one environment.</summary>
-    internal Runbook In(TargetEnvironment environment)
+    internal Runbook ForEnvironment(TargetEnvironment environment)
     {
         if (Values.IsEmpty)
             return this;
-        var texts = Values.Where(v => v.Constant(environment) is not null)
-            .ToDictionary(v => v.Name, v => v.Constant(environment)!, StringComparer.Ordinal);
+        var texts = Values.Where(v => v.GetInlineValue(environment) is not null)
+            .ToDictionary(v => v.Name, v => v.GetInlineValue(environment)!, StringComparer.Ordinal);
         return this with
         {
             Values = [],
-            Arguments = [.. Values.Select(v => v.In(environment)), .. Arguments],
-            Prechecks = [.. Prechecks.Select(s => EnvironmentValue.Fill(s, texts))],
-            Steps = [.. Steps.Select(s => EnvironmentValue.Fill(s, texts))],
-            Postchecks = [.. Postchecks.Select(s => EnvironmentValue.Fill(s, texts))],
+            Arguments = [.. Values.Select(v => v.ToInputDeclaration(environment)), .. Arguments],
+            Prechecks = [.. Prechecks.Select(s => EnvironmentValue.InlineValues(s, texts))],
+            Steps = [.. Steps.Select(s => EnvironmentValue.InlineValues(s, texts))],
+            Postchecks = [.. Postchecks.Select(s => EnvironmentValue.InlineValues(s, texts))],
         };
     }
 
     /// <summary>Enumerates all steps with their phases, in step number order.</summary>
-    public IEnumerable<(StepPhase Phase, RunbookStep Step)> Numbered() =>
+    public IEnumerable<(StepPhase Phase, RunbookStep Step)> EnumerateAllSteps() =>
         Prechecks
             .Select(s => (StepPhase.Precheck, s))
             .Concat(Steps.Select(s => (StepPhase.Main, s)))

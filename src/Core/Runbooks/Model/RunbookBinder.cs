@@ -11,118 +11,122 @@ namespace Cavra.Actors.Runbooks.Model;
 /// </summary>
 internal static class RunbookBinder
 {
-    private static readonly ImmutableArray<TargetEnvironment> Everywhere = [TargetEnvironment.Dev, TargetEnvironment.Staging, TargetEnvironment.Prod];
+    private static readonly ImmutableArray<TargetEnvironment> AllEnvironments = [TargetEnvironment.Dev, TargetEnvironment.Staging,
+        TargetEnvironment.Prod];
 
-    public static Runbook Bind(RawMap root)
+    public static Runbook BindRunbook(RawMap root)
     {
-        var read = new RawReader(root);
-        var shared = StepFields.ReadShared(read);
+        var reader = new RawMapReader(root);
+        var shared = StepFieldDefinitions.ReadStepDefaults(reader);
         var runbook = new Runbook
         {
-            RunbookId = read.Text("runbook_id") ?? "",
-            Title = read.Text("title") ?? "",
-            Description = read.Text("description"),
-            Owner = read.Text("owner"),
-            Match = read.Map("match") is { } match ? new RunbookMatch(match.Text("ticket_prefix"), match.Text("service")) : null,
-            Environments = Environments(read),
-            Inputs = [.. read.List("inputs").OfType<RawMap>().Select(BindInput)],
-            Arguments = [.. read.List("arguments").OfType<RawMap>().Select(BindInput)],
-            Values = EnvironmentValue.Read(read),
-            Uses = [.. read.List("uses").OfType<RawMap>().Select(BindUse)],
-            Outputs = [.. (read.Map("outputs")?.Fields ?? []).Select(f => new RunbookOutput(f.Name, InputTemplate.Normal((f.Value as RawScalar)?.Text ?? "")))],
-            WorkerRequirements = Requirements(read),
-            Prechecks = Steps(read, "prechecks", shared),
-            Steps = Steps(read, "steps", shared),
-            Postchecks = Steps(read, "postchecks", shared),
+            RunbookId = reader.GetString("runbook_id") ?? "",
+            Title = reader.GetString("title") ?? "",
+            Description = reader.GetString("description"),
+            Owner = reader.GetString("owner"),
+            Match = reader.GetMap("match") is { } match ? new RunbookMatch(match.GetString("ticket_prefix"), match.GetString("service")) : null,
+            Environments = BindEnvironments(reader),
+            Inputs = [.. reader.GetList("inputs").OfType<RawMap>().Select(BindInput)],
+            Arguments = [.. reader.GetList("arguments").OfType<RawMap>().Select(BindInput)],
+            Values = EnvironmentValue.ReadFromRunbook(reader),
+            Uses = [.. reader.GetList("uses").OfType<RawMap>().Select(BindRunbookUse)],
+            Outputs = [.. (reader.GetMap("outputs")?.Fields ?? [])
+                .Select(f => new RunbookOutput(f.Name, InputTemplateParser.NormalizeTemplates((f.Value as RawScalar)?.Text ?? "")))],
+            WorkerRequirements = BindWorkerRequirements(reader),
+            Prechecks = BindSteps(reader, "prechecks", shared),
+            Steps = BindSteps(reader, "steps", shared),
+            Postchecks = BindSteps(reader, "postchecks", shared),
         };
-        if (read.Has(EnvironmentValue.Field))
+        if (reader.HasField(EnvironmentValue.Field))
         {
-            foreach (var (_, step) in runbook.Numbered())
-                EnvironmentValue.UseInputs(step);
+            foreach (var (_, step) in runbook.EnumerateAllSteps())
+                EnvironmentValue.RewriteValuesAsInputs(step);
         }
 
         return runbook;
     }
 
-    private static ImmutableArray<TargetEnvironment> Environments(RawReader read)
+    private static ImmutableArray<TargetEnvironment> BindEnvironments(RawMapReader reader)
     {
-        var named = read.Texts("environments")
+        var environments = reader.GetStringList("environments")
             .Select(t => Enum.TryParse<TargetEnvironment>(t, ignoreCase: true, out var value) ? value : (TargetEnvironment?)null)
             .OfType<TargetEnvironment>().Distinct().Order().ToImmutableArray();
-        return named.IsEmpty ? Everywhere : named;
+        return environments.IsEmpty ? AllEnvironments : environments;
     }
 
-    private static WorkerRequirements Requirements(RawReader read) => read.Map("worker_requirements") is not { } needs
+    private static WorkerRequirements BindWorkerRequirements(RawMapReader reader) => reader.GetMap("worker_requirements") is not { } requirements
         ? new WorkerRequirements()
         : new WorkerRequirements
         {
-            Capabilities = [.. needs.Texts("capabilities").Order(StringComparer.Ordinal)],
-            NetworkSegment = needs.Text("network_segment") ?? "any",
-            MaxLatencyMs = needs.Int("max_latency_ms"),
+            Capabilities = [.. requirements.GetStringList("capabilities").Order(StringComparer.Ordinal)],
+            NetworkSegment = requirements.GetString("network_segment") ?? "any",
+            MaxLatencyMs = requirements.GetInt32("max_latency_ms"),
         };
 
     internal static InputDeclaration BindInput(RawMap map)
     {
-        var read = new RawReader(map);
-        var type = read.Choice<InputType>("type") ?? InputType.String;
+        var reader = new RawMapReader(map);
+        var type = reader.GetEnum<InputType>("type") ?? InputType.String;
         return new InputDeclaration
         {
-            Name = read.Text("name") ?? "",
+            Name = reader.GetString("name") ?? "",
             Type = type,
-            Required = read.Bool("required"),
-            Default = Value(read, "default", type),
-            Pattern = read.Text("pattern"),
-            Enum = read.Texts("enum"),
-            MaxLength = read.Int("max_length") ?? InputDeclaration.DefaultMaxLength,
-            Description = read.Text("description"),
-            Value = Value(read, "value", type),
+            Required = reader.GetBoolean("required"),
+            Default = ReadInputValue(reader, "default", type),
+            Pattern = reader.GetString("pattern"),
+            Enum = reader.GetStringList("enum"),
+            MaxLength = reader.GetInt32("max_length") ?? InputDeclaration.DefaultMaxLength,
+            Description = reader.GetString("description"),
+            Value = ReadInputValue(reader, "value", type),
         };
     }
 
     /// <summary>Reads an input value as a string. A list is returned as a JSON array.</summary>
-    private static string? Value(RawReader read, string name, InputType type) =>
-        type != InputType.List || !read.Has(name) ? read.Text(name) : ListInputs.Write(read.Values(name));
+    private static string? ReadInputValue(RawMapReader reader, string name, InputType type) =>
+        type != InputType.List || !reader.HasField(name) ? reader.GetString(name) : ListInputExpander.SerializeItems(reader.GetStringOrList(name));
 
-    private static RunbookUse BindUse(RawMap map)
+    private static RunbookUse BindRunbookUse(RawMap map)
     {
-        var read = new RawReader(map);
-        return new RunbookUse(read.Text("runbook_id") ?? "", read.Int("version") ?? 0, read.Texts("through"));
+        var reader = new RawMapReader(map);
+        return new RunbookUse(reader.GetString("runbook_id") ?? "", reader.GetInt32("version") ?? 0, reader.GetStringList("through"));
     }
 
-    private static StepUse? Use(RawReader step)
+    private static UseStepDeclaration? BindStepUse(RawMapReader step)
     {
-        if (step.Text("use") is not { } id)
+        if (step.GetString("use") is not { } id)
             return null;
-        var given = step.Map("with") is { } with ? with.Fields.Select(f => new GivenInput(f.Name, with.Values(f.Name), f.Value is RawList)) : [];
-        return new StepUse(id, [.. given.Where(g => g.IsList || g.Texts.Length == 1)]);
+        var arguments = step.GetMap("with") is { } with
+            ? with.Fields.Select(f => new UseStepInput(f.Name, with.GetStringOrList(f.Name), f.Value is RawList))
+            : [];
+        return new UseStepDeclaration(id, [.. arguments.Where(g => g.IsList || g.Values.Length == 1)]);
     }
 
-    private static ImmutableArray<RunbookStep> Steps(RawReader read, string phase, RunbookStep shared)
+    private static ImmutableArray<RunbookStep> BindSteps(RawMapReader reader, string phase, RunbookStep defaults)
     {
         var steps = ImmutableArray.CreateBuilder<RunbookStep>();
-        foreach (var (map, i) in read.List(phase).Select((node, i) => (node as RawMap, i)))
+        foreach (var (map, i) in reader.GetList(phase).Select((node, i) => (node as RawMap, i)))
         {
             if (map is null)
                 continue;
             var path = $"{phase}[{i}]";
             if (map[StepWave.Field] is not null)
             {
-                steps.AddRange(StepWave.Read(new RawReader(map), path, shared, Step));
+                steps.AddRange(StepWave.ReadNestedSteps(new RawMapReader(map), path, defaults, BindStep));
                 continue;
             }
 
-            var step = Step(new RawReader(map), shared);
-            step.Path = steps.Count == i ? null : path;
+            var step = BindStep(new RawMapReader(map), defaults);
+            step.SourcePath = steps.Count == i ? null : path;
             steps.Add(step);
         }
 
         return steps.ToImmutable();
     }
 
-    private static RunbookStep Step(RawReader read, RunbookStep shared)
+    private static RunbookStep BindStep(RawMapReader reader, RunbookStep defaults)
     {
-        var step = StepFields.Read(read, shared);
-        step.Use = Use(read);
+        var step = StepFieldDefinitions.ReadStep(reader, defaults);
+        step.Use = BindStepUse(reader);
         return step;
     }
 }

@@ -6,9 +6,9 @@ namespace Cavra.Actors.Runbooks.Model;
 public static class RunbookSchema
 {
     /// <summary>The URL path at which the schema is served.</summary>
-    public const string Path = "/schemas/runbook.schema.json";
+    public const string UrlPath = "/schemas/runbook.schema.json";
 
-    private static readonly Lazy<byte[]> Bytes = new(() => JsonSchemaWriter.Write(RunbookShapes.Runbook, Path));
+    private static readonly Lazy<byte[]> Bytes = new(() => JsonSchemaWriter.SerializeDocument(RunbookSchemaDefinition.Runbook, UrlPath));
 
     /// <summary>The schema as UTF-8 JSON.</summary>
     public static ReadOnlyMemory<byte> Document => Bytes.Value;

@@ -6,7 +6,7 @@ using Cavra.Actors.Sessions;
 namespace Cavra.Actors.Runbooks.Model;
 
 /// <summary>
-/// One step of a runbook, with its templates not yet substituted (see <see cref="InputSubstitution"/>). Only <see cref="StepFields"/>
+/// One step of a runbook, with its templates not yet substituted (see <c>InputSubstitution</c>). Only <see cref="StepFieldDefinitions"/>
 /// should set its fields.
 /// </summary>
 public sealed record RunbookStep
@@ -37,11 +37,11 @@ public sealed record RunbookStep
     public ImmutableArray<string> Targets { get; internal set; } = [];
     public ActionBudget? ActionBudget { get; internal set; }
     public string Cwd { get; internal set; } = "/work";
-    public string Connector { get; internal set; } = StepConnectorTable.Default;
+    public string Connector { get; internal set; } = StepConnectorRegistry.Default;
     public ImmutableArray<string> Hosts { get; internal set; } = [];
     public ImmutableArray<string> Inventory { get; internal set; } = [];
     public string? Become { get; internal set; }
-    public RolloutRule Rollout { get; internal set; } = RolloutRule.Careful;
+    public RolloutRule Rollout { get; internal set; } = RolloutRule.Default;
     public bool Lock { get; internal set; } = true;
     public ImmutableArray<string> Services { get; internal set; } = [];
     public StepFolder? Folder { get; internal set; }
@@ -65,13 +65,13 @@ public sealed record RunbookStep
     public StepWave? Wave { get; internal set; }
 
     /// <summary>The step's path in the source document, or null if the path matches its position in the step list.</summary>
-    internal string? Path { get; set; }
+    internal string? SourcePath { get; set; }
 
     /// <summary>Whether this is a preview step, added during planning to show what the next step would do.</summary>
     internal bool IsPreview { get; init; }
 
     /// <summary>The runbook whose steps replace this step. Always null after loading, when those steps have been included.</summary>
-    internal StepUse? Use { get; set; }
+    internal UseStepDeclaration? Use { get; set; }
 }
 
 /// <summary>The command that rolls back a step.</summary>

@@ -1,4 +1,3 @@
-using Cavra.Actors.Operations;
 using Cavra.Actors.Runbooks.Reading;
 using Cavra.Actors.Runbooks.Schema;
 using Cavra.Actors.Sessions;
@@ -12,9 +11,9 @@ namespace Cavra.Actors.Runbooks.Model;
 /// <param name="Write">
 /// Writes the field to canonical JSON. A new field must be omitted at its default value, so that existing runbooks keep their digests.
 /// </param>
-internal sealed record StepField(string Name, Shape Shape, Action<RunbookStep, RawReader> Read, Action<NormalFormWriter, RunbookStep> Write)
+internal sealed record StepField(string Name, ValueShape Shape, Action<RunbookStep, RawMapReader> Read, Action<NormalFormWriter, RunbookStep> Write)
 {
-    private static readonly RunbookStep Default = new();
+    private static readonly RunbookStep DefaultStep = new();
 
     public bool IsRequired { get; init; }
 
@@ -24,34 +23,34 @@ internal sealed record StepField(string Name, Shape Shape, Action<RunbookStep, R
     /// <summary>Whether the field appears only in canonical JSON and cannot be set by authors.</summary>
     public bool IsStoredOnly { get; init; }
 
-    /// <summary>The <see cref="FormatLevel"/> that a server must support to read this field in a stored runbook.</summary>
-    public int Since { get; init; }
+    /// <summary>The <c>FormatLevel</c> that a server must support to read this field in a stored runbook.</summary>
+    public int MinFormatLevel { get; init; }
 
     /// <summary>A user-facing description of what the field controls, such as "the hosts". Null if the field cannot contain inputs.</summary>
-    public string? Decides { get; init; }
+    public string? EffectDescription { get; init; }
 
     /// <summary>Gets the field's string values from a step.</summary>
-    public Func<RunbookStep, ImmutableArray<string>> Get { get; init; } = static _ => [];
+    public Func<RunbookStep, ImmutableArray<string>> GetValues { get; init; } = static _ => [];
 
     /// <summary>Replaces the field's string values. The number of values stays the same.</summary>
-    public Action<RunbookStep, ImmutableArray<string>> Set { get; init; } = static (_, _) => { };
+    public Action<RunbookStep, ImmutableArray<string>> SetValues { get; init; } = static (_, _) => { };
 
     /// <summary>
-    /// Copies the field's values, after input substitution, to the planned step. Null if <see cref="StepPlanner"/> handles the field
+    /// Copies the field's values, after input substitution, to the planned step. Null if <c>StepPlanner</c> handles the field
     /// separately or does not need it.
     /// </summary>
-    public Func<PlannedStep, ImmutableArray<string>, PlannedStep>? Plan { get; private init; }
+    public Func<PlannedStep, ImmutableArray<string>, PlannedStep>? ApplyToPlan { get; private init; }
 
     /// <summary>
     /// Gets the values shown in previews, approvals, runs and evidence, which are empty at the field's default. Null if the field is
     /// displayed separately or not at all.
     /// </summary>
-    public Func<PlannedStep, ImmutableArray<string>>? Shown { get; init; }
+    public Func<PlannedStep, ImmutableArray<string>>? GetDisplayValues { get; init; }
 
     /// <summary>
     /// Gets the values to include in the step digest if they are more detailed than the displayed values. Null to use the displayed values.
     /// </summary>
-    public Func<PlannedStep, ImmutableArray<string>>? Bound { get; init; }
+    public Func<PlannedStep, ImmutableArray<string>>? GetDigestValues { get; init; }
 
     /// <summary>
     /// The worker capability that this field requires. Workers without it never receive a step that sets the field, and the field is
@@ -60,28 +59,29 @@ internal sealed record StepField(string Name, Shape Shape, Action<RunbookStep, R
     public string? Capability { get; init; }
 
     /// <summary>Returns a copy of this definition whose values are copied to planned steps after input substitution.</summary>
-    /// <param name="plan">Applies the values to a planned step.</param>
-    /// <param name="shown">Gets the values to display from a planned step.</param>
-    public StepField Planned(Func<PlannedStep, ImmutableArray<string>, PlannedStep> plan, Func<PlannedStep, ImmutableArray<string>> shown) =>
-        this with { Plan = plan, Shown = shown };
+    /// <param name="applyToPlan">Applies the values to a planned step.</param>
+    /// <param name="getDisplayValues">Gets the values to display from a planned step.</param>
+    public StepField WithPlanMapping(
+        Func<PlannedStep, ImmutableArray<string>, PlannedStep> applyToPlan, Func<PlannedStep, ImmutableArray<string>> getDisplayValues) =>
+        this with { ApplyToPlan = applyToPlan, GetDisplayValues = getDisplayValues };
 
-    public FieldShape Schema => new(Name, Shape, IsRequired) { Since = Since };
+    public FieldShape Schema => new(Name, Shape, IsRequired) { MinFormatLevel = MinFormatLevel };
 
-    public static StepField Text(string name, TextShape shape, Func<RunbookStep, string?> get, Action<RunbookStep, string> set) => new(
+    public static StepField CreateStringField(string name, TextShape shape, Func<RunbookStep, string?> get, Action<RunbookStep, string> set) => new(
         name,
         shape,
-        (step, read) =>
+        (step, reader) =>
         {
-            if (read.Text(name) is { } text)
+            if (reader.GetString(name) is { } text)
                 set(step, text);
         },
-        (json, step) => json.Text(name, get(step)))
+        (json, step) => json.WriteString(name, get(step)))
     {
-        Get = step => get(step) is { } text ? [text] : [],
-        Set = (step, texts) => set(step, texts[0]),
+        GetValues = step => get(step) is { } text ? [text] : [],
+        SetValues = (step, texts) => set(step, texts[0]),
     };
 
-    public static StepField Texts(
+    public static StepField CreateStringListField(
         string name,
         ListShape shape,
         Func<RunbookStep, ImmutableArray<string>> get,
@@ -89,43 +89,44 @@ internal sealed record StepField(string Name, Shape Shape, Action<RunbookStep, R
     ) => new(
         name,
         shape,
-        (step, read) =>
+        (step, reader) =>
         {
-            if (read.Has(name))
-                set(step, read.Texts(name));
+            if (reader.HasField(name))
+                set(step, reader.GetStringList(name));
         },
-        (json, step) => json.Texts(name, get(step)))
+        (json, step) => json.WriteStringArray(name, get(step)))
     {
-        Get = get,
-        Set = set,
+        GetValues = get,
+        SetValues = set,
     };
 
-    public static StepField Flag(string name, string description, Func<RunbookStep, bool> get, Action<RunbookStep, bool> set) => new(
+    public static StepField CreateBooleanField(string name, string description, Func<RunbookStep, bool> get, Action<RunbookStep, bool> set) => new(
         name,
         new BooleanShape(description),
-        (step, read) =>
+        (step, reader) =>
         {
-            if (read.Has(name))
-                set(step, read.Bool(name));
+            if (reader.HasField(name))
+                set(step, reader.GetBoolean(name));
         },
         (json, step) =>
         {
-            if (get(step) is var value && value != get(Default))
-                json.Flag(name, value);
+            if (get(step) is var value && value != get(DefaultStep))
+                json.WriteBoolean(name, value);
         });
 
     /// <summary>Creates a field that holds a number from 0 to 1.</summary>
-    public static StepField Fraction(string name, string description, Func<RunbookStep, double> get, Action<RunbookStep, double> set) => new(
+    public static StepField CreateFractionField(string name, string description, Func<RunbookStep, double> get, Action<RunbookStep, double> set) =>
+        new(
         name,
         new NumberShape(description, 0, 1),
-        (step, read) =>
+        (step, reader) =>
         {
-            if (read.Number(name) is { } number)
+            if (reader.GetDouble(name) is { } number)
                 set(step, number);
         },
         (json, step) =>
         {
-            if (get(step) is var value && !value.Equals(get(Default)))
-                json.Fraction(name, value);
+            if (get(step) is var value && !value.Equals(get(DefaultStep)))
+                json.WriteDouble(name, value);
         });
 }

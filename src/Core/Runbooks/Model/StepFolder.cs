@@ -13,67 +13,68 @@ public sealed record StepFolder(string Path, long Size = 0, string? Sha256 = nul
     /// <summary>The name of the step field that specifies the folder.</summary>
     public const string Field = "folder";
 
-    private static readonly Shape Text = new TextShape("A folder path relative to the runbook.", 180, "^[^/~]",
+    private static readonly ValueShape PathShape = new TextShape("A folder path relative to the runbook.", 180, "^[^/~]",
         "a path relative to the runbook, such as 'playbooks'");
 
-    internal static readonly Shape Shape = new EitherShape(
+    internal static readonly ValueShape Shape = new UnionShape(
         "For Ansible steps, the path of the folder that contains the playbooks, relative to the runbook file. The folder is saved with the runbook.",
-        new MapShape("A stored folder.",
-            new FieldShape("path", Text, true),
+        new ObjectShape("A stored folder.",
+            new FieldShape("path", PathShape, true),
             new FieldShape("size", new IntegerShape("The archive size in bytes.", 0, InputFile.MaxBytes), true),
             new FieldShape("sha256", new TextShape(
                 "The SHA-256 digest of the archive.", 64, "^[0-9a-f]{64}$", "a SHA-256 digest in lowercase hex"), true)),
-        Text);
+        PathShape);
 
-    internal static StepFolder? Read(RawReader step) =>
-        step.Map(Field) is { } stored ? new(stored.Text("path") ?? "", stored.Int("size") ?? 0, stored.Text("sha256"))
-        : step.Text(Field) is { } path ? new(path)
+    internal static StepFolder? ReadFromStep(RawMapReader step) =>
+        step.GetMap(Field) is { } stored ? new(stored.GetString("path") ?? "", stored.GetInt32("size") ?? 0, stored.GetString("sha256"))
+        : step.GetString(Field) is { } path ? new(path)
         : null;
 
-    internal static void Write(NormalFormWriter json, RunbookStep step)
+    internal static void WriteNormalForm(NormalFormWriter json, RunbookStep step)
     {
-        if (step.Folder is { Sha256: null } written)
-            json.Text(Field, written.Path);
+        if (step.Folder is { Sha256: null } unstored)
+            json.WriteString(Field, unstored.Path);
         else if (step.Folder is { } folder)
-            json.Object(Field, folder, static (json, folder) =>
+            json.WriteObject(Field, folder, static (json, folder) =>
             {
-                json.Text("path", folder.Path);
-                json.Number("size", (int)folder.Size);
-                json.Text("sha256", folder.Sha256);
+                json.WriteString("path", folder.Path);
+                json.WriteInteger("size", (int)folder.Size);
+                json.WriteString("sha256", folder.Sha256);
             });
     }
 
     /// <summary>Returns the archive as the input file that a planned step receives.</summary>
-    internal InputFile AsFile() => new(InputFile.OfStep, $"{System.IO.Path.GetFileName(Path.TrimEnd('/'))}.tar", Size, Sha256!);
+    internal InputFile ToInputFile() => new(InputFile.StepFolderInputName, $"{System.IO.Path.GetFileName(Path.TrimEnd('/'))}.tar", Size, Sha256!);
 
     /// <summary>Returns the distinct folder paths that the runbook's steps refer to and that are not stored yet.</summary>
-    public static IReadOnlyList<string> Open(Runbook runbook) =>
+    public static IReadOnlyList<string> GetUnstoredPaths(Runbook runbook) =>
     [
-        .. runbook.Numbered().Select(s => s.Step.Folder).OfType<StepFolder>()
+        .. runbook.EnumerateAllSteps().Select(s => s.Step.Folder).OfType<StepFolder>()
             .Where(f => f.Sha256 is null).Select(f => f.Path).Distinct(StringComparer.Ordinal),
     ];
 
     /// <summary>Returns the distinct digests of the folders stored with a runbook.</summary>
-    public static ImmutableArray<string> Digests(Runbook runbook) =>
-        [.. runbook.Numbered().Select(s => s.Step.Folder?.Sha256).OfType<string>().Distinct(StringComparer.Ordinal)];
+    public static ImmutableArray<string> GetStoredDigests(Runbook runbook) =>
+        [.. runbook.EnumerateAllSteps().Select(s => s.Step.Folder?.Sha256).OfType<string>().Distinct(StringComparer.Ordinal)];
 
     /// <summary>
     /// Returns the runbook with folder paths replaced by the matching stored folders. Paths without a match are left unchanged.
     /// </summary>
     /// <param name="stored">The stored folders, by path.</param>
-    public static Runbook Settle(Runbook runbook, IReadOnlyDictionary<string, StepFolder> stored)
+    public static Runbook AttachStoredFolders(Runbook runbook, IReadOnlyDictionary<string, StepFolder> stored)
     {
         return runbook with
         {
-            Prechecks = [.. runbook.Prechecks.Select(Settled)],
-            Steps = [.. runbook.Steps.Select(Settled)],
-            Postchecks = [.. runbook.Postchecks.Select(Settled)],
+            Prechecks = [.. runbook.Prechecks.Select(AttachFolder)],
+            Steps = [.. runbook.Steps.Select(AttachFolder)],
+            Postchecks = [.. runbook.Postchecks.Select(AttachFolder)],
         };
 
-        RunbookStep Settled(RunbookStep step) =>
+        RunbookStep AttachFolder(RunbookStep step) =>
             step.Folder is { Sha256: null, Path: var path } && stored.GetValueOrDefault(path) is { } folder ? step with { Folder = folder } : step;
     }
 
-    public static IReadOnlyDictionary<string, StepFolder> Of(Runbook runbook) => runbook.Numbered().Select(s => s.Step.Folder).OfType<StepFolder>()
+    public static IReadOnlyDictionary<string, StepFolder> GetStoredFoldersByPath(Runbook runbook) =>
+        runbook.EnumerateAllSteps().Select(s => s.Step.Folder).OfType<StepFolder>()
         .Where(f => f.Sha256 is not null).DistinctBy(f => f.Path).ToDictionary(f => f.Path, StringComparer.Ordinal);
 }

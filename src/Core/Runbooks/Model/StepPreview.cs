@@ -17,39 +17,39 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
     public const string Field = "preview";
 
     /// <summary>The name of the preview step's output, which holds the digest of the preview result.</summary>
-    internal const string Effect = "effect";
+    internal const string EffectOutputName = "effect";
 
     /// <summary>The worker capability that is required to rerun a preview and compare its result.</summary>
     public const string Capability = "previews";
 
-    internal static readonly Shape Shape = new MapShape(
+    internal static readonly ValueShape Shape = new ObjectShape(
         "A command that shows what the step would change, such as a dry run. Approvers see its result. It runs again just before the step, and the "
             + "step does not run if the result has changed.",
-        new FieldShape("command", StepParts.Command, true),
+        new FieldShape("command", StepFieldSchemas.CommandShape, true),
         new FieldShape("shell", new BooleanShape("Whether the command is a script.")),
         new FieldShape("ignore", new ListShape("Regular expressions for lines to ignore when comparing results, such as lines with timestamps.",
             new TextShape("A regular expression.", 1024), 1, 16)));
 
     /// <summary>A reference to the output of the preview step that first ran this preview. Set during planning.</summary>
-    internal string? Found { get; init; }
+    internal string? EffectReference { get; init; }
 
-    internal static StepPreview? Read(RawReader step) =>
-        step.Map(Field) is { } read ? new(StepParts.ReadCommand(read), read.Texts("ignore")) : null;
+    internal static StepPreview? ReadFromStep(RawMapReader step) =>
+        step.GetMap(Field) is { } reader ? new(StepFieldSchemas.ReadCommand(reader), reader.GetStringList("ignore")) : null;
 
-    internal static void Write(NormalFormWriter json, RunbookStep step)
+    internal static void WriteNormalForm(NormalFormWriter json, RunbookStep step)
     {
         if (step.Preview is { } preview)
-            json.Object(Field, preview, static (json, preview) =>
+            json.WriteObject(Field, preview, static (json, preview) =>
             {
-                StepParts.WriteCommand(json, preview.Command);
+                StepFieldSchemas.WriteCommand(json, preview.Command);
                 if (preview.Command.Shell)
-                    json.Flag("shell", true);
-                json.Texts("ignore", preview.Ignore);
+                    json.WriteBoolean("shell", true);
+                json.WriteStringArray("ignore", preview.Ignore);
             });
     }
 
     /// <summary>Returns the formatted preview command of a planned step, followed by its ignore patterns.</summary>
-    internal static ImmutableArray<string> Describe(PlannedStep step, Func<StepCommand, string> format) =>
+    internal static ImmutableArray<string> DescribePreview(PlannedStep step, Func<StepCommand, string> format) =>
         step.Preview is { } preview ? [format(preview.Command), .. preview.Ignore.Select(i => "ignoring lines that match " + i)] : [];
 
     /// <summary>Formats a preview command for the step digest. Stored plans and older workers depend on this exact text.</summary>
@@ -58,65 +58,73 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
         : string.Join(' ', command.Argv.Select(a => a.Length > 0 && !a.AsSpan().ContainsAny(" \t\n'\"") ? a : ShellQuoting.QuoteAlways(a)));
 
     /// <summary>Returns the runbook with a separate preview step inserted before each step that has a preview.</summary>
-    internal static Runbook Expand(Runbook runbook)
+    internal static Runbook InsertPreviewSteps(Runbook runbook)
     {
-        if (!runbook.Numbered().Any(s => s.Step.Preview is not null))
+        if (!runbook.EnumerateAllSteps().Any(s => s.Step.Preview is not null))
             return runbook;
         var count = 0;
-        return runbook with { Prechecks = All(runbook.Prechecks), Steps = All(runbook.Steps), Postchecks = All(runbook.Postchecks) };
+        return runbook with
+        {
+            Prechecks = ExpandPhase(runbook.Prechecks),
+            Steps = ExpandPhase(runbook.Steps),
+            Postchecks = ExpandPhase(
+            runbook.Postchecks)
+        };
 
-        ImmutableArray<RunbookStep> All(ImmutableArray<RunbookStep> steps) => [.. StepWave.Together(steps).SelectMany(With)];
+        ImmutableArray<RunbookStep> ExpandPhase(ImmutableArray<RunbookStep> steps) => [.. StepWave.GroupByWave(steps).SelectMany(PrependPreviews)];
 
         // A rolling update is approved once, before its first host, so that no host waits for approval while it is out of the load
         // balancer. All of its previews therefore run first, each covering the hosts that share a command and a condition.
-        IEnumerable<RunbookStep> With(ImmutableArray<RunbookStep> steps)
+        IEnumerable<RunbookStep> PrependPreviews(ImmutableArray<RunbookStep> steps)
         {
-            var shown = steps.Where(s => s.Preview is not null).GroupBy(Same)
+            var previews = steps.Where(s => s.Preview is not null).GroupBy(GetGroupingKey)
                 .Select(same => (same.Key, Id: $"preview_{++count}", Steps: same.ToImmutableArray())).ToList();
-            var ids = shown.ToDictionary(s => s.Key, s => s.Id);
-            return shown.Select(s => Before(s.Steps, s.Id)).Concat(steps.Select(step => step.Preview is { } preview
-                ? step with { Preview = preview with { Found = $"steps.{ids[Same(step)]}.{Effect}" } }
+            var ids = previews.ToDictionary(s => s.Key, s => s.Id);
+            return previews.Select(s => CreatePreviewStep(s.Steps, s.Id)).Concat(steps.Select(step => step.Preview is { } preview
+                ? step with { Preview = preview with { EffectReference = $"steps.{ids[GetGroupingKey(step)]}.{EffectOutputName}" } }
                 : step));
         }
 
-        static (int? Place, string? When, StepCommand Command) Same(RunbookStep step) => (step.Wave?.Place, WhenOf(step), step.Preview!.Command);
+        static (int? Place, string? When, StepCommand Command) GetGroupingKey(RunbookStep step) =>
+            (step.Wave?.StepIndex, GetPreviewCondition(step), step.Preview!.Command);
     }
 
     /// <summary>
     /// Returns the condition for a step's preview. In a rolling update, a condition that depends on step outputs is dropped, because those
     /// outputs do not exist yet.
     /// </summary>
-    private static string? WhenOf(RunbookStep step) =>
-        step is { Wave: not null, When: { } when } && StepCondition.Parse(when, out _, out _) is { NeedsSteps: true } ? null : step.When;
+    private static string? GetPreviewCondition(RunbookStep step) =>
+        step is { Wave: not null, When: { } when } && StepCondition.Parse(when, out _, out _) is { DependsOnSteps: true } ? null : step.When;
 
     /// <summary>
     /// Returns the rollout for a preview, which normally runs on all hosts in parallel. If one process handles several hosts, the step's
     /// own rollout is used, because the result for a host may depend on the batch size.
     /// </summary>
-    private static RolloutRule Waves(RunbookStep step)
+    private static RolloutRule GetPreviewRollout(RunbookStep step)
     {
-        var (first, all) = (new Share(1, false), new Share(100, true));
-        var isTogether = StepConnectorTable.Find(step.Connector)?.TakesAllHosts == true;
-        return isTogether ? (step.Wave?.Rollout ?? step.Rollout) with { StopAfter = first } : new RolloutRule(all, first, 0);
+        var (first, all) = (new HostCountOrPercent(1, false), new HostCountOrPercent(100, true));
+        var isSingleProcess = StepConnectorRegistry.FindByName(step.Connector)?.HandlesMultipleHosts == true;
+        return isSingleProcess ? (step.Wave?.Rollout ?? step.Rollout) with { StopAfter = first } : new RolloutRule(all, first, 0);
     }
 
     /// <summary>Creates one preview step for a set of steps that differ only in their hosts.</summary>
-    internal static RunbookStep Before(ImmutableArray<RunbookStep> steps, string id)
+    internal static RunbookStep CreatePreviewStep(ImmutableArray<RunbookStep> steps, string id)
     {
         var (step, preview) = (steps[0], steps[0].Preview!);
         // Fields that are not listed keep their defaults. StepPreviewTests fails until a new field is classified.
         return new RunbookStep
         {
-            Name = PlannedPreview.StepName + (steps.Length == 1 ? step.Name : step.Name[..step.Name.LastIndexOf(" (", StringComparison.Ordinal)]),
+            Name = PlannedPreview.StepNamePrefix
+                + (steps.Length == 1 ? step.Name : step.Name[..step.Name.LastIndexOf(" (", StringComparison.Ordinal)]),
             Command = preview.Command,
             IsPreview = true,
             StepId = id,
-            Outputs = [new StepOutputRule(Effect, null, null, null) { Ignore = preview.Ignore }],
+            Outputs = [new StepOutputRule(EffectOutputName, null, null, null) { Ignore = preview.Ignore }],
             // The author declares that a preview changes nothing. Policy still evaluates the command itself.
             IsCheck = true,
-            Rollout = Waves(step),
+            Rollout = GetPreviewRollout(step),
             Hosts = [.. steps.SelectMany(s => s.Hosts)],
-            When = WhenOf(step),
+            When = GetPreviewCondition(step),
 
             // Inherited, so that the preview runs in the same environment as its step.
             Timeout = step.Timeout,
@@ -136,7 +144,7 @@ public sealed record StepPreview(StepCommand Command, ImmutableArray<string> Ign
             Services = step.Services,
             Folder = step.Folder,
             Ask = step.Ask,
-            Path = step.Path,
+            SourcePath = step.SourcePath,
             Use = step.Use,
         };
     }

@@ -17,16 +17,16 @@ namespace Cavra.Actors.Runbooks.Model;
 public sealed record StepWave(string Key, string Name, ImmutableArray<string> Hosts, RolloutRule Rollout)
 {
     /// <summary>The hosts that this copy of the step runs for. Set during planning.</summary>
-    internal ImmutableArray<string> For { get; init; } = [];
+    internal ImmutableArray<string> TargetHosts { get; init; } = [];
 
     /// <summary>The step's zero-based index within the group. Set during planning.</summary>
-    internal int Place { get; init; }
+    internal int StepIndex { get; init; }
 
     /// <summary>Identifies the batch of hosts. All steps of a batch finish before the next batch starts. Set during planning.</summary>
     internal int Round { get; init; }
 
     /// <summary>The total number of hosts in the rolling update. Set during planning.</summary>
-    internal int Total { get; init; }
+    internal int TotalHosts { get; init; }
 
     /// <summary>The number of failed hosts after which no more steps of the group start. Set during planning.</summary>
     internal int StopAfter { get; init; } = 1;
@@ -37,58 +37,62 @@ public sealed record StepWave(string Key, string Name, ImmutableArray<string> Ho
     /// <summary>The prefix of template names that refer to the current host, such as <c>host.address</c>.</summary>
     internal const string HostPrefix = "host.";
 
-    private static readonly Shape Text = new TextShape("A setting of the rolling update that this step belongs to.", StoredShapes.MaxName);
+    private static readonly ValueShape WaveTextShape = new TextShape(
+        "A setting of the rolling update that this step belongs to.", StoredRunbookSchemaDefinition.MaxNameLength);
 
     /// <summary>The schema of the <c>wave</c> field in canonical JSON.</summary>
-    internal static readonly Shape Stored = new MapShape("The rolling update that the step belongs to.",
-        new FieldShape("key", Text, true), new FieldShape("name", Text, true), new FieldShape("hosts", StepParts.Hosts, true),
-        new FieldShape("rollout", StepParts.Rollout));
+    internal static readonly ValueShape StoredShape = new ObjectShape("The rolling update that the step belongs to.",
+        new FieldShape("key", WaveTextShape, true), new FieldShape("name", WaveTextShape, true),
+        new FieldShape("hosts", StepFieldSchemas.HostsShape, true),
+        new FieldShape("rollout", StepFieldSchemas.RolloutShape));
 
-    internal static StepWave? ReadStored(RawReader step) => step.Map("wave") is not { } wave ? null
-        : new(wave.Text("key") ?? "", wave.Text("name") ?? "", wave.Values("hosts"), StepParts.ReadRollout(wave) ?? RolloutRule.Careful);
+    internal static StepWave? ReadStored(RawMapReader step) => step.GetMap("wave") is not { } wave ? null
+        : new(wave.GetString("key") ?? "", wave.GetString("name") ?? "", wave.GetStringOrList("hosts"),
+            StepFieldSchemas.ReadRollout(wave) ?? RolloutRule.Default);
 
-    internal static void Write(NormalFormWriter json, RunbookStep step)
+    internal static void WriteNormalForm(NormalFormWriter json, RunbookStep step)
     {
         if (step.Wave is { } group)
-            json.Object("wave", group, static (json, wave) =>
+            json.WriteObject("wave", group, static (json, wave) =>
             {
-                json.Text("key", wave.Key);
-                json.Text("name", wave.Name);
-                json.Texts("hosts", wave.Hosts);
-                StepParts.WriteRollout(json, new RunbookStep { Rollout = wave.Rollout });
+                json.WriteString("key", wave.Key);
+                json.WriteString("name", wave.Name);
+                json.WriteStringArray("hosts", wave.Hosts);
+                StepFieldSchemas.WriteRollout(json, new RunbookStep { Rollout = wave.Rollout });
             });
     }
 
     /// <summary>Reads the nested steps of a rolling update from a source document.</summary>
     /// <param name="group">The parent step that contains the nested steps.</param>
     /// <param name="path">The parent step's path in the document.</param>
-    /// <param name="shared">The runbook-level step defaults.</param>
-    internal static IEnumerable<RunbookStep> Read(RawReader group, string path, RunbookStep shared, Func<RawReader, RunbookStep, RunbookStep> read)
+    /// <param name="defaults">The runbook-level step defaults.</param>
+    internal static IEnumerable<RunbookStep> ReadNestedSteps(
+        RawMapReader group, string path, RunbookStep defaults, Func<RawMapReader, RunbookStep, RunbookStep> readStep)
     {
-        var rollout = StepParts.ReadRollout(group) ?? shared.Rollout;
-        var wave = new StepWave(path, group.Text("name") ?? "", StepParts.ReadHosts(group, shared), rollout);
+        var rollout = StepFieldSchemas.ReadRollout(group) ?? defaults.Rollout;
+        var wave = new StepWave(path, group.GetString("name") ?? "", StepFieldSchemas.ReadHosts(group, defaults), rollout);
         // All hosts within one wave run in parallel.
-        var common = shared with
+        var waveDefaults = defaults with
         {
             Hosts = wave.Hosts,
-            Rollout = RolloutRule.Careful with { AtOnce = new Share(100, true) },
-            Lock = group.Bool("lock", absent: true),
+            Rollout = RolloutRule.Default with { AtOnce = new HostCountOrPercent(100, true) },
+            Lock = group.GetBoolean("lock", defaultValue: true),
         };
-        foreach (var (map, i) in group.List(Field).Select((node, i) => (node as RawMap, i)))
+        foreach (var (map, i) in group.GetList(Field).Select((node, i) => (node as RawMap, i)))
         {
             if (map is null)
                 continue;
-            var step = read(new RawReader(map), common);
+            var step = readStep(new RawMapReader(map), waveDefaults);
             step.Wave = wave;
-            step.Path = $"{path}.{Field}[{i}]";
-            if (group.Text("when") is { } when)
-                step.When = step.When is { } own ? $"({when}) && ({own})" : when;
+            step.SourcePath = $"{path}.{Field}[{i}]";
+            if (group.GetString("when") is { } when)
+                step.When = step.When is { } stepCondition ? $"({when}) && ({stepCondition})" : when;
             yield return step;
         }
     }
 
     /// <summary>Groups consecutive steps that belong to the same rolling update. Every other step forms its own group.</summary>
-    internal static IEnumerable<ImmutableArray<RunbookStep>> Together(ImmutableArray<RunbookStep> steps)
+    internal static IEnumerable<ImmutableArray<RunbookStep>> GroupByWave(ImmutableArray<RunbookStep> steps)
     {
         for (var i = 0; i < steps.Length;)
         {
@@ -101,22 +105,23 @@ public sealed record StepWave(string Key, string Name, ImmutableArray<string> Ho
     }
 
     /// <summary>Returns the host values that a step refers to, such as <c>host.address</c>.</summary>
-    internal static IEnumerable<string> NeedsOfHost(RunbookStep step) =>
-        InputTemplate.Names(StepTexts.Of(step)).Where(n => n.StartsWith(HostPrefix, StringComparison.Ordinal))
-            .Concat(step.When is { } when ? StepCondition.HostNames(when) : [])
+    internal static IEnumerable<string> GetHostReferences(RunbookStep step) =>
+        InputTemplateParser.GetReferencedNames(StepTemplateRewriter.GetTemplatedStrings(step))
+            .Where(n => n.StartsWith(HostPrefix, StringComparison.Ordinal))
+            .Concat(step.When is { } when ? StepCondition.GetHostReferences(when) : [])
             .Distinct(StringComparer.Ordinal);
 
     /// <summary>
     /// Returns a copy of the step with one host's values substituted. Host values are plain words, so they are safe to inline in any field.
     /// </summary>
-    internal static RunbookStep ForHost(RunbookStep step, Func<string, string> value)
+    internal static RunbookStep SubstituteHostValues(RunbookStep step, Func<string, string> getValue)
     {
         var filled = step with { };
-        StepTexts.Rewrite(
+        StepTemplateRewriter.RewriteTemplates(
             filled,
-            name => name.StartsWith(HostPrefix, StringComparison.Ordinal) ? value(name) : InputTemplate.Written(name),
-            isOfScripts: true);
-        filled.When = step.When is { } when ? StepCondition.HostAsText(when, value) : null;
+            name => name.StartsWith(HostPrefix, StringComparison.Ordinal) ? getValue(name) : InputTemplateParser.FormatTemplate(name),
+            includeScripts: true);
+        filled.When = step.When is { } when ? StepCondition.InlineHostValues(when, getValue) : null;
         return filled;
     }
 
@@ -124,11 +129,17 @@ public sealed record StepWave(string Key, string Name, ImmutableArray<string> Ho
     /// Returns the runbook with placeholder host values, so that it can be validated before its hosts are known. The validation rules do
     /// not depend on the actual values.
     /// </summary>
-    internal static Runbook ForSomeHost(Runbook runbook)
+    internal static Runbook WithPlaceholderHostValues(Runbook runbook)
     {
-        return runbook with { Prechecks = All(runbook.Prechecks), Steps = All(runbook.Steps), Postchecks = All(runbook.Postchecks) };
+        return runbook with
+        {
+            Prechecks = SubstituteAll(runbook.Prechecks),
+            Steps = SubstituteAll(runbook.Steps),
+            Postchecks = SubstituteAll(
+            runbook.Postchecks)
+        };
 
-        static ImmutableArray<RunbookStep> All(ImmutableArray<RunbookStep> steps) =>
-            [.. steps.Select(s => s.Wave is null || !NeedsOfHost(s).Any() ? s : ForHost(s, _ => "1"))];
+        static ImmutableArray<RunbookStep> SubstituteAll(ImmutableArray<RunbookStep> steps) =>
+            [.. steps.Select(s => s.Wave is null || !GetHostReferences(s).Any() ? s : SubstituteHostValues(s, _ => "1"))];
     }
 }

@@ -2,12 +2,12 @@ namespace Cavra.Actors.Runbooks.Reading;
 
 /// <summary>A node of a parsed YAML or JSON document, before any schema is applied.</summary>
 /// <param name="Mark">The position where the node starts.</param>
-internal abstract record RawNode(Mark Mark)
+internal abstract record RawNode(SourcePosition Mark)
 {
     public int Line => Mark.Line;
 
     /// <summary>A description of the node's type, for error messages.</summary>
-    public abstract string Kind { get; }
+    public abstract string KindDescription { get; }
 }
 
 /// <summary>The type of a scalar as parsed, before conversion.</summary>
@@ -21,9 +21,9 @@ internal enum ScalarKind
 }
 
 /// <summary>A scalar node. <see cref="Text"/> holds the unescaped source text for every kind of scalar.</summary>
-internal sealed record RawScalar(Mark Mark, ScalarKind Scalar, string Text) : RawNode(Mark)
+internal sealed record RawScalar(SourcePosition Mark, ScalarKind Scalar, string Text) : RawNode(Mark)
 {
-    public RawScalar(int line, string text) : this(new Mark(line, 1), ScalarKind.Text, text)
+    public RawScalar(int line, string text) : this(new SourcePosition(line, 1), ScalarKind.Text, text)
     {
     }
 
@@ -37,12 +37,12 @@ internal sealed record RawScalar(Mark Mark, ScalarKind Scalar, string Text) : Ra
     public bool IsPlain { get; init; }
 
     /// <summary>Whether Ansible and Rundeck read the text as true.</summary>
-    public bool IsYes => Text.ToLowerInvariant() is "true" or "yes" or "on" or "1" or "y";
+    public bool IsTruthy => Text.ToLowerInvariant() is "true" or "yes" or "on" or "1" or "y";
 
     /// <summary>Whether Ansible and Rundeck read the text as false.</summary>
-    public bool IsNo => Text.ToLowerInvariant() is "false" or "no" or "off" or "0" or "n";
+    public bool IsFalsy => Text.ToLowerInvariant() is "false" or "no" or "off" or "0" or "n";
 
-    public override string Kind => Scalar switch
+    public override string KindDescription => Scalar switch
     {
         ScalarKind.Null => "nothing",
         ScalarKind.Boolean => "true or false",
@@ -52,19 +52,19 @@ internal sealed record RawScalar(Mark Mark, ScalarKind Scalar, string Text) : Ra
     };
 }
 
-internal sealed record RawList(Mark Mark, IReadOnlyList<RawNode> Items) : RawNode(Mark)
+internal sealed record RawList(SourcePosition Mark, IReadOnlyList<RawNode> Items) : RawNode(Mark)
 {
-    public RawList(int line, IReadOnlyList<RawNode> items) : this(new Mark(line, 1), items)
+    public RawList(int line, IReadOnlyList<RawNode> items) : this(new SourcePosition(line, 1), items)
     {
     }
 
-    public override string Kind => "a list";
+    public override string KindDescription => "a list";
 }
 
 /// <summary>One field of a mapping, with the source position of its key.</summary>
-internal sealed record RawField(Mark Mark, string Name, RawNode Value)
+internal sealed record RawField(SourcePosition Mark, string Name, RawNode Value)
 {
-    public RawField(int line, string name, RawNode value) : this(new Mark(line, 1), name, value)
+    public RawField(int line, string name, RawNode value) : this(new SourcePosition(line, 1), name, value)
     {
     }
 
@@ -72,17 +72,17 @@ internal sealed record RawField(Mark Mark, string Name, RawNode Value)
 }
 
 /// <summary>A mapping in source order. Keys are unique, except in imported JSON and XML.</summary>
-internal sealed record RawMap(Mark Mark, IReadOnlyList<RawField> Fields) : RawNode(Mark)
+internal sealed record RawMap(SourcePosition Mark, IReadOnlyList<RawField> Fields) : RawNode(Mark)
 {
-    public RawMap(int line, IReadOnlyList<RawField> fields) : this(new Mark(line, 1), fields)
+    public RawMap(int line, IReadOnlyList<RawField> fields) : this(new SourcePosition(line, 1), fields)
     {
     }
 
     /// <summary>Whether this is a single <c>name: value</c> pair inside a list, which is often a string with missing quotes.</summary>
-    public bool IsPair { get; init; }
+    public bool IsImplicitPair { get; init; }
 
-    public override string Kind => IsPair && Fields is [{ Value: RawScalar value } only]
-        ? $"a mapping; to keep the colon in the text, write \"{only.Name}: {value.Text}\" in quotes" : "a mapping";
+    public override string KindDescription => IsImplicitPair && Fields is [{ Value: RawScalar value } pair]
+        ? $"a mapping; to keep the colon in the text, write \"{pair.Name}: {value.Text}\" in quotes" : "a mapping";
 
     /// <summary>Gets the value of the named field, or null if there is no such field.</summary>
     public RawNode? this[string name]
@@ -100,7 +100,7 @@ internal sealed record RawMap(Mark Mark, IReadOnlyList<RawField> Fields) : RawNo
     }
 
     /// <summary>Returns the text of a field, or null if the field is missing, empty or not a scalar.</summary>
-    public string? Text(string name) => this[name] is RawScalar { Text: { Length: > 0 } text } ? text : null;
+    public string? GetText(string name) => this[name] is RawScalar { Text: { Length: > 0 } text } ? text : null;
 
-    public bool IsYes(string name) => this[name] is RawScalar { IsYes: true };
+    public bool IsFieldTruthy(string name) => this[name] is RawScalar { IsTruthy: true };
 }

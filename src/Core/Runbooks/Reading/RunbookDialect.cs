@@ -4,16 +4,17 @@ namespace Cavra.Actors.Runbooks.Reading;
 internal static class RunbookDialect
 {
     /// <summary>Returns the root node, or null after recording at least one problem.</summary>
-    public static RawNode? ReadYaml(string text, ProblemList problems)
+    public static RawNode? ReadYaml(string text, RunbookProblemCollector problems)
     {
         try
         {
-            var root = YamlTree.Read(text, new(TreeLimits.Depth, TreeLimits.Nodes, ResolveScalar) { Problems = problems });
+            var root = YamlTreeReader.Parse(
+                text, new(RunbookDocumentLimits.MaxNestingDepth, RunbookDocumentLimits.MaxNodes, ResolveScalar) { Problems = problems });
             if (root is null)
-                problems.Add(Mark.Start, "", "The document is empty.");
+                problems.Add(SourcePosition.Start, "", "The document is empty.");
             return root;
         }
-        catch (TreeException error)
+        catch (TreeReadException error)
         {
             problems.Add(error.Mark, "", DescribeYamlError(error));
             return null;
@@ -21,39 +22,39 @@ internal static class RunbookDialect
     }
 
     /// <summary>Returns the root node, or null after recording at least one problem.</summary>
-    public static RawNode? ReadJson(string text, ProblemList problems)
+    public static RawNode? ReadJson(string text, RunbookProblemCollector problems)
     {
-        var options = new JsonTreeOptions(new JsonReaderOptions { MaxDepth = TreeLimits.Depth + 1 })
+        var options = new JsonTreeOptions(new JsonReaderOptions { MaxDepth = RunbookDocumentLimits.MaxNestingDepth + 1 })
         {
-            MaxNodes = TreeLimits.Nodes,
+            MaxNodes = RunbookDocumentLimits.MaxNodes,
             OnDuplicateKey = problems.AddDuplicate,
         };
         try
         {
-            return JsonTree.Read(text, options);
+            return JsonTreeReader.Parse(text, options);
         }
-        catch (TreeException error)
+        catch (TreeReadException error)
         {
-            var (mark, message) = error.Error switch
+            var (position, message) = error.Error switch
             {
-                TreeError.TooManyNodes => (error.Mark, $"The document has more than {TreeLimits.Nodes} values."),
-                TreeError.UnpairedSurrogate => (Mark.Start, "Not valid JSON: a string contains an unpaired surrogate."),
+                TreeReadError.TooManyNodes => (error.Mark, $"The document has more than {RunbookDocumentLimits.MaxNodes} values."),
+                TreeReadError.UnpairedSurrogate => (SourcePosition.Start, "Not valid JSON: a string contains an unpaired surrogate."),
                 _ => (error.Mark, "Not valid JSON: " + error.Detail),
             };
-            problems.Add(mark, "", message);
+            problems.Add(position, "", message);
             return null;
         }
     }
 
-    private static string DescribeYamlError(TreeException error) => error.Error switch
+    private static string DescribeYamlError(TreeReadException error) => error.Error switch
     {
-        TreeError.Syntax => error.Detail,
-        TreeError.MultipleDocuments => "Only one document is allowed in a file.",
-        TreeError.TooDeep => $"The document is nested deeper than {TreeLimits.Depth} levels.",
-        TreeError.TooManyNodes => $"The document has more than {TreeLimits.Nodes} values after aliases are expanded.",
-        TreeError.NonScalarKey => "A key must be plain text.",
-        TreeError.UndefinedAlias => $"The alias *{error.Detail} does not refer to an earlier anchor.",
-        TreeError.TagNotAllowed => $"Tags are not allowed: {error.Detail}",
+        TreeReadError.Syntax => error.Detail,
+        TreeReadError.MultipleDocuments => "Only one document is allowed in a file.",
+        TreeReadError.TooDeep => $"The document is nested deeper than {RunbookDocumentLimits.MaxNestingDepth} levels.",
+        TreeReadError.TooManyNodes => $"The document has more than {RunbookDocumentLimits.MaxNodes} values after aliases are expanded.",
+        TreeReadError.NonScalarKey => "A key must be plain text.",
+        TreeReadError.UndefinedAlias => $"The alias *{error.Detail} does not refer to an earlier anchor.",
+        TreeReadError.TagNotAllowed => $"Tags are not allowed: {error.Detail}",
         _ => "Unexpected content.",
     };
 

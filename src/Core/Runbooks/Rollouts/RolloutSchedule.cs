@@ -16,41 +16,47 @@ public sealed record RolloutSchedule
     public Rollout Rollout { get; }
 
     /// <summary>The number of hosts that have started. They are the first entries of <see cref="Hosts"/>.</summary>
-    public int Begun { get; private init; }
+    public int StartedCount { get; private init; }
 
-    public int Ended { get; private init; }
+    public int FinishedCount { get; private init; }
 
-    public int Failed { get; private init; }
+    public int FailedCount { get; private init; }
 
     /// <summary>Whether the rollout was stopped, so that no more hosts start.</summary>
     public bool IsStopped { get; private init; }
 
     /// <summary>Whether no host is running and no more hosts will start.</summary>
-    public bool IsOver => Begun == Ended && (IsStopped || Begun == Hosts.Length);
+    public bool IsComplete => StartedCount == FinishedCount && (IsStopped || StartedCount == Hosts.Length);
 
     /// <summary>Creates a schedule in which no host has started.</summary>
-    public static RolloutSchedule Of(ImmutableArray<string> hosts, Rollout rollout) => new(hosts, rollout);
+    public static RolloutSchedule Create(ImmutableArray<string> hosts, Rollout rollout) => new(hosts, rollout);
 
     /// <summary>Returns the updated schedule and the next host to start. The host is null if none can start now.</summary>
-    public (RolloutSchedule After, string? Host) Next()
+    public (RolloutSchedule After, string? Host) StartNextHost()
     {
-        var isHeldByCanary = Begun >= Rollout.Canary && Ended < Math.Min(Rollout.Canary, Hosts.Length);
-        return IsStopped || isHeldByCanary || Begun == Hosts.Length || Begun - Ended >= Rollout.AtOnce
+        var isHeldByCanary = StartedCount >= Rollout.Canary && FinishedCount < Math.Min(Rollout.Canary, Hosts.Length);
+        return IsStopped || isHeldByCanary || StartedCount == Hosts.Length || StartedCount - FinishedCount >= Rollout.AtOnce
             ? (this, null)
-            : (this with { Begun = Begun + 1 }, Hosts[Begun]);
+            : (this with { StartedCount = StartedCount + 1 }, Hosts[StartedCount]);
     }
 
     /// <summary>Returns the schedule after a started host finishes.</summary>
-    /// <param name="stops">Whether to stop the rollout regardless of the failure limit.</param>
-    public RolloutSchedule End(bool succeeded, bool stops = false)
+    /// <param name="stopRollout">Whether to stop the rollout regardless of the failure limit.</param>
+    public RolloutSchedule RecordHostResult(bool succeeded, bool stopRollout = false)
     {
-        if (Ended == Begun)
+        if (FinishedCount == StartedCount)
             throw new InvalidOperationException("Invalid rollout state: a host was reported as finished, but no host was running.");
-        var failed = Failed + (succeeded ? 0 : 1);
-        var isCanary = !succeeded && Ended < Rollout.Canary;
-        return this with { Ended = Ended + 1, Failed = failed, IsStopped = IsStopped || stops || isCanary || failed >= Rollout.StopAfter };
+        var failed = FailedCount + (succeeded ? 0 : 1);
+        var isCanaryFailure = !succeeded && FinishedCount < Rollout.Canary;
+        return this with
+        {
+            FinishedCount = FinishedCount + 1,
+            FailedCount = failed,
+            IsStopped = IsStopped || stopRollout || isCanaryFailure
+            || failed >= Rollout.StopAfter
+        };
     }
 
     /// <summary>Returns a schedule that starts no more hosts. Used when the step is stopped.</summary>
-    public RolloutSchedule Stop() => this with { IsStopped = true };
+    public RolloutSchedule StopRollout() => this with { IsStopped = true };
 }

@@ -5,5 +5,5 @@ namespace Cavra.Actors.Runbooks.StepConnectors;
 /// </summary>
 /// <param name="LocalAddress">The address at which the host's port is available in the sandbox.</param>
 /// <param name="FirstHop">The first jump host, as <c>host:port</c>.</param>
-/// <param name="Way">The jump hosts in order, followed by the target host.</param>
-public sealed record ConnectorRoute(string LocalAddress, string FirstHop, ImmutableArray<ConnectorLogin> Way);
+/// <param name="Hops">The jump hosts in order, followed by the target host.</param>
+public sealed record ConnectorRoute(string LocalAddress, string FirstHop, ImmutableArray<ConnectorLogin> Hops);

@@ -15,50 +15,50 @@ public sealed partial class StepCondition
     public const int MaxLength = CelExpression.MaxLength;
 
     /// <summary>The built-in values that every step exposes to conditions. Outputs cannot use these names.</summary>
-    public static readonly ImmutableArray<string> Facts = ["state", "exit_code"];
+    public static readonly ImmutableArray<string> ReservedOutputNames = ["state", "exit_code"];
 
     private readonly CelExpression _expression;
 
-    private StepCondition(CelExpression expression) => (_expression, Needs) = (expression, Names(expression.Tokens));
+    private StepCondition(CelExpression expression) => (_expression, ReferencedNames) = (expression, ExtractReferencedNames(expression.Tokens));
 
     /// <summary>The names that the condition reads, such as <c>inputs.NAME</c> and <c>steps.ID.NAME</c>.</summary>
-    public ImmutableArray<string> Needs { get; }
+    public ImmutableArray<string> ReferencedNames { get; }
 
     /// <summary>Whether the condition refers to earlier steps and so cannot be fully evaluated until they have run.</summary>
-    public bool NeedsSteps => Needs.Any(n => n.StartsWith("steps.", StringComparison.Ordinal));
+    public bool DependsOnSteps => ReferencedNames.Any(n => n.StartsWith("steps.", StringComparison.Ordinal));
 
     /// <summary>Parses a condition. If the text is invalid, returns null and sets the error message and its column.</summary>
     public static StepCondition? Parse(string text, out string problem, out int column) =>
         CelExpression.Parse(text, out problem, out column) is { } expression ? new StepCondition(expression) : null;
 
     /// <summary>Renames the inputs and step references in a valid condition.</summary>
-    /// <param name="input">Returns the new name of an input.</param>
-    /// <param name="step">Returns the new step ID and output name. The output name is empty if the reference has none.</param>
-    public static string Rename(string text, Func<string, string> input, Func<string, string, (string Id, string Output)> step)
+    /// <param name="renameInput">Returns the new name of an input.</param>
+    /// <param name="renameStep">Returns the new step ID and output name. The output name is empty if the reference has none.</param>
+    public static string RenameReferences(string text, Func<string, string> renameInput, Func<string, string, (string Id, string Output)> renameStep)
     {
         var renamed = new StringBuilder();
         var end = 0;
-        var tokens = CelExpression.Read(text);
+        var tokens = CelExpression.Tokenize(text);
         for (var i = 2; i < tokens.Length; i++)
         {
-            if (tokens[i - 2].Text is not ("inputs" or "steps") || tokens[i - 1].Text != "." || IsMember(tokens, i - 2))
+            if (tokens[i - 2].Text is not ("inputs" or "steps") || tokens[i - 1].Text != "." || IsMemberAccess(tokens, i - 2))
                 continue;
             if (tokens[i - 2].Text == "inputs")
             {
-                Put(tokens[i], input(tokens[i].Text));
+                ReplaceToken(tokens[i], renameInput(tokens[i].Text));
                 continue;
             }
 
             var output = i + 2 < tokens.Length && tokens[i + 1].Text == "." ? tokens[i + 2] : null;
-            var (id, name) = step(tokens[i].Text, output?.Text ?? "");
-            Put(tokens[i], id);
+            var (id, name) = renameStep(tokens[i].Text, output?.Text ?? "");
+            ReplaceToken(tokens[i], id);
             if (output is not null)
-                Put(output, name);
+                ReplaceToken(output, name);
         }
 
         return renamed.Append(text, end, text.Length - end).ToString();
 
-        void Put(IToken token, string name)
+        void ReplaceToken(IToken token, string name)
         {
             renamed.Append(text, end, token.StartIndex - end).Append(name);
             end = token.StopIndex + 1;
@@ -66,29 +66,29 @@ public sealed partial class StepCondition
     }
 
     /// <summary>Rewrites each <c>values.NAME</c> reference in a condition as a reference to its generated input.</summary>
-    internal static string ValuesAsInputs(string text) => OfValue().Replace(text, match =>
-        match.Groups["name"].Success ? $"inputs.{EnvironmentValue.Prefix}{match.Groups["name"].Value}" : match.Value);
+    internal static string RewriteValuesAsInputs(string text) => ValueReferenceRegex().Replace(text, match =>
+        match.Groups["name"].Success ? $"inputs.{EnvironmentValue.InputNamePrefix}{match.Groups["name"].Value}" : match.Value);
 
     /// <summary>Returns the host values that a condition refers to, such as <c>host.role</c>.</summary>
-    internal static IEnumerable<string> HostNames(string text) =>
-        OfHost().Matches(text).Where(m => m.Groups["name"].Success).Select(m => m.Value);
+    internal static IEnumerable<string> GetHostReferences(string text) =>
+        HostReferenceRegex().Matches(text).Where(m => m.Groups["name"].Success).Select(m => m.Value);
 
     /// <summary>Replaces each <c>host.*</c> reference in a condition with one host's value, as a string literal.</summary>
-    internal static string HostAsText(string text, Func<string, string> value) =>
-        OfHost().Replace(text, match => match.Groups["name"].Success ? $"'{value(match.Value)}'" : match.Value);
+    internal static string InlineHostValues(string text, Func<string, string> getValue) =>
+        HostReferenceRegex().Replace(text, match => match.Groups["name"].Success ? $"'{getValue(match.Value)}'" : match.Value);
 
     /// <summary>Evaluates the condition. If it cannot be evaluated, returns null and sets the reason.</summary>
     /// <param name="inputs">The input values. Numbers are <c>long</c> or <c>double</c>, and other values are strings or Booleans.</param>
     /// <param name="steps">The known outputs and state of each step, by step ID.</param>
     /// <param name="budget">The remaining cost budget of the request, or null for a full budget.</param>
-    public bool? Holds(
+    public bool? Evaluate(
         IReadOnlyDictionary<string, object> inputs,
         IReadOnlyDictionary<string, IReadOnlyDictionary<string, object>> steps,
         out string? problem,
         EvaluationBudget? budget = null
     )
     {
-        var known = new Dictionary<string, object?>(StringComparer.Ordinal)
+        var variables = new Dictionary<string, object?>(StringComparer.Ordinal)
         {
             ["inputs"] = inputs.ToDictionary(i => i.Key, i => (object?)i.Value, StringComparer.Ordinal),
             ["steps"] = steps.ToDictionary(
@@ -97,26 +97,26 @@ public sealed partial class StepCondition
                 StringComparer.Ordinal
             ),
         };
-        return _expression.Holds(known, budget ?? new(), out problem);
+        return _expression.Evaluate(variables, budget ?? new(), out problem);
     }
 
     /// <inheritdoc cref="CelExpression.FindImpossiblePart"/>
     internal string? FindImpossiblePart(Func<string, ValueDomain?> findDomain) => _expression.FindImpossiblePart(findDomain);
 
     /// <summary>Returns the distinct paths that start with <c>inputs</c> (up to two segments) or <c>steps</c> (up to three).</summary>
-    private static ImmutableArray<string> Names(ImmutableArray<IToken> tokens)
+    private static ImmutableArray<string> ExtractReferencedNames(ImmutableArray<IToken> tokens)
     {
         var names = new SortedSet<string>(StringComparer.Ordinal);
         for (var i = 0; i < tokens.Length; i++)
         {
-            if (tokens[i].Text is not ("inputs" or "steps") || IsMember(tokens, i))
+            if (tokens[i].Text is not ("inputs" or "steps") || IsMemberAccess(tokens, i))
                 continue;
             var path = tokens[i].Text;
-            var longest = path == "steps" ? 3 : 2;
+            var maxSegments = path == "steps" ? 3 : 2;
             for (
-                var words = 1;
-                words < longest && i + 2 < tokens.Length && tokens[i + 1].Text == "." && Word().IsMatch(tokens[i + 2].Text);
-                words++, i += 2
+                var segments = 1;
+                segments < maxSegments && i + 2 < tokens.Length && tokens[i + 1].Text == "." && IdentifierRegex().IsMatch(tokens[i + 2].Text);
+                segments++, i += 2
             )
                 path += "." + tokens[i + 2].Text;
             names.Add(path);
@@ -129,17 +129,19 @@ public sealed partial class StepCondition
     /// Returns whether the token is a member of the preceding expression. In <c>.inputs.mode</c> nothing precedes the dot, so <c>inputs</c>
     /// is a top-level name.
     /// </summary>
-    private static bool IsMember(ImmutableArray<IToken> tokens, int word) =>
-        word > 1 && tokens[word - 1].Text == "." && tokens[word - 2].Text is var before && before != "in"
+    private static bool IsMemberAccess(ImmutableArray<IToken> tokens, int index) =>
+        index > 1 && tokens[index - 1].Text == "." && tokens[index - 2].Text is var before && before != "in"
         && (char.IsLetterOrDigit(before[^1]) || "_)]}'\"".Contains(before[^1], StringComparison.Ordinal));
 
     // Matches `values.NAME`, skipping quoted strings and nested members that are named `values`.
-    [GeneratedRegex("""'(\\.|[^'\\])*'|"(\\.|[^"\\])*"|(?<![A-Za-z0-9_.])values\.(?<name>[A-Za-z_][A-Za-z0-9_]*)""", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex OfValue();
+    [GeneratedRegex("""'(\\.|[^'\\])*'|"(\\.|[^"\\])*"|(?<![A-Za-z0-9_.])values\.(?<name>[A-Za-z_][A-Za-z0-9_]*)""",
+        RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex ValueReferenceRegex();
 
-    [GeneratedRegex("""'(\\.|[^'\\])*'|"(\\.|[^"\\])*"|(?<![A-Za-z0-9_.])host\.(?<name>[A-Za-z_][A-Za-z0-9_]*)""", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex OfHost();
+    [GeneratedRegex("""'(\\.|[^'\\])*'|"(\\.|[^"\\])*"|(?<![A-Za-z0-9_.])host\.(?<name>[A-Za-z_][A-Za-z0-9_]*)""",
+        RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex HostReferenceRegex();
 
     [GeneratedRegex("^[A-Za-z_][A-Za-z0-9_]*$", RegexOptions.None, 1000)]
-    private static partial Regex Word();
+    private static partial Regex IdentifierRegex();
 }

@@ -11,24 +11,25 @@ public static class StepOutputReader
     /// <summary>The maximum length of an output value, in characters.</summary>
     public const int MaxLength = 4096;
 
-    private static readonly TimeSpan MatchLimit = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RegexTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Extracts an output value from text using the rule. On failure, returns null and sets the reason.</summary>
-    public static string? Read(StepOutputRule rule, string text, out string? problem)
+    public static string? ExtractValue(StepOutputRule rule, string text, out string? problem)
     {
         problem = null;
         if (!rule.Ignore.IsDefault)
-            return Digest(text, rule.Ignore);
+            return ComputePreviewDigest(text, rule.Ignore);
         if (rule.Json is { } pointer)
         {
-            if (Place(text, pointer, out problem) is not { } found)
+            if (EvaluateJsonPointer(text, pointer, out problem) is not { } jsonValue)
                 return null;
-            text = found;
+            text = jsonValue;
         }
 
         if (rule.Pattern is { } pattern)
         {
-            var match = Regex.Match(text, pattern, RegexOptions.NonBacktracking | RegexOptions.Multiline | RegexOptions.CultureInvariant, MatchLimit);
+            var match = Regex.Match(
+                text, pattern, RegexOptions.NonBacktracking | RegexOptions.Multiline | RegexOptions.CultureInvariant, RegexTimeout);
             if (!match.Success)
             {
                 problem = "its pattern did not match";
@@ -39,23 +40,23 @@ public static class StepOutputReader
         }
 
         text = text.TrimEnd('\r', '\n');
-        problem = Problem(text);
+        problem = ValidateValue(text);
         return problem is null ? text : null;
     }
 
-    private static string Digest(string text, ImmutableArray<string> ignore)
+    private static string ComputePreviewDigest(string text, ImmutableArray<string> ignorePatterns)
     {
-        var lines = ComparisonHeadings.WithoutTimes(text).Split('\n').Where(line => !ignore.Any(pattern =>
-            Regex.IsMatch(line, pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, MatchLimit)));
+        var lines = DiffOutputNormalizer.RemoveVolatileParts(text).Split('\n').Where(line => !ignorePatterns.Any(pattern =>
+            Regex.IsMatch(line, pattern, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, RegexTimeout)));
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', lines))));
     }
 
     /// <summary>Returns an error message if the value is too long or contains unsafe characters, or null.</summary>
-    public static string? Problem(string value) => value.Length > MaxLength
+    public static string? ValidateValue(string value) => value.Length > MaxLength
         ? $"it has {value.Length} characters; the maximum is {MaxLength}"
-        : TextSafety.Problem(value, multiline: true);
+        : UnsafeCharacterValidator.ValidateText(value, multiline: true);
 
-    private static string? Place(string text, string pointer, out string? problem)
+    private static string? EvaluateJsonPointer(string text, string pointer, out string? problem)
     {
         problem = null;
         try
@@ -69,7 +70,7 @@ public static class StepOutputReader
                     AllowTrailingCommas = true,
                 }
             );
-            var at = document.RootElement;
+            var current = document.RootElement;
             foreach (
                 var part in pointer
                     .Split('/')
@@ -77,21 +78,21 @@ public static class StepOutputReader
                     .Select(p => p.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal))
             )
             {
-                var isThere = at.ValueKind switch
+                var exists = current.ValueKind switch
                 {
-                    JsonValueKind.Object => at.TryGetProperty(part, out at),
-                    JsonValueKind.Array when int.TryParse(part, out var index) && index >= 0 && index < at.GetArrayLength() => (
-                        at = at[index]
+                    JsonValueKind.Object => current.TryGetProperty(part, out current),
+                    JsonValueKind.Array when int.TryParse(part, out var index) && index >= 0 && index < current.GetArrayLength() => (
+                        current = current[index]
                     ).ValueKind != JsonValueKind.Undefined,
                     _ => false,
                 };
-                if (isThere)
+                if (exists)
                     continue;
                 problem = $"the JSON document has no value at {pointer}";
                 return null;
             }
 
-            return at.ValueKind == JsonValueKind.String ? at.GetString() : at.GetRawText();
+            return current.ValueKind == JsonValueKind.String ? current.GetString() : current.GetRawText();
         }
         catch (JsonException error)
         {

@@ -12,9 +12,9 @@ public sealed record RunbookUse(string RunbookId, int Version, ImmutableArray<st
 public sealed record RunbookOutput(string Name, string Value);
 
 /// <summary>The parsed <c>use</c> field of a step: the runbook to include and the values passed to its inputs.</summary>
-internal sealed record StepUse(string RunbookId, ImmutableArray<GivenInput> Given);
+internal sealed record UseStepDeclaration(string RunbookId, ImmutableArray<UseStepInput> Inputs);
 
 /// <summary>A value passed to an input of a used runbook, with templates still unresolved.</summary>
-/// <param name="Texts">The single value, or the items of a list.</param>
+/// <param name="Values">The single value, or the items of a list.</param>
 /// <param name="IsList">Whether the source writes the value as a list.</param>
-internal sealed record GivenInput(string Name, ImmutableArray<string> Texts, bool IsList);
+internal sealed record UseStepInput(string Name, ImmutableArray<string> Values, bool IsList);

@@ -9,13 +9,13 @@ namespace Cavra.Actors.Grains.Assurance.Drills;
 
 /// <summary>
 /// Hosts one drill schedule: stores it, notifies its routes, and uses a durable reminder to notify them when a drill is nearly due.
-/// <see cref="DrillRules"/> makes the decisions.
+/// <see cref="DrillPlanner"/> makes the decisions.
 /// </summary>
 [GrainType("drillschedule")]
 internal sealed partial class DrillScheduleGrain(
     IAssuranceStore store,
     IAssuranceReader reader,
-    IAssuranceConnectors connectors,
+    IAssuranceNotifier connectors,
     TimeProvider time,
     ILogger<DrillScheduleGrain> log
 ) : Grain, IDrillSchedule, IRemindable
@@ -24,60 +24,61 @@ internal sealed partial class DrillScheduleGrain(
 
     private const string ReminderName = "drill-schedule";
     private static readonly TimeSpan ReminderPeriod = TimeSpan.FromHours(1);
-    private static readonly DeliveryOrder ByItself = new([], 2, TimeSpan.FromSeconds(5));
+    private static readonly DeliveryOrder AutomaticDeliveryOrder = new([], 2, TimeSpan.FromSeconds(5));
 
     private DrillSchedule? _schedule;
     private long _version;
 
-    private (TenantId Tenant, string Name) Key => AssuranceKey.Read(this.GetPrimaryKeyString());
+    private (TenantId Tenant, string Name) Key => AssuranceGrainKey.Parse(this.GetPrimaryKeyString());
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        if (await _assurance.Store.Load(Key.Tenant, StoredState.DrillSchedule, Key.Name) is not { } stored) return;
+        if (await _assurance.Store.LoadStateAsync(Key.Tenant, StoredAssuranceState.DrillSchedule, Key.Name) is not { } stored) return;
         using var json = JsonDocument.Parse(stored.Json);
-        (_schedule, _version) = (AssuranceJson.Read<DrillSchedule>(json.RootElement), stored.Version);
+        (_schedule, _version) = (AssuranceJsonSerializer.Deserialize<DrillSchedule>(json.RootElement), stored.Version);
     }
 
-    public async Task<AssuranceReply> Put(Actor actor, DrillSchedule schedule, string? traceId)
+    public async Task<AssuranceReply> SaveScheduleAsync(Actor actor, DrillSchedule schedule, string? traceId)
     {
-        var now = _assurance.Now();
-        var state = new StoredState(StoredState.DrillSchedule, schedule.ScheduleId, _version + 1, IsLive: true, AssuranceJson.Text(schedule));
-        var audit = AssuranceService.Audit(actor, now, "assurance.schedule", $"drill_schedule:{schedule.ScheduleId}", traceId);
-        if (await _assurance.Store.Save(state, [], audit) != AppendOutcome.Committed)
+        var now = _assurance.GetTruncatedUtcNow();
+        var state = new StoredAssuranceState(
+            StoredAssuranceState.DrillSchedule, schedule.ScheduleId, _version + 1, IsActive: true, AssuranceJsonSerializer.Serialize(schedule));
+        var audit = AssuranceService.CreateAuditEntry(actor, now, "assurance.schedule", $"drill_schedule:{schedule.ScheduleId}", traceId);
+        if (await _assurance.Store.SaveStateAsync(state, [], audit) != AppendOutcome.Committed)
         {
             // The write may or may not have committed. Deactivate so that the next activation reloads the stored state.
             DeactivateOnIdle();
-            return AssuranceService.Unavailable;
+            return AssuranceService.UnavailableReply;
         }
 
         (_schedule, _version) = (schedule, state.Version);
-        await Arm(notified: false, now);
-        return new(AssuranceJson.Text(DrillRules.View(schedule, now)));
+        await ScheduleReminderAsync(notified: false, now);
+        return new(AssuranceJsonSerializer.Serialize(DrillPlanner.ToView(schedule, now)));
     }
 
-    public async Task<AssuranceReply> Notify(NotifyDrill command)
+    public async Task<AssuranceReply> SendNotificationAsync(NotifyDrill command)
     {
-        var (configured, no) = _assurance.Eligible(command.Order);
-        if (no is not null) return no;
+        var (configured, refusal) = _assurance.SelectProviders(command.Order);
+        if (refusal is not null) return refusal;
         // A tenant with no schedule may still notify under the default name. Any other unknown name is a caller error and must not send an
         // alert.
-        if (_schedule is null && Key.Name != DrillRules.DefaultSchedule) return AssuranceService.NoSchedule(Key.Name);
-        var now = _assurance.Now();
-        var schedule = _schedule ?? DrillRules.Unplanned(Key.Name);
-        var plan = DrillRules.Plan(schedule, command, configured, now);
-        var notice = new Notice(
-            AssuranceNames.FromNotification,
+        if (_schedule is null && Key.Name != DrillPlanner.DefaultScheduleId) return AssuranceService.CreateScheduleNotFoundReply(Key.Name);
+        var now = _assurance.GetTruncatedUtcNow();
+        var schedule = _schedule ?? DrillPlanner.CreateDefaultSchedule(Key.Name);
+        var plan = DrillPlanner.BuildNotificationPlan(schedule, command, configured, now);
+        var notice = new AssuranceNotification(
+            AssuranceNames.NotificationSource,
             plan.PlanId,
             plan.GeneratedBy,
-            EvidenceRows.Of(plan),
+            EvidenceRowMapper.FromNotificationPlan(plan),
             plan.SelectedProviders,
-            AssuranceEvents.Of(schedule, plan),
+            AssuranceEventFactory.ForDrillNotification(schedule, plan),
             ("schedule_id", schedule.ScheduleId)
         )
         {
-            RecoversItsOwn = true,
+            RecoversSameSubjectOnly = true,
         };
-        var audit = AssuranceService.Audit(
+        var audit = AssuranceService.CreateAuditEntry(
             command.Request.Actor,
             now,
             "assurance.notify",
@@ -85,51 +86,57 @@ internal sealed partial class DrillScheduleGrain(
             command.Request.TraceId,
             $"{plan.PlanId} to {string.Join(", ", plan.SelectedProviders)}"
         );
-        var answer = new JsonObject { ["schedule"] = AssuranceJson.Node(DrillRules.View(schedule, now)), ["plan"] = AssuranceJson.Node(plan) };
-        var reply = await notice.Send(_assurance, Key.Tenant, command.Order, audit, answer);
-        if (reply.Refusal is null && _schedule is not null) await Arm(notified: true, now);
+        var response = new JsonObject
+        {
+            ["schedule"] = AssuranceJsonSerializer.SerializeToNode(
+            DrillPlanner.ToView(schedule, now)),
+            ["plan"] = AssuranceJsonSerializer.SerializeToNode(plan)
+        };
+        var reply = await notice.SendAndRecordAsync(_assurance, Key.Tenant, command.Order, audit, response);
+        if (reply.Refusal is null && _schedule is not null) await ScheduleReminderAsync(notified: true, now);
         return reply;
     }
 
     public async Task ReceiveReminder(string reminderName, TickStatus status)
     {
         if (_schedule is null) return;
-        var now = _assurance.Now();
-        if (DrillRules.Status(_schedule, now) != "healthy")
+        var now = _assurance.GetTruncatedUtcNow();
+        if (DrillPlanner.GetScheduleStatus(_schedule, now) != "healthy")
         {
-            var request = new AssuranceRequest(Actor.System(Key.Tenant), "schedule", null);
-            var planId = AssuranceNames.Fingerprint("gordn-", this.GetPrimaryKeyString(), $"{now.UtcTicks}");
-            var reply = await Notify(new(request, planId, ByItself, Force: false, ImmutableSortedDictionary<string, OwnerRoute>.Empty));
+            var request = new AssuranceRequest(Actor.ForSystem(Key.Tenant), "schedule", null);
+            var planId = AssuranceNames.CreateDeterministicId("gordn-", this.GetPrimaryKeyString(), $"{now.UtcTicks}");
+            var reply = await SendNotificationAsync(
+                new(request, planId, AutomaticDeliveryOrder, Force: false, ImmutableSortedDictionary<string, OwnerRoute>.Empty));
             if (reply.Refusal is null) return;
-            LogNotNotified(Key.Name, reply.Refusal.Detail);
+            LogNotificationNotSent(Key.Name, reply.Refusal.Detail);
         }
 
-        await Arm(notified: false, now);
+        await ScheduleReminderAsync(notified: false, now);
     }
 
     /// <summary>
     /// Sets the single reminder to the next notification time. A late tick is harmless, and an early tick is detected by checking the
     /// clock.
     /// </summary>
-    private async Task Arm(bool notified, DateTimeOffset now)
+    private async Task ScheduleReminderAsync(bool notified, DateTimeOffset now)
     {
         try
         {
-            await this.RegisterOrUpdateReminder(ReminderName, DrillRules.NextLook(_schedule!, notified, now), ReminderPeriod);
+            await this.RegisterOrUpdateReminder(ReminderName, DrillPlanner.GetNextCheckDelay(_schedule!, notified, now), ReminderPeriod);
         }
         catch (Exception e)
         {
-            LogNoReminder(e, Key.Name);
+            LogReminderFailed(e, Key.Name);
         }
     }
 
     [LoggerMessage(2501, LogLevel.Warning, "Drill schedule {Name}: no notification was sent: {Reason}")]
-    private partial void LogNotNotified(string name, string reason);
+    private partial void LogNotificationNotSent(string name, string reason);
 
     [LoggerMessage(
         2502,
         LogLevel.Warning,
         "Drill schedule {Name}: could not set its reminder. Automatic notifications will resume the next time the schedule is saved or a notification is sent"
     )]
-    private partial void LogNoReminder(Exception error, string name);
+    private partial void LogReminderFailed(Exception error, string name);
 }

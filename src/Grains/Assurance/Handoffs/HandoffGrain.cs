@@ -14,38 +14,38 @@ namespace Cavra.Actors.Grains.Assurance.Handoffs;
 
 /// <summary>
 /// Hosts one handoff. A durable reminder starts the checks that are due, and their results are read from the checks' sessions.
-/// <see cref="HandoffRules"/> makes the decisions.
+/// <see cref="HandoffEvaluator"/> makes the decisions.
 /// </summary>
 [GrainType("handoff")]
-internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds ids, TimeProvider time, ILogger<HandoffGrain> log)
+internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIdGenerator ids, TimeProvider time, ILogger<HandoffGrain> log)
     : Grain,
         IHandoff,
         IRemindable
 {
     private const string ReminderName = "handoff";
-    private const string GeneralRunbook = "rb-check-worker";
-    private static readonly TimeSpan AtOnce = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(20);
-    private static readonly TimeSpan LongestUnseen = TimeSpan.FromHours(1);
+    private const string FallbackRunbookId = "rb-check-worker";
+    private static readonly TimeSpan ShortDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan SessionWaitTimeout = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan MaxReminderPeriod = TimeSpan.FromHours(1);
 
     private HandoffState? _state;
     private long _version;
-    private IGrainTimer? _watch;
+    private IGrainTimer? _watchTimer;
 
-    private (TenantId Tenant, string Name) Key => AssuranceKey.Read(this.GetPrimaryKeyString());
+    private (TenantId Tenant, string Name) Key => AssuranceGrainKey.Parse(this.GetPrimaryKeyString());
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        if (await store.Load(Key.Tenant, StoredState.Handoff, Key.Name) is not { } stored) return;
+        if (await store.LoadStateAsync(Key.Tenant, StoredAssuranceState.Handoff, Key.Name) is not { } stored) return;
         using var json = JsonDocument.Parse(stored.Json);
-        (_state, _version) = (AssuranceJson.Read<HandoffState>(json.RootElement), stored.Version);
-        Watch();
+        (_state, _version) = (AssuranceJsonSerializer.Deserialize<HandoffState>(json.RootElement), stored.Version);
+        StartWatchingSessions();
     }
 
-    public async Task<AssuranceReply> Accept(Actor actor, AcceptHandoff handoff, string? traceId)
+    public async Task<AssuranceReply> StartHandoffAsync(Actor actor, AcceptHandoff handoff, string? traceId)
     {
-        if (_state is not null) return await View();
-        var now = Now();
+        if (_state is not null) return await GetHandoffAsync();
+        var now = GetTruncatedUtcNow();
         var state = new HandoffState(
             Key.Name,
             handoff.TenantId,
@@ -56,170 +56,180 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
             actor.Owner,
             now,
             null,
-            HandoffRules.Begin(handoff, now)
+            HandoffEvaluator.CreateInitialChecks(handoff, now)
         )
         {
             Terms = handoff.Terms ?? new(),
         };
-        if (!await Save(state, actor, "handoff.accept", traceId))
-            return AssuranceService.Unavailable;
+        if (!await TrySaveStateAsync(state, actor, "handoff.accept", traceId))
+            return AssuranceService.UnavailableReply;
         // Split a long interval into several ticks. Most of them have no check due, but they detect finished sessions whose server went
         // down.
         var interval = TimeSpan.FromMinutes(handoff.IntervalMinutes);
-        await this.RegisterOrUpdateReminder(ReminderName, AtOnce, interval / Math.Ceiling(interval / LongestUnseen));
-        return new(AssuranceJson.Text(HandoffRules.View(state)));
+        await this.RegisterOrUpdateReminder(ReminderName, ShortDelay, interval / Math.Ceiling(interval / MaxReminderPeriod));
+        return new(AssuranceJsonSerializer.Serialize(HandoffEvaluator.ToView(state)));
     }
 
-    public async Task<AssuranceReply> View() => _state is null ? new(null) : new(AssuranceJson.Text(HandoffRules.View(await Look(_state))));
+    public async Task<AssuranceReply> GetHandoffAsync() =>
+        _state is null ? new(null) : new(AssuranceJsonSerializer.Serialize(HandoffEvaluator.ToView(await RefreshStateAsync(_state))));
 
-    public async Task<AssuranceReply> End(Actor actor, string? traceId)
+    public async Task<AssuranceReply> EndHandoffAsync(Actor actor, string? traceId)
     {
-        if (_state is null) return AssuranceReply.No(ApiError.NotFound, "Handoff not found.");
+        if (_state is null) return AssuranceReply.CreateRefusal(ApiError.NotFound, "Handoff not found.");
         if (_state.EndedAt is null)
         {
-            var ended = _state with { EndedAt = Now(), Checks = [.. (await Looked(_state.Checks)).Select(c => c with { NextRunAt = null })] };
-            if (!await Save(ended, actor, "handoff.end", traceId, ended)) return AssuranceService.Unavailable;
+            var ended = _state with
+            {
+                EndedAt = GetTruncatedUtcNow(),
+                Checks =
+                [.. (await RefreshChecksAsync(_state.Checks)).Select(c => c with { NextRunAt = null })]
+            };
+            if (!await TrySaveStateAsync(ended, actor, "handoff.end", traceId, ended)) return AssuranceService.UnavailableReply;
         }
 
-        await Rest();
-        return await View();
+        await CancelReminderAsync();
+        return await GetHandoffAsync();
     }
 
     public async Task ReceiveReminder(string reminderName, TickStatus status)
     {
         if (_state is not { EndedAt: null } state)
         {
-            await Rest();
+            await CancelReminderAsync();
             return;
         }
 
-        var now = Now();
+        var now = GetTruncatedUtcNow();
         var next = now.AddMinutes(state.IntervalMinutes);
         var checks = ImmutableArray.CreateBuilder<HandoffCheck>();
-        var looked = await Look(state);
-        if (!looked.Checks.Any(c => c.NextRunAt <= now + AtOnce)) return;
-        foreach (var check in looked.Checks)
-            checks.Add(check.NextRunAt <= now + AtOnce ? await Begin(state, check, now) with { NextRunAt = next } : check);
-        var after = state with { Checks = checks.ToImmutable() };
+        var refreshed = await RefreshStateAsync(state);
+        if (!refreshed.Checks.Any(c => c.NextRunAt <= now + ShortDelay)) return;
+        foreach (var check in refreshed.Checks)
+            checks.Add(check.NextRunAt <= now + ShortDelay ? await StartCheckAsync(state, check, now) with { NextRunAt = next } : check);
+        var updated = state with { Checks = checks.ToImmutable() };
         // Record immediate results as evidence now; results of sessions are recorded when the sessions end. Unfinished checks that this
         // round supersedes are recorded in their current state.
-        var found = !IsRunning(after) ? after : IsRunning(looked) ? looked : null;
-        if (!await Save(after, Actor.System(Key.Tenant), "handoff.run", null, found)) LogNotSaved(Key.Name);
-        Watch();
+        var findings = !HasRunningChecks(updated) ? updated : HasRunningChecks(refreshed) ? refreshed : null;
+        if (!await TrySaveStateAsync(updated, Actor.ForSystem(Key.Tenant), "handoff.run", null, findings)) LogSaveFailed(Key.Name);
+        StartWatchingSessions();
     }
 
-    private static bool IsRunning(HandoffState? state) => state is { EndedAt: null } && state.Checks.Any(c => c.IsRunning);
+    private static bool HasRunningChecks(HandoffState? state) => state is { EndedAt: null } && state.Checks.Any(c => c.IsRunning);
 
     /// <summary>
     /// Returns the handoff updated with the current state of its sessions. Once all sessions have ended, saves their results and evidence.
     /// </summary>
-    private async Task<HandoffState> Look(HandoffState state)
+    private async Task<HandoffState> RefreshStateAsync(HandoffState state)
     {
-        if (!IsRunning(state)) return state;
-        var looked = state with { Checks = await Looked(state.Checks) };
-        if (!IsRunning(looked) && !await Save(looked, Actor.System(Key.Tenant), "handoff.found", null, looked)) LogNotSaved(Key.Name);
-        return looked;
+        if (!HasRunningChecks(state)) return state;
+        var refreshed = state with { Checks = await RefreshChecksAsync(state.Checks) };
+        if (!HasRunningChecks(refreshed) && !await TrySaveStateAsync(refreshed, Actor.ForSystem(Key.Tenant), "handoff.found", null, refreshed))
+            LogSaveFailed(Key.Name);
+        return refreshed;
     }
 
     /// <summary>
     /// Starts an interleaving timer that waits for the running sessions, so that their evidence is saved as soon as they end.
     /// </summary>
-    private void Watch()
+    private void StartWatchingSessions()
     {
-        if (_watch is not null || !IsRunning(_state)) return;
-        var often = new GrainTimerCreationOptions(TimeSpan.Zero, AtOnce) { Interleave = true, KeepAlive = true };
-        _watch = this.RegisterGrainTimer(AwaitSessions, often);
+        if (_watchTimer is not null || !HasRunningChecks(_state)) return;
+        var timerOptions = new GrainTimerCreationOptions(TimeSpan.Zero, ShortDelay) { Interleave = true, KeepAlive = true };
+        _watchTimer = this.RegisterGrainTimer(WaitForSessionsAsync, timerOptions);
     }
 
-    private async Task AwaitSessions(CancellationToken stop)
+    private async Task WaitForSessionsAsync(CancellationToken cancellationToken)
     {
-        if (IsRunning(_state))
+        if (HasRunningChecks(_state))
         {
             foreach (var check in _state!.Checks.Where(c => c.IsRunning))
             {
-                var session = await GrainFactory.GetGrain<IExecutionSession>(check.LastSessionId!.Value).AwaitEnd(LongestWait);
+                var session = await GrainFactory.GetGrain<IExecutionSession>(check.LastSessionId!.Value).WaitForCompletionAsync(SessionWaitTimeout);
                 var hasEnded = session is null or { State: SessionState.Completed or SessionState.Failed or SessionState.Cancelled };
-                if (stop.IsCancellationRequested || !hasEnded) return;
+                if (cancellationToken.IsCancellationRequested || !hasEnded) return;
             }
 
-            await this.AsReference<IHandoff>().View();
+            await this.AsReference<IHandoff>().GetHandoffAsync();
         }
 
-        if (IsRunning(_state)) return;
-        _watch?.Dispose();
-        _watch = null;
+        if (HasRunningChecks(_state)) return;
+        _watchTimer?.Dispose();
+        _watchTimer = null;
     }
 
     /// <summary>Returns the checks with the outcomes of their finished sessions applied.</summary>
-    private async Task<ImmutableArray<HandoffCheck>> Looked(ImmutableArray<HandoffCheck> checks)
+    private async Task<ImmutableArray<HandoffCheck>> RefreshChecksAsync(ImmutableArray<HandoffCheck> checks)
     {
-        var looked = ImmutableArray.CreateBuilder<HandoffCheck>(checks.Length);
+        var refreshed = ImmutableArray.CreateBuilder<HandoffCheck>(checks.Length);
         foreach (var check in checks)
         {
-            var session = check is { Status: "planned", LastSessionId: { } id } ? await GrainFactory.GetGrain<IExecutionSession>(id).View() : null;
-            looked.Add(session?.State switch
+            var session = check is { Status: "planned", LastSessionId: { } id }
+                ? await GrainFactory.GetGrain<IExecutionSession>(id).GetViewAsync()
+                : null;
+            refreshed.Add(session?.State switch
             {
-                SessionState.Completed => HandoffRules.Judge(check with { Evidence = Ran(check.Evidence, session) }),
+                SessionState.Completed => HandoffEvaluator.EvaluateCheck(check with { Evidence = WithSessionWorker(check.Evidence, session) }),
                 SessionState.Failed or SessionState.Cancelled or SessionState.Rollback =>
                     check with { Status = "blocked", Detail = $"run {session.SessionId} did not complete" },
                 _ => check,
             });
         }
 
-        return looked.MoveToImmutable();
+        return refreshed.MoveToImmutable();
     }
 
-    private static CheckEvidence? Ran(CheckEvidence? evidence, SessionView session) =>
+    private static CheckEvidence? WithSessionWorker(CheckEvidence? evidence, SessionView session) =>
         evidence is null || session.WorkerId is not { } worker ? evidence : evidence with { WorkerId = worker.Value };
 
-    private async Task<HandoffCheck> Begin(HandoffState state, HandoffCheck check, DateTimeOffset now)
+    private async Task<HandoffCheck> StartCheckAsync(HandoffState state, HandoffCheck check, DateTimeOffset now)
     {
-        var shadow = state.WorkerMode == "shadow";
+        var isShadow = state.WorkerMode == "shadow";
         var request = new PlanRequest
         {
             Actor = new Actor { Subject = state.AcceptedBy, Tenant = Key.Tenant, Owner = state.AcceptedByOwner },
             TicketId = $"{state.HandoffId}-{check.Name}",
-            RunbookId = HandoffRules.RunbookFor(check.Name),
-            EnvironmentProfile = HandoffRules.ProfileFor(state.DeploymentEnvironment),
+            RunbookId = HandoffEvaluator.GetRunbookId(check.Name),
+            EnvironmentProfile = HandoffEvaluator.GetEnvironmentProfile(state.DeploymentEnvironment),
         };
         var catalog = GrainFactory.GetGrain<IRunbookCatalog>(Key.Tenant.Value);
-        var real = await catalog.Plan(request);
-        var evidence = new CheckEvidence(request.RunbookId, real.Plan?.RunbookVersion, real.Plan?.RunbookDigest, real.Plan?.PolicyRevision, null);
+        var realPlan = await catalog.PlanSessionAsync(request);
+        var evidence = new CheckEvidence(
+            request.RunbookId, realPlan.Plan?.RunbookVersion, realPlan.Plan?.RunbookDigest, realPlan.Plan?.PolicyRevision, null);
         if (
-            real.Problems is [var first, ..] && first.Code == ApiError.RunbookNotFound
-            && await catalog.Plan(request with { RunbookId = GeneralRunbook }) is { Plan: not null } general
+            realPlan.Problems is [var first, ..] && first.Code == ApiError.RunbookNotFound
+            && await catalog.PlanSessionAsync(request with { RunbookId = FallbackRunbookId }) is { Plan: not null } fallback
         )
-            (request, real) = (request with { RunbookId = GeneralRunbook }, general);
-        var planned = shadow && real.Plan is not null ? await catalog.Plan(request with { Shadow = true }) : real;
-        check = check with { Differences = shadow ? Differences(real) : [], Evidence = evidence, Detail = null, LastRunAt = now };
+            (request, realPlan) = (request with { RunbookId = FallbackRunbookId }, fallback);
+        var planned = isShadow && realPlan.Plan is not null ? await catalog.PlanSessionAsync(request with { Shadow = true }) : realPlan;
+        check = check with { Differences = isShadow ? DescribeShadowDifferences(realPlan) : [], Evidence = evidence, Detail = null, LastRunAt = now };
         if (planned.Plan is null || planned.Problems.Length > 0) return check with { Status = "blocked", Detail = planned.Problems[0].Detail };
 
-        var useWorkers = await GrainFactory.GetGrain<IFeatureFlags>("all").IsEnabled(FeatureFlagNames.WorkerOrchestration, Key.Tenant);
-        var (worker, missing) = await HandoffWorkers.Find(GrainFactory, Key.Tenant, planned.Plan, useWorkers, now);
-        check = check with { Evidence = evidence with { WorkerId = worker }, Detail = missing };
-        if (state.WorkerMode == "dry_run") return HandoffRules.Judge(check);
+        var useWorkers = await GrainFactory.GetGrain<IFeatureFlags>("all").IsEnabledAsync(FeatureFlagNames.WorkerOrchestration, Key.Tenant);
+        var (worker, workerProblem) = await HandoffWorkerFinder.FindWorkerAsync(GrainFactory, Key.Tenant, planned.Plan, useWorkers, now);
+        check = check with { Evidence = evidence with { WorkerId = worker }, Detail = workerProblem };
+        if (state.WorkerMode == "dry_run") return HandoffEvaluator.EvaluateCheck(check);
 
-        var id = await ids.Next(CancellationToken.None);
-        var reply = await GrainFactory.GetGrain<IExecutionSession>(id.Value).Execute(new CreateSession
+        var id = await ids.GetNextIdAsync(CancellationToken.None);
+        var reply = await GrainFactory.GetGrain<IExecutionSession>(id.Value).ExecuteCommandAsync(new CreateSession
         {
             Actor = request.Actor,
             TicketId = request.TicketId,
             Plan = planned.Plan,
             UseWorkers = useWorkers,
-            Facts = PlanFacts.Of(request, null, planned),
+            Facts = SessionFactsBuilder.Build(request, null, planned),
         });
         if (reply.Refusal is null) return check with { Status = "planned", LastSessionId = id.Value };
 
         // If the refusal names a session, that session belongs to this check: either the previous round is still running or this round
         // started it before a crash.
         return
-            reply.Refusal.Extra.TryGetValue("session_id", out var busy)
-            && long.TryParse(busy, NumberStyles.None, CultureInfo.InvariantCulture, out var running)
+            reply.Refusal.Extra.TryGetValue("session_id", out var sessionIdText)
+            && long.TryParse(sessionIdText, NumberStyles.None, CultureInfo.InvariantCulture, out var activeSessionId)
             ? check with
             {
                 Status = "planned",
-                Detail = missing ?? reply.Refusal.Detail,
-                LastSessionId = running,
+                Detail = workerProblem ?? reply.Refusal.Detail,
+                LastSessionId = activeSessionId,
             }
             : check with
             {
@@ -228,12 +238,12 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
             };
     }
 
-    private static ImmutableArray<string> Differences(PlanReply real) =>
+    private static ImmutableArray<string> DescribeShadowDifferences(PlanReply realPlan) =>
         [
-            .. real.Problems.Select(p => p.Detail),
-            .. real.Plan?.Gates.Where(g => !g.Automatic).Select(
+            .. realPlan.Problems.Select(p => p.Detail),
+            .. realPlan.Plan?.Gates.Where(g => !g.Automatic).Select(
                 g => $"step {string.Join(", ", g.StepNumbers)} requires approval from {g.Quorum}") ?? [],
-            .. real.Plan?.Steps.SelectMany(s => s.Credentials)
+            .. realPlan.Plan?.Steps.SelectMany(s => s.Credentials)
                 .Select(c => c.Id)
                 .Distinct(StringComparer.Ordinal)
                 .Select(c => $"uses credential {c}")
@@ -241,15 +251,17 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
         ];
 
     /// <summary>Saves the state with an audit entry. Returns false and deactivates the grain if the write was not confirmed.</summary>
-    /// <param name="found">The check results to record as evidence, or null if there are none.</param>
-    private async Task<bool> Save(HandoffState state, Actor actor, string action, string? traceId, HandoffState? found = null)
+    /// <param name="findings">The check results to record as evidence, or null if there are none.</param>
+    private async Task<bool> TrySaveStateAsync(HandoffState state, Actor actor, string action, string? traceId, HandoffState? findings = null)
     {
-        ImmutableArray<EvidenceRow> evidence = found is not null && found.Checks.Any(c => c.Evidence is not null)
-            ? [EvidenceRows.Of(HandoffRules.View(found), Now())]
+        ImmutableArray<EvidenceRow> evidence = findings is not null && findings.Checks.Any(c => c.Evidence is not null)
+            ? [EvidenceRowMapper.FromHandoffReadiness(HandoffEvaluator.ToView(findings), GetTruncatedUtcNow())]
             : [];
-        var stored = new StoredState(StoredState.Handoff, Key.Name, _version + 1, state.EndedAt is null, AssuranceJson.Text(state));
+        var stored = new StoredAssuranceState(
+            StoredAssuranceState.Handoff, Key.Name, _version + 1, state.EndedAt is null, AssuranceJsonSerializer.Serialize(state));
         if (
-            await store.Save(stored, evidence, AssuranceService.Audit(actor, Now(), action, $"handoff:{Key.Name}", traceId))
+            await store.SaveStateAsync(
+                stored, evidence, AssuranceService.CreateAuditEntry(actor, GetTruncatedUtcNow(), action, $"handoff:{Key.Name}", traceId))
             == AppendOutcome.Committed
         )
         {
@@ -262,12 +274,12 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
         return false;
     }
 
-    private async Task Rest()
+    private async Task CancelReminderAsync()
     {
         if (await this.GetReminder(ReminderName) is { } reminder) await this.UnregisterReminder(reminder);
     }
 
-    private DateTimeOffset Now()
+    private DateTimeOffset GetTruncatedUtcNow()
     {
         var now = time.GetUtcNow();
         return new DateTimeOffset(now.UtcTicks - (now.UtcTicks % TimeSpan.TicksPerMillisecond), TimeSpan.Zero);
@@ -278,5 +290,5 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIds id
         LogLevel.Warning,
         "Handoff {Id}: could not save the state of its checks. Runs that have already started will be looked up by ticket"
     )]
-    private partial void LogNotSaved(string id);
+    private partial void LogSaveFailed(string id);
 }

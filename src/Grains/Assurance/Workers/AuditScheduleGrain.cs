@@ -12,11 +12,11 @@ internal sealed class AuditScheduleGrain([PersistentState("audit-schedule", Audi
 {
     public Task<AuditSchedule?> GetAsync() => Task.FromResult(state.State.Schedule);
 
-    public Task SetAsync(AuditSchedule schedule) => StoreAsync(schedule, state.WriteStateAsync);
+    public Task SetAsync(AuditSchedule schedule) => StoreScheduleAsync(schedule, state.WriteStateAsync);
 
-    public Task ClearAsync() => state.RecordExists ? StoreAsync(null, state.ClearStateAsync) : Task.CompletedTask;
+    public Task ClearAsync() => state.RecordExists ? StoreScheduleAsync(null, state.ClearStateAsync) : Task.CompletedTask;
 
-    private async Task StoreAsync(AuditSchedule? schedule, Func<Task> write)
+    private async Task StoreScheduleAsync(AuditSchedule? schedule, Func<Task> write)
     {
         try
         {

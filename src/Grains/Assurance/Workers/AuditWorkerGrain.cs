@@ -9,13 +9,13 @@ namespace Cavra.Actors.Grains.Assurance.Workers;
 
 /// <summary>
 /// A tenant's audit retry worker. Runs on request and from a durable reminder, evaluates its own health, and sends health alerts.
-/// <see cref="WorkerRules"/> makes the decisions.
+/// <see cref="RetryWorkerPlanner"/> makes the decisions.
 /// </summary>
 [GrainType("auditworker")]
 internal sealed partial class AuditWorkerGrain(
     IAssuranceStore store,
     IAssuranceReader reader,
-    IAssuranceConnectors connectors,
+    IAssuranceNotifier connectors,
     AssuranceOptions options,
     TimeProvider time,
     ILogger<AuditWorkerGrain> log
@@ -29,29 +29,31 @@ internal sealed partial class AuditWorkerGrain(
 
     private IAuditSchedule Schedule => GrainFactory.GetGrain<IAuditSchedule>(AuditSchedule.GetKey(Tenant));
 
-    public async Task<AssuranceReply> PlanRetries(AssuranceRequest request, RetryPolicy policy)
+    public async Task<AssuranceReply> PlanRetriesAsync(AssuranceRequest request, RetryPolicy policy)
     {
-        var now = _assurance.Now();
-        var plan = Plan(await Deliveries(now), request.GeneratedBy, policy, now);
-        var row = EvidenceRows.Of(plan);
-        var audit = AssuranceService.Audit(request.Actor, now, "assurance.plan_retries", $"retry_plan:{plan.RetryPlanId}", request.TraceId);
-        return await _assurance.Keep(audit, row)
-            ?? new(AssuranceJson.Text(new JsonObject { ["plan"] = AssuranceJson.Node(plan), ["metadata"] = AssuranceService.Row(row) }));
+        var now = _assurance.GetTruncatedUtcNow();
+        var plan = BuildRetryPlan(await LoadDeliveriesAsync(now), request.GeneratedBy, policy, now);
+        var row = EvidenceRowMapper.FromRetryPlan(plan);
+        var audit = AssuranceService.CreateAuditEntry(
+            request.Actor, now, "assurance.plan_retries", $"retry_plan:{plan.RetryPlanId}", request.TraceId);
+        return await _assurance.SaveEvidenceAsync(audit, row)
+            ?? new(AssuranceJsonSerializer.Serialize(
+                new JsonObject { ["plan"] = AssuranceJsonSerializer.SerializeToNode(plan), ["metadata"] = AssuranceService.ToJsonNode(row) }));
     }
 
-    public async Task<AssuranceReply> Run(RunAuditWorker command)
+    public async Task<AssuranceReply> RunOnceAsync(RunAuditWorker command)
     {
-        var now = _assurance.Now();
-        var deliveries = await Deliveries(WorkerRules.WindowStart(command.IntervalMinutes, now));
-        var plan = Plan(deliveries, command.Request.GeneratedBy, command.Policy, now);
-        var run = WorkerRules.Decide(command, plan, deliveries, now, await Newest());
-        if (await Stored(run.RunId) is { } first) return first;
+        var now = _assurance.GetTruncatedUtcNow();
+        var deliveries = await LoadDeliveriesAsync(RetryWorkerPlanner.GetWindowStart(command.IntervalMinutes, now));
+        var plan = BuildRetryPlan(deliveries, command.Request.GeneratedBy, command.Policy, now);
+        var run = RetryWorkerPlanner.PlanRun(command, plan, deliveries, now, await FindLatestWorkerRunAsync());
+        if (await FindStoredReplyAsync(run.RunId) is { } replay) return replay;
         var results = new JsonArray();
         try
         {
             foreach (
                 var result in await Task.WhenAll(
-                    run.RetryPlan.RetryDecisions.Where(d => d.Action == "retry" && command.Enabled).Select(d => Carry(command, run, d))
+                    run.RetryPlan.RetryDecisions.Where(d => d.Action == "retry" && command.Enabled).Select(d => ExecuteRetryAsync(command, run, d))
                 )
             )
                 results.Add((JsonNode)result);
@@ -63,8 +65,8 @@ internal sealed partial class AuditWorkerGrain(
             run = run with { Status = "failed" };
         }
 
-        var (planRow, runRow) = (EvidenceRows.Of(plan), EvidenceRows.Of(run, results));
-        var audit = AssuranceService.Audit(
+        var (planRow, runRow) = (EvidenceRowMapper.FromRetryPlan(plan), EvidenceRowMapper.FromWorkerRun(run, results));
+        var audit = AssuranceService.CreateAuditEntry(
             command.Request.Actor,
             now,
             "assurance.run_worker",
@@ -72,30 +74,31 @@ internal sealed partial class AuditWorkerGrain(
             command.Request.TraceId,
             $"{(run.DryRun ? "dry" : "live")}, {run.SelectedRetries.Length} selected"
         );
-        var outcome = await _assurance.Store.Add([runRow, planRow], audit);
-        if (outcome == AppendOutcome.Unavailable) return AssuranceService.Unavailable;
-        if (outcome == AppendOutcome.Conflict && await Stored(run.RunId) is { } other) return other;
-        await Arm(command);
-        return Answer(runRow.Json, planRow.Json, replayed: false);
+        var outcome = await _assurance.Store.AppendEvidenceAsync([runRow, planRow], audit);
+        if (outcome == AppendOutcome.Unavailable) return AssuranceService.UnavailableReply;
+        if (outcome == AppendOutcome.Conflict && await FindStoredReplyAsync(run.RunId) is { } concurrentReply) return concurrentReply;
+        await UpdateScheduleAsync(command);
+        return CreateWorkerRunReply(runRow.Json, planRow.Json, replayed: false);
     }
 
-    public async Task<AssuranceReply> DeliverHealthAlert(DeliverHealthAlert command)
+    public async Task<AssuranceReply> DeliverHealthAlertAsync(DeliverHealthAlert command)
     {
-        var (eligible, no) = _assurance.Eligible(command.Order);
-        if (no is not null) return no;
-        var now = _assurance.Now();
-        var health = WorkerHealthRules.Judge(await HealthFacts.Of(_assurance, Tenant), command.Thresholds, now);
-        var plan = HealthAlertRules.Plan(health, command, eligible, await HealthFacts.Told(_assurance.Reader, Tenant, health.HealthId), now);
-        var notice = new Notice(
-            AssuranceNames.FromHealthAlert,
+        var (eligible, refusal) = _assurance.SelectProviders(command.Order);
+        if (refusal is not null) return refusal;
+        var now = _assurance.GetTruncatedUtcNow();
+        var health = RetryWorkerHealthEvaluator.Evaluate(await AuditWorkerHealthReader.LoadFactsAsync(_assurance, Tenant), command.Thresholds, now);
+        var plan = HealthAlertPlanner.BuildAlertPlan(
+            health, command, eligible, await AuditWorkerHealthReader.ListNotifiedProvidersAsync(_assurance.Reader, Tenant, health.HealthId), now);
+        var notice = new AssuranceNotification(
+            AssuranceNames.HealthAlertSource,
             plan.PlanId,
             plan.GeneratedBy,
-            EvidenceRows.Of(plan),
+            EvidenceRowMapper.FromHealthAlertPlan(plan),
             plan.SelectedProviders,
-            AssuranceEvents.Of(health, plan, command.MaxAlerts),
+            AssuranceEventFactory.ForHealthAlert(health, plan, command.MaxAlerts),
             ("health_id", health.HealthId)
         );
-        var audit = AssuranceService.Audit(
+        var audit = AssuranceService.CreateAuditEntry(
             command.Request.Actor,
             now,
             "assurance.health_alert",
@@ -103,112 +106,122 @@ internal sealed partial class AuditWorkerGrain(
             command.Request.TraceId,
             $"{plan.PlanId} to {string.Join(", ", plan.SelectedProviders)}"
         );
-        var answer = new JsonObject { ["health"] = AssuranceJson.Node(health), ["plan"] = AssuranceJson.Node(plan) };
-        return await notice.Send(_assurance, Tenant, command.Order, audit, answer);
+        var response =
+            new JsonObject { ["health"] = AssuranceJsonSerializer.SerializeToNode(health), ["plan"] = AssuranceJsonSerializer.SerializeToNode(plan) };
+        return await notice.SendAndRecordAsync(_assurance, Tenant, command.Order, audit, response);
     }
 
-    public async Task<AssuranceReply> Health(HealthThresholds thresholds) =>
-        new(AssuranceJson.Text(WorkerHealthRules.Judge(await HealthFacts.Of(_assurance, Tenant), thresholds, _assurance.Now())));
+    public async Task<AssuranceReply> GetHealthAsync(HealthThresholds thresholds) =>
+        new(AssuranceJsonSerializer.Serialize(RetryWorkerHealthEvaluator.Evaluate(
+            await AuditWorkerHealthReader.LoadFactsAsync(_assurance, Tenant), thresholds, _assurance.GetTruncatedUtcNow())));
 
-    public async Task<AssuranceReply> ExportAudit(AssuranceRequest request, string auditId, AuditFilter filter)
+    public async Task<AssuranceReply> ExportAuditAsync(AssuranceRequest request, string auditId, AuditFilter filter)
     {
-        if (await _assurance.WithoutSchedule(Tenant, filter.ScheduleId) is { } unknown) return unknown;
-        var now = _assurance.Now();
-        var package = await AuditExport.Package(_assurance.Reader, Tenant, auditId, request.GeneratedBy, filter, now);
-        var row = EvidenceRows.Of(package);
-        var audit = AssuranceService.Audit(request.Actor, now, "assurance.audit_export", $"audit_package:{package.AuditId}", request.TraceId);
-        return await _assurance.Keep(audit, row)
-            ?? new(AssuranceJson.Text(new JsonObject { ["audit_package"] = AssuranceJson.Node(package), ["metadata"] = AssuranceService.Row(row) }));
+        if (await _assurance.CheckScheduleExistsAsync(Tenant, filter.ScheduleId) is { } refusal) return refusal;
+        var now = _assurance.GetTruncatedUtcNow();
+        var package = await AuditPackageExporter.ExportPackageAsync(_assurance.Reader, Tenant, auditId, request.GeneratedBy, filter, now);
+        var row = EvidenceRowMapper.FromAuditPackage(package);
+        var audit = AssuranceService.CreateAuditEntry(
+            request.Actor, now, "assurance.audit_export", $"audit_package:{package.AuditId}", request.TraceId);
+        return await _assurance.SaveEvidenceAsync(audit, row)
+            ?? new(AssuranceJsonSerializer.Serialize(new JsonObject
+            {
+                ["audit_package"] = AssuranceJsonSerializer.SerializeToNode(
+                package),
+                ["metadata"] = AssuranceService.ToJsonNode(row)
+            }));
     }
 
-    public Task<AssuranceReply> AcknowledgeRoutes(Actor actor, ImmutableArray<Acknowledge> acknowledgements, bool bulk, string? traceId) =>
-        Acknowledgements.Routes(_assurance, actor, acknowledgements, bulk, traceId);
+    public Task<AssuranceReply> AcknowledgeRoutesAsync(Actor actor, ImmutableArray<Acknowledge> acknowledgements, bool bulk, string? traceId) =>
+        AcknowledgementRecorder.AcknowledgeRoutesAsync(_assurance, actor, acknowledgements, bulk, traceId);
 
-    public Task<AssuranceReply> AcknowledgeHealth(Actor actor, Acknowledge acknowledgement, string? traceId) =>
-        Acknowledgements.Health(_assurance, actor, acknowledgement, traceId);
+    public Task<AssuranceReply> AcknowledgeHealthAsync(Actor actor, Acknowledge acknowledgement, string? traceId) =>
+        AcknowledgementRecorder.AcknowledgeHealthAlertAsync(_assurance, actor, acknowledgement, traceId);
 
-    public Task<AssuranceReply> AcknowledgeRetry(Actor actor, Acknowledge acknowledgement, string? traceId) =>
-        Acknowledgements.Retry(_assurance, GrainFactory, actor, acknowledgement, traceId);
+    public Task<AssuranceReply> AcknowledgeRetryAsync(Actor actor, Acknowledge acknowledgement, string? traceId) =>
+        AcknowledgementRecorder.AcknowledgeRetryPlanAsync(_assurance, GrainFactory, actor, acknowledgement, traceId);
 
     /// <summary>Performs the scheduled run. It is a dry run unless the installation enables live retries of accepted deliveries.</summary>
     public async Task ReceiveReminder(string reminderName, TickStatus status)
     {
-        var minutes = Math.Clamp((int)status.Period.TotalMinutes, 1, WorkerRules.MostMinutes);
+        var minutes = Math.Clamp((int)status.Period.TotalMinutes, 1, RetryWorkerPlanner.MaxIntervalMinutes);
         // Older servers set the reminder without storing settings, so stored settings for another interval are out of date.
         var schedule = await Schedule.GetAsync() is { } stored && stored.IntervalMinutes == minutes ? stored : CreateDefaultSchedule(minutes);
-        var request = new AssuranceRequest(Actor.System(Tenant), "schedule", null);
-        var reply = await Run(
+        var request = new AssuranceRequest(Actor.ForSystem(Tenant), "schedule", null);
+        var reply = await RunOnceAsync(
             new(request, !options.LiveRetries, schedule.MaxRetries, schedule.Policy, minutes, Enabled: true, schedule.Cadence, schedule.Order));
         if (reply.Refusal is { } refusal)
-            LogTickRefused(Tenant.Value, refusal.Detail);
+            LogScheduledRunRefused(Tenant.Value, refusal.Detail);
     }
 
     private static AuditSchedule CreateDefaultSchedule(int minutes) =>
         new(minutes, MaxRetries: 25, new RetryPolicy(), $"every_{minutes}_minutes", new([], Retries: 2, TimeSpan.FromSeconds(5)));
 
-    private async Task<JsonObject> Carry(RunAuditWorker command, WorkerRun run, RetryDecision decision)
+    private async Task<JsonObject> ExecuteRetryAsync(RunAuditWorker command, WorkerRun run, RetryDecision decision)
     {
-        if (run.DryRun) return WorkerRules.Skipped(decision, "dry_run");
-        if (!run.SelectedRetries.Contains(decision)) return WorkerRules.Skipped(decision, "approval_pending");
-        var delivery = GrainFactory.GetGrain<IAuditDelivery>(AssuranceKey.Of(Tenant, decision.DeliveryId));
-        var reply = await delivery.Retry(command.Request, decision.Provider, decision.RetryCount, command.Order);
+        if (run.DryRun) return RetryWorkerPlanner.CreateSkippedResult(decision, "dry_run");
+        if (!run.SelectedRetries.Contains(decision)) return RetryWorkerPlanner.CreateSkippedResult(decision, "approval_pending");
+        var delivery = GrainFactory.GetGrain<IAuditDelivery>(AssuranceGrainKey.Create(Tenant, decision.DeliveryId));
+        var reply = await delivery.RetryDeliveryAsync(command.Request, decision.Provider, decision.RetryCount, command.Order);
         if (reply.Json is null) throw new InvalidOperationException($"Could not save the retry of {decision.DeliveryId}.");
         var result = JsonNode.Parse(reply.Json)!.AsObject();
-        result["decision"] = AssuranceJson.Node(decision);
+        result["decision"] = AssuranceJsonSerializer.SerializeToNode(decision);
         return result;
     }
 
-    private static RetryPlan Plan(ImmutableArray<AuditDeliveryState> deliveries, string generatedBy, RetryPolicy policy, DateTimeOffset now) =>
-        RetryRules.Plan(
-            AssuranceNames.Fingerprint("gordackretry-", [$"{now.UtcTicks}", .. deliveries.Select(d => d.DeliveryId)]),
+    private static RetryPlan BuildRetryPlan(
+        ImmutableArray<AuditDeliveryState> deliveries, string generatedBy, RetryPolicy policy, DateTimeOffset now) =>
+        AuditRetryPlanner.BuildRetryPlan(
+            AssuranceNames.CreateDeterministicId("gordackretry-", [$"{now.UtcTicks}", .. deliveries.Select(d => d.DeliveryId)]),
             generatedBy,
             deliveries,
             policy,
             now
         );
 
-    private async Task<ImmutableArray<AuditDeliveryState>> Deliveries(DateTimeOffset since) =>
-        HealthFacts.States(await _assurance.Store.Live(Tenant, StoredState.AuditDelivery, since));
+    private async Task<ImmutableArray<AuditDeliveryState>> LoadDeliveriesAsync(DateTimeOffset since) =>
+        AuditWorkerHealthReader.ParseDeliveryStates(
+            await _assurance.Store.ListActiveOrChangedStatesAsync(Tenant, StoredAssuranceState.AuditDelivery, since));
 
-    private async Task<WorkerRun?> Newest()
+    private async Task<WorkerRun?> FindLatestWorkerRunAsync()
     {
-        var page = await _assurance.Reader.List(
+        var page = await _assurance.Reader.ListEvidenceAsync(
             Tenant,
-            new() { Kinds = [AssuranceNames.Metadata(AssuranceNames.WorkerRun)] },
+            new() { Kinds = [AssuranceNames.GetMetadataKind(AssuranceNames.WorkerRun)] },
             1,
             0,
             CancellationToken.None
         );
-        return page.Rows is [var run] ? EvidenceRows.Document<WorkerRun>(AssuranceNames.WorkerRun, run) : null;
+        return page.Rows is [var run] ? EvidenceRowMapper.ReadDocument<WorkerRun>(AssuranceNames.WorkerRun, run) : null;
     }
 
-    private async Task<AssuranceReply?> Stored(string runId)
+    private async Task<AssuranceReply?> FindStoredReplyAsync(string runId)
     {
-        var page = await _assurance.Reader.List(
+        var page = await _assurance.Reader.ListEvidenceAsync(
             Tenant,
-            new() { Kinds = [AssuranceNames.Metadata(AssuranceNames.WorkerRun)], Ids = [runId] },
+            new() { Kinds = [AssuranceNames.GetMetadataKind(AssuranceNames.WorkerRun)], Ids = [runId] },
             1,
             0,
             CancellationToken.None
         );
         if (page.Rows is not [var run])
             return null;
-        var planId = EvidenceRows.Document<WorkerRun>(AssuranceNames.WorkerRun, run).RetryPlan.RetryPlanId;
-        var plans = await _assurance.Reader.List(
+        var planId = EvidenceRowMapper.ReadDocument<WorkerRun>(AssuranceNames.WorkerRun, run).RetryPlan.RetryPlanId;
+        var plans = await _assurance.Reader.ListEvidenceAsync(
             Tenant,
-            new() { Kinds = [AssuranceNames.Metadata(AssuranceNames.RetryPlan)], Ids = [planId] },
+            new() { Kinds = [AssuranceNames.GetMetadataKind(AssuranceNames.RetryPlan)], Ids = [planId] },
             1,
             0,
             CancellationToken.None
         );
-        return Answer(run, plans.Rows is [var plan] ? plan : null, replayed: true);
+        return CreateWorkerRunReply(run, plans.Rows is [var plan] ? plan : null, replayed: true);
     }
 
-    private static AssuranceReply Answer(string runRow, string? planRow, bool replayed)
+    private static AssuranceReply CreateWorkerRunReply(string runRow, string? planRow, bool replayed)
     {
         var row = JsonNode.Parse(runRow)!;
         return new(
-            AssuranceJson.Text(new JsonObject
+            AssuranceJsonSerializer.Serialize(new JsonObject
             {
                 ["run"] = row["acknowledgement_audit_delivery_worker_run"]!.DeepClone(),
                 ["metadata"] = row,
@@ -222,9 +235,9 @@ internal sealed partial class AuditWorkerGrain(
     /// Updates the schedule to the settings of the latest manual run. The next tick is one interval away, so it falls in the next window.
     /// Late or missed ticks show in the health report.
     /// </summary>
-    private async Task Arm(RunAuditWorker command)
+    private async Task UpdateScheduleAsync(RunAuditWorker command)
     {
-        if (command.Request.Actor.Subject == Actor.System(Tenant).Subject) return;
+        if (command.Request.Actor.Subject == Actor.ForSystem(Tenant).Subject) return;
         try
         {
             var interval = TimeSpan.FromMinutes(command.IntervalMinutes);
@@ -240,7 +253,7 @@ internal sealed partial class AuditWorkerGrain(
         }
         catch (Exception e)
         {
-            LogNoReminder(e, Tenant.Value);
+            LogReminderFailed(e, Tenant.Value);
         }
     }
 
@@ -248,8 +261,8 @@ internal sealed partial class AuditWorkerGrain(
     private partial void LogRunFailed(Exception error, string runId);
 
     [LoggerMessage(2512, LogLevel.Warning, "Audit worker for tenant {TenantId}: the scheduled run was rejected: {Reason}")]
-    private partial void LogTickRefused(string tenantId, string reason);
+    private partial void LogScheduledRunRefused(string tenantId, string reason);
 
     [LoggerMessage(2513, LogLevel.Warning, "Audit worker for tenant {TenantId}: could not update its reminder")]
-    private partial void LogNoReminder(Exception error, string tenantId);
+    private partial void LogReminderFailed(Exception error, string tenantId);
 }

@@ -10,21 +10,21 @@ internal sealed partial class SessionTelemetry(Meter meter, ILogger<SessionTelem
 
     /// <summary>Records telemetry for a committed turn.</summary>
     /// <param name="votes">The traceparents of the requests that voted on the open gate.</param>
-    public void Committed(in CommittedTurn turn, IEnumerable<string> votes)
+    public void RecordCommit(in CommittedTurn turn, IEnumerable<string> votes)
     {
         try
         {
-            _metrics.Count(turn);
-            foreach (var happened in turn.Events) SessionLine.Write(log, turn, happened);
-            SessionSpans.Write(turn, votes);
+            _metrics.RecordTurn(turn);
+            foreach (var sessionEvent in turn.Events) SessionEventLogRecord.LogEvent(log, turn, sessionEvent);
+            SessionTracer.EmitCompletedSpans(turn, votes);
         }
         catch (Exception e)
         {
             // A telemetry failure must not fail a committed turn.
-            LogFailed(e, turn.After.Id.Value);
+            LogTelemetryFailed(e, turn.After.Id.Value);
         }
     }
 
     [LoggerMessage(2011, LogLevel.Error, "Run {SessionId}: could not record metrics, logs or traces for a commit")]
-    private partial void LogFailed(Exception error, long sessionId);
+    private partial void LogTelemetryFailed(Exception error, long sessionId);
 }

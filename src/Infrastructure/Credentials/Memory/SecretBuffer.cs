@@ -10,12 +10,12 @@ namespace Cavra.Actors.Credentials.Memory;
 public sealed class SecretBuffer : MemoryManager<byte>
 {
     /// <summary>The maximum size of one secret: 16 KiB, enough for a certificate chain and its key.</summary>
-    public const int LargestSecret = 16 * 1024;
+    public const int MaxSecretBytes = 16 * 1024;
 
-    private readonly nuint _mapped;
+    private readonly nuint _mappedLength;
     private nint _start;
 
-    private SecretBuffer(nint start, nuint mapped, int length) => (_start, _mapped, Length) = (start, mapped, length);
+    private SecretBuffer(nint start, nuint mappedLength, int length) => (_start, _mappedLength, Length) = (start, mappedLength, length);
 
     /// <summary>The number of bytes in use.</summary>
     public int Length { get; private set; }
@@ -25,28 +25,28 @@ public sealed class SecretBuffer : MemoryManager<byte>
     public static SecretBuffer Create(int length)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(length);
-        var (start, mapped) = NativePages.Take(length);
-        return new SecretBuffer(start, mapped, length);
+        var (start, mappedLength) = LockedPageAllocator.Allocate(length);
+        return new SecretBuffer(start, mappedLength, length);
     }
 
     /// <summary>Reads a stream to its end into locked memory.</summary>
-    /// <returns>The buffer, or null if the stream has more than <paramref name="limit"/> bytes.</returns>
+    /// <returns>The buffer, or null if the stream has more than <paramref name="maxBytes"/> bytes.</returns>
     /// <exception cref="SecretMemoryException">Memory cannot be locked.</exception>
-    public static async Task<SecretBuffer?> ReadToEnd(Stream stream, int limit, CancellationToken cancellationToken)
+    public static async Task<SecretBuffer?> ReadToEndAsync(Stream stream, int maxBytes, CancellationToken cancellationToken)
     {
-        var buffer = Create(limit + 1);
+        var buffer = Create(maxBytes + 1);
         try
         {
             var filled = 0;
-            while (filled <= limit && await stream.ReadAsync(buffer.Memory[filled..], cancellationToken) is var read and > 0)
+            while (filled <= maxBytes && await stream.ReadAsync(buffer.Memory[filled..], cancellationToken) is var read and > 0)
                 filled += read;
-            if (filled > limit)
+            if (filled > maxBytes)
             {
                 buffer.Wipe();
                 return null;
             }
 
-            buffer.Shorten(filled);
+            buffer.Truncate(filled);
             return buffer;
         }
         catch
@@ -57,7 +57,7 @@ public sealed class SecretBuffer : MemoryManager<byte>
     }
 
     /// <summary>Truncates the buffer to the given length and zeroes the remaining bytes.</summary>
-    public void Shorten(int length)
+    public void Truncate(int length)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(length, Length);
         CryptographicOperations.ZeroMemory(GetSpan()[length..]);
@@ -96,7 +96,7 @@ public sealed class SecretBuffer : MemoryManager<byte>
         var start = Interlocked.Exchange(ref _start, 0);
         if (start == 0)
             return;
-        CryptographicOperations.ZeroMemory(new Span<byte>((void*)start, (int)_mapped));
-        NativePages.Give(start, _mapped);
+        CryptographicOperations.ZeroMemory(new Span<byte>((void*)start, (int)_mappedLength));
+        LockedPageAllocator.Free(start, _mappedLength);
     }
 }

@@ -13,7 +13,7 @@ public sealed class SecretWriter : IBufferWriter<byte>, IDisposable
     public SecretWriter(int capacity) => _buffer = SecretBuffer.Create(capacity);
 
     /// <summary>The bytes written so far. Valid until the writer is disposed.</summary>
-    public ReadOnlyMemory<byte> Written => _buffer.Memory[.._written];
+    public ReadOnlyMemory<byte> WrittenMemory => _buffer.Memory[.._written];
 
     /// <inheritdoc/>
     public void Advance(int count)

@@ -11,7 +11,7 @@ namespace Cavra.Actors.Credentials.Sealed;
 /// </summary>
 internal static class InstallationKeyFile
 {
-    private const int LongestFile = 4096;
+    private const int MaxFileBytes = 4096;
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>Returns the keys in a file, in file order.</summary>
@@ -19,31 +19,32 @@ internal static class InstallationKeyFile
     /// Whether the file may be a platform-mounted secret, which can be a symbolic link and can belong to another user.
     /// </param>
     /// <exception cref="SealedValueException">Other users can read the file, or it contains no valid keys.</exception>
-    internal static ImmutableList<SealingKey> Read(string path, bool isMounted)
+    internal static ImmutableList<SealingKey> ReadKeys(string path, bool isMounted)
     {
         var file = isMounted ? File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path : path;
-        if (FileOwner.Problem(file, isMounted) is { } problem) throw Unsafe($"is not stored securely: {problem}");
-        using var text = SecretBuffer.Create(LongestFile + 1);
+        if (SecretFileValidator.FindSecurityProblem(file, isMounted) is { } problem)
+            throw CreateUnsafeKeyException($"is not stored securely: {problem}");
+        using var text = SecretBuffer.Create(MaxFileBytes + 1);
         try
         {
             using var handle = File.OpenHandle(file);
-            text.Shorten(RandomAccess.Read(handle, text.GetSpan(), 0));
+            text.Truncate(RandomAccess.Read(handle, text.GetSpan(), 0));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw Unsafe($"cannot be read: {e.Message}", e);
+            throw CreateUnsafeKeyException($"cannot be read: {e.Message}", e);
         }
 
-        return Parse(text.GetSpan()) ?? throw Unsafe($"is damaged: each line of {path} must be 32 bytes in base64");
+        return ParseKeys(text.GetSpan()) ?? throw CreateUnsafeKeyException($"is damaged: each line of {path} must be 32 bytes in base64");
     }
 
     /// <summary>Creates a file with one new key unless the file exists. If two processes race, the first one wins.</summary>
     /// <returns>Whether the file was created.</returns>
     /// <exception cref="SealedValueException">The file cannot be written.</exception>
-    internal static bool Create(string path)
+    internal static bool CreateIfMissing(string path)
     {
-        using var key = SecretBuffer.Create(SealingKey.Bytes);
-        using var text = SecretBuffer.Create(Base64.GetMaxEncodedToUtf8Length(SealingKey.Bytes) + 1);
+        using var key = SecretBuffer.Create(SealingKey.KeyBytes);
+        using var text = SecretBuffer.Create(Base64.GetMaxEncodedToUtf8Length(SealingKey.KeyBytes) + 1);
         RandomNumberGenerator.Fill(key.GetSpan());
         Base64.EncodeToUtf8(key.GetSpan(), text.GetSpan(), out _, out _);
         text.GetSpan()[^1] = (byte)'\n';
@@ -51,39 +52,39 @@ internal static class InstallationKeyFile
         {
             var folder = Path.GetDirectoryName(path)!;
             PrivateFile.CreateFolder(folder);
-            var draft = Path.Combine(folder, $".{Path.GetFileName(path)}.{Path.GetRandomFileName()}");
+            var tempPath = Path.Combine(folder, $".{Path.GetFileName(path)}.{Path.GetRandomFileName()}");
             var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly };
-            using (var file = new FileStream(draft, options))
+            using (var file = new FileStream(tempPath, options))
             {
                 file.Write(text.GetSpan());
                 file.Flush(flushToDisk: true);
             }
 
-            return NewName.TryGive(draft, path);
+            return AtomicFileMover.TryMoveWithoutOverwrite(tempPath, path);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw Unsafe($"cannot be saved: {e.Message}", e);
+            throw CreateUnsafeKeyException($"cannot be saved: {e.Message}", e);
         }
     }
 
-    private static ImmutableList<SealingKey>? Parse(ReadOnlySpan<byte> text)
+    private static ImmutableList<SealingKey>? ParseKeys(ReadOnlySpan<byte> text)
     {
-        if (text.Length > LongestFile) return null;
+        if (text.Length > MaxFileBytes) return null;
         var keys = ImmutableList.CreateBuilder<SealingKey>();
-        using var decoded = SecretBuffer.Create(LongestFile);
+        using var decoded = SecretBuffer.Create(MaxFileBytes);
         foreach (var range in text.Split((byte)'\n'))
         {
             var line = text[range].Trim(" \t\r"u8);
             if (line.IsEmpty || line[0] == (byte)'#') continue;
             var status = Base64.DecodeFromUtf8(line, decoded.GetSpan(), out _, out var length);
-            if (status != OperationStatus.Done || length != SealingKey.Bytes) return null;
-            keys.Add(SealingKey.From(decoded.GetSpan()[..length]));
+            if (status != OperationStatus.Done || length != SealingKey.KeyBytes) return null;
+            keys.Add(SealingKey.FromSecret(decoded.GetSpan()[..length]));
         }
 
         return keys.Count > 0 ? keys.ToImmutable() : null;
     }
 
-    private static SealedValueException Unsafe(string problem, Exception? cause = null) =>
+    private static SealedValueException CreateUnsafeKeyException(string problem, Exception? cause = null) =>
         new("installation_key_unsafe", $"the encryption key {problem}", cause);
 }

@@ -19,11 +19,11 @@ public sealed record SshCertificate
     public required DateTimeOffset ValidUntil { get; init; }
 
     /// <summary>The command that runs regardless of what the client requests, or null to allow any command.</summary>
-    public required string? Command { get; init; }
+    public required string? ForcedCommand { get; init; }
 
     /// <summary>The comma-separated addresses and networks from which the certificate is valid, or null for any source.</summary>
-    public string? Sources { get; init; }
+    public string? SourceAddresses { get; init; }
 
     /// <summary>Whether the holder may use port forwarding to connect through the host to other hosts.</summary>
-    public bool MayForward { get; init; }
+    public bool AllowsPortForwarding { get; init; }
 }

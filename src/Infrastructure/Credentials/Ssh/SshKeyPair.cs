@@ -10,8 +10,8 @@ namespace Cavra.Actors.Credentials.Ssh;
 /// </summary>
 public sealed class SshKeyPair : IDisposable
 {
-    private const int Limit = 1024;
-    private const int Block = 8;
+    private const int MaxKeyBytes = 1024;
+    private const int BlockSize = 8;
     private readonly SecretBuffer _file;
 
     private SshKeyPair(string publicKey, SecretBuffer file) => (PublicKey, _file) = (publicKey, file);
@@ -20,7 +20,7 @@ public sealed class SshKeyPair : IDisposable
     public string PublicKey { get; }
 
     /// <summary>The contents of the private key file, in OpenSSH format.</summary>
-    public ReadOnlyMemory<byte> PrivateFile => _file.Memory;
+    public ReadOnlyMemory<byte> PrivateKeyFile => _file.Memory;
 
     /// <summary>Generates a new ECDSA P-256 key pair.</summary>
     /// <exception cref="SecretMemoryException">Memory cannot be locked.</exception>
@@ -28,14 +28,14 @@ public sealed class SshKeyPair : IDisposable
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var parameters = key.ExportParameters(includePrivateParameters: true);
-        var publicKey = SshBytes.PublicKey(key);
-        using var plain = SecretBuffer.Create(Limit);
-        var file = SecretBuffer.Create(Limit);
+        var publicKey = SshWireWriter.EncodePublicKey(key);
+        using var plain = SecretBuffer.Create(MaxKeyBytes);
+        var file = SecretBuffer.Create(MaxKeyBytes);
         try
         {
-            plain.Shorten(Write(plain.GetSpan(), publicKey, parameters));
-            file.Shorten(Armour(plain.GetSpan(), file.GetSpan()));
-            return new SshKeyPair($"{SshBytes.KeyType} {Convert.ToBase64String(publicKey)}", file);
+            plain.Truncate(WritePrivateKey(plain.GetSpan(), publicKey, parameters));
+            file.Truncate(EncodePem(plain.GetSpan(), file.GetSpan()));
+            return new SshKeyPair($"{SshWireWriter.KeyType} {Convert.ToBase64String(publicKey)}", file);
         }
         catch
         {
@@ -53,37 +53,37 @@ public sealed class SshKeyPair : IDisposable
 
     // Uses the format in OpenSSH's `PROTOCOL.key`. It is the only format that embeds the public key, which the client needs to match the
     // certificate.
-    private static int Write(Span<byte> target, ReadOnlySpan<byte> publicKey, ECParameters key)
+    private static int WritePrivateKey(Span<byte> target, ReadOnlySpan<byte> publicKey, ECParameters key)
     {
-        var bytes = new SshBytes(target);
-        bytes.Raw("openssh-key-v1\0"u8);
-        bytes.Text("none");
-        bytes.Text("none");
-        bytes.Text("");
-        bytes.Number(1);
-        bytes.Text(publicKey);
-        var length = bytes.Length;
-        bytes.Number(0);
-        var start = bytes.Length;
+        var writer = new SshWireWriter(target);
+        writer.WriteRaw("openssh-key-v1\0"u8);
+        writer.WriteString("none");
+        writer.WriteString("none");
+        writer.WriteString("");
+        writer.WriteUInt32(1);
+        writer.WriteString(publicKey);
+        var lengthOffset = writer.Length;
+        writer.WriteUInt32(0);
+        var start = writer.Length;
         // Two equal 32-bit check values, which a reader of an encrypted key uses to verify the passphrase.
-        bytes.Long(0);
-        bytes.Text(SshBytes.KeyType);
-        bytes.Point(key.Q);
-        bytes.Integer(key.D);
-        bytes.Text("");
-        for (byte padding = 1; (bytes.Length - start) % Block != 0; padding++) bytes.Raw([padding]);
-        var section = new SshBytes(target[length..]);
-        section.Number((uint)(bytes.Length - start));
-        return bytes.Length;
+        writer.WriteUInt64(0);
+        writer.WriteString(SshWireWriter.KeyType);
+        writer.WriteCurvePoint(key.Q);
+        writer.WriteMpint(key.D);
+        writer.WriteString("");
+        for (byte padding = 1; (writer.Length - start) % BlockSize != 0; padding++) writer.WriteRaw([padding]);
+        var section = new SshWireWriter(target[lengthOffset..]);
+        section.WriteUInt32((uint)(writer.Length - start));
+        return writer.Length;
     }
 
-    private static int Armour(ReadOnlySpan<byte> plain, Span<byte> target)
+    private static int EncodePem(ReadOnlySpan<byte> plain, Span<byte> target)
     {
-        var begin = "-----BEGIN OPENSSH PRIVATE KEY-----\n"u8;
-        begin.CopyTo(target);
-        Base64.EncodeToUtf8(plain, target[begin.Length..], out _, out var written);
-        var end = "\n-----END OPENSSH PRIVATE KEY-----\n"u8;
-        end.CopyTo(target[(begin.Length + written)..]);
-        return begin.Length + written + end.Length;
+        var header = "-----BEGIN OPENSSH PRIVATE KEY-----\n"u8;
+        header.CopyTo(target);
+        Base64.EncodeToUtf8(plain, target[header.Length..], out _, out var written);
+        var footer = "\n-----END OPENSSH PRIVATE KEY-----\n"u8;
+        footer.CopyTo(target[(header.Length + written)..]);
+        return header.Length + written + footer.Length;
     }
 }

@@ -25,29 +25,29 @@ public sealed record AwsLoginOptions(Uri StsEndpoint, string Region, string? Ser
     /// </summary>
     public static Uri? ParseCredentialEndpoint(string text) =>
         Uri.TryCreate(text, UriKind.Absolute, out var address) && address.UserInfo.Length == 0
-        && (address.Scheme == "https" || (address.Scheme == "http" && IsLocal(address)))
+        && (address.Scheme == "https" || (address.Scheme == "http" && IsLoopbackOrLinkLocal(address)))
             ? address
             : null;
 
     /// <summary>Reads the options from settings.</summary>
     /// <exception cref="VaultSettingException">A setting is missing or invalid.</exception>
-    internal static AwsLoginOptions Read(Func<string, string?> setting)
+    internal static AwsLoginOptions FromSettings(Func<string, string?> getSetting)
     {
-        var sts = ReadStsEndpoint(setting("AWS_STS_ENDPOINT"));
-        var region = setting("AWS_REGION") ?? InferRegion(sts);
+        var sts = ReadStsEndpoint(getSetting("AWS_STS_ENDPOINT"));
+        var region = getSetting("AWS_REGION") ?? InferRegion(sts);
         if (!region.All(c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-'))
             throw new VaultSettingException("AWS_REGION", $"must be a region such as eu-west-1, not '{region}'");
-        var serverId = setting("AWS_SERVER_ID");
+        var serverId = getSetting("AWS_SERVER_ID");
         if (serverId is not null && !serverId.All(c => c is > ' ' and <= '~'))
             throw new VaultSettingException("AWS_SERVER_ID", "must be ASCII text without spaces");
         return new(sts, region, serverId, ReadEndpoint("AWS_CONTAINER_ENDPOINT"), ReadEndpoint("AWS_METADATA_ENDPOINT"));
 
-        Uri? ReadEndpoint(string name) => setting(name) is { } text
+        Uri? ReadEndpoint(string name) => getSetting(name) is { } text
             ? ParseCredentialEndpoint(text) ?? throw new VaultSettingException(name, $"must be {CredentialEndpointRule}")
             : null;
     }
 
-    private static bool IsLocal(Uri address) =>
+    private static bool IsLoopbackOrLinkLocal(Uri address) =>
         address.IsLoopback || (IPAddress.TryParse(address.IdnHost, out var ip) && LocalNetworks.Any(network => network.Contains(ip)));
 
     private static Uri ReadStsEndpoint(string? text) =>

@@ -5,34 +5,35 @@ public sealed partial class VaultClient
 {
     /// <summary>Reads a field of a KV version 1 or version 2 secret.</summary>
     /// <exception cref="VaultException">Vault rejected the request or is unavailable, or the field is missing or not a string.</exception>
-    public async Task<VaultSecret> ReadKv(VaultToken token, string mount, string path, string field, CancellationToken cancellationToken)
+    public async Task<VaultSecret> ReadKvSecretAsync(VaultToken token, string mount, string path, string field, CancellationToken cancellationToken)
     {
         var operation = $"reading {mount}/{path}";
         var (apiPath, fieldPrefix) = await LocateKvSecretAsync(token, mount, path, operation, cancellationToken);
-        using var answer = await SendKvReadAsync(token, apiPath, fieldPrefix + field, operation, cancellationToken);
-        var value = answer.Take(fieldPrefix + field)
-            ?? throw new VaultException($"the secret {mount}/{path} has no text in the field {field}") { RequestId = answer.RequestId };
+        using var response = await SendKvReadAsync(token, apiPath, fieldPrefix + field, operation, cancellationToken);
+        var value = response.DetachSecret(fieldPrefix + field)
+            ?? throw new VaultException($"the secret {mount}/{path} has no text in the field {field}") { RequestId = response.RequestId };
         // In KV version 1, `lease_duration` is only a refresh hint (32 days by default). There is no lease.
-        return new VaultSecret(value, answer.RequestId);
+        return new VaultSecret(value, response.RequestId);
     }
 
     /// <summary>
     /// Creates a database user for a role through Vault's database engine. Never retried, because each call creates another user.
     /// </summary>
     /// <exception cref="VaultException">Vault rejected the request or is unavailable.</exception>
-    public async Task<VaultSecret> ReadDatabase(VaultToken token, string mount, string role, CancellationToken cancellationToken)
+    public async Task<VaultSecret> CreateDatabaseCredentialsAsync(VaultToken token, string mount, string role, CancellationToken cancellationToken)
     {
-        using var answer = await _connection.Send(HttpMethod.Get, $"{mount}/creds/{role}", token, null, $"requesting credentials from {mount}/{role}",
-            repeat: false, cancellationToken, "data.username", "data.password");
-        var (user, password) = (answer.Take("data.username"), answer.Take("data.password"));
-        if (user is not null && password is not null && answer.LeaseId.Length > 0)
-            return new VaultSecret(password, answer.RequestId) { User = user, LeaseId = answer.LeaseId, LeaseS = answer.LeaseDuration };
+        using var response = await _connection.SendRequestAsync(HttpMethod.Get, $"{mount}/creds/{role}", token, null,
+            $"requesting credentials from {mount}/{role}",
+            isIdempotent: false, cancellationToken, "data.username", "data.password");
+        var (user, password) = (response.DetachSecret("data.username"), response.DetachSecret("data.password"));
+        if (user is not null && password is not null && response.LeaseId.Length > 0)
+            return new VaultSecret(password, response.RequestId) { User = user, LeaseId = response.LeaseId, LeaseSeconds = response.LeaseDuration };
         user?.Wipe();
         password?.Wipe();
         throw new VaultException(
             $"{mount}/{role} did not return a leased username and password. Check that it is a dynamic role of the database secrets engine")
         {
-            RequestId = answer.RequestId,
+            RequestId = response.RequestId,
         };
     }
 
@@ -45,7 +46,8 @@ public sealed partial class VaultClient
         {
             try
             {
-                (await _connection.Send(HttpMethod.Get, path, null, null, "checking Vault", repeat: false, cancellationToken)).Dispose();
+                (await _connection.SendRequestAsync(
+                    HttpMethod.Get, path, null, null, "checking Vault", isIdempotent: false, cancellationToken)).Dispose();
                 return;
             }
             catch (VaultException error) when (error.IsTransient && node < _options.Addresses.Length)
@@ -55,12 +57,12 @@ public sealed partial class VaultClient
         }
     }
 
-    private async Task<VaultAnswer> SendKvReadAsync(
+    private async Task<VaultResponse> SendKvReadAsync(
         VaultToken token, string path, string field, string operation, CancellationToken cancellationToken)
     {
         try
         {
-            return await _connection.Send(HttpMethod.Get, path, token, null, operation, repeat: true, cancellationToken, field);
+            return await _connection.SendRequestAsync(HttpMethod.Get, path, token, null, operation, isIdempotent: true, cancellationToken, field);
         }
         catch (VaultException error) when (error.Status == 400)
         {
@@ -79,13 +81,14 @@ public sealed partial class VaultClient
         var fullPath = $"{mount}/{path}";
         try
         {
-            using var answer = await _connection.Send(HttpMethod.Get, "sys/internal/ui/mounts/" + fullPath, token, null, operation, repeat: true,
+            using var response = await _connection.SendRequestAsync(HttpMethod.Get, "sys/internal/ui/mounts/" + fullPath, token, null, operation,
+                isIdempotent: true,
                 cancellationToken, "data.path", "data.type", "data.options.version");
-            var (actualMount, type) = (Text(answer, "data.path", operation), Text(answer, "data.type", operation));
+            var (actualMount, type) = (GetRequiredString(response, "data.path", operation), GetRequiredString(response, "data.type", operation));
             // Without this check, reading a path such as `database/creds/ROLE` would create an untracked lease.
             if (type is not ("kv" or "generic"))
                 throw new VaultException($"{operation}: the mount {actualMount} is a {type} engine, not a KV engine");
-            using var version = answer.Take("data.options.version");
+            using var version = response.DetachSecret("data.options.version");
             if (version is null || version.GetSpan().SequenceEqual("1"u8)) return (fullPath, "data.");
             if (fullPath.StartsWith(actualMount, StringComparison.Ordinal))
                 return ($"{actualMount}data/{fullPath[actualMount.Length..]}", "data.data.");

@@ -12,11 +12,11 @@ public sealed partial class VaultClient
     /// <exception cref="VaultException">
     /// Vault rejected the request or is unavailable, or the role altered the requested certificate.
     /// </exception>
-    public async Task<(string Line, string RequestId)> SignLogin(
+    public async Task<(string Line, string RequestId)> SignSshCertificateAsync(
         VaultToken token, string mount, string role, SshCertificate certificate, string publicKey, TimeSpan lifetime,
         CancellationToken cancellationToken)
     {
-        using var body = Body(json =>
+        using var body = BuildJsonBody(json =>
         {
             json.WriteString("public_key", publicKey);
             json.WriteString("cert_type", "user");
@@ -24,38 +24,38 @@ public sealed partial class VaultClient
             json.WriteString("key_id", certificate.KeyId);
             json.WriteString("valid_principals", string.Join(',', certificate.Principals));
             json.WriteStartObject("critical_options");
-            if (certificate.Command is { } forced)
-                json.WriteString("force-command", forced);
-            if (certificate.Sources is { } sources)
+            if (certificate.ForcedCommand is { } forcedCommand)
+                json.WriteString("force-command", forcedCommand);
+            if (certificate.SourceAddresses is { } sources)
                 json.WriteString("source-address", sources);
             json.WriteEndObject();
             json.WriteStartObject("extensions");
-            if (certificate.MayForward)
+            if (certificate.AllowsPortForwarding)
                 json.WriteString("permit-port-forwarding", "");
             json.WriteEndObject();
         });
-        using var answer = await _connection.Send(
-            HttpMethod.Post, $"{mount}/sign/{role}", token, body.Written, "signing a certificate", repeat: true, cancellationToken,
+        using var response = await _connection.SendRequestAsync(
+            HttpMethod.Post, $"{mount}/sign/{role}", token, body.WrittenMemory, "signing a certificate", isIdempotent: true, cancellationToken,
             "data.signed_key");
-        var line = Text(answer, "data.signed_key", "signing a certificate");
-        return SshSigned.Read(line) is { } signed && (certificate.Command is not { } command || signed.Forces(command))
-            ? (line, answer.RequestId)
+        var line = GetRequiredString(response, "data.signed_key", "signing a certificate");
+        return SignedSshCertificate.Parse(line) is { } signed && (certificate.ForcedCommand is not { } command || signed.HasForcedCommand(command))
+            ? (line, response.RequestId)
             : throw new VaultException(
                 $"the role {role} at {mount} signed a certificate that differs from the request. Allow the force-command option in the Vault role");
     }
 
     /// <summary>Returns the public key of the SSH engine's CA, which hosts must trust.</summary>
     /// <exception cref="VaultException">Vault rejected the request or is unavailable.</exception>
-    public async Task<string> SshKey(VaultToken token, string mount, CancellationToken cancellationToken)
+    public async Task<string> GetSshCaPublicKeyAsync(VaultToken token, string mount, CancellationToken cancellationToken)
     {
-        using var answer = await _connection.Send(
-            HttpMethod.Get, $"{mount}/config/ca", token, null, "reading the SSH CA", repeat: true, cancellationToken, "data.public_key");
-        return Text(answer, "data.public_key", "reading the SSH CA");
+        using var response = await _connection.SendRequestAsync(
+            HttpMethod.Get, $"{mount}/config/ca", token, null, "reading the SSH CA", isIdempotent: true, cancellationToken, "data.public_key");
+        return GetRequiredString(response, "data.public_key", "reading the SSH CA");
     }
 
-    private static string Text(VaultAnswer answer, string path, string what)
+    private static string GetRequiredString(VaultResponse response, string path, string operation)
     {
-        using var value = answer.Take(path) ?? throw new VaultException($"{what}: Vault's response has no {path}");
+        using var value = response.DetachSecret(path) ?? throw new VaultException($"{operation}: Vault's response has no {path}");
         return Encoding.UTF8.GetString(value.GetSpan()).Trim();
     }
 }

@@ -25,13 +25,14 @@ public sealed partial class VaultClient : IDisposable
     /// <summary>Logs in to Vault with the configured auth method.</summary>
     /// <exception cref="VaultException">Vault rejected the login or is unavailable.</exception>
     /// <exception cref="SecretMemoryException">Memory cannot be locked.</exception>
-    public async Task<VaultToken> Login(CancellationToken cancellationToken)
+    public async Task<VaultToken> LoginAsync(CancellationToken cancellationToken)
     {
-        using var body = await LoginBody(cancellationToken);
-        using var answer = await _connection.Send(HttpMethod.Post, _options.LoginPath, null, body.Written, "the login", repeat: false,
+        using var body = await BuildLoginBodyAsync(cancellationToken);
+        using var response = await _connection.SendRequestAsync(HttpMethod.Post, _options.LoginPath, null, body.WrittenMemory, "the login",
+            isIdempotent: false,
             cancellationToken);
-        return answer is { ClientToken: { Length: > 0 } token, Accessor: { Length: > 0 } accessor }
-            ? new VaultToken(token, accessor, answer.TokenDuration, answer.RequestId)
+        return response is { ClientToken: { Length: > 0 } token, Accessor: { Length: > 0 } accessor }
+            ? new VaultToken(token, accessor, response.TokenDuration, response.RequestId)
             : throw new VaultException(
                 "the Vault login did not return a revocable token. Use a role that issues service tokens, not batch tokens"
             );
@@ -39,44 +40,45 @@ public sealed partial class VaultClient : IDisposable
 
     /// <summary>Revokes a lease and waits until the revocation completes (<c>sync</c>).</summary>
     /// <exception cref="VaultException">Vault rejected the request or is unavailable.</exception>
-    public async Task Revoke(VaultToken token, string leaseId, CancellationToken cancellationToken)
+    public async Task RevokeLeaseAsync(VaultToken token, string leaseId, CancellationToken cancellationToken)
     {
-        using var body = Body(json =>
+        using var body = BuildJsonBody(json =>
         {
             json.WriteString("lease_id", leaseId);
             json.WriteBoolean("sync", true);
         });
-        (await _connection.Send(HttpMethod.Put, "sys/leases/revoke", token, body.Written, "revoking a lease", repeat: true,
+        (await _connection.SendRequestAsync(HttpMethod.Put, "sys/leases/revoke", token, body.WrittenMemory, "revoking a lease", isIdempotent: true,
             cancellationToken)).Dispose();
     }
 
     /// <summary>Revokes another token, identified by its accessor, and all its leases.</summary>
     /// <exception cref="VaultException">Vault rejected the request or is unavailable.</exception>
-    public async Task RevokeAccessor(VaultToken token, string accessor, CancellationToken cancellationToken)
+    public async Task RevokeTokenByAccessorAsync(VaultToken token, string accessor, CancellationToken cancellationToken)
     {
-        using var body = Body(json => json.WriteString("accessor", accessor));
-        (await _connection.Send(HttpMethod.Post, "auth/token/revoke-accessor", token, body.Written, "revoking a token by its accessor", repeat: true,
+        using var body = BuildJsonBody(json => json.WriteString("accessor", accessor));
+        (await _connection.SendRequestAsync(HttpMethod.Post, "auth/token/revoke-accessor", token, body.WrittenMemory,
+            "revoking a token by its accessor", isIdempotent: true,
             cancellationToken)).Dispose();
     }
 
     /// <inheritdoc/>
     public void Dispose() => _connection.Dispose();
 
-    private static SecretWriter Body(Action<Utf8JsonWriter> members)
+    private static SecretWriter BuildJsonBody(Action<Utf8JsonWriter> writeMembers)
     {
-        var target = new SecretWriter(SecretBuffer.LargestSecret);
+        var target = new SecretWriter(SecretBuffer.MaxSecretBytes);
         using var json = new Utf8JsonWriter(target);
         json.WriteStartObject();
-        members(json);
+        writeMembers(json);
         json.WriteEndObject();
         json.Flush();
         return target;
     }
 
-    private async Task<SecretWriter> LoginBody(CancellationToken cancellationToken)
+    private async Task<SecretWriter> BuildLoginBodyAsync(CancellationToken cancellationToken)
     {
-        using var secret = await ReadSecretFile(cancellationToken);
-        if (_options.Login == VaultLogin.Endpoint)
+        using var secret = await ReadSecretFileAsync(cancellationToken);
+        if (_options.AuthMethod == VaultAuthMethod.Endpoint)
         {
             var raw = new SecretWriter(Math.Max(secret.Length, 1));
             secret.GetSpan().CopyTo(raw.GetSpan(secret.Length));
@@ -84,14 +86,14 @@ public sealed partial class VaultClient : IDisposable
             return raw;
         }
 
-        return Body(json =>
+        return BuildJsonBody(json =>
         {
-            json.WriteString(_options.Login == VaultLogin.AppRole ? "role_id" : "role", _options.Role);
-            json.WriteString(_options.Login == VaultLogin.AppRole ? "secret_id" : "jwt", secret.GetSpan());
+            json.WriteString(_options.AuthMethod == VaultAuthMethod.AppRole ? "role_id" : "role", _options.Role);
+            json.WriteString(_options.AuthMethod == VaultAuthMethod.AppRole ? "secret_id" : "jwt", secret.GetSpan());
         });
     }
 
-    private async Task<SecretBuffer> ReadSecretFile(CancellationToken cancellationToken)
+    private async Task<SecretBuffer> ReadSecretFileAsync(CancellationToken cancellationToken)
     {
         try
         {
@@ -105,7 +107,7 @@ public sealed partial class VaultClient : IDisposable
                     Options = FileOptions.Asynchronous,
                 }
             );
-            var secret = await SecretBuffer.ReadToEnd(file, SecretBuffer.LargestSecret, cancellationToken)
+            var secret = await SecretBuffer.ReadToEndAsync(file, SecretBuffer.MaxSecretBytes, cancellationToken)
                 ?? throw new VaultException($"{_options.SecretFile} is too large to be a secret");
             var length = secret.GetSpan().TrimEnd(" \t\r\n"u8).Length;
             if (length == 0)
@@ -114,7 +116,7 @@ public sealed partial class VaultClient : IDisposable
                 throw new VaultException($"{_options.SecretFile} is empty");
             }
 
-            secret.Shorten(length);
+            secret.Truncate(length);
             return secret;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)

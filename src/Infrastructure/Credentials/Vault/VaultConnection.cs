@@ -7,7 +7,7 @@ namespace Cavra.Actors.Credentials.Vault;
 /// <summary>Sends requests through <see cref="VaultHttpHandler"/> and reads the responses into locked memory.</summary>
 internal sealed class VaultConnection : IDisposable
 {
-    private const int MaxAnswerBytes = 64 * 1024;
+    private const int MaxResponseBytes = 64 * 1024;
     private readonly VaultOptions _options;
     private readonly TimeProvider _time;
     private readonly VaultHttpHandler _handler;
@@ -30,22 +30,23 @@ internal sealed class VaultConnection : IDisposable
     internal HttpClient Http { get; }
 
     /// <summary>Sends a request to Vault and parses the response.</summary>
-    /// <param name="what">A description of the call for error messages.</param>
-    /// <param name="repeat">Whether the call is idempotent and can therefore be retried.</param>
-    /// <param name="wanted">The JSON paths of the secret values to keep, such as <c>data.data.password</c>.</param>
+    /// <param name="operation">A description of the call for error messages.</param>
+    /// <param name="isIdempotent">Whether the call is idempotent and can therefore be retried.</param>
+    /// <param name="secretPaths">The JSON paths of the secret values to keep, such as <c>data.data.password</c>.</param>
     /// <exception cref="VaultException">Vault rejected the request or is unavailable.</exception>
-    internal Task<VaultAnswer> Send(
-        HttpMethod method, string path, VaultToken? token, ReadOnlyMemory<byte>? body, string what, bool repeat, CancellationToken cancellationToken,
-            params string[] wanted)
+    internal Task<VaultResponse> SendRequestAsync(
+        HttpMethod method, string path, VaultToken? token, ReadOnlyMemory<byte>? body, string operation, bool isIdempotent,
+        CancellationToken cancellationToken,
+            params string[] secretPaths)
     {
-        return repeat ? VaultRetry.RunAsync(SendOnceAsync, _time, cancellationToken) : SendOnceAsync();
+        return isIdempotent ? VaultRetry.RunAsync(SendOnceAsync, _time, cancellationToken) : SendOnceAsync();
 
-        async Task<VaultAnswer> SendOnceAsync()
+        async Task<VaultResponse> SendOnceAsync()
         {
-            using var request = CreateRequest(method, path, token, body, what);
+            using var request = CreateRequest(method, path, token, body, operation);
             // Headers only: HttpClient would otherwise buffer the secret in managed memory.
             using var response = await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
-            return await ReadAnswerAsync(response, what, wanted, cancellationToken);
+            return await ReadResponseAsync(response, operation, secretPaths, cancellationToken);
         }
     }
 
@@ -58,8 +59,8 @@ internal sealed class VaultConnection : IDisposable
     private static HttpRequestMessage CreateRequest(HttpMethod method, string path, VaultToken? token, ReadOnlyMemory<byte>? body, string operation)
     {
         var request = new HttpRequestMessage(method, new Uri(path, UriKind.Relative));
-        request.Options.Set(VaultHttpHandler.Operation, operation);
-        request.Options.Set(VaultHttpHandler.IsUnbuffered, true);
+        request.Options.Set(VaultHttpHandler.OperationKey, operation);
+        request.Options.Set(VaultHttpHandler.UnbufferedKey, true);
         if (token is not null)
             request.Headers.TryAddWithoutValidation("X-Vault-Token", token.Value);
         if (body is { } bytes)
@@ -67,17 +68,17 @@ internal sealed class VaultConnection : IDisposable
         return request;
     }
 
-    private async Task<VaultAnswer> ReadAnswerAsync(
-        HttpResponseMessage response, string operation, string[] wanted, CancellationToken cancellationToken)
+    private async Task<VaultResponse> ReadResponseAsync(
+        HttpResponseMessage response, string operation, string[] secretPaths, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(_options.Timeout);
         try
         {
             await using var stream = await response.Content.ReadAsStreamAsync(deadline.Token);
-            using var content = await SecretBuffer.ReadToEnd(stream, MaxAnswerBytes, deadline.Token)
-                ?? throw new VaultException($"{operation}: Vault's response is larger than {MaxAnswerBytes} bytes");
-            return content.Length == 0 ? new VaultAnswer() : VaultAnswer.Read(content.GetSpan(), wanted);
+            using var content = await SecretBuffer.ReadToEndAsync(stream, MaxResponseBytes, deadline.Token)
+                ?? throw new VaultException($"{operation}: Vault's response is larger than {MaxResponseBytes} bytes");
+            return content.Length == 0 ? new VaultResponse() : VaultResponse.Parse(content.GetSpan(), secretPaths);
         }
         catch (Exception error)
         {

@@ -6,7 +6,7 @@ namespace Cavra.Actors.Credentials.Vault;
 /// </summary>
 public static class VaultCorrelation
 {
-    public const string Header = "X-Correlation-Id";
+    public const string HeaderName = "X-Correlation-Id";
 
     private const string Product = "cavra";
     private const int MaxValueLength = 600;
@@ -17,28 +17,28 @@ public static class VaultCorrelation
 
     /// <summary>Labels Vault calls with a step attempt until the returned scope is disposed.</summary>
     /// <param name="details">Additional fields, such as <c>worker</c>, <c>lease</c> or <c>host</c>.</param>
-    public static IDisposable BeginStep(long run, int step, int attempt, params (string Name, string Value)[] details) =>
-        Begin([("run", FormatNumber(run)), ("step", FormatNumber(step)), ("attempt", FormatNumber(attempt)), .. details]);
+    public static IDisposable BeginStepScope(long sessionId, int step, int attempt, params (string Name, string Value)[] details) =>
+        BeginScope([("run", FormatNumber(sessionId)), ("step", FormatNumber(step)), ("attempt", FormatNumber(attempt)), .. details]);
 
     /// <summary>
     /// Labels Vault calls that belong to no step with a purpose, such as <c>token-renewal</c>, until the returned scope is disposed.
     /// </summary>
-    public static IDisposable BeginPurpose(string purpose) => Begin([("purpose", purpose)]);
+    public static IDisposable BeginPurposeScope(string purpose) => BeginScope([("purpose", purpose)]);
 
-    private static Scope Begin((string Name, string Value)[] fields)
+    private static CorrelationScope BeginScope((string Name, string Value)[] fields)
     {
-        var scope = new Scope(Ambient.Value);
-        Ambient.Value = Product + string.Concat(fields.Select(field => $" {field.Name}={Sanitize(field.Value)}"));
+        var scope = new CorrelationScope(Ambient.Value);
+        Ambient.Value = Product + string.Concat(fields.Select(field => $" {field.Name}={SanitizeFieldValue(field.Value)}"));
         return scope;
     }
 
     private static string FormatNumber(long number) => number.ToString(CultureInfo.InvariantCulture);
 
     // Header values must be ASCII, and spaces separate the fields, so replace all other characters.
-    private static string Sanitize(string value) => string.Concat(value.Take(MaxValueLength).Select(c => c is > ' ' and <= '~' ? c : '_'));
+    private static string SanitizeFieldValue(string value) => string.Concat(value.Take(MaxValueLength).Select(c => c is > ' ' and <= '~' ? c : '_'));
 
-    private sealed class Scope(string? outer) : IDisposable
+    private sealed class CorrelationScope(string? previousId) : IDisposable
     {
-        public void Dispose() => Ambient.Value = outer;
+        public void Dispose() => Ambient.Value = previousId;
     }
 }

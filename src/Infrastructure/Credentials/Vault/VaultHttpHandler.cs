@@ -13,24 +13,24 @@ namespace Cavra.Actors.Credentials.Vault;
 public sealed class VaultHttpHandler : DelegatingHandler
 {
     /// <summary>The request option that names the operation in error messages. Defaults to the request's method and path.</summary>
-    public static readonly HttpRequestOptionsKey<string> Operation = new("Cavra.Vault.Operation");
+    public static readonly HttpRequestOptionsKey<string> OperationKey = new("Cavra.Vault.Operation");
 
     /// <summary>
     /// The request option that leaves the response body unread, so that the caller can read it into locked memory. The caller must limit
     /// that read.
     /// </summary>
-    internal static readonly HttpRequestOptionsKey<bool> IsUnbuffered = new("Cavra.Vault.IsUnbuffered");
+    internal static readonly HttpRequestOptionsKey<bool> UnbufferedKey = new("Cavra.Vault.IsUnbuffered");
 
     private const int MaxRedirects = 3;
     private const int MaxBufferedBytes = 1024 * 1024;
     private readonly VaultOptions _options;
-    private readonly VaultNodes _nodes;
+    private readonly VaultNodeSelector _nodes;
 
     /// <summary>Creates a handler that connects on the first request.</summary>
     /// <param name="configureTls">Customizes the TLS options, for example to add a client certificate.</param>
     /// <exception cref="VaultSettingException">The CA file cannot be read.</exception>
     public VaultHttpHandler(VaultOptions options, Action<SslClientAuthenticationOptions>? configureTls = null)
-        : base(CreateTransport(options, configureTls)) => (_options, _nodes) = (options, new VaultNodes(options.Addresses));
+        : base(CreateTransport(options, configureTls)) => (_options, _nodes) = (options, new VaultNodeSelector(options.Addresses));
 
     /// <summary>Converts a transport failure to an operator-facing exception. Returns null for any other exception.</summary>
     /// <param name="callerToken">The caller's cancellation token, used to distinguish cancellation from a timeout.</param>
@@ -53,7 +53,7 @@ public sealed class VaultHttpHandler : DelegatingHandler
     /// <inheritdoc/>
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        var operation = request.Options.TryGetValue(Operation, out var name) ? name : $"{request.Method} {request.RequestUri!.AbsolutePath}";
+        var operation = request.Options.TryGetValue(OperationKey, out var name) ? name : $"{request.Method} {request.RequestUri!.AbsolutePath}";
         AddHeaders(request);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(_options.Timeout);
@@ -61,15 +61,15 @@ public sealed class VaultHttpHandler : DelegatingHandler
         try
         {
             response = await SendToActiveNodeAsync(request, operation, deadline.Token);
-            if (!response.IsSuccessStatusCode) throw await VaultErrors.ReadAsync(request, response, operation, deadline.Token);
-            if (!request.Options.TryGetValue(IsUnbuffered, out _)) await response.Content.LoadIntoBufferAsync(MaxBufferedBytes, deadline.Token);
+            if (!response.IsSuccessStatusCode) throw await VaultErrorReader.ReadExceptionAsync(request, response, operation, deadline.Token);
+            if (!request.Options.TryGetValue(UnbufferedKey, out _)) await response.Content.LoadIntoBufferAsync(MaxBufferedBytes, deadline.Token);
             return response;
         }
         catch (Exception error)
         {
             response?.Dispose();
             var failure = TranslateFailure(error, operation, cancellationToken);
-            if ((failure ?? error) is VaultException { IsTransient: true }) _nodes.Skip(request.RequestUri!);
+            if ((failure ?? error) is VaultException { IsTransient: true }) _nodes.SkipFailedNode(request.RequestUri!);
             if (failure is null) throw;
             throw failure;
         }
@@ -77,12 +77,12 @@ public sealed class VaultHttpHandler : DelegatingHandler
 
     private static SocketsHttpHandler CreateTransport(VaultOptions options, Action<SslClientAuthenticationOptions>? configureTls)
     {
-        var tls = new SslClientAuthenticationOptions { CertificateChainPolicy = options.CaFile is { } file ? LoadTrust(file) : null };
+        var tls = new SslClientAuthenticationOptions { CertificateChainPolicy = options.CaFile is { } file ? LoadCustomTrustPolicy(file) : null };
         configureTls?.Invoke(tls);
         return new SocketsHttpHandler
         {
             ConnectTimeout = options.Timeout,
-            // A redirected request carries the token, so VaultNodes decides which redirects to follow.
+            // A redirected request carries the token, so VaultNodeSelector decides which redirects to follow.
             AllowAutoRedirect = false,
             UseProxy = false,
             PooledConnectionIdleTimeout = TimeSpan.FromSeconds(30),
@@ -90,7 +90,7 @@ public sealed class VaultHttpHandler : DelegatingHandler
         };
     }
 
-    private static X509ChainPolicy LoadTrust(string file)
+    private static X509ChainPolicy LoadCustomTrustPolicy(string file)
     {
         var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
         try
@@ -118,7 +118,7 @@ public sealed class VaultHttpHandler : DelegatingHandler
     {
         SetHeader(request, "X-Vault-Request", "true");
         SetHeader(request, "User-Agent", "cavra");
-        SetHeader(request, VaultCorrelation.Header, VaultCorrelation.Current);
+        SetHeader(request, VaultCorrelation.HeaderName, VaultCorrelation.Current);
         if (_options.Namespace is { } name) SetHeader(request, "X-Vault-Namespace", name);
     }
 
@@ -136,15 +136,15 @@ public sealed class VaultHttpHandler : DelegatingHandler
                 var (status, location) = ((int)response.StatusCode, response.Headers.Location);
                 if (status is not (307 or 308)) return response;
                 response.Dispose();
-                if (!_nodes.Follow(location))
+                if (!_nodes.TryFollowRedirect(location))
                     throw new VaultException(
-                        $"{operation}: the Vault standby redirected to the active node {VaultNodes.Shown(location)}, which is not in "
+                        $"{operation}: the Vault standby redirected to the active node {VaultNodeSelector.FormatAddress(location)}, which is not in "
                             + "CAVRA_VAULT__ADDRESS. Add it to that setting", status);
                 if (++redirects > MaxRedirects) throw new VaultException($"{operation}: the Vault nodes redirect to each other in a loop", status);
             }
             catch (HttpRequestException error) when (IsConnectFailure(error) && ++unreachable < _options.Addresses.Length)
             {
-                _nodes.Skip(request.RequestUri);
+                _nodes.SkipFailedNode(request.RequestUri);
             }
         }
     }

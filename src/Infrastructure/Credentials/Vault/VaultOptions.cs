@@ -1,7 +1,7 @@
 namespace Cavra.Actors.Credentials.Vault;
 
 /// <summary>The auth method that this process uses to log in to Vault.</summary>
-public enum VaultLogin
+public enum VaultAuthMethod
 {
     /// <summary>AppRole auth (<c>auth/approle/login</c>), with a role ID and a secret ID read from a file.</summary>
     AppRole,
@@ -43,7 +43,7 @@ public sealed partial record VaultOptions
     /// <summary>The PEM file of the CA that signs Vault's certificate, or null to use the system trust store.</summary>
     public string? CaFile { get; init; }
 
-    public VaultLogin Login { get; init; } = VaultLogin.AppRole;
+    public VaultAuthMethod AuthMethod { get; init; } = VaultAuthMethod.AppRole;
 
     /// <summary>The login endpoint's path, relative to <c>v1/</c>.</summary>
     public string LoginPath { get; init; } = "";
@@ -70,26 +70,26 @@ public sealed partial record VaultOptions
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Reads the options from settings. Returns null if no Vault address is configured.</summary>
-    /// <param name="setting">Gets a setting by its name after <c>CAVRA_VAULT__</c>.</param>
+    /// <param name="getSetting">Gets a setting by its name after <c>CAVRA_VAULT__</c>.</param>
     /// <param name="needsLogin">False if the process needs only the address, for example to revoke leases with a separate token.</param>
     /// <exception cref="VaultSettingException">A setting is missing or invalid. The message names the setting.</exception>
-    public static VaultOptions? Read(Func<string, string?> setting, bool needsLogin = true)
+    public static VaultOptions? FromSettings(Func<string, string?> getSetting, bool needsLogin = true)
     {
-        if (Text(setting, "ADDRESS") is not { } address)
+        if (GetTrimmedSetting(getSetting, "ADDRESS") is not { } address)
             return null;
         var options = new VaultOptions
         {
             Addresses = ReadAddresses(address),
-            Cluster = Text(setting, "CLUSTER") ?? "default",
-            Namespace = Text(setting, "NAMESPACE"),
-            CaFile = Text(setting, "CA_FILE"),
-            Timeout = ReadTimeout(Text(setting, "TIMEOUT")),
+            Cluster = GetTrimmedSetting(getSetting, "CLUSTER") ?? "default",
+            Namespace = GetTrimmedSetting(getSetting, "NAMESPACE"),
+            CaFile = GetTrimmedSetting(getSetting, "CA_FILE"),
+            Timeout = ReadTimeout(GetTrimmedSetting(getSetting, "TIMEOUT")),
         };
-        return needsLogin ? options.ReadLogin(setting) : options;
+        return needsLogin ? options.WithLoginSettings(getSetting) : options;
     }
 
     /// <summary>Returns the cluster, addresses and auth method, never any credentials.</summary>
-    public override string ToString() => $"{nameof(VaultOptions)} {{ {Cluster} at {string.Join(", ", Addresses)} by {Login} }}";
+    public override string ToString() => $"{nameof(VaultOptions)} {{ {Cluster} at {string.Join(", ", Addresses)} by {AuthMethod} }}";
 
     private static ImmutableArray<Uri> ReadAddresses(string text)
     {
@@ -118,8 +118,8 @@ public sealed partial record VaultOptions
             : throw new VaultSettingException("TIMEOUT", "must be 1s to 60s");
     }
 
-    private static string? Text(Func<string, string?> setting, string name) =>
-        setting(name) is { } text && !string.IsNullOrWhiteSpace(text) ? text.Trim() : null;
+    private static string? GetTrimmedSetting(Func<string, string?> getSetting, string name) =>
+        getSetting(name) is { } text && !string.IsNullOrWhiteSpace(text) ? text.Trim() : null;
 }
 
 /// <summary>Thrown when a missing or invalid Vault setting prevents the process from starting.</summary>

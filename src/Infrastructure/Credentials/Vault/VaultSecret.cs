@@ -8,7 +8,7 @@ namespace Cavra.Actors.Credentials.Vault;
 /// </summary>
 /// <param name="Accessor">The accessor that identifies the token for revocation.</param>
 /// <param name="RequestId">The ID of the login request in Vault's audit log.</param>
-public sealed record VaultToken(string Value, string Accessor, int TtlS, string RequestId)
+public sealed record VaultToken(string Value, string Accessor, int TtlSeconds, string RequestId)
 {
     /// <summary>Returns only the accessor, never the token.</summary>
     public override string ToString() => $"{nameof(VaultToken)} {{ {Accessor} }}";
@@ -24,7 +24,7 @@ public sealed record VaultSecret(SecretBuffer Value, string RequestId)
     public string LeaseId { get; init; } = "";
 
     /// <summary>The lease duration in seconds, or 0 for a static secret.</summary>
-    public int LeaseS { get; init; }
+    public int LeaseSeconds { get; init; }
 
     /// <summary>Returns only the lease ID, never the secret value.</summary>
     public override string ToString() => $"{nameof(VaultSecret)} {{ {LeaseId} }}";

@@ -14,18 +14,18 @@ namespace Cavra.Actors.Evidence.Anchors;
 public sealed record AnchorLine
 {
     /// <summary>The maximum number of chain heads in one line.</summary>
-    public const int HeadLimit = 1000;
+    public const int MaxHeads = 1000;
 
     /// <summary>The maximum length of a line that can be parsed, in bytes.</summary>
-    public const int LengthLimit = 256 << 10;
+    public const int MaxLength = 256 << 10;
 
     private const string Format = "cavra.anchor.v1";
-    private const string SignatureMark = ",\"sig\":\"";
+    private const string SignatureMarker = ",\"sig\":\"";
 
     private AnchorLine(string text) => Text = text;
 
     /// <summary>The value that the first line of a file uses as its previous hash.</summary>
-    public static string Genesis { get; } = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(Format)));
+    public static string GenesisHash { get; } = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes(Format)));
 
     /// <summary>The line exactly as stored in the file, without the line ending.</summary>
     public string Text { get; }
@@ -33,10 +33,10 @@ public sealed record AnchorLine
     /// <summary>The line's 1-based sequence number within its file.</summary>
     public long Number { get; private init; }
 
-    public DateTimeOffset At { get; private init; }
+    public DateTimeOffset WrittenAt { get; private init; }
 
-    /// <summary>The hex SHA-256 of the previous line, or <see cref="Genesis"/> for the first line.</summary>
-    public string Previous { get; private init; } = "";
+    /// <summary>The hex SHA-256 of the previous line, or <see cref="GenesisHash"/> for the first line.</summary>
+    public string PreviousHash { get; private init; } = "";
 
     public ImmutableArray<AnchoredHead> Heads { get; private init; } = [];
 
@@ -47,25 +47,27 @@ public sealed record AnchorLine
     public string Hash => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Text)));
 
     /// <summary>Creates a checkpoint line and signs it.</summary>
-    public static async Task<AnchorLine> SignAsync(
-        ISigningKey key, long number, DateTimeOffset at, string previous, ImmutableArray<AnchoredHead> heads, CancellationToken cancellationToken)
+    public static async Task<AnchorLine> CreateSignedAsync(
+        ISigningKey key, long number, DateTimeOffset timestamp, string previousHash, ImmutableArray<AnchoredHead> heads,
+        CancellationToken cancellationToken)
     {
-        var body = CreateBody(key.PublicKey.KeyId, number, at, previous, heads);
+        var body = CreateBody(key.PublicKey.KeyId, number, timestamp, previousHash, heads);
         var signature = await key.SignAsync(body, cancellationToken);
-        return Parse(Encoding.UTF8.GetString(body.Span) + SignatureMark + Convert.ToBase64String(signature) + "\"}")!;
+        return Parse(Encoding.UTF8.GetString(body.Span) + SignatureMarker + Convert.ToBase64String(signature) + "\"}")!;
     }
 
-    private static ReadOnlyMemory<byte> CreateBody(string keyId, long number, DateTimeOffset at, string previous, ImmutableArray<AnchoredHead> heads)
+    private static ReadOnlyMemory<byte> CreateBody(
+        string keyId, long number, DateTimeOffset timestamp, string previousHash, ImmutableArray<AnchoredHead> heads)
     {
-        if (heads.Length > HeadLimit) throw new ArgumentException($"an anchor line can contain at most {HeadLimit} chain heads", nameof(heads));
+        if (heads.Length > MaxHeads) throw new ArgumentException($"an anchor line can contain at most {MaxHeads} chain heads", nameof(heads));
         var buffer = new ArrayBufferWriter<byte>(256 + (heads.Length * 100));
         using (var json = new Utf8JsonWriter(buffer))
         {
             json.WriteStartObject();
             json.WriteString("format", Format);
             json.WriteNumber("n", number);
-            json.WriteString("at", WireTime.Text(at));
-            json.WriteString("prev", previous);
+            json.WriteString("at", WireTimeFormatter.FormatTimestamp(timestamp));
+            json.WriteString("prev", previousHash);
             json.WriteStartArray("heads");
             foreach (var head in heads)
             {
@@ -87,7 +89,7 @@ public sealed record AnchorLine
     /// <summary>Parses a line without verifying its signature. Returns null if the line is incomplete or malformed.</summary>
     public static AnchorLine? Parse(string text)
     {
-        if (text.Length > LengthLimit || text.LastIndexOf(SignatureMark, StringComparison.Ordinal) < 0) return null;
+        if (text.Length > MaxLength || text.LastIndexOf(SignatureMarker, StringComparison.Ordinal) < 0) return null;
         try
         {
             using var document = JsonDocument.Parse(text, new JsonDocumentOptions { MaxDepth = 8 });
@@ -105,8 +107,8 @@ public sealed record AnchorLine
             return new AnchorLine(text)
             {
                 Number = root.GetProperty("n").GetInt64(),
-                At = root.GetProperty("at").GetDateTimeOffset(),
-                Previous = root.GetProperty("prev").GetString()!,
+                WrittenAt = root.GetProperty("at").GetDateTimeOffset(),
+                PreviousHash = root.GetProperty("prev").GetString()!,
                 Heads = heads.DrainToImmutable(),
                 KeyId = root.GetProperty("kid").GetString()!,
             };
@@ -128,11 +130,11 @@ public sealed record AnchorLine
     /// <summary>Returns whether the line has a valid signature from the key.</summary>
     public bool IsSignedBy(EvidencePublicKey key)
     {
-        var at = Text.LastIndexOf(SignatureMark, StringComparison.Ordinal);
-        var (from, length) = (at + SignatureMark.Length, Text.Length - at - SignatureMark.Length - 2);
+        var markerIndex = Text.LastIndexOf(SignatureMarker, StringComparison.Ordinal);
+        var (signatureStart, length) = (markerIndex + SignatureMarker.Length, Text.Length - markerIndex - SignatureMarker.Length - 2);
         if (length <= 0 || !Text.EndsWith("\"}", StringComparison.Ordinal)) return false;
         var signature = new byte[length];
-        return Convert.TryFromBase64String(Text.Substring(from, length), signature, out var written)
-            && key.Verify(Encoding.UTF8.GetBytes(Text[..at]), signature.AsSpan(0, written));
+        return Convert.TryFromBase64String(Text.Substring(signatureStart, length), signature, out var written)
+            && key.VerifySignature(Encoding.UTF8.GetBytes(Text[..markerIndex]), signature.AsSpan(0, written));
     }
 }

@@ -13,7 +13,7 @@ public sealed record AnchorMember(string File, string Line)
     public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, AnchorMemberJson.Default.AnchorMember);
 
     /// <summary>Returns the checkpoint in an <c>anchor.json</c> file, or null if the file has no valid checkpoint.</summary>
-    public static AnchorLine? Read(ReadOnlySpan<byte> json)
+    public static AnchorLine? ParseCheckpoint(ReadOnlySpan<byte> json)
     {
         try
         {

@@ -54,18 +54,18 @@ public sealed record ArchiveManifest
     public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, ArchiveManifestJson.Default.ArchiveManifest);
 
     /// <summary>Reads an archive's manifest without verifying its signature. Returns null if the file has no manifest in this format.</summary>
-    public static ArchiveManifest? Of(string path)
+    public static ArchiveManifest? ReadFromArchive(string path)
     {
         using var zip = ZipFile.OpenRead(path);
-        if (zip.GetEntry(MemberNames.Manifest) is not { } entry) return null;
+        if (zip.GetEntry(EvidenceMemberNames.Manifest) is not { } entry) return null;
         using var content = entry.Open();
         using var bytes = new MemoryStream();
         content.CopyTo(bytes);
-        return Read(bytes.ToArray());
+        return Parse(bytes.ToArray());
     }
 
     /// <summary>Parses a manifest. Returns null if the JSON is not a manifest in this format.</summary>
-    public static ArchiveManifest? Read(ReadOnlySpan<byte> json)
+    public static ArchiveManifest? Parse(ReadOnlySpan<byte> json)
     {
         try
         {

@@ -45,7 +45,7 @@ public sealed record Manifest
     public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, ManifestJson.Default.Manifest);
 
     /// <summary>Parses a manifest. Returns null if the JSON is not a manifest in this format.</summary>
-    public static Manifest? Read(ReadOnlySpan<byte> json)
+    public static Manifest? Parse(ReadOnlySpan<byte> json)
     {
         try
         {

@@ -6,28 +6,28 @@ namespace Cavra.Actors.Evidence.Logins;
 internal readonly record struct LoginEvent(DateTimeOffset At, LoginMessage Message);
 
 /// <summary>A login recorded in a host's log.</summary>
-internal sealed class HostLogin(DateTimeOffset at, LoginMessage message)
+internal sealed class HostLogin(DateTimeOffset startTime, LoginMessage message)
 {
     /// <summary>When the login started, according to the host's clock.</summary>
-    public DateTimeOffset At { get; } = at;
+    public DateTimeOffset StartedAt { get; } = startTime;
 
     /// <summary>The log message that records the user, source address and authentication method.</summary>
     public LoginMessage Message { get; } = message;
 
     /// <summary>When the login ended, or null if the log has no logout.</summary>
-    public DateTimeOffset? End { get; set; }
+    public DateTimeOffset? EndedAt { get; set; }
 
     /// <summary>The sudo commands run during the login, oldest first.</summary>
     public List<LoginEvent> Commands { get; } = [];
 
     /// <summary>The session that made the login and the supporting proof, or null if no session matches.</summary>
-    public (RunStory Run, Proof Proof)? Cause { get; set; }
+    public (SessionAuditTrail Run, FindingProof Proof)? MatchedSession { get; set; }
 
     /// <summary>Creates a placeholder for a sudo command whose login is not in the log.</summary>
     public static HostLogin CreateForCommand(LoginEvent command) =>
-        new(command.At, new(LoginMessageKind.Sudo) { Account = command.Message.Account, From = "an unrecorded login" })
+        new(command.At, new(LoginMessageKind.Sudo) { Account = command.Message.Account, Origin = "an unrecorded login" })
         {
-            End = command.At,
+            EndedAt = command.At,
             Commands = { command },
         };
 }

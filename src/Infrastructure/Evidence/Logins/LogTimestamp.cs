@@ -18,11 +18,11 @@ internal readonly partial record struct LogTimestamp(DateTimeOffset At, bool Has
     }.SelectMany(z => z.Names.Split(' '), (z, name) => (name, z.Hours)).ToDictionary(z => z.name, z => z.Hours, StringComparer.Ordinal);
 
     /// <summary>Parses the timestamp at the start of a line. Returns null if there is no valid timestamp.</summary>
-    /// <param name="before">A timestamp without a year is placed in the year before this time.</param>
+    /// <param name="referenceTime">A timestamp without a year is placed in the year before this time.</param>
     /// <param name="zone">The time zone for timestamps that do not specify one.</param>
-    public static LogTimestamp? Parse(string line, DateTimeOffset before, TimeZoneInfo zone)
+    public static LogTimestamp? Parse(string line, DateTimeOffset referenceTime, TimeZoneInfo zone)
     {
-        if (Pattern().Match(line) is not { Success: true } match) return null;
+        if (TimestampRegex().Match(line) is not { Success: true } match) return null;
         var fraction = TimeSpan.FromTicks(ParseNumber(match.Groups["fraction"].Value.PadRight(7, '0')[..7]));
         if (match.Groups["unix"] is { Success: true } unix)
             return new(DateTimeOffset.FromUnixTimeSeconds(ParseNumber(unix.Value)) + fraction, HasZone: true, match.Length);
@@ -30,18 +30,18 @@ internal readonly partial record struct LogTimestamp(DateTimeOffset At, bool Has
         var offset = ParseOffset(zoneName);
         if (offset is null && zoneName.Length > 0 && zone.HasSameRules(TimeZoneInfo.Utc)) return null;
         var hasYear = match.Groups["date"].Success || match.Groups["year"].Success;
-        foreach (var date in ListDates(match, TimeZoneInfo.ConvertTime(before, zone).Year))
+        foreach (var date in GetCandidateDates(match, TimeZoneInfo.ConvertTime(referenceTime, zone).Year))
         {
             var text = $"{date} {match.Groups["clock"].Value}";
             if (!DateTime.TryParseExact(text, Formats, CultureInfo.InvariantCulture, DateTimeStyles.None, out var local)) continue;
-            var at = new DateTimeOffset(local + fraction - (offset ?? zone.GetUtcOffset(local)), TimeSpan.Zero);
-            if (hasYear || at <= before) return new(at, offset is not null, match.Length);
+            var utcTime = new DateTimeOffset(local + fraction - (offset ?? zone.GetUtcOffset(local)), TimeSpan.Zero);
+            if (hasYear || utcTime <= referenceTime) return new(utcTime, offset is not null, match.Length);
         }
 
         return null;
     }
 
-    private static string[] ListDates(Match match, int currentYear)
+    private static string[] GetCandidateDates(Match match, int currentYear)
     {
         if (match.Groups["date"] is { Success: true } date) return [date.Value.Replace('/', '-')];
         var day = $"{match.Groups["month"].Value} {match.Groups["day"].Value}";
@@ -72,5 +72,5 @@ internal readonly partial record struct LogTimestamp(DateTimeOffset At, bool Has
         """,
         RegexOptions.CultureInvariant | RegexOptions.IgnorePatternWhitespace,
         1000)]
-    private static partial Regex Pattern();
+    private static partial Regex TimestampRegex();
 }

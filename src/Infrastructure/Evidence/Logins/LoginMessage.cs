@@ -26,13 +26,13 @@ internal sealed record LoginMessage(LoginMessageKind Kind)
     public string Account { get; init; } = "";
 
     /// <summary>The client's address, or a local service such as <c>login</c>.</summary>
-    public string From { get; init; } = "";
+    public string Origin { get; init; } = "";
 
     /// <summary>The client's port, or null if the message has none.</summary>
     public int? Port { get; init; }
 
     /// <summary>The ID of the process that owns the login session.</summary>
-    public string Process { get; init; } = "";
+    public string ProcessId { get; init; } = "";
 
     /// <summary>Whether the login used a public key or certificate, the only methods that Cavra uses.</summary>
     public bool UsesKey { get; init; }
@@ -41,7 +41,7 @@ internal sealed record LoginMessage(LoginMessageKind Kind)
     public string Description { get; init; } = "";
 
     /// <summary>The certificate's key ID, or empty if no certificate was used.</summary>
-    public string Certificate { get; init; } = "";
+    public string CertificateKeyId { get; init; } = "";
 
     /// <summary>The certificate's serial number.</summary>
     public string Serial { get; init; } = "";

@@ -6,13 +6,13 @@ namespace Cavra.Actors.Evidence.Signing;
 /// <summary>A public key that verifies evidence signatures.</summary>
 public sealed class EvidencePublicKey : IDisposable
 {
-    private const string P256 = "1.2.840.10045.3.1.7";
+    private const string P256Oid = "1.2.840.10045.3.1.7";
     private readonly ECDsa _key;
 
     private EvidencePublicKey(ECDsa key)
     {
         var parameters = key.ExportParameters(includePrivateParameters: false);
-        if (parameters.Curve.Oid.Value != P256) throw new CryptographicException("the key does not use the P-256 curve");
+        if (parameters.Curve.Oid.Value != P256Oid) throw new CryptographicException("the key does not use the P-256 curve");
         var (x, y) = (Base64Url.EncodeToString(parameters.Q.X), Base64Url.EncodeToString(parameters.Q.Y));
         KeyId = Base64Url.EncodeToString(SHA256.HashData(Encoding.ASCII.GetBytes($$"""{"crv":"P-256","kty":"EC","x":"{{x}}","y":"{{y}}"}""")));
         Pem = key.ExportSubjectPublicKeyInfoPem() + "\n";
@@ -29,47 +29,47 @@ public sealed class EvidencePublicKey : IDisposable
     /// <exception cref="CryptographicException">The key is not an EC P-256 key.</exception>
     public static EvidencePublicKey FromPem(string pem)
     {
-        using var given = ECDsa.Create();
+        using var importedKey = ECDsa.Create();
         try
         {
-            given.ImportFromPem(pem);
+            importedKey.ImportFromPem(pem);
         }
         catch (ArgumentException e)
         {
             throw new CryptographicException("no PEM-encoded key found", e);
         }
 
-        return Of(given);
+        return FromEcdsa(importedKey);
     }
 
     /// <summary>Parses all the keys in a PEM file.</summary>
     /// <exception cref="CryptographicException">The file has no keys, or a key is not an EC P-256 key.</exception>
-    public static IReadOnlyList<EvidencePublicKey> ReadAll(string pem)
+    public static IReadOnlyList<EvidencePublicKey> ParseAllFromPem(string pem)
     {
         List<EvidencePublicKey> keys = [];
-        for (var rest = pem.AsSpan(); PemEncoding.TryFind(rest, out var found); rest = rest[found.Location.End..])
+        for (var rest = pem.AsSpan(); PemEncoding.TryFind(rest, out var pemFields); rest = rest[pemFields.Location.End..])
             // Skip other PEM blocks: some tools write the curve parameters before the key.
-            if (rest[found.Label].EndsWith("KEY", StringComparison.Ordinal)) keys.Add(FromPem(rest[found.Location].ToString()));
+            if (rest[pemFields.Label].EndsWith("KEY", StringComparison.Ordinal)) keys.Add(FromPem(rest[pemFields.Location].ToString()));
         return keys.Count > 0 ? keys : throw new CryptographicException("no PEM-encoded key found");
     }
 
     /// <summary>Returns whether a DER-encoded ECDSA SHA-256 signature is valid for this key.</summary>
-    public bool Verify(ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature) =>
+    public bool VerifySignature(ReadOnlySpan<byte> data, ReadOnlySpan<byte> signature) =>
         _key.VerifyData(data, signature, HashAlgorithmName.SHA256, DSASignatureFormat.Rfc3279DerSequence);
 
     /// <inheritdoc/>
     public void Dispose() => _key.Dispose();
 
-    internal static EvidencePublicKey Of(ECDsa key)
+    internal static EvidencePublicKey FromEcdsa(ECDsa key)
     {
-        var half = ECDsa.Create(key.ExportParameters(includePrivateParameters: false));
+        var publicOnly = ECDsa.Create(key.ExportParameters(includePrivateParameters: false));
         try
         {
-            return new EvidencePublicKey(half);
+            return new EvidencePublicKey(publicOnly);
         }
         catch
         {
-            half.Dispose();
+            publicOnly.Dispose();
             throw;
         }
     }

@@ -10,6 +10,6 @@ public interface IEvidenceSigner
     /// <exception cref="EvidenceSigningException">The key is in Vault and is unavailable.</exception>
     ValueTask<ISigningKey> GetCurrentKeyAsync(CancellationToken cancellationToken);
 
-    /// <summary>Adds the public keys that other servers have started to sign with to <see cref="EvidenceKeys"/>.</summary>
+    /// <summary>Adds the public keys that other servers have started to sign with to <see cref="EvidenceKeyRing"/>.</summary>
     Task ReloadPublicKeysAsync(CancellationToken cancellationToken);
 }

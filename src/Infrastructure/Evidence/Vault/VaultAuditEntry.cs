@@ -1,4 +1,4 @@
-using static Cavra.Actors.Evidence.Controls.RunStory;
+using static Cavra.Actors.Evidence.Controls.SessionAuditTrail;
 
 namespace Cavra.Actors.Evidence.Vault;
 
@@ -27,7 +27,7 @@ internal sealed record VaultAuditEntry(string RequestId, DateTimeOffset At, bool
     internal string CorrelationId { get; private init; } = "";
 
     /// <summary>Whether the request asks for a secret, a dynamic credential or an SSH certificate.</summary>
-    internal bool IsRead { get; private init; }
+    internal bool IsSecretRead { get; private init; }
 
     /// <summary>Whether Vault rejected the request or found no secret.</summary>
     internal bool HasFailed { get; private init; }
@@ -54,9 +54,9 @@ internal sealed record VaultAuditEntry(string RequestId, DateTimeOffset At, bool
 
     private static string? FindProblem(JsonElement root)
     {
-        var request = Member(root, "request");
-        var (id, operation) = (Text(request, "id"), Text(request, "operation"));
-        if (Text(root, "type") is not ("request" or "response")) return "not a Vault audit entry: its type is not 'request' or 'response'";
+        var request = GetJsonProperty(root, "request");
+        var (id, operation) = (GetJsonString(request, "id"), GetJsonString(request, "operation"));
+        if (GetJsonString(root, "type") is not ("request" or "response")) return "not a Vault audit entry: its type is not 'request' or 'response'";
         if (operation.Length == 0) return "the entry has no request.operation" + OriginalLogHint;
         // Vault assigns no ID to help requests.
         if (id.Length == 0 && operation != "help") return "the entry has no request.id, so it cannot be matched to a run" + OriginalLogHint;
@@ -65,29 +65,32 @@ internal sealed record VaultAuditEntry(string RequestId, DateTimeOffset At, bool
     }
 
     private static DateTimeOffset? ParseTime(JsonElement root) =>
-        DateTimeOffset.TryParse(Text(root, "time"), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at) ? at : null;
+        DateTimeOffset.TryParse(GetJsonString(root, "time"), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var at) ? at : null;
 
     private static VaultAuditEntry Parse(JsonElement root)
     {
-        var (request, response, auth) = (Member(root, "request"), Member(root, "response"), Member(root, "auth"));
-        var (type, id, operation, path) = (Text(root, "type"), Text(request, "id"), Text(request, "operation"), Text(request, "path"));
-        var at = ParseTime(root).GetValueOrDefault();
-        var role = Text(Member(auth, "metadata"), "role_name") + Text(Member(auth, "metadata"), "role");
-        var hasLease = Text(Member(response, "secret"), "lease_id").Length > 0;
-        return new(id, at.ToUniversalTime(), type == "response", Truncate(operation), Truncate(path))
+        var (request, response, auth) = (GetJsonProperty(root, "request"), GetJsonProperty(root, "response"), GetJsonProperty(root, "auth"));
+        var (type, id, operation, path) = (GetJsonString(root, "type"), GetJsonString(request, "id"), GetJsonString(request, "operation"),
+            GetJsonString(request, "path"));
+        var timestamp = ParseTime(root).GetValueOrDefault();
+        var role = GetJsonString(GetJsonProperty(auth, "metadata"), "role_name") + GetJsonString(GetJsonProperty(auth, "metadata"), "role");
+        var hasLease = GetJsonString(GetJsonProperty(response, "secret"), "lease_id").Length > 0;
+        return new(id, timestamp.ToUniversalTime(), type == "response", Truncate(operation), Truncate(path))
         {
-            Caller = Truncate((Text(auth, "display_name") is { Length: > 0 } name ? name : "unknown") + (role.Length > 0 ? $" ({role})" : "")),
-            RemoteAddress = Truncate(Text(request, "remote_address")),
-            CorrelationId = Truncate(Items(Member(request, "headers"), "x-correlation-id").Select(value => value.ToString()).FirstOrDefault("")),
-            IsRead = AsksForSecret(request, operation, path, hasLease),
-            HasFailed = Text(root, "error").Length > 0 || (type == "response" && IsEmpty(response)),
+            Caller = Truncate(
+                (GetJsonString(auth, "display_name") is { Length: > 0 } name ? name : "unknown") + (role.Length > 0 ? $" ({role})" : "")),
+            RemoteAddress = Truncate(GetJsonString(request, "remote_address")),
+            CorrelationId = Truncate(
+                GetJsonArray(GetJsonProperty(request, "headers"), "x-correlation-id").Select(value => value.ToString()).FirstOrDefault("")),
+            IsSecretRead = IsSecretRequest(request, operation, path, hasLease),
+            HasFailed = GetJsonString(root, "error").Length > 0 || (type == "response" && IsEmptyResponse(response)),
         };
     }
 
     // Treat a read from an unknown engine as a secret read: a false positive is better than a missed secret.
-    private static bool AsksForSecret(JsonElement request, string operation, string path, bool hasLease)
+    private static bool IsSecretRequest(JsonElement request, string operation, string path, bool hasLease)
     {
-        var mountType = Text(request, "mount_type");
+        var mountType = GetJsonString(request, "mount_type");
         if (path.StartsWith("sys/raw/", StringComparison.Ordinal) || path == "sys/storage/raft/snapshot") return operation == "read";
         if (SystemMountTypes.Contains(mountType) || SystemPaths.Any(prefix => path.StartsWith(prefix, StringComparison.Ordinal))) return false;
         if (operation is not ("read" or "update" or "create")) return false;
@@ -99,11 +102,11 @@ internal sealed record VaultAuditEntry(string RequestId, DateTimeOffset At, bool
     }
 
     // Vault logs a missing secret as an empty response. A response whose data was excluded from the log still includes its mount type.
-    private static bool IsEmpty(JsonElement response) =>
-        Member(response, "data").ValueKind != JsonValueKind.Object
-        && Member(response, "wrap_info").ValueKind != JsonValueKind.Object
-        && Member(response, "secret").ValueKind != JsonValueKind.Object
-        && Member(response, "mount_type").ValueKind != JsonValueKind.String;
+    private static bool IsEmptyResponse(JsonElement response) =>
+        GetJsonProperty(response, "data").ValueKind != JsonValueKind.Object
+        && GetJsonProperty(response, "wrap_info").ValueKind != JsonValueKind.Object
+        && GetJsonProperty(response, "secret").ValueKind != JsonValueKind.Object
+        && GetJsonProperty(response, "mount_type").ValueKind != JsonValueKind.String;
 
     private static string Truncate(string text) =>
         text.Length <= MaxTextLength ? text : string.Concat(text.EnumerateRunes().Take(MaxTextLength)) + "...";

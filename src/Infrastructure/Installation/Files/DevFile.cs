@@ -43,17 +43,17 @@ public sealed record DevFile
     public required ImmutableSortedDictionary<string, string> Tokens { get; init; }
 
     /// <summary>Reads the file. Returns null if it is missing or not yet completely written.</summary>
-    public static DevFile? Read(string path) => InstallationJson.Read(path, InstallationJson.Default.DevFile);
+    public static DevFile? Read(string path) => InstallationJson.ReadFileOrNull(path, InstallationJson.Default.DevFile);
 
     /// <summary>
     /// Reads the files of the API servers that use a data directory. Skips files that name a different existing directory, because they
     /// were copied from that directory.
     /// </summary>
     public static IEnumerable<DevFile> ReadAll(DataDirectory data) =>
-        data.DevFiles.Select(Read).OfType<DevFile>().Where(d => !Directory.Exists(d.DataDir) || FileIdentity.AreSame(d.DataDir, data.Root));
+        data.DevFilePaths.Select(Read).OfType<DevFile>().Where(d => !Directory.Exists(d.DataDir) || FileIdentity.AreSameFile(d.DataDir, data.Root));
 
     /// <summary>Writes the file with mode 0600.</summary>
-    public void Write(string path) => PrivateFile.Write(path, JsonSerializer.Serialize(this, InstallationJson.Default.DevFile) + "\n");
+    public void Write(string path) => PrivateFile.WriteAtomically(path, JsonSerializer.Serialize(this, InstallationJson.Default.DevFile) + "\n");
 
     /// <summary>Returns only the API URL and data directory, never the tokens.</summary>
     public override string ToString() => $"{nameof(DevFile)} {{ {Api}, {DataDir} }}";
@@ -71,25 +71,25 @@ public sealed record PidsFile
     /// <summary>
     /// The process IDs of a local cluster's other servers: silos, additional API servers, the PostgreSQL supervisor and engines.
     /// </summary>
-    public ImmutableArray<int> Hosts { get; init => field = Whole(value); } = [];
+    public ImmutableArray<int> Hosts { get; init => field = EmptyIfDefault(value); } = [];
 
     /// <summary>The process ID of a local cluster's Redis server, or 0 if there is none.</summary>
     public int Redis { get; init; }
 
     /// <summary>The process IDs of the local workers.</summary>
-    public ImmutableArray<int> Workers { get; init => field = Whole(value); } = [];
+    public ImmutableArray<int> Workers { get; init => field = EmptyIfDefault(value); } = [];
 
     /// <summary>The process ID of the private PostgreSQL postmaster, or 0 when an external database is used.</summary>
     public int Postgres { get; init; }
 
     /// <summary>Reads the file. Returns null if it is missing or not yet completely written.</summary>
-    public static PidsFile? Read(string path) => InstallationJson.Read(path, InstallationJson.Default.PidsFile);
+    public static PidsFile? Read(string path) => InstallationJson.ReadFileOrNull(path, InstallationJson.Default.PidsFile);
 
     /// <summary>Writes the file with mode 0600.</summary>
-    public void Write(string path) => PrivateFile.Write(path, JsonSerializer.Serialize(this, InstallationJson.Default.PidsFile) + "\n");
+    public void Write(string path) => PrivateFile.WriteAtomically(path, JsonSerializer.Serialize(this, InstallationJson.Default.PidsFile) + "\n");
 
     // The generated deserializer assigns a default array when a file from an older release lacks the property.
-    private static ImmutableArray<int> Whole(ImmutableArray<int> read) => read.IsDefault ? [] : read;
+    private static ImmutableArray<int> EmptyIfDefault(ImmutableArray<int> values) => values.IsDefault ? [] : values;
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower, WriteIndented = true)]
@@ -97,12 +97,12 @@ public sealed record PidsFile
 [JsonSerializable(typeof(PidsFile))]
 internal sealed partial class InstallationJson : JsonSerializerContext
 {
-    internal static T? Read<T>(string path, System.Text.Json.Serialization.Metadata.JsonTypeInfo<T> type)
+    internal static T? ReadFileOrNull<T>(string path, System.Text.Json.Serialization.Metadata.JsonTypeInfo<T> typeInfo)
         where T : class
     {
         try
         {
-            return JsonSerializer.Deserialize(File.ReadAllText(path), type);
+            return JsonSerializer.Deserialize(File.ReadAllText(path), typeInfo);
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException or JsonException)
         {

@@ -8,7 +8,7 @@ public static class PrivateFile
     /// <summary>
     /// Writes a file with mode 0600 and replaces the existing one atomically, so readers see either the old or the new content.
     /// </summary>
-    public static void Write(string path, string content)
+    public static void WriteAtomically(string path, string content)
     {
         var folder = Path.GetDirectoryName(path)!;
         CreateFolder(folder);
@@ -20,7 +20,7 @@ public static class PrivateFile
 
     /// <summary>
     /// Creates a directory with mode 0700 if it does not exist. For a subdirectory of a data directory, call
-    /// <see cref="DataDirectory.Create"/> first.
+    /// <see cref="DataDirectory.EnsureCreated"/> first.
     /// </summary>
     public static void CreateFolder(string folder)
     {
@@ -30,12 +30,12 @@ public static class PrivateFile
     /// <summary>
     /// Reads a file, creating it first if it does not exist. If two processes race to create it, one wins and both return its content.
     /// </summary>
-    public static string ReadOrCreate(string path, Func<string> create)
+    public static string ReadOrCreate(string path, Func<string> createContent)
     {
         if (File.Exists(path)) return File.ReadAllText(path);
-        var made = path + "." + Path.GetRandomFileName();
-        Write(made, create());
-        NewName.TryGive(made, path);
+        var tempPath = path + "." + Path.GetRandomFileName();
+        WriteAtomically(tempPath, createContent());
+        AtomicFileMover.TryMoveWithoutOverwrite(tempPath, path);
         return File.ReadAllText(path);
     }
 }

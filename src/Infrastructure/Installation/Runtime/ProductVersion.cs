@@ -12,18 +12,18 @@ public static class ProductVersion
     private const string FileName = "version";
 
     /// <summary>The full version, including the commit hash if it is known.</summary>
-    public static string Text { get; } = Read(AppContext.BaseDirectory) ?? Compiled();
+    public static string FullVersion { get; } = ReadVersionFile(AppContext.BaseDirectory) ?? GetAssemblyVersion();
 
     /// <summary>The version without the commit hash.</summary>
-    public static string Number => Text.Split('+')[0];
+    public static string Number => FullVersion.Split('+')[0];
 
     /// <summary>Returns the version in a directory's version file, or null if there is none.</summary>
-    internal static string? Read(string folder)
+    internal static string? ReadVersionFile(string folder)
     {
         var file = Path.Combine(folder, FileName);
         return File.Exists(file) && File.ReadAllText(file).Trim() is { Length: > 0 } text ? text : null;
     }
 
-    private static string Compiled() =>
+    private static string GetAssemblyVersion() =>
         typeof(ProductVersion).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "0";
 }

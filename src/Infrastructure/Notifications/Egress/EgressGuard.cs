@@ -17,9 +17,9 @@ public sealed class EgressGuard(ImmutableArray<string> allowPrivate, Func<string
     private readonly Func<string, CancellationToken, Task<IPAddress[]>> _resolve = resolve ?? Dns.GetHostAddressesAsync;
 
     /// <summary>Connects to the target. Throws <see cref="EgressRefusedException"/> if any of its addresses is not allowed.</summary>
-    public async ValueTask<Stream> Connect(DnsEndPoint target, CancellationToken cancellationToken)
+    public async ValueTask<Stream> ConnectAsync(DnsEndPoint target, CancellationToken cancellationToken)
     {
-        var addresses = await Addresses(target, cancellationToken);
+        var addresses = await ResolveAllowedAddressesAsync(target, cancellationToken);
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
@@ -37,7 +37,7 @@ public sealed class EgressGuard(ImmutableArray<string> allowPrivate, Func<string
     /// Resolves the target's addresses. Throws if any address is not allowed, because mixing public and private addresses is a way to
     /// bypass the check.
     /// </summary>
-    public async Task<IPAddress[]> Addresses(DnsEndPoint target, CancellationToken cancellationToken)
+    public async Task<IPAddress[]> ResolveAllowedAddressesAsync(DnsEndPoint target, CancellationToken cancellationToken)
     {
         var host = target.Host.Trim('[', ']').TrimEnd('.');
         var addresses = IPAddress.TryParse(host, out var literal) ? [literal] : await _resolve(host, cancellationToken);
@@ -56,16 +56,17 @@ public sealed class EgressGuard(ImmutableArray<string> allowPrivate, Func<string
 
     private bool IsAllowed(string host, IPAddress address, int port)
     {
-        if (ReachableAddress.IsPublic(address)) return true;
-        var inner = ReachableAddress.Inner(address);
+        if (EgressAddressClassifier.IsPublic(address)) return true;
+        var unwrapped = EgressAddressClassifier.UnwrapEmbeddedIPv4(address);
         // Allowlist entries match literally: allowing `127.0.0.1` does not allow `::ffff:127.0.0.1`.
-        if (_allowed.Contains($"{Text(address)}:{port}"))
+        if (_allowed.Contains($"{FormatAddress(address)}:{port}"))
             return true;
-        return !ReachableAddress.IsMetadata(inner)
-            && address.Equals(inner)
+        return !EgressAddressClassifier.IsMetadataService(unwrapped)
+            && address.Equals(unwrapped)
             && _allowed.Contains($"{host.ToLowerInvariant()}:{port}")
             && !IPAddress.TryParse(host, out _);
     }
 
-    private static string Text(IPAddress address) => address.AddressFamily == AddressFamily.InterNetworkV6 ? $"[{address}]" : address.ToString();
+    private static string FormatAddress(IPAddress address) =>
+        address.AddressFamily == AddressFamily.InterNetworkV6 ? $"[{address}]" : address.ToString();
 }

@@ -6,7 +6,7 @@ namespace Cavra.Actors.Notifications.Kinds;
 /// <summary>
 /// Sends notifications to the Splunk HTTP Event Collector (<c>/services/collector/event</c>). The token comes from <c>token_env</c>.
 /// </summary>
-public sealed class SplunkKind : IConnectorKind
+public sealed class SplunkNotificationProvider : INotificationProvider
 {
     /// <inheritdoc/>
     public string Type => "splunk";
@@ -15,14 +15,14 @@ public sealed class SplunkKind : IConnectorKind
     public string TokenScheme => "Splunk";
 
     /// <inheritdoc/>
-    public ConnectorRequest Render(ConnectorSettings connector, Notice notice) => new(
-        NoticeJson.Write(json =>
+    public NotificationRequest BuildRequest(NotificationProviderSettings settings, NotificationContent notice) => new(
+        NotificationJsonWriter.SerializeObject(json =>
         {
-            if (notice.At is { } at) json.WriteNumber("time", at.ToUnixTimeMilliseconds() / 1000m);
+            if (notice.OccurredAt is { } occurredAt) json.WriteNumber("time", occurredAt.ToUnixTimeMilliseconds() / 1000m);
             json.WriteString("source", "cavra");
             json.WriteString("sourcetype", "cavra:event");
             json.WriteStartObject("event");
-            Siem.Members(json, notice);
+            SiemEventWriter.WriteEventFields(json, notice);
             json.WriteEndObject();
         }),
         []);
@@ -32,7 +32,7 @@ public sealed class SplunkKind : IConnectorKind
 /// Sends notifications to Microsoft Sentinel through the Logs Ingestion API. The URL identifies the data collection rule and stream. Entra
 /// tokens expire after about an hour, so Cavra requests them automatically (<c>token_url</c>, <c>client_id</c>, <c>client_secret_env</c>).
 /// </summary>
-public sealed class SentinelKind : IConnectorKind
+public sealed class SentinelNotificationProvider : INotificationProvider
 {
     /// <inheritdoc/>
     public string Type => "sentinel";
@@ -41,17 +41,17 @@ public sealed class SentinelKind : IConnectorKind
     public string? DefaultScope => "https://monitor.azure.com//.default";
 
     /// <inheritdoc/>
-    public ConnectorRequest Render(ConnectorSettings connector, Notice notice) => new(
-        NoticeJson.Whole(json =>
+    public NotificationRequest BuildRequest(NotificationProviderSettings settings, NotificationContent notice) => new(
+        NotificationJsonWriter.SerializeValue(json =>
         {
             json.WriteStartArray();
             json.WriteStartObject();
-            if (notice.At is { } at) json.WriteString("TimeGenerated", WireTime.Text(at));
+            if (notice.OccurredAt is { } occurredAt) json.WriteString("TimeGenerated", WireTimeFormatter.FormatTimestamp(occurredAt));
             json.WriteString("EventType", notice.EventType);
             json.WriteString("Severity", notice.Severity);
             json.WriteString("Title", notice.Headline);
             json.WriteStartObject("Event");
-            Siem.Members(json, notice);
+            SiemEventWriter.WriteEventFields(json, notice);
             json.WriteEndObject();
             json.WriteEndObject();
             json.WriteEndArray();
@@ -60,10 +60,10 @@ public sealed class SentinelKind : IConnectorKind
 }
 
 /// <summary>Sends notifications to the Datadog Events API. The key comes from <c>api_key_env</c>.</summary>
-public sealed class DatadogKind : IConnectorKind
+public sealed class DatadogNotificationProvider : INotificationProvider
 {
-    private const int MaxTitle = 100;
-    private const int MaxText = 4000;
+    private const int MaxTitleLength = 100;
+    private const int MaxTextLength = 4000;
 
     /// <inheritdoc/>
     public string Type => "datadog";
@@ -75,13 +75,13 @@ public sealed class DatadogKind : IConnectorKind
     public string ApiKeyHeader => "DD-API-KEY";
 
     /// <inheritdoc/>
-    public ConnectorRequest Render(ConnectorSettings connector, Notice notice) => new(
-        NoticeJson.Write(json =>
+    public NotificationRequest BuildRequest(NotificationProviderSettings settings, NotificationContent notice) => new(
+        NotificationJsonWriter.SerializeObject(json =>
         {
-            json.WriteString("title", Notice.Clean(notice.Headline, MaxTitle));
-            json.WriteString("text", notice.Lines() is var lines && lines.Length <= MaxText ? lines : lines[..MaxText]);
+            json.WriteString("title", NotificationContent.SanitizeText(notice.Headline, MaxTitleLength));
+            json.WriteString("text", notice.FormatPlainText() is var lines && lines.Length <= MaxTextLength ? lines : lines[..MaxTextLength]);
             json.WriteString("alert_type", notice.Severity switch { "critical" => "error", "warning" => "warning", _ => "info" });
-            json.WriteString("aggregation_key", Notice.Clean(notice.Id, MaxTitle));
+            json.WriteString("aggregation_key", NotificationContent.SanitizeText(notice.Id, MaxTitleLength));
             json.WriteStartArray("tags");
             json.WriteStringValue("source:cavra");
             json.WriteStringValue("event:" + notice.EventType);
@@ -91,9 +91,9 @@ public sealed class DatadogKind : IConnectorKind
 }
 
 /// <summary>Writes an event's fields unchanged for SIEM providers.</summary>
-internal static class Siem
+internal static class SiemEventWriter
 {
-    public static void Members(Utf8JsonWriter json, Notice notice)
+    public static void WriteEventFields(Utf8JsonWriter json, NotificationContent notice)
     {
         json.WriteString("delivery_id", notice.Id);
         foreach (var field in notice.Payload.EnumerateObject().Where(f => f.Name is not ("link" or "delivery_id"))) field.WriteTo(json);

@@ -7,22 +7,22 @@ namespace Cavra.Actors.Notifications.Kinds;
 /// in a <c>noformat</c> block. Jira Cloud uses the <c>Basic</c> header from <c>authorization_env</c>, and Jira Data Center uses the token
 /// from <c>token_env</c>.
 /// </summary>
-public sealed class JiraKind : IConnectorKind
+public sealed class JiraNotificationProvider : INotificationProvider
 {
-    private const int MaxSummary = 255;
+    private const int MaxSummaryLength = 255;
 
     /// <inheritdoc/>
     public string Type => "jira";
 
     /// <inheritdoc/>
-    public ConnectorRequest Render(ConnectorSettings connector, Notice notice) => new(
-        NoticeJson.Write(json =>
+    public NotificationRequest BuildRequest(NotificationProviderSettings settings, NotificationContent notice) => new(
+        NotificationJsonWriter.SerializeObject(json =>
         {
             json.WriteStartObject("fields");
-            json.Texts("project", ("key", connector.Project));
-            json.Texts("issuetype", ("name", connector.IssueType));
-            json.WriteString("summary", Notice.Clean(notice.Headline, MaxSummary));
-            json.WriteString("description", JiraMarkup.Literal(notice.Lines()));
+            json.WriteStringObject("project", ("key", settings.Project));
+            json.WriteStringObject("issuetype", ("name", settings.IssueType));
+            json.WriteString("summary", NotificationContent.SanitizeText(notice.Headline, MaxSummaryLength));
+            json.WriteString("description", JiraMarkupFormatter.WrapInNoFormatBlock(notice.FormatPlainText()));
             json.WriteStartArray("labels");
             json.WriteStringValue("cavra");
             json.WriteStringValue(notice.EventType);
@@ -36,29 +36,31 @@ public sealed class JiraKind : IConnectorKind
 /// Creates a ServiceNow incident (<c>/api/now/table/incident</c>). Its <c>correlation_id</c> is the session ID, or the notification ID if
 /// there is no session.
 /// </summary>
-public sealed class ServiceNowKind : IConnectorKind
+public sealed class ServiceNowNotificationProvider : INotificationProvider
 {
-    private const int MaxShort = 160;
-    private const int MaxCorrelation = 100;
+    private const int MaxShortDescriptionLength = 160;
+    private const int MaxCorrelationIdLength = 100;
 
     /// <inheritdoc/>
     public string Type => "servicenow";
 
     /// <inheritdoc/>
-    public ConnectorRequest Render(ConnectorSettings connector, Notice notice)
+    public NotificationRequest BuildRequest(NotificationProviderSettings settings, NotificationContent notice)
     {
         var urgency = notice.Severity switch { "critical" => "1", "warning" => "2", _ => "3" };
         return new(
-            NoticeJson.Write(json =>
+            NotificationJsonWriter.SerializeObject(json =>
             {
-                json.WriteString("short_description", Notice.Clean(notice.Headline, MaxShort));
-                json.WriteString("description", notice.Lines());
+                json.WriteString("short_description", NotificationContent.SanitizeText(notice.Headline, MaxShortDescriptionLength));
+                json.WriteString("description", notice.FormatPlainText());
                 json.WriteString("category", "software");
                 json.WriteString("urgency", urgency);
                 json.WriteString("impact", urgency);
                 json.WriteString(
                     "correlation_id",
-                    Notice.Clean(notice.Text("session_id") is { Length: > 0 } about ? about : notice.Id, MaxCorrelation)
+                    NotificationContent.SanitizeText(notice.GetFieldText("session_id") is { Length: > 0 } sessionId
+                        ? sessionId
+                        : notice.Id, MaxCorrelationIdLength)
                 );
                 json.WriteString("correlation_display", "Cavra Actors");
             }),

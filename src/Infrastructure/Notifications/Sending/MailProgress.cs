@@ -11,8 +11,8 @@ internal sealed record MailProgress(ImmutableArray<string> Left, ImmutableArray<
     public bool HasArrived { get; init; }
 
     /// <summary>Restores the progress of an earlier attempt, or starts with all recipients pending if there was none.</summary>
-    internal static MailProgress Of(MailSettings mail, string? earlier) =>
-        earlier is null ? new([.. mail.Recipients.Select(r => r.Address)], []) : JsonSerializer.Deserialize<MailProgress>(earlier)!;
+    internal static MailProgress RestoreOrCreate(MailSettings mail, string? progressJson) =>
+        progressJson is null ? new([.. mail.Recipients.Select(r => r.Address)], []) : JsonSerializer.Deserialize<MailProgress>(progressJson)!;
 
     internal string ToJson() => JsonSerializer.Serialize(this);
 }

@@ -15,12 +15,12 @@ namespace Cavra.Actors.Storage.Accounts;
 /// Stores service accounts, their token hashes and last-use times, the run starts counted against their budgets, and the tenant-wide stop
 /// for AI agents.
 /// </summary>
-internal sealed class AccountStore(DatabaseReads database)
+internal sealed class AccountStore(DatabaseExecutor database)
     : RegistryStore<ServiceAccount>(database, "account_registries", "accounts", "account"), IAccountStore
 {
-    private const string OfAccount = "FROM account_tokens t WHERE t.tenant_id = i.tenant_id AND t.account = i.name ORDER BY t.hash";
+    private const string FromAccountTokensSql = "FROM account_tokens t WHERE t.tenant_id = i.tenant_id AND t.account = i.name ORDER BY t.hash";
 
-    private const string SaveTokens = """
+    private const string SaveTokensSql = """
         , dropped AS (
             DELETE FROM account_tokens t USING saved s WHERE t.tenant_id = $1 AND t.account = s.name
                 AND NOT s.account->'tokens' @> jsonb_build_array(jsonb_build_object('id', t.token_id))
@@ -32,20 +32,20 @@ internal sealed class AccountStore(DatabaseReads database)
         )
         """;
 
-    private const string Stop = """
+    private const string StopAiAgentsSql = """
         INSERT INTO account_registries AS r (tenant_id, revision, agent_stop) VALUES ($1, 1, $2::jsonb)
         ON CONFLICT (tenant_id) DO UPDATE SET revision = r.revision + 1, agent_stop = excluded.agent_stop
         RETURNING 1
         """;
 
-    private const string Resume = """
+    private const string ResumeAiAgentsSql = """
         UPDATE account_registries SET revision = revision + 1, agent_stop = NULL WHERE tenant_id = $1 AND agent_stop IS NOT NULL RETURNING 1
         """;
 
     // Serializes run starts per account, so that concurrent starts cannot both take the last slot in the budget.
-    private const string LockAccount = "SELECT FROM accounts WHERE tenant_id = $1 AND name = $2 FOR NO KEY UPDATE";
+    private const string LockAccountSql = "SELECT FROM accounts WHERE tenant_id = $1 AND name = $2 FOR NO KEY UPDATE";
 
-    private const string InsertStart = """
+    private const string InsertStartSql = """
         WITH recent AS (
             SELECT at, hosts FROM account_starts WHERE tenant_id = $1 AND account = $2 AND at > $3
         ), used AS (
@@ -63,16 +63,16 @@ internal sealed class AccountStore(DatabaseReads database)
         """;
 
     /// <summary>How long a run start counts against an account's budget.</summary>
-    internal static readonly TimeSpan Day = TimeSpan.FromDays(1);
+    internal static readonly TimeSpan BudgetWindow = TimeSpan.FromDays(1);
 
     /// <inheritdoc/>
-    protected override string Columns { get; } = $"""
-        , ARRAY(SELECT t.token_id {OfAccount}), ARRAY(SELECT t.hash {OfAccount}), ARRAY(SELECT t.last_used_at {OfAccount}),
+    protected override string ExtraColumns { get; } = $"""
+        , ARRAY(SELECT t.token_id {FromAccountTokensSql}), ARRAY(SELECT t.hash {FromAccountTokensSql}), ARRAY(SELECT t.last_used_at {FromAccountTokensSql}),
         (SELECT count(*) FROM account_starts s WHERE s.tenant_id = i.tenant_id AND s.account = i.name AND s.at > now() - interval '1 day')::int
         """;
 
-    public Task<FrozenDictionary<TenantId, AgentStop>> AgentStops(CancellationToken cancellationToken) => Database.AsSystemAsync(
-        DatabaseReads.Sql("SELECT tenant_id, agent_stop::text FROM account_registries WHERE agent_stop IS NOT NULL"),
+    public Task<FrozenDictionary<TenantId, AgentStop>> GetAiAgentStopsAsync(CancellationToken cancellationToken) => Database.QueryAsSystemAsync(
+        DatabaseExecutor.CreateCommand("SELECT tenant_id, agent_stop::text FROM account_registries WHERE agent_stop IS NOT NULL"),
         async (rows, token) =>
         {
             var stops = new Dictionary<TenantId, AgentStop>();
@@ -82,52 +82,56 @@ internal sealed class AccountStore(DatabaseReads database)
         },
         cancellationToken);
 
-    public Task StopAgents(AgentStop? stop, AuditEntry audit) => stop is null
-        ? Write.SaveAsync(audit.Tenant.Value, Resume, [audit.Tenant.Value], [audit])
-        : Write.SaveAsync(audit.Tenant.Value, Stop, [audit.Tenant.Value, JsonSerializer.Serialize(stop, WireJson.Options)], [audit]);
+    public Task SetAiAgentStopAsync(AgentStop? suspension, AuditEntry audit) => suspension is null
+        ? Writer.TrySaveAsync(audit.Tenant.Value, ResumeAiAgentsSql, [audit.Tenant.Value], [audit])
+        : Writer.TrySaveAsync(
+            audit.Tenant.Value, StopAiAgentsSql, [audit.Tenant.Value, JsonSerializer.Serialize(suspension, WireJson.Options)], [audit]);
 
-    public override Task<bool> Save(RegistryChange<ServiceAccount> change)
+    public override Task<bool> SaveAsync(RegistryChange<ServiceAccount> change)
     {
         var tokens = change.Saved.SelectMany(a => a.Tokens.Select(t => (t.Hash, a.Name, t.Id))).ToList();
-        return Save(
-            change, SaveTokens, tokens.Select(t => t.Hash).ToArray(), tokens.Select(t => t.Name).ToArray(), tokens.Select(t => t.Id).ToArray());
+        return SaveWithExtraCtesAsync(
+            change, SaveTokensSql, tokens.Select(t => t.Hash).ToArray(), tokens.Select(t => t.Name).ToArray(), tokens.Select(t => t.Id).ToArray());
     }
 
-    public Task SaveUses(IReadOnlyDictionary<string, DateTimeOffset> uses, CancellationToken cancellationToken)
-        => Database.WriteAsync(cancellationToken, DatabaseReads.Sql(
+    public Task SaveTokenLastUsedTimesAsync(IReadOnlyDictionary<string, DateTimeOffset> lastUsedByHash, CancellationToken cancellationToken)
+        => Database.ExecuteBatchAsync(cancellationToken, DatabaseExecutor.CreateCommand(
             """
             UPDATE account_tokens t SET last_used_at = greatest(t.last_used_at, u.at)
             FROM unnest($1::text[], $2::timestamptz[]) AS u(hash, at) WHERE t.hash = u.hash
             """,
-            uses.Keys.ToArray(), uses.Values.Select(at => at.UtcDateTime).ToArray()));
+            lastUsedByHash.Keys.ToArray(), lastUsedByHash.Values.Select(at => at.UtcDateTime).ToArray()));
 
-    public Task<AccountStart> TakeStart(ServiceAccount account, ImmutableArray<string> hosts, DateTimeOffset now)
-        => Database.OnceAsync(
-            DatabaseReads.Sql(LockAccount, account.Tenant.Value, account.Name),
-            DatabaseReads.Sql(
-                InsertStart, account.Tenant.Value, account.Name, (now - Day).UtcDateTime, now.UtcDateTime, hosts.ToArray(), account.StartsPerDay,
+    public Task<StartReservationResult> ReserveSessionStartAsync(ServiceAccount account, ImmutableArray<string> hosts, DateTimeOffset now)
+        => Database.ExecuteOnceAsync(
+            DatabaseExecutor.CreateCommand(LockAccountSql, account.Tenant.Value, account.Name),
+            DatabaseExecutor.CreateCommand(
+                InsertStartSql, account.Tenant.Value, account.Name, (now - BudgetWindow).UtcDateTime, now.UtcDateTime, hosts.ToArray(),
+                account.StartsPerDay,
                 account.StartsPerHostPerDay),
             async (rows, token) =>
             {
                 await rows.ReadAsync(token);
-                return new AccountStart(rows.BigintOrNull(0), rows.TextOrNull(1), rows.InstantOrNull(2) + Day);
+                return new StartReservationResult(rows.GetInt64OrNull(0), rows.GetStringOrNull(1), rows.GetTimestampOrNull(2) + BudgetWindow);
             });
 
-    public Task ReturnStart(TenantId tenant, long start)
-        => Database.WriteAsync(
-            CancellationToken.None, DatabaseReads.Sql("DELETE FROM account_starts WHERE tenant_id = $1 AND id = $2", tenant.Value, start));
+    public Task ReleaseSessionStartAsync(TenantId tenant, long reservationId)
+        => Database.ExecuteBatchAsync(
+            CancellationToken.None,
+            DatabaseExecutor.CreateCommand("DELETE FROM account_starts WHERE tenant_id = $1 AND id = $2", tenant.Value, reservationId));
 
     /// <inheritdoc/>
-    protected override ServiceAccount Read(string json, NpgsqlDataReader row)
+    protected override ServiceAccount ReadItem(string json, NpgsqlDataReader row)
     {
-        var account = base.Read(json, row);
+        var account = base.ReadItem(json, row);
         var (ids, hashes, uses) = (row.GetFieldValue<string[]>(2), row.GetFieldValue<string[]>(3), row.GetFieldValue<DateTime?[]>(4));
         return account with
         {
             StartsInLastDay = row.GetInt32(5),
             Tokens =
             [
-                .. account.Tokens.Select(t => Array.IndexOf(ids, t.Id) is >= 0 and var n ? t with { Hash = hashes[n], LastUsedAt = uses[n] } : t),
+                .. account.Tokens.Select(
+                    t => Array.IndexOf(ids, t.Id) is >= 0 and var index ? t with { Hash = hashes[index], LastUsedAt = uses[index] } : t),
             ],
         };
     }

@@ -10,57 +10,57 @@ namespace Cavra.Actors.Storage.Connections;
 internal sealed class StorageConnections : IAsyncDisposable
 {
     private readonly string _appendConnectionString;
-    private readonly string _enterAppend;
+    private readonly string _appendSetupSql;
     private readonly int _commandTimeoutSeconds;
 
     /// <summary>Configures the data sources without opening a connection.</summary>
-    /// <param name="connectionString">
+    /// <param name="getConnectionString">
     /// Returns the connection string for a role, and whether the connection must switch to that role after login.
     /// </param>
     internal StorageConnections(
-        Func<string, (string ConnectionString, bool MustSetRole)> connectionString,
+        Func<string, (string ConnectionString, bool MustSetRole)> getConnectionString,
         StorageOptions options,
         DatabaseLayout? layout = null
     )
     {
-        layout ??= DatabaseLayout.Usual;
+        layout ??= DatabaseLayout.Default;
         Options = options;
         _commandTimeoutSeconds = Math.Clamp((int)options.CommandTimeout.TotalSeconds, 1, 60);
-        var (append, mustSetRole) = connectionString(layout.Writer);
-        _enterAppend = layout.Enter(mustSetRole ? layout.Writer : null);
-        _appendConnectionString = Shape(append, pool: 0).ConnectionString;
+        var (append, mustSetRole) = getConnectionString(layout.WriterRole);
+        _appendSetupSql = layout.BuildConnectionSetupSql(mustSetRole ? layout.WriterRole : null);
+        _appendConnectionString = ConfigureConnectionString(append, poolSize: 0).ConnectionString;
         WriterConnectionString = mustSetRole
-            ? new NpgsqlConnectionStringBuilder(append) { Options = "-c role=" + layout.Writer }.ConnectionString
+            ? new NpgsqlConnectionStringBuilder(append) { Options = "-c role=" + layout.WriterRole }.ConnectionString
             : append;
-        Store = Build(connectionString(layout.Writer), layout, layout.Writer, options.StoreConnections);
-        Reads = Build(connectionString(layout.Reader), layout, layout.Reader, options.ReadConnections);
+        SystemDataSource = BuildDataSource(getConnectionString(layout.WriterRole), layout, layout.WriterRole, options.StoreConnections);
+        TenantDataSource = BuildDataSource(getConnectionString(layout.ReaderRole), layout, layout.ReaderRole, options.ReadConnections);
     }
 
     internal StorageOptions Options { get; }
 
-    internal WriteHealth Writes { get; } = new();
+    internal WriteHealthMonitor WriteMonitor { get; } = new();
 
     /// <summary>Identifies the database in error messages.</summary>
-    internal string Place => DatabasePlace.Of(_appendConnectionString);
+    internal string Location => DatabaseLocationFormatter.FormatLocation(_appendConnectionString);
 
     /// <summary>A connection string that assumes the writer role at login, for components that open their own connections.</summary>
     internal string WriterConnectionString { get; }
 
     /// <summary>The data source for all writes except journal appends, and for cross-tenant reads by grains.</summary>
-    internal NpgsqlDataSource Store { get; }
+    internal NpgsqlDataSource SystemDataSource { get; }
 
     /// <summary>The data source for single-tenant reads. Row-level security applies.</summary>
-    internal NpgsqlDataSource Reads { get; }
+    internal NpgsqlDataSource TenantDataSource { get; }
 
     /// <summary>Opens a dedicated connection for one append loop. Its statements are planned once and avoid sequential scans.</summary>
-    internal async Task<NpgsqlConnection> OpenAppendAsync(CancellationToken cancellationToken)
+    internal async Task<NpgsqlConnection> OpenAppendConnectionAsync(CancellationToken cancellationToken)
     {
         var connection = new NpgsqlConnection(_appendConnectionString);
         try
         {
             await connection.OpenAsync(cancellationToken);
             await using var command = new NpgsqlCommand($"""
-                {_enterAppend}
+                {_appendSetupSql}
                 SET plan_cache_mode = force_generic_plan;
                 SET enable_seqscan = off;
                 SET enable_mergejoin = off;
@@ -80,25 +80,26 @@ internal sealed class StorageConnections : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Store.DisposeAsync();
-        await Reads.DisposeAsync();
+        await SystemDataSource.DisposeAsync();
+        await TenantDataSource.DisposeAsync();
     }
 
-    private NpgsqlDataSource Build((string ConnectionString, bool MustSetRole) source, DatabaseLayout layout, string role, int connections)
+    private NpgsqlDataSource BuildDataSource((string ConnectionString, bool MustSetRole) source, DatabaseLayout layout, string role, int poolSize)
     {
         var builder = new NpgsqlDataSourceBuilder
         {
-            ConnectionStringBuilder = { ConnectionString = Shape(source.ConnectionString, connections).ConnectionString },
+            ConnectionStringBuilder = { ConnectionString = ConfigureConnectionString(source.ConnectionString, poolSize).ConnectionString },
         };
-        if (layout.Enter(source.MustSetRole ? role : null) is { Length: > 0 } enter)
-            builder.UsePhysicalConnectionInitializer(connection => Execute(connection, enter), connection => ExecuteAsync(connection, enter));
+        if (layout.BuildConnectionSetupSql(source.MustSetRole ? role : null) is { Length: > 0 } setupSql)
+            builder.UsePhysicalConnectionInitializer(
+                connection => ExecuteSql(connection, setupSql), connection => ExecuteSqlAsync(connection, setupSql));
         return builder.Build();
     }
 
-    private NpgsqlConnectionStringBuilder Shape(string connectionString, int pool) => new(connectionString)
+    private NpgsqlConnectionStringBuilder ConfigureConnectionString(string connectionString, int poolSize) => new(connectionString)
     {
-        Pooling = pool > 0,
-        MaxPoolSize = Math.Max(1, pool),
+        Pooling = poolSize > 0,
+        MaxPoolSize = Math.Max(1, poolSize),
         // These connections keep no state beyond a transaction, and the default reset would drop the role.
         NoResetOnClose = true,
         MaxAutoPrepare = 64,
@@ -108,17 +109,17 @@ internal sealed class StorageConnections : IAsyncDisposable
         CancellationTimeout = 500,
         TcpKeepAlive = true,
         IncludeErrorDetail = false,
-        ApplicationName = FormatLevelStore.ConnectionName(Options.Host),
+        ApplicationName = FormatLevelStore.FormatApplicationName(Options.ServerName),
     };
 
 #pragma warning disable CA2100 // Quoted names.
-    private static void Execute(NpgsqlConnection connection, string sql)
+    private static void ExecuteSql(NpgsqlConnection connection, string sql)
     {
         using var command = new NpgsqlCommand(sql, connection);
         command.ExecuteNonQuery();
     }
 
-    private static async Task ExecuteAsync(NpgsqlConnection connection, string sql)
+    private static async Task ExecuteSqlAsync(NpgsqlConnection connection, string sql)
     {
         await using var command = new NpgsqlCommand(sql, connection);
         await command.ExecuteNonQueryAsync();

@@ -9,16 +9,16 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Credentials;
 
 /// <summary>Stores credential leases in PostgreSQL.</summary>
-internal sealed class CredentialLedger(DatabaseReads database) : ICredentialLedger
+internal sealed class CredentialLedger(DatabaseExecutor database) : ICredentialLedger
 {
-    private const int LeftLimit = 100;
-    private static readonly DateTime Newest = DateTime.SpecifyKind(DateTime.MaxValue, DateTimeKind.Utc);
+    private const int MaxAbandonedLeases = 100;
+    private static readonly DateTime MaxTimestamp = DateTime.SpecifyKind(DateTime.MaxValue, DateTimeKind.Utc);
     private const string Columns = """
         lease_id, tenant_id, credential_id, credential_version, source, session_id, step_number, attempt, is_rollback, assignment_id, worker_id, state, detail, ttl_s,
         granted_at, leased_at, expires_at, renewals, renewed_at, ended_at, ended_by, vault_cluster, vault_lease_id, vault_accessor, vault_request_id
         """;
 
-    private const string Insert = """
+    private const string InsertSql = """
         INSERT INTO credential_leases (lease_id, tenant_id, credential_id, credential_version, source, session_id, step_number, attempt, is_rollback, assignment_id, worker_id,
             state, ttl_s, granted_at, leased_at, expires_at)
         VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15::timestamptz, $16)
@@ -26,7 +26,7 @@ internal sealed class CredentialLedger(DatabaseReads database) : ICredentialLedg
 
     // Only the owning worker can update a lease, only while it is open, and never to an earlier state. With 'fetching', older workers send
     // the login's request ID, which is ignored.
-    private const string Change = $"""
+    private const string UpdateLeaseSql = $"""
         UPDATE credential_leases SET
             state = CASE $3 WHEN 'fetching' THEN state WHEN 'renewed' THEN state WHEN 'unproven' THEN state ELSE $3 END,
             detail = coalesce($5::text, detail),
@@ -45,46 +45,46 @@ internal sealed class CredentialLedger(DatabaseReads database) : ICredentialLedg
         RETURNING {Columns}
         """;
 
-    private const string Close = $"""
+    private const string CloseLeaseSql = $"""
         UPDATE credential_leases SET state = $2, ended_by = $3, detail = coalesce($4::text, detail), ended_at = $5
         WHERE lease_id = $1 AND state IN ('granted', 'leased') RETURNING {Columns}
         """;
 
-    private const string SelectLeft = $"""
+    private const string SelectAbandonedSql = $"""
         SELECT {Columns} FROM credential_leases l WHERE state IN ('granted', 'leased') AND (
             (expires_at < $2 AND (vault_accessor IS NULL OR coalesce(renewed_at, leased_at, granted_at) < $2 - interval '5 minutes')) OR EXISTS (
             SELECT FROM agent_worker_assignments a WHERE a.assignment_id = l.assignment_id AND a.status IN ('released', 'failed') AND a.released_at < $1))
         ORDER BY expires_at LIMIT $3
         """;
 
-    private const string SelectPage = $"""
+    private const string SelectPageSql = $"""
         SELECT {Columns} FROM credential_leases
         WHERE tenant_id = $1 AND ($2::bigint IS NULL OR session_id = $2) AND (NOT $3 OR state IN ('granted', 'leased', 'expired', 'revocation_asked')) AND granted_at <= $4
         ORDER BY granted_at DESC, lease_id DESC OFFSET $5 LIMIT $6
         """;
 
-    public async Task<bool> Grant(IReadOnlyList<CredentialLease> leases)
+    public async Task<bool> TryGrantLeasesAsync(IReadOnlyList<CredentialLease> leases)
     {
         try
         {
-            await database.WriteAsync(
+            await database.ExecuteBatchAsync(
                 CancellationToken.None,
                 [
                     .. leases.Select(l =>
-                        DatabaseReads.Sql(
-                            Insert,
+                        DatabaseExecutor.CreateCommand(
+                            InsertSql,
                             l.LeaseId,
                             l.Tenant.Value,
                             l.CredentialId,
                             l.CredentialVersion,
-                            WireNames<CredentialSource>.Name(l.Source),
+                            WireNames<CredentialSource>.GetName(l.Source),
                             l.SessionId.Value,
                             l.StepNumber,
                             l.Attempt,
                             l.IsRollback,
                             l.AssignmentId.Value,
                             l.WorkerId.Value,
-                            WireNames<LeaseState>.Name(l.State),
+                            WireNames<LeaseState>.GetName(l.State),
                             l.TtlS,
                             l.GrantedAt.UtcDateTime,
                             l.LeasedAt?.UtcDateTime,
@@ -102,48 +102,54 @@ internal sealed class CredentialLedger(DatabaseReads database) : ICredentialLedg
         }
     }
 
-    public Task<CredentialLease?> Note(WorkerId worker, LeaseNote note, DateTimeOffset now) => One(DatabaseReads.Sql(
-        Change, note.LeaseId, worker.Value, WireNames<LeaseChange>.Name(note.News), now.UtcDateTime, note.Detail, note.TtlS,
-        note.VaultCluster, note.VaultLeaseId, note.VaultAccessor, note.VaultRequestId));
+    public Task<CredentialLease?> ApplyLeaseUpdateAsync(WorkerId worker, LeaseNote update, DateTimeOffset now) =>
+        UpdateLeaseOnceAsync(DatabaseExecutor.CreateCommand(
+        UpdateLeaseSql, update.LeaseId, worker.Value, WireNames<LeaseChange>.GetName(update.News), now.UtcDateTime, update.Detail, update.TtlS,
+        update.VaultCluster, update.VaultLeaseId, update.VaultAccessor, update.VaultRequestId));
 
-    public Task<CredentialLease?> End(string leaseId, LeaseState state, string by, string? detail, DateTimeOffset now)
-        => One(DatabaseReads.Sql(Close, leaseId, WireNames<LeaseState>.Name(state), by, detail, now.UtcDateTime));
+    public Task<CredentialLease?> EndLeaseAsync(string leaseId, LeaseState state, string endedBy, string? detail, DateTimeOffset now)
+        => UpdateLeaseOnceAsync(
+            DatabaseExecutor.CreateCommand(CloseLeaseSql, leaseId, WireNames<LeaseState>.GetName(state), endedBy, detail, now.UtcDateTime));
 
-    public Task<IReadOnlyList<CredentialLease>> Left(DateTimeOffset since, DateTimeOffset now, CancellationToken cancellationToken)
-        => database.AsSystemAsync(
-            DatabaseReads.Sql(SelectLeft, since.UtcDateTime, now.UtcDateTime, LeftLimit), DatabaseReads.ListOf(Read), cancellationToken);
+    public Task<IReadOnlyList<CredentialLease>> FindAbandonedLeasesAsync(
+        DateTimeOffset since, DateTimeOffset now, CancellationToken cancellationToken)
+        => database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand(SelectAbandonedSql, since.UtcDateTime, now.UtcDateTime, MaxAbandonedLeases),
+            DatabaseExecutor.CreateListReader(ReadLease), cancellationToken);
 
-    public async Task<Page<CredentialLease>> List(TenantId tenant, LeaseFilter filter, int limit, string? cursor, CancellationToken cancellationToken)
+    public async Task<Page<CredentialLease>> ListLeasesAsync(
+        TenantId tenant, LeaseFilter filter, int limit, string? cursor, CancellationToken cancellationToken)
     {
         // New rows are added only at the front, so offsets stay stable when counted from the newest row of the first page.
-        var (before, skip) = ReadCursor(cursor);
-        var command = DatabaseReads.Sql(SelectPage, tenant.Value, filter.Session?.Value, filter.Gaps, before, skip, limit + 1);
-        var rows = await database.AsTenantAsync(tenant, command, DatabaseReads.ListOf(Read), cancellationToken);
-        var next =
+        var (before, skip) = ParseCursor(cursor);
+        var command = DatabaseExecutor.CreateCommand(SelectPageSql, tenant.Value, filter.Session?.Value, filter.GapsOnly, before, skip, limit + 1);
+        var rows = await database.QueryAsTenantAsync(tenant, command, DatabaseExecutor.CreateListReader(ReadLease), cancellationToken);
+        var nextCursor =
             rows.Count > limit
-                ? string.Create(CultureInfo.InvariantCulture, $"{(before == Newest ? rows[0].GrantedAt.UtcDateTime : before).Ticks}.{skip + limit}")
+                ? string.Create(
+                    CultureInfo.InvariantCulture, $"{(before == MaxTimestamp ? rows[0].GrantedAt.UtcDateTime : before).Ticks}.{skip + limit}")
                 : null;
-        return new([.. rows.Take(limit)], next);
+        return new([.. rows.Take(limit)], nextCursor);
     }
 
-    private static (DateTime Before, int Skip) ReadCursor(string? cursor)
+    private static (DateTime Before, int Skip) ParseCursor(string? cursor)
     {
         if (cursor is null)
-            return (Newest, 0);
+            return (MaxTimestamp, 0);
         return
             cursor.Split('.') is [var ticks, var skip]
-            && long.TryParse(ticks, NumberStyles.None, CultureInfo.InvariantCulture, out var at)
-            && at <= DateTime.MaxValue.Ticks
+            && long.TryParse(ticks, NumberStyles.None, CultureInfo.InvariantCulture, out var parsedTicks)
+            && parsedTicks <= DateTime.MaxValue.Ticks
             && int.TryParse(skip, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
-            ? (new DateTime(at, DateTimeKind.Utc), count)
+            ? (new DateTime(parsedTicks, DateTimeKind.Utc), count)
             : throw new BadCursorException();
     }
 
     // Never retried: applying the same update twice would count a renewal twice.
-    private async Task<CredentialLease?> One(NpgsqlBatchCommand command) =>
-        (await database.OnceAsync(command, DatabaseReads.ListOf(Read))).SingleOrDefault();
+    private async Task<CredentialLease?> UpdateLeaseOnceAsync(NpgsqlBatchCommand command) =>
+        (await database.ExecuteOnceAsync(command, DatabaseExecutor.CreateListReader(ReadLease))).SingleOrDefault();
 
-    private static CredentialLease Read(NpgsqlDataReader reader) => new()
+    private static CredentialLease ReadLease(NpgsqlDataReader reader) => new()
     {
         LeaseId = reader.GetString(0),
         Tenant = new(reader.GetString(1)),
@@ -157,18 +163,18 @@ internal sealed class CredentialLedger(DatabaseReads database) : ICredentialLedg
         AssignmentId = new(reader.GetString(9)),
         WorkerId = new(reader.GetString(10)),
         State = WireNames<LeaseState>.Parse(reader.GetString(11)),
-        Detail = reader.TextOrNull(12),
+        Detail = reader.GetStringOrNull(12),
         TtlS = reader.GetInt32(13),
         GrantedAt = new(reader.GetDateTime(14)),
-        LeasedAt = reader.InstantOrNull(15),
+        LeasedAt = reader.GetTimestampOrNull(15),
         ExpiresAt = new(reader.GetDateTime(16)),
         Renewals = reader.GetInt32(17),
-        RenewedAt = reader.InstantOrNull(18),
-        EndedAt = reader.InstantOrNull(19),
-        EndedBy = reader.TextOrNull(20),
-        VaultCluster = reader.TextOrNull(21),
-        VaultLeaseId = reader.TextOrNull(22),
-        VaultAccessor = reader.TextOrNull(23),
-        VaultRequestId = reader.TextOrNull(24),
+        RenewedAt = reader.GetTimestampOrNull(18),
+        EndedAt = reader.GetTimestampOrNull(19),
+        EndedBy = reader.GetStringOrNull(20),
+        VaultCluster = reader.GetStringOrNull(21),
+        VaultLeaseId = reader.GetStringOrNull(22),
+        VaultAccessor = reader.GetStringOrNull(23),
+        VaultRequestId = reader.GetStringOrNull(24),
     };
 }

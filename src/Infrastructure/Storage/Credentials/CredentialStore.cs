@@ -12,40 +12,41 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Credentials;
 
 /// <summary>Stores credential metadata in PostgreSQL.</summary>
-internal sealed class CredentialStore(DatabaseReads database) : ICredentialStore
+internal sealed class CredentialStore(DatabaseExecutor database) : ICredentialStore
 {
     private const string Columns =
         "tenant_id, credential_id, scope, capability, source, vault_mount, vault_path, vault_field, version, updated_at, updated_by";
 
     // Servers of earlier releases use only this table, which holds one environment per credential ID.
-    private const string First = "credentials";
-    private const string Further = "further_credentials";
+    private const string PrimaryTable = "credentials";
+    private const string OverflowTable = "further_credentials";
 
     // An older server may have moved a primary row to an environment that also has a row in the overflow table. The newest version wins.
-    private const string Select = $"""
+    private const string SelectSql = $"""
         SELECT DISTINCT ON (tenant_id, credential_id, scope) {Columns}
-        FROM (SELECT {Columns} FROM {First} UNION ALL SELECT {Columns} FROM {Further}) c
+        FROM (SELECT {Columns} FROM {PrimaryTable} UNION ALL SELECT {Columns} FROM {OverflowTable}) c
         """;
 
-    private const string One = "tenant_id = $1 AND credential_id = $2 AND scope = $3";
-    private const string Order = "ORDER BY tenant_id, credential_id, scope, version DESC";
+    private const string KeyPredicateSql = "tenant_id = $1 AND credential_id = $2 AND scope = $3";
+    private const string OrderBySql = "ORDER BY tenant_id, credential_id, scope, version DESC";
 
-    private static readonly string SelectRevisions = $"""
-        SELECT tenant_id, {DatabaseReads.RevisionOf("credential_id || ' ' || scope || ' ' || version")}
-        FROM (SELECT {Columns} FROM {First} UNION ALL SELECT {Columns} FROM {Further}) c GROUP BY tenant_id
+    private static readonly string SelectRevisionsSql = $"""
+        SELECT tenant_id, {DatabaseExecutor.BuildRevisionSql("credential_id || ' ' || scope || ' ' || version")}
+        FROM (SELECT {Columns} FROM {PrimaryTable} UNION ALL SELECT {Columns} FROM {OverflowTable}) c GROUP BY tenant_id
         """;
 
-    private readonly FencedWrite _write = new(database);
+    private readonly FencedWriter _write = new(database);
 
-    public Task<IReadOnlyDictionary<TenantId, long>> Revisions(CancellationToken cancellationToken) =>
-        database.RevisionsAsync(SelectRevisions, cancellationToken);
+    public Task<IReadOnlyDictionary<TenantId, long>> GetRevisionsAsync(CancellationToken cancellationToken) =>
+        database.QueryRevisionsAsync(SelectRevisionsSql, cancellationToken);
 
-    public async Task<Registry<ImmutableArray<Credential>>> Load(TenantId tenant, CancellationToken cancellationToken)
+    public async Task<Registry<ImmutableArray<Credential>>> LoadRegistryAsync(TenantId tenant, CancellationToken cancellationToken)
     {
-        var rows = await database.AsSystemAsync(
-            DatabaseReads.Sql(
-                $"SELECT c.*, r.revision FROM ({Select} WHERE tenant_id = $1 {Order}) c JOIN ({SelectRevisions}) r USING (tenant_id)", tenant.Value),
-            DatabaseReads.ListOf(row => (Credential: ReadOne(row), Revision: row.GetInt64(11))),
+        var rows = await database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand(
+                $"SELECT c.*, r.revision FROM ({SelectSql} WHERE tenant_id = $1 {OrderBySql}) c JOIN ({SelectRevisionsSql}) r USING (tenant_id)",
+                tenant.Value),
+            DatabaseExecutor.CreateListReader(row => (Credential: ReadCredential(row), Revision: row.GetInt64(11))),
             cancellationToken);
         var byId = rows.Select(r => r.Credential).GroupBy(c => c.CredentialId, StringComparer.Ordinal);
         return new(
@@ -53,35 +54,40 @@ internal sealed class CredentialStore(DatabaseReads database) : ICredentialStore
             byId.ToFrozenDictionary(g => g.Key, g => g.ToImmutableArray(), StringComparer.Ordinal));
     }
 
-    public Task<IReadOnlyList<Credential>> All(CancellationToken cancellationToken) =>
-        database.AsSystemAsync(DatabaseReads.Sql($"{Select} {Order}"), DatabaseReads.ListOf(ReadOne), cancellationToken);
+    public Task<IReadOnlyList<Credential>> ListForAllTenantsAsync(CancellationToken cancellationToken) =>
+        database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand($"{SelectSql} {OrderBySql}"), DatabaseExecutor.CreateListReader(ReadCredential), cancellationToken);
 
-    public Task<IReadOnlyList<Credential>> Find(TenantId tenant, string id, CancellationToken cancellationToken) => database.AsSystemAsync(
-        DatabaseReads.Sql($"{Select} WHERE tenant_id = $1 AND credential_id = $2 {Order}", tenant.Value, id), DatabaseReads.ListOf(ReadOne),
+    public Task<IReadOnlyList<Credential>> FindByIdAsync(TenantId tenant, string id, CancellationToken cancellationToken) =>
+        database.QueryAsSystemAsync(
+        DatabaseExecutor.CreateCommand($"{SelectSql} WHERE tenant_id = $1 AND credential_id = $2 {OrderBySql}", tenant.Value, id),
+        DatabaseExecutor.CreateListReader(ReadCredential),
         cancellationToken);
 
-    public async Task<bool> Save(Credential credential, long replaces, AuditEntry audit)
+    public async Task<bool> TrySaveAsync(Credential credential, long expectedVersion, AuditEntry audit)
     {
         List<object?> row =
         [
-            credential.Tenant.Value, credential.CredentialId, WireNames<TargetEnvironment>.Name(credential.Scope), credential.Capability,
-            WireNames<CredentialSource>.Name(credential.Source), credential.VaultMount, credential.VaultPath, credential.VaultField,
+            credential.Tenant.Value, credential.CredentialId, WireNames<TargetEnvironment>.GetName(credential.Scope), credential.Capability,
+            WireNames<CredentialSource>.GetName(credential.Source), credential.VaultMount, credential.VaultPath, credential.VaultField,
             credential.Version, credential.UpdatedAt.UtcDateTime, credential.UpdatedBy,
         ];
-        if (replaces > 0) row.Add(replaces);
-        return await Write(replaces > 0 ? Update(First) : Insert(First), row, audit)
-            || await Write(replaces > 0 ? Update(Further) : Insert(Further), row, audit);
+        if (expectedVersion > 0) row.Add(expectedVersion);
+        return await TryWriteWithAuditAsync(expectedVersion > 0 ? BuildUpdateSql(PrimaryTable) : BuildInsertSql(PrimaryTable), row, audit)
+            || await TryWriteWithAuditAsync(expectedVersion > 0 ? BuildUpdateSql(OverflowTable) : BuildInsertSql(OverflowTable), row, audit);
     }
 
-    public async Task<bool> Remove(Credential credential, AuditEntry audit)
+    public async Task<bool> TryRemoveAsync(Credential credential, AuditEntry audit)
     {
-        object?[] row = [credential.Tenant.Value, credential.CredentialId, WireNames<TargetEnvironment>.Name(credential.Scope), credential.Version];
-        foreach (var table in new[] { First, Further })
+        object?[] row = [credential.Tenant.Value, credential.CredentialId, WireNames<TargetEnvironment>.GetName(credential.Scope),
+            credential.Version];
+        foreach (var table in new[] { PrimaryTable, OverflowTable })
         {
-            if (!await Write($"DELETE FROM {table} WHERE {One} AND version = $4 RETURNING 1", row, audit)) continue;
+            if (!await TryWriteWithAuditAsync($"DELETE FROM {table} WHERE {KeyPredicateSql} AND version = $4 RETURNING 1", row, audit)) continue;
             // Also delete any older version in the other table, which would otherwise become visible again.
-            var other = table == First ? Further : First;
-            await database.WriteAsync(CancellationToken.None, DatabaseReads.Sql($"DELETE FROM {other} WHERE {One} AND version < $4", row));
+            var otherTable = table == PrimaryTable ? OverflowTable : PrimaryTable;
+            await database.ExecuteBatchAsync(
+                CancellationToken.None, DatabaseExecutor.CreateCommand($"DELETE FROM {otherTable} WHERE {KeyPredicateSql} AND version < $4", row));
             return true;
         }
 
@@ -89,31 +95,31 @@ internal sealed class CredentialStore(DatabaseReads database) : ICredentialStore
     }
 
     // The primary table holds only one environment per credential ID.
-    private static string Insert(string table) => $"""
+    private static string BuildInsertSql(string table) => $"""
         INSERT INTO {table} ({Columns}) SELECT $1, $2, $3, $4::text, $5, $6::text, $7::text, $8::text, $9, $10, $11
-        WHERE NOT EXISTS (SELECT FROM {First} WHERE {One})
+        WHERE NOT EXISTS (SELECT FROM {PrimaryTable} WHERE {KeyPredicateSql})
         ON CONFLICT DO NOTHING RETURNING 1
         """;
 
-    private static string Update(string table) => $"""
+    private static string BuildUpdateSql(string table) => $"""
         UPDATE {table} SET capability = $4::text, source = $5, vault_mount = $6::text, vault_path = $7::text, vault_field = $8::text, version = $9,
             updated_at = $10, updated_by = $11
-        WHERE {One} AND version <= $12 RETURNING 1
+        WHERE {KeyPredicateSql} AND version <= $12 RETURNING 1
         """;
 
-    private Task<bool> Write(string fence, IReadOnlyList<object?> parameters, AuditEntry audit) =>
-        _write.SaveAsync(audit.Tenant.Value, fence, parameters, [audit]);
+    private Task<bool> TryWriteWithAuditAsync(string fenceSql, IReadOnlyList<object?> parameters, AuditEntry audit) =>
+        _write.TrySaveAsync(audit.Tenant.Value, fenceSql, parameters, [audit]);
 
-    private static Credential ReadOne(NpgsqlDataReader reader) => new()
+    private static Credential ReadCredential(NpgsqlDataReader reader) => new()
     {
         Tenant = new(reader.GetString(0)),
         CredentialId = reader.GetString(1),
         Scope = WireNames<TargetEnvironment>.Parse(reader.GetString(2)),
-        Capability = reader.TextOrNull(3),
+        Capability = reader.GetStringOrNull(3),
         Source = WireNames<CredentialSource>.Parse(reader.GetString(4)),
-        VaultMount = reader.TextOrNull(5),
-        VaultPath = reader.TextOrNull(6),
-        VaultField = reader.TextOrNull(7),
+        VaultMount = reader.GetStringOrNull(5),
+        VaultPath = reader.GetStringOrNull(6),
+        VaultField = reader.GetStringOrNull(7),
         Version = reader.GetInt64(8),
         UpdatedAt = new(reader.GetDateTime(9)),
         UpdatedBy = reader.GetString(10),

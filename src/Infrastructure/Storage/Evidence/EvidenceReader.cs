@@ -10,21 +10,21 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Storage.Evidence;
 
 /// <summary>Reads the session data and step output from which evidence is built.</summary>
-internal sealed class EvidenceReader(DatabaseReads reads) : IEvidenceReader
+internal sealed class EvidenceReader(DatabaseExecutor database) : IEvidenceReader
 {
-    private const int PieceBytes = 4 << 20;
+    private const int OutputChunkBytes = 4 << 20;
 
-    private const string HeadStatement = """
+    private const string SelectHeadSql = """
         SELECT s.environment, s.sandbox_profile, s.last_event_seq, s.live, s.head_hash, s.plan_digest, p.plan
         FROM execution_sessions s JOIN session_plans p USING (tenant_id, plan_digest) WHERE s.session_id = $1 AND s.tenant_id = $2
         """;
 
-    private readonly StepOutputs _outputs = new(reads);
+    private readonly StoredStepOutputReader _outputs = new(database);
 
-    public Task<EvidenceHead?> Head(TenantId tenant, SessionId session, CancellationToken cancellationToken) =>
-        reads.AsTenantAsync(
+    public Task<EvidenceHead?> GetEvidenceHeadAsync(TenantId tenant, SessionId session, CancellationToken cancellationToken) =>
+        database.QueryAsTenantAsync(
             tenant,
-            DatabaseReads.Sql(HeadStatement, session.Value, tenant.Value),
+            DatabaseExecutor.CreateCommand(SelectHeadSql, session.Value, tenant.Value),
             async (reader, token) =>
                 await reader.ReadAsync(token)
                     ? new EvidenceHead
@@ -45,12 +45,12 @@ internal sealed class EvidenceReader(DatabaseReads reads) : IEvidenceReader
             cancellationToken
         );
 
-    public async IAsyncEnumerable<ReadOnlyMemory<byte>> Output(
-        TenantId tenant, SessionId session, int step, string stream, long upTo, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> StreamStepOutputAsync(
+        TenantId tenant, SessionId session, int step, string stream, long lastEventId, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         for (var offset = 0L; ;)
         {
-            var slice = await _outputs.SliceAsync(tenant, session, step, stream, offset, PieceBytes, cancellationToken, upTo);
+            var slice = await _outputs.ReadOutputSliceAsync(tenant, session, step, stream, offset, OutputChunkBytes, cancellationToken, lastEventId);
             if (slice.Bytes.Length == 0) yield break;
             yield return slice.Bytes;
             offset += slice.Bytes.Length;

@@ -10,73 +10,76 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Hooks;
 
 /// <summary>
-/// Stores webhooks as versioned JSON documents, along with their secrets. <see cref="HookDeliveries"/> stores deliveries and the runs that
+/// Stores webhooks as versioned JSON documents, along with their secrets. <see cref="HookDeliveryStore"/> stores deliveries and the runs that
 /// alerts started.
 /// </summary>
-internal sealed class HookStore(DatabaseReads database) : RegistryStore<StoredHook>(database, Revision, "hooks", "hook"), IHookStore
+internal sealed class HookStore(DatabaseExecutor database) : RegistryStore<StoredHook>(database, RevisionsSql, "hooks", "hook"), IHookStore
 {
-    private const string Insert = """
+    private const string InsertSql = """
         INSERT INTO hooks (tenant_id, name, hook_id, version, hook, secret) VALUES ($1, $2, $3, $4, $5::jsonb, $6)
         ON CONFLICT DO NOTHING RETURNING 1
         """;
 
-    private const string Update = """
+    private const string UpdateSql = """
         UPDATE hooks SET version = $4, hook = $5::jsonb, secret = $6
         WHERE tenant_id = $1 AND name = $2 AND hook_id = $3 AND version = $4 - 1 RETURNING 1
         """;
 
-    private const string Delete = "DELETE FROM hooks WHERE tenant_id = $1 AND name = $2 AND version = $3 RETURNING 1";
+    private const string DeleteSql = "DELETE FROM hooks WHERE tenant_id = $1 AND name = $2 AND version = $3 RETURNING 1";
 
-    private static readonly string Revision =
-        $"(SELECT tenant_id, {DatabaseReads.RevisionOf("hook_id || ' ' || version")} FROM hooks GROUP BY tenant_id)";
+    private static readonly string RevisionsSql =
+        $"(SELECT tenant_id, {DatabaseExecutor.BuildRevisionSql("hook_id || ' ' || version")} FROM hooks GROUP BY tenant_id)";
 
-    private readonly HookDeliveries _deliveries = new(database);
-    private readonly HookWaits _waits = new(database);
+    private readonly HookDeliveryStore _deliveries = new(database);
+    private readonly HookWaitQueueReader _waitQueue = new(database);
 
     /// <inheritdoc/>
-    protected override string Columns => ", i.secret";
+    protected override string ExtraColumns => ", i.secret";
 
     /// <summary>
     /// Saves or deletes one hook. The hook's own version is the fence, because servers of earlier releases check only that version.
     /// </summary>
-    public override Task<bool> Save(RegistryChange<StoredHook> change)
+    public override Task<bool> SaveAsync(RegistryChange<StoredHook> change)
     {
         var tenant = change.Tenant.Value;
-        if (change.Removed is [var gone]) return Write.SaveAsync(tenant, Delete, [tenant, gone.Name, gone.Version], change.Audit);
+        if (change.Removed is [var removed]) return Writer.TrySaveAsync(tenant, DeleteSql, [tenant, removed.Name, removed.Version], change.Audit);
         var (hook, secret) = change.Saved.Single();
-        return Write.SaveAsync(
-            tenant, hook.Version > 1 ? Update : Insert,
+        return Writer.TrySaveAsync(
+            tenant, hook.Version > 1 ? UpdateSql : InsertSql,
             [tenant, hook.Name, hook.HookId, hook.Version, JsonSerializer.Serialize(hook, WireJson.Options), secret], change.Audit);
     }
 
-    public async Task<HookHistory> History(HookQuestion question)
+    public async Task<HookHistory> GetHistoryAsync(HookHistoryQuery query)
     {
-        var history = await _deliveries.History(question);
-        return history.Repeated is null ? await _waits.Complete(history, question) : history;
+        var history = await _deliveries.LoadHistoryAsync(query);
+        return history.OriginalDelivery is null ? await _waitQueue.AddWaitingAndEndedAlertsAsync(history, query) : history;
     }
 
-    public Task<HookDelivery> Keep(string hookId, HookDelivery delivery, string? deliveryKey, HookChanges changes) =>
-        _deliveries.Keep(hookId, delivery, deliveryKey, changes);
+    public Task<HookDelivery> SaveDeliveryAsync(string hookId, HookDelivery delivery, string? deliveryKey, HookChanges changes) =>
+        _deliveries.SaveDeliveryAsync(hookId, delivery, deliveryKey, changes);
 
-    public Task Keep(string hookId, HookChanges changes, DateTimeOffset now, AuditEntry? audit = null) =>
-        _deliveries.Keep(hookId, changes, now, audit);
+    public Task SaveAlertOutcomesAsync(string hookId, HookChanges changes, DateTimeOffset now, AuditEntry? audit = null) =>
+        _deliveries.SaveChangesAsync(hookId, changes, now, audit);
 
-    public Task<HookWork?> Work(string hookId, DateTimeOffset silentSince, int limit) => _waits.Work(hookId, silentSince, limit);
+    public Task<PendingHookWork?> GetPendingWorkAsync(string hookId, DateTimeOffset silentSince, int limit) =>
+        _waitQueue.LoadPendingWorkAsync(hookId, silentSince, limit);
 
-    public Task<IReadOnlyList<string>> WithWork(DateTimeOffset silentSince, CancellationToken cancellationToken) =>
-        _waits.WithWork(silentSince, cancellationToken);
+    public Task<IReadOnlyList<string>> FindHooksWithPendingWorkAsync(DateTimeOffset silentSince, CancellationToken cancellationToken) =>
+        _waitQueue.ListHookIdsWithWorkAsync(silentSince, cancellationToken);
 
-    public Task<IReadOnlyDictionary<string, int>> Waiting(TenantId tenant, CancellationToken cancellationToken) =>
-        _waits.Counts(tenant, cancellationToken);
+    public Task<IReadOnlyDictionary<string, int>> CountWaitingAlertsAsync(TenantId tenant, CancellationToken cancellationToken) =>
+        _waitQueue.CountWaitingByHookAsync(tenant, cancellationToken);
 
-    public Task<Page<WaitingAlert>> Waiting(TenantId tenant, string hookId, int limit, string? cursor, CancellationToken cancellationToken) =>
-        _waits.List(tenant, hookId, limit, cursor, cancellationToken);
+    public Task<Page<WaitingAlert>> ListWaitingAlertsAsync(
+        TenantId tenant, string hookId, int limit, string? cursor, CancellationToken cancellationToken) =>
+        _waitQueue.ListWaitingAlertsAsync(tenant, hookId, limit, cursor, cancellationToken);
 
-    public Task<Page<HookDelivery>> Deliveries(TenantId tenant, string hookId, int limit, string? cursor, CancellationToken cancellationToken) =>
-        _deliveries.List(tenant, hookId, limit, cursor, cancellationToken);
+    public Task<Page<HookDelivery>> ListDeliveriesAsync(
+        TenantId tenant, string hookId, int limit, string? cursor, CancellationToken cancellationToken) =>
+        _deliveries.ListDeliveriesAsync(tenant, hookId, limit, cursor, cancellationToken);
 
     /// <inheritdoc/>
-    protected override StoredHook Read(string json, NpgsqlDataReader row) =>
+    protected override StoredHook ReadItem(string json, NpgsqlDataReader row) =>
         new(JsonSerializer.Deserialize<Hook>(json, WireJson.Options)!, row.GetFieldValue<byte[]>(2));
 
     /// <summary>Reads a hook from a row whose first two columns are <c>tenant_id</c> and <c>hook</c>.</summary>

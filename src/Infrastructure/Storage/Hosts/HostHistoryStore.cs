@@ -9,9 +9,9 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Hosts;
 
 /// <summary>Reads the per-host step history that session commits write.</summary>
-internal sealed class HostHistoryStore(DatabaseReads database) : IHostHistory
+internal sealed class HostHistoryStore(DatabaseExecutor database) : IHostHistoryReader
 {
-    private const string Select = """
+    private const string SelectPageSql = """
         SELECT h.session_id, s.ticket_id, s.runbook_id, s.requested_by, s.environment, h.step_number, t.name, h.attempt, h.at, h.state, h.outcome, h.reason,
             h.exit_code, h.execution_ms, h.detail
         FROM host_history h JOIN execution_sessions s USING (session_id) JOIN execution_steps t USING (session_id, step_number)
@@ -21,23 +21,24 @@ internal sealed class HostHistoryStore(DatabaseReads database) : IHostHistory
         ORDER BY h.at DESC, h.session_id DESC, h.step_number DESC, h.attempt DESC LIMIT $8
         """;
 
-    public async Task<Page<HostStep>> Read(
+    public async Task<Page<HostStep>> ListStepsAsync(
         TenantId tenant, string host, bool onlyFailed, int limit, string? cursor, CancellationToken cancellationToken)
     {
-        var key = Cursors.Read(cursor, 4)?.Select(Cursors.Number).ToArray();
+        var key = PageCursorCodec.DecodeCursor(cursor, 4)?.Select(PageCursorCodec.ParseNumber).ToArray();
         if (key is [< 0, ..] || key?[0] > DateTime.MaxValue.Ticks) throw new BadCursorException();
         var before = key is null ? (DateTime?)null : new DateTime(key[0], DateTimeKind.Utc);
-        var found = await database.AsTenantAsync(
+        var steps = await database.QueryAsTenantAsync(
             tenant,
-            DatabaseReads.Sql(
-                Select, tenant.Value, host, onlyFailed, new NpgsqlParameter<DateTime?> { TypedValue = before },
+            DatabaseExecutor.CreateCommand(
+                SelectPageSql, tenant.Value, host, onlyFailed, new NpgsqlParameter<DateTime?> { TypedValue = before },
                 key?[1] ?? 0L, key?[2] ?? 0L, key?[3] ?? 0L, limit + 1),
-            DatabaseReads.ListOf(Row),
+            DatabaseExecutor.CreateListReader(ReadHostStep),
             cancellationToken);
-        return Cursors.Page(found, limit, s => s, s => Cursors.Of(s.At.UtcTicks, s.SessionId.Value, s.StepNumber, s.Attempt));
+        return PageCursorCodec.CreatePage(
+            steps, limit, s => s, s => PageCursorCodec.EncodeCursor(s.At.UtcTicks, s.SessionId.Value, s.StepNumber, s.Attempt));
     }
 
-    private static HostStep Row(NpgsqlDataReader row) => new()
+    private static HostStep ReadHostStep(NpgsqlDataReader row) => new()
     {
         SessionId = new(row.GetInt64(0)),
         TicketId = row.GetString(1),
@@ -49,10 +50,10 @@ internal sealed class HostHistoryStore(DatabaseReads database) : IHostHistory
         Attempt = row.GetInt32(7),
         At = new(row.GetDateTime(8)),
         State = WireNames<StepState>.Parse(row.GetString(9)),
-        Outcome = row.TextOrNull(10) is { } outcome ? WireNames<StepOutcome>.Parse(outcome) : null,
-        Reason = row.TextOrNull(11) is { } reason ? WireNames<StepReason>.Parse(reason) : null,
+        Outcome = row.GetStringOrNull(10) is { } outcome ? WireNames<StepOutcome>.Parse(outcome) : null,
+        Reason = row.GetStringOrNull(11) is { } reason ? WireNames<StepReason>.Parse(reason) : null,
         ExitCode = row.IsDBNull(12) ? null : row.GetInt32(12),
         ExecutionMs = row.IsDBNull(13) ? null : row.GetInt64(13),
-        Detail = row.TextOrNull(14),
+        Detail = row.GetStringOrNull(14),
     };
 }

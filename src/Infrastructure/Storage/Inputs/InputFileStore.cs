@@ -5,12 +5,12 @@ using Cavra.Actors.Storage.Connections;
 namespace Cavra.Actors.Storage.Inputs;
 
 /// <summary>Stores input files in PostgreSQL. Identical content is stored once per tenant.</summary>
-internal sealed class InputFileStore(DatabaseReads database, TimeProvider time) : IInputFileStore
+internal sealed class InputFileStore(DatabaseExecutor database, TimeProvider time) : IInputFileStore
 {
     /// <summary>The maximum total size of a tenant's input files, in bytes.</summary>
-    internal const long RoomBytes = 2L << 30;
+    internal const long MaxTenantBytes = 2L << 30;
 
-    private const string Insert = """
+    private const string InsertSql = """
         INSERT INTO input_files (tenant_id, sha256, size, content, used_at)
         SELECT $1, $2, $3, $4, $5
         WHERE $3 + (SELECT coalesce(sum(size), 0) FROM input_files WHERE tenant_id = $1 AND sha256 <> $2) <= $6
@@ -18,18 +18,19 @@ internal sealed class InputFileStore(DatabaseReads database, TimeProvider time) 
         RETURNING 1
         """;
 
-    public Task<bool> Save(TenantId tenant, string sha256, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
-        => database.AsSystemAsync(
-            DatabaseReads.Sql(Insert, tenant.Value, sha256, (long)content.Length, content.ToArray(), time.GetUtcNow().UtcDateTime, RoomBytes),
+    public Task<bool> TrySaveAsync(TenantId tenant, string sha256, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
+        => database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand(
+                InsertSql, tenant.Value, sha256, (long)content.Length, content.ToArray(), time.GetUtcNow().UtcDateTime, MaxTenantBytes),
             async (rows, token) => await rows.ReadAsync(token), cancellationToken);
 
-    public async Task<IReadOnlyDictionary<string, long>> Sizes(
+    public async Task<IReadOnlyDictionary<string, long>> RetainAndGetSizesAsync(
         TenantId tenant,
         IReadOnlyCollection<string> digests,
         CancellationToken cancellationToken
     ) =>
-        await database.AsSystemAsync(
-            DatabaseReads.Sql(
+        await database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand(
                 "UPDATE input_files SET used_at = $3 WHERE tenant_id = $1 AND sha256 = ANY ($2) RETURNING sha256, size",
                 tenant.Value, digests.ToArray(), time.GetUtcNow().UtcDateTime),
             async (rows, token) =>
@@ -39,8 +40,8 @@ internal sealed class InputFileStore(DatabaseReads database, TimeProvider time) 
                 return sizes;
             }, cancellationToken);
 
-    public Task<byte[]?> Load(TenantId tenant, string sha256, CancellationToken cancellationToken)
-        => database.AsSystemAsync(
-            DatabaseReads.Sql("SELECT content FROM input_files WHERE tenant_id = $1 AND sha256 = $2", tenant.Value, sha256),
+    public Task<byte[]?> LoadContentAsync(TenantId tenant, string sha256, CancellationToken cancellationToken)
+        => database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand("SELECT content FROM input_files WHERE tenant_id = $1 AND sha256 = $2", tenant.Value, sha256),
             async (rows, token) => await rows.ReadAsync(token) ? (byte[])rows.GetValue(0) : null, cancellationToken);
 }

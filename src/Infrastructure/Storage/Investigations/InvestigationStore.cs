@@ -12,61 +12,68 @@ namespace Cavra.Actors.Storage.Investigations;
 /// Stores investigations as JSON documents. The ticket ID and open state have their own columns, to enforce at most one open investigation
 /// per ticket.
 /// </summary>
-internal sealed class InvestigationStore(DatabaseReads database) : IInvestigations
+internal sealed class InvestigationStore(DatabaseExecutor database) : IInvestigationStore
 {
-    private const string Select = "SELECT version, investigation::text FROM investigations WHERE tenant_id = $1";
+    private const string SelectSql = "SELECT version, investigation::text FROM investigations WHERE tenant_id = $1";
 
-    private const string SelectPage = """
+    private const string SelectPageSql = """
         SELECT version, (investigation - 'page')::text FROM investigations
         WHERE tenant_id = $1 AND ($2::text IS NULL OR ticket_id = $2) AND ($3::boolean IS NULL OR is_open = $3)
             AND ($4::bigint IS NULL OR investigation_id < $4)
         ORDER BY investigation_id DESC LIMIT $5
         """;
 
-    private const string Insert = """
+    private const string InsertSql = """
         INSERT INTO investigations (tenant_id, investigation_id, ticket_id, is_open, version, investigation)
         VALUES ($1, $2, $3, true, 1, $4::jsonb) ON CONFLICT DO NOTHING RETURNING 1
         """;
 
-    private const string Update = """
+    private const string UpdateSql = """
         UPDATE investigations SET is_open = $4, version = version + 1, investigation = $5::jsonb
         WHERE tenant_id = $1 AND investigation_id = $2 AND version = $3 AND is_open RETURNING 1
         """;
 
-    private readonly FencedWrite _write = new(database);
+    private readonly FencedWriter _write = new(database);
 
-    public async Task<Page<Investigation>> List(
+    public async Task<Page<Investigation>> ListInvestigationsAsync(
         TenantId tenant, string? ticket, bool? isOpen, int limit, string? cursor, CancellationToken cancellationToken)
     {
-        var command = DatabaseReads.Sql(SelectPage, tenant.Value, ticket, isOpen, Cursors.Single(cursor), limit + 1);
-        var rows = await database.AsTenantAsync(tenant, command, DatabaseReads.ListOf(Read), cancellationToken);
-        return Cursors.Page(rows, limit, r => r.Investigation, r => Cursors.Of(r.Investigation.InvestigationId.Value));
+        var command = DatabaseExecutor.CreateCommand(
+            SelectPageSql, tenant.Value, ticket, isOpen, PageCursorCodec.DecodeNumberCursor(cursor), limit + 1);
+        var rows = await database.QueryAsTenantAsync(tenant, command, DatabaseExecutor.CreateListReader(ReadInvestigation), cancellationToken);
+        return PageCursorCodec.CreatePage(
+            rows, limit, r => r.Investigation, r => PageCursorCodec.EncodeCursor(r.Investigation.InvestigationId.Value));
     }
 
-    public Task<StoredInvestigation?> Find(TenantId tenant, SessionId id, CancellationToken cancellationToken) =>
-        One(tenant, DatabaseReads.Sql(Select + " AND investigation_id = $2", tenant.Value, id.Value), cancellationToken);
+    public Task<StoredInvestigation?> FindByIdAsync(TenantId tenant, SessionId id, CancellationToken cancellationToken) =>
+        QuerySingleOrDefaultAsync(
+            tenant, DatabaseExecutor.CreateCommand(SelectSql + " AND investigation_id = $2", tenant.Value, id.Value), cancellationToken);
 
-    public Task<StoredInvestigation?> Open(TenantId tenant, string ticket, CancellationToken cancellationToken) =>
-        One(tenant, DatabaseReads.Sql(Select + " AND ticket_id = $2 AND is_open", tenant.Value, ticket), cancellationToken);
+    public Task<StoredInvestigation?> FindOpenByTicketAsync(TenantId tenant, string ticket, CancellationToken cancellationToken) =>
+        QuerySingleOrDefaultAsync(
+            tenant, DatabaseExecutor.CreateCommand(SelectSql + " AND ticket_id = $2 AND is_open", tenant.Value, ticket), cancellationToken);
 
-    public Task<bool> Add(Investigation investigation, AuditEntry audit) => _write.SaveAsync(
-        audit.Tenant.Value, Insert, [audit.Tenant.Value, investigation.InvestigationId.Value, investigation.TicketId, Text(investigation)], [audit]);
+    public Task<bool> TryAddAsync(Investigation investigation, AuditEntry audit) => _write.TrySaveAsync(
+        audit.Tenant.Value, InsertSql,
+        [audit.Tenant.Value, investigation.InvestigationId.Value, investigation.TicketId, ToJson(investigation)], [audit]);
 
-    public Task<bool> Change(TenantId tenant, StoredInvestigation changed, AuditEntry? audit)
+    public Task<bool> TryUpdateAsync(TenantId tenant, StoredInvestigation updated, AuditEntry? audit)
     {
-        var investigation = changed.Investigation;
-        return _write.SaveAsync(
+        var investigation = updated.Investigation;
+        return _write.TrySaveAsync(
             tenant.Value,
-            Update,
-            [tenant.Value, investigation.InvestigationId.Value, changed.Version, investigation.ClosedAt is null, Text(investigation)],
+            UpdateSql,
+            [tenant.Value, investigation.InvestigationId.Value, updated.Version, investigation.ClosedAt is null, ToJson(investigation)],
             audit is null ? [] : [audit]);
     }
 
-    private async Task<StoredInvestigation?> One(TenantId tenant, NpgsqlBatchCommand command, CancellationToken cancellationToken) =>
-        (await database.AsTenantAsync(tenant, command, DatabaseReads.ListOf(Read), cancellationToken)).SingleOrDefault();
+    private async Task<StoredInvestigation?> QuerySingleOrDefaultAsync(
+        TenantId tenant, NpgsqlBatchCommand command, CancellationToken cancellationToken) =>
+        (await database.QueryAsTenantAsync(tenant, command, DatabaseExecutor.CreateListReader(ReadInvestigation), cancellationToken))
+            .SingleOrDefault();
 
-    private static string Text(Investigation investigation) => JsonSerializer.Serialize(investigation, WireJson.Options);
+    private static string ToJson(Investigation investigation) => JsonSerializer.Serialize(investigation, WireJson.Options);
 
-    private static StoredInvestigation Read(NpgsqlDataReader row) =>
+    private static StoredInvestigation ReadInvestigation(NpgsqlDataReader row) =>
         new(JsonSerializer.Deserialize<Investigation>(row.GetString(1), WireJson.Options)!, row.GetInt32(0));
 }

@@ -5,14 +5,14 @@ namespace Cavra.Actors.Storage.Journal;
 internal static partial class CommitLaneLog
 {
     [LoggerMessage(3200, LogLevel.Warning, "Append connection {Lane} to {Place} was lost, retrying: {Reason}")]
-    internal static partial void Lost(this ILogger logger, int lane, string place, string reason);
+    internal static partial void LogAppendConnectionLost(this ILogger logger, int lane, string place, string reason);
 
     [LoggerMessage(3201, LogLevel.Information, "Append connection {Lane} was restored")]
-    internal static partial void Recovered(this ILogger logger, int lane);
+    internal static partial void LogAppendConnectionRestored(this ILogger logger, int lane);
 
     [LoggerMessage(3202, LogLevel.Error, "The database rejected the commit for run {SessionId} after {Seq}: {SqlState} {Reason}")]
-    internal static partial void Refused(this ILogger logger, long sessionId, long seq, string sqlState, string reason);
+    internal static partial void LogCommitRejected(this ILogger logger, long sessionId, long seq, string sqlState, string reason);
 
     [LoggerMessage(3203, LogLevel.Critical, "Append connection {Lane} failed with an internal error")]
-    internal static partial void Broken(this ILogger logger, int lane, Exception error);
+    internal static partial void LogAppendLaneFailed(this ILogger logger, int lane, Exception error);
 }

@@ -14,17 +14,17 @@ namespace Cavra.Actors.Storage.Journal;
 /// </summary>
 internal sealed class CommitLane
 {
-    private const int CollisionLimit = 8;
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private const int MaxCollisionRetries = 8;
+    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(1);
 
-    private readonly Channel<PendingCommit> _offered = Channel.CreateUnbounded<PendingCommit>(new() { SingleReader = true });
+    private readonly Channel<PendingCommit> _incoming = Channel.CreateUnbounded<PendingCommit>(new() { SingleReader = true });
     private readonly List<PendingCommit> _waiting = [];
-    private readonly CommitGroup _group;
-    private readonly int _number;
+    private readonly CommitGroupSelector _groupSelector;
+    private readonly int _laneNumber;
     private readonly StorageConnections _connections;
-    private readonly CommitBatch _batch;
-    private readonly Action<PendingCommit> _completed;
+    private readonly CommitBatchSender _batch;
+    private readonly Action<PendingCommit> _onCompleted;
     private readonly TimeProvider _clock;
     private readonly ILogger _logger;
     private readonly JournalMetrics? _metrics;
@@ -33,108 +33,108 @@ internal sealed class CommitLane
     private int _failures;
 
     internal CommitLane(
-        int number,
+        int laneNumber,
         StorageConnections connections,
-        CommitBatch batch,
-        Action<PendingCommit> completed,
+        CommitBatchSender batch,
+        Action<PendingCommit> onCompleted,
         TimeProvider clock,
         ILogger logger,
         JournalMetrics? metrics
     )
     {
-        _number = number;
+        _laneNumber = laneNumber;
         _connections = connections;
         _batch = batch;
-        _completed = completed;
+        _onCompleted = onCompleted;
         _clock = clock;
         _logger = logger;
         _metrics = metrics;
-        _group = new(connections.Options.AppendBatchLimit, connections.Options.AppendBatchLimitBytes);
-        _loop = Task.Run(RunAsync);
+        _groupSelector = new(connections.Options.MaxAppendsPerBatch, connections.Options.MaxAppendBatchBytes);
+        _loop = Task.Run(RunCommitLoopAsync);
     }
 
-    internal bool Offer(PendingCommit pending) => _offered.Writer.TryWrite(pending);
+    internal bool TryEnqueue(PendingCommit pending) => _incoming.Writer.TryWrite(pending);
 
-    internal async Task CloseAsync()
+    internal async Task DrainAndCloseAsync()
     {
-        _offered.Writer.TryComplete();
+        _incoming.Writer.TryComplete();
         await _loop;
     }
 
-    private async Task RunAsync()
+    private async Task RunCommitLoopAsync()
     {
-        while (_waiting.Count > 0 || await _offered.Reader.WaitToReadAsync())
+        while (_waiting.Count > 0 || await _incoming.Reader.WaitToReadAsync())
         {
-            while (_offered.Reader.TryRead(out var offered)) _waiting.Add(offered);
-            Expire();
+            while (_incoming.Reader.TryRead(out var incoming)) _waiting.Add(incoming);
+            ExpireTimedOutAppends();
             if (_waiting.Count == 0) continue;
-            var group = _group.Take(_waiting);
+            var group = _groupSelector.DequeueGroup(_waiting);
             try
             {
-                await CommitAsync(group);
-                Recovered();
+                await CommitGroupAsync(group);
+                ResetRetryDelay();
             }
-            catch (Exception e) when (DatabaseFaults.IsDatabase(e))
+            catch (Exception e) when (DatabaseFaultClassifier.IsDatabaseError(e))
             {
-                await LoseConnectionAsync(group, e);
+                await HandleConnectionLossAsync(group, e);
             }
             catch (Exception e)
             {
                 // An internal bug. Fail the group so that its callers do not wait forever, and keep the lane running.
-                _logger.Broken(_number, e);
-                foreach (var pending in group) Fail(pending, e);
+                _logger.LogAppendLaneFailed(_laneNumber, e);
+                foreach (var pending in group) FailAppend(pending, e);
             }
         }
         if (_connection is not null) await _connection.DisposeAsync();
     }
 
-    private async Task CommitAsync(List<PendingCommit> group)
+    private async Task CommitGroupAsync(List<PendingCommit> group)
     {
-        _connection ??= await _connections.OpenAppendAsync(CancellationToken.None);
-        HashSet<long> won;
+        _connection ??= await _connections.OpenAppendConnectionAsync(CancellationToken.None);
+        HashSet<long> committedIds;
         try
         {
-            won = await _batch.SendAsync(_connection, group, CancellationToken.None);
+            committedIds = await _batch.SendBatchAsync(_connection, group, CancellationToken.None);
         }
-        catch (PostgresException e) when (DatabaseFaults.Of(e) is not DatabaseFault.Unavailable)
+        catch (PostgresException e) when (DatabaseFaultClassifier.ClassifyException(e) is not DatabaseFaultKind.Unavailable)
         {
-            await RetryAsync(group, e);
+            await BisectAndRetryAsync(group, e);
             return;
         }
 
-        _metrics?.Group(group.Count);
-        List<PendingCommit>? lost = null;
+        _metrics?.RecordGroupSize(group.Count);
+        List<PendingCommit>? fencedOut = null;
         foreach (var pending in group)
         {
-            if (won.Contains(pending.Commit.Session.Value)) Complete(pending, new(AppendOutcome.Committed));
-            else (lost ??= []).Add(pending);
+            if (committedIds.Contains(pending.Commit.Session.Value)) CompleteAppend(pending, new(AppendOutcome.Committed));
+            else (fencedOut ??= []).Add(pending);
         }
-        if (lost is null) return;
-        foreach (var (pending, outcome) in await LostCommits.JudgeAsync(_connection, lost, CancellationToken.None))
+        if (fencedOut is null) return;
+        foreach (var (pending, outcome) in await FenceFailureResolver.ResolveOutcomesAsync(_connection, fencedOut, CancellationToken.None))
         {
-            if (outcome is { } result) Complete(pending, result);
-            else Again(pending);
+            if (outcome is { } result) CompleteAppend(pending, result);
+            else RequeueAppend(pending);
         }
     }
 
     // The server rolled back the whole transaction. Bisect the group to isolate the failing append so that the others can commit.
-    private async Task RetryAsync(List<PendingCommit> group, PostgresException error)
+    private async Task BisectAndRetryAsync(List<PendingCommit> group, PostgresException error)
     {
         if (group.Count > 1)
         {
             var half = group.Count / 2;
-            await CommitAsync([.. group.Take(half)]);
-            await CommitAsync([.. group.Skip(half)]);
+            await CommitGroupAsync([.. group.Take(half)]);
+            await CommitGroupAsync([.. group.Skip(half)]);
             return;
         }
         var pending = group[0];
-        if (DatabaseFaults.Of(error) is DatabaseFault.Collision && ++pending.Collisions <= CollisionLimit)
+        if (DatabaseFaultClassifier.ClassifyException(error) is DatabaseFaultKind.Collision && ++pending.CollisionCount <= MaxCollisionRetries)
         {
-            Again(pending);
+            RequeueAppend(pending);
             return;
         }
-        _logger.Refused(pending.Commit.Session.Value, pending.Commit.ExpectedSeq, error.SqlState, error.MessageText);
-        Fail(
+        _logger.LogCommitRejected(pending.Commit.Session.Value, pending.Commit.ExpectedSeq, error.SqlState, error.MessageText);
+        FailAppend(
             pending,
             new InvalidOperationException(
                 $"The database rejected the commit for run {pending.Commit.Session} after {pending.Commit.ExpectedSeq}: {error.MessageText} "
@@ -144,17 +144,17 @@ internal sealed class CommitLane
         );
     }
 
-    private async Task LoseConnectionAsync(IReadOnlyList<PendingCommit> group, Exception error)
+    private async Task HandleConnectionLossAsync(IReadOnlyList<PendingCommit> group, Exception error)
     {
-        if (_failures == 0) _logger.Lost(_number, _connections.Place, error.Message);
-        _connections.Writes.Note(error);
+        if (_failures == 0) _logger.LogAppendConnectionLost(_laneNumber, _connections.Location, error.Message);
+        _connections.WriteMonitor.RecordFailure(error);
         foreach (var pending in group)
         {
-            if (pending.Outcome.IsCompleted) continue;
+            if (pending.Completion.IsCompleted) continue;
             // The append may already be committed. Resending is safe: the fence prevents a duplicate, and the event hash identifies the
             // earlier commit.
-            pending.InDoubt |= _connection is not null;
-            if (!_waiting.Contains(pending)) Again(pending);
+            pending.IsInDoubt |= _connection is not null;
+            if (!_waiting.Contains(pending)) RequeueAppend(pending);
         }
         if (_connection is not null)
         {
@@ -162,36 +162,36 @@ internal sealed class CommitLane
             _connection = null;
         }
         _failures++;
-        await Task.Delay(RetryDelay.Calculate(_failures, FirstPause, LongestPause), _clock);
+        await Task.Delay(RetryDelay.CalculateBackoff(_failures, InitialRetryDelay, MaxRetryDelay), _clock);
     }
 
-    private void Recovered()
+    private void ResetRetryDelay()
     {
         if (_failures == 0) return;
         _failures = 0;
-        _connections.Writes.Works();
-        _logger.Recovered(_number);
+        _connections.WriteMonitor.RecordSuccessfulCommit();
+        _logger.LogAppendConnectionRestored(_laneNumber);
     }
 
     // Appends time out only while the database is unavailable.
-    private void Expire()
+    private void ExpireTimedOutAppends()
     {
         if (_failures == 0) return;
         var now = _clock.GetTimestamp();
-        foreach (var pending in _waiting.Where(p => p.ExpiresAt <= now)) Complete(pending, new(AppendOutcome.Unavailable));
-        _waiting.RemoveAll(p => p.Outcome.IsCompleted);
+        foreach (var pending in _waiting.Where(p => p.ExpiresAt <= now)) CompleteAppend(pending, new(AppendOutcome.Unavailable));
+        _waiting.RemoveAll(p => p.Completion.IsCompleted);
     }
 
-    private void Again(PendingCommit pending) => _waiting.Add(pending);
+    private void RequeueAppend(PendingCommit pending) => _waiting.Add(pending);
 
-    private void Complete(PendingCommit pending, AppendResult result)
+    private void CompleteAppend(PendingCommit pending, AppendResult result)
     {
-        if (pending.Complete(result)) _completed(pending);
+        if (pending.TrySetResult(result)) _onCompleted(pending);
     }
 
-    private void Fail(PendingCommit pending, Exception error)
+    private void FailAppend(PendingCommit pending, Exception error)
     {
-        if (pending.Fail(error)) _completed(pending);
+        if (pending.TrySetException(error)) _onCompleted(pending);
     }
 
     private static async Task CloseQuietlyAsync(NpgsqlConnection connection)
@@ -200,7 +200,7 @@ internal sealed class CommitLane
         {
             await connection.DisposeAsync();
         }
-        catch (Exception e) when (DatabaseFaults.IsDatabase(e))
+        catch (Exception e) when (DatabaseFaultClassifier.IsDatabaseError(e))
         {
             // The connection is already broken.
         }

@@ -7,77 +7,77 @@ using Cavra.Actors.Wire;
 namespace Cavra.Actors.Storage.Journal;
 
 /// <summary>Idempotency key rows. The response is not stored; it is rebuilt from the session's state after the recorded event.</summary>
-internal sealed class MarkRows : RowSet<PendingCommit>
+internal sealed class IdempotencyKeyRowSet : SqlRowSet<PendingCommit>
 {
-    internal MarkRows()
+    internal IdempotencyKeyRowSet()
     {
-        Bigint("session_id", p => p.Commit.Session.Value);
-        Text("tenant_id", p => p.Commit.Tenant.Value);
-        Text("key", p => p.Commit.Idempotency!.Key);
-        Text("route", p => p.Commit.Idempotency!.Route);
-        Text("body_digest", p => p.Commit.Idempotency!.BodyDigest);
-        Integer("status", p => p.Commit.IdempotentStatus);
-        Bigint("event_id", p => p.NewSeq);
-        Instant("created_at", p => p.Commit.Row.UpdatedAt);
+        AddBigintColumn("session_id", p => p.Commit.Session.Value);
+        AddTextColumn("tenant_id", p => p.Commit.Tenant.Value);
+        AddTextColumn("key", p => p.Commit.Idempotency!.Key);
+        AddTextColumn("route", p => p.Commit.Idempotency!.Route);
+        AddTextColumn("body_digest", p => p.Commit.Idempotency!.BodyDigest);
+        AddIntegerColumn("status", p => p.Commit.IdempotentStatus);
+        AddBigintColumn("event_id", p => p.NewSeq);
+        AddTimestampColumn("created_at", p => p.Commit.Row.UpdatedAt);
     }
 }
 
 /// <summary>Audit rows that are committed atomically with their session's append (invariant I8).</summary>
-internal sealed class AuditRows : RowSet<(long Session, AuditEntry Entry)>
+internal sealed class AuditRowSet : SqlRowSet<(long Session, AuditEntry Entry)>
 {
-    internal AuditRows()
+    internal AuditRowSet()
     {
-        Bigint("session_id", r => r.Session);
-        Instant("at", r => r.Entry.At);
-        Text("actor", r => r.Entry.Actor);
-        Text("action", r => r.Entry.Action);
-        Text("object", r => r.Entry.Object);
-        Text("outcome", r => r.Entry.Outcome);
-        Text("ip", r => r.Entry.Ip);
-        Text("trace_id", r => r.Entry.TraceId);
-        Text("detail", r => r.Entry.Detail);
+        AddBigintColumn("session_id", r => r.Session);
+        AddTimestampColumn("at", r => r.Entry.At);
+        AddTextColumn("actor", r => r.Entry.Actor);
+        AddTextColumn("action", r => r.Entry.Action);
+        AddTextColumn("object", r => r.Entry.Object);
+        AddTextColumn("outcome", r => r.Entry.Outcome);
+        AddTextColumn("ip", r => r.Entry.Ip);
+        AddTextColumn("trace_id", r => r.Entry.TraceId);
+        AddTextColumn("detail", r => r.Entry.Detail);
     }
 }
 
 /// <summary>Outbox rows for notifications, which are sent only if the append commits.</summary>
-internal sealed class NoticeRows : RowSet<(long Session, OutboxRow Row, string Connector, DateTimeOffset At)>
+internal sealed class OutboxRowSet : SqlRowSet<(long Session, OutboxRow Row, string Connector, DateTimeOffset At)>
 {
-    internal NoticeRows()
+    internal OutboxRowSet()
     {
-        Bigint("session_id", r => r.Session);
-        Text("key", r => r.Row.Key);
-        Text("event_type", r => r.Row.EventType);
-        Text("connector", r => r.Connector);
-        Text("payload", r => r.Row.PayloadJson);
-        Instant("created_at", r => r.At);
+        AddBigintColumn("session_id", r => r.Session);
+        AddTextColumn("key", r => r.Row.Key);
+        AddTextColumn("event_type", r => r.Row.EventType);
+        AddTextColumn("connector", r => r.Connector);
+        AddTextColumn("payload", r => r.Row.PayloadJson);
+        AddTimestampColumn("created_at", r => r.At);
     }
 }
 
 /// <summary>Rows for plans that this process has not yet stored in the database.</summary>
-internal sealed class PlanRows : RowSet<(string Tenant, string Digest, string Json)>
+internal sealed class PlanRowSet : SqlRowSet<(string Tenant, string Digest, string Json)>
 {
-    internal PlanRows()
+    internal PlanRowSet()
     {
-        Text("tenant_id", r => r.Tenant);
-        Text("plan_digest", r => r.Digest);
-        Text("plan", r => r.Json);
+        AddTextColumn("tenant_id", r => r.Tenant);
+        AddTextColumn("plan_digest", r => r.Digest);
+        AddTextColumn("plan", r => r.Json);
     }
 }
 
 /// <summary>Rows for the steps of newly stored plans, using the same columns as <c>execution_steps</c>.</summary>
-internal sealed class PlanStepRows : RowSet<(string Tenant, string Digest, PlannedStep Step)>
+internal sealed class PlanStepRowSet : SqlRowSet<(string Tenant, string Digest, PlannedStep Step)>
 {
-    internal PlanStepRows()
+    internal PlanStepRowSet()
     {
-        Text("tenant_id", r => r.Tenant);
-        Text("plan_digest", r => r.Digest);
-        Integer("step_number", r => r.Step.Number);
-        Text("name", r => r.Step.Name);
-        Text("phase", r => WireNames<StepPhase>.Name(r.Step.Phase));
-        Text("sandbox_profile", r => r.Step.SandboxProfile);
-        Text("blast_radius", r => WireNames<BlastRadius>.Name(r.Step.BlastRadius));
-        Text("approval_policy", r => r.Step.ApprovalPolicy);
-        Text("command_payload", r => StepPayloads.Command(r.Step));
-        Text("rollback_payload", r => StepPayloads.Rollback(r.Step));
+        AddTextColumn("tenant_id", r => r.Tenant);
+        AddTextColumn("plan_digest", r => r.Digest);
+        AddIntegerColumn("step_number", r => r.Step.Number);
+        AddTextColumn("name", r => r.Step.Name);
+        AddTextColumn("phase", r => WireNames<StepPhase>.GetName(r.Step.Phase));
+        AddTextColumn("sandbox_profile", r => r.Step.SandboxProfile);
+        AddTextColumn("blast_radius", r => WireNames<BlastRadius>.GetName(r.Step.BlastRadius));
+        AddTextColumn("approval_policy", r => r.Step.ApprovalPolicy);
+        AddTextColumn("command_payload", r => StepPayloadSerializer.SerializeCommand(r.Step));
+        AddTextColumn("rollback_payload", r => StepPayloadSerializer.SerializeRollback(r.Step));
     }
 }

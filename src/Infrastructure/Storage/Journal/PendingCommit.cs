@@ -33,21 +33,21 @@ internal sealed class PendingCommit
     internal bool IsCreate => Commit.ExpectedSeq == 0;
 
     /// <summary>Whether the append was sent but the response was lost, so it may already be committed.</summary>
-    internal bool InDoubt { get; set; }
+    internal bool IsInDoubt { get; set; }
 
     /// <summary>The number of times that the append conflicted with a concurrent transaction.</summary>
-    internal int Collisions { get; set; }
+    internal int CollisionCount { get; set; }
 
-    internal Task<AppendResult> Outcome => _outcome.Task;
+    internal Task<AppendResult> Completion => _outcome.Task;
 
     /// <summary>The outcome of the append, or null while it is pending or if it failed with an internal error.</summary>
-    internal AppendOutcome? Known { get; private set; }
+    internal AppendOutcome? FinalOutcome { get; private set; }
 
-    internal bool Complete(AppendResult result)
+    internal bool TrySetResult(AppendResult result)
     {
-        Known ??= result.Outcome;
+        FinalOutcome ??= result.Outcome;
         return _outcome.TrySetResult(result);
     }
 
-    internal bool Fail(Exception error) => _outcome.TrySetException(error);
+    internal bool TrySetException(Exception error) => _outcome.TrySetException(error);
 }

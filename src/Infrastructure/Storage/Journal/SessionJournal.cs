@@ -5,11 +5,11 @@ using Cavra.Actors.Storage.Sessions;
 namespace Cavra.Actors.Storage.Journal;
 
 /// <summary>Stores session events in PostgreSQL.</summary>
-internal sealed class SessionJournal(GroupCommit groupCommit, SessionHistories histories) : ISessionJournal
+internal sealed class SessionJournal(GroupCommitWriter groupCommit, SessionHistoryLoader histories) : ISessionJournal
 {
-    public ValueTask<AppendResult> Append(SessionCommit commit) => new(groupCommit.AppendAsync(commit));
+    public ValueTask<AppendResult> AppendCommitAsync(SessionCommit commit) => new(groupCommit.AppendCommitAsync(commit));
 
-    public Task<SessionHistory?> Load(SessionId session) => histories.LoadAsync(session);
+    public Task<SessionHistory?> LoadHistoryAsync(SessionId session) => histories.LoadHistoryAsync(session);
 
-    public Task<long> LastSeq(SessionId session) => histories.LastSeqAsync(session);
+    public Task<long> GetLastSequenceAsync(SessionId session) => histories.GetLastSequenceAsync(session);
 }

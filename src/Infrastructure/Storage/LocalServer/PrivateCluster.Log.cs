@@ -2,44 +2,44 @@ using Microsoft.Extensions.Logging;
 
 namespace Cavra.Actors.Storage.LocalServer;
 
-internal static partial class PrivateClusterLog
+internal static partial class PrivatePostgresLog
 {
     [LoggerMessage(3100, LogLevel.Information, "Creating a private PostgreSQL {Major} database in {Home}")]
-    internal static partial void Making(this ILogger logger, int major, string home);
+    internal static partial void LogCreatingDatabase(this ILogger logger, int major, string home);
 
     [LoggerMessage(3101, LogLevel.Information, "Private PostgreSQL is running: process {ProcessId}, socket {SocketDirectory}, files {Home}")]
-    internal static partial void Started(this ILogger logger, int processId, string socketDirectory, string home);
+    internal static partial void LogPostgresStarted(this ILogger logger, int processId, string socketDirectory, string home);
 
     [LoggerMessage(3102, LogLevel.Information,
         "Reusing the private PostgreSQL that was still running: process {ProcessId}, socket {SocketDirectory}")]
-    internal static partial void Adopted(this ILogger logger, int processId, string socketDirectory);
+    internal static partial void LogPostgresAdopted(this ILogger logger, int processId, string socketDirectory);
 
     [LoggerMessage(
         3103,
         LogLevel.Warning,
         "Private PostgreSQL (process {ProcessId}) exited unexpectedly; restarting it, attempt {Attempt}"
     )]
-    internal static partial void Died(this ILogger logger, int processId, int attempt);
+    internal static partial void LogPostgresExited(this ILogger logger, int processId, int attempt);
 
     [LoggerMessage(3104, LogLevel.Error, "Private PostgreSQL failed to restart: {Reason}")]
-    internal static partial void RestartFailed(this ILogger logger, string reason);
+    internal static partial void LogPostgresRestartFailed(this ILogger logger, string reason);
 
     [LoggerMessage(3105, LogLevel.Information, "Private PostgreSQL stopped")]
-    internal static partial void Stopped(this ILogger logger);
+    internal static partial void LogPostgresStopped(this ILogger logger);
 
     [LoggerMessage(3106, LogLevel.Warning, "{Note}")]
-    internal static partial void PlaceChosen(this ILogger logger, string note);
+    internal static partial void LogFallbackLocation(this ILogger logger, string note);
 
     [LoggerMessage(3107, LogLevel.Warning, "Terminated processes {ProcessIds} left over from an earlier private PostgreSQL")]
-    internal static partial void OrphansEnded(this ILogger logger, string processIds);
+    internal static partial void LogOrphanProcessesKilled(this ILogger logger, string processIds);
 
     [LoggerMessage(3108, LogLevel.Warning,
         "Private PostgreSQL did not stop in time and was shut down immediately. It will recover at the next startup")]
-    internal static partial void StoppedHard(this ILogger logger);
+    internal static partial void LogImmediateShutdown(this ILogger logger);
 
     [LoggerMessage(5630, LogLevel.Warning, "Cannot truncate the private PostgreSQL log, so it will keep growing: {Reason}")]
-    internal static partial void LogUnbounded(this ILogger logger, string reason);
+    internal static partial void LogRotationFailed(this ILogger logger, string reason);
 
     [LoggerMessage(3109, LogLevel.Warning, "Cannot create the triage socket for runbook steps at {Path}: {Reason}")]
-    internal static partial void NoTriageDoor(this ILogger logger, string path, string reason);
+    internal static partial void LogTriageSocketFailed(this ILogger logger, string path, string reason);
 }

@@ -5,7 +5,7 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Operations;
 
 /// <summary>Stores the keys that protect the web console's cookies.</summary>
-public sealed class ConsoleKeyStore : IConsoleKeys
+public sealed class ConsoleKeyStore : IConsoleKeyStore
 {
     private readonly StorageConnections _connections;
 
@@ -14,7 +14,7 @@ public sealed class ConsoleKeyStore : IConsoleKeys
     /// <inheritdoc/>
     public IReadOnlyCollection<string> ReadAll()
     {
-        using var connection = _connections.Store.OpenConnection();
+        using var connection = _connections.SystemDataSource.OpenConnection();
         using var command = new NpgsqlCommand("SELECT sealed_key FROM console_keys ORDER BY created_at, name", connection);
         using var reader = command.ExecuteReader();
         var keys = new List<string>();
@@ -25,7 +25,7 @@ public sealed class ConsoleKeyStore : IConsoleKeys
     /// <inheritdoc/>
     public void Add(string name, string sealedKey)
     {
-        using var connection = _connections.Store.OpenConnection();
+        using var connection = _connections.SystemDataSource.OpenConnection();
         using var command = new NpgsqlCommand("INSERT INTO console_keys (name, sealed_key) VALUES ($1, $2) ON CONFLICT DO NOTHING", connection)
         {
             Parameters = { new() { Value = name }, new() { Value = sealedKey } },

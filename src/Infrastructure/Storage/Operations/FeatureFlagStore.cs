@@ -7,24 +7,24 @@ using Cavra.Actors.Storage.Connections;
 namespace Cavra.Actors.Storage.Operations;
 
 /// <summary>Stores feature flags in PostgreSQL. A row with an empty tenant ID holds the global setting.</summary>
-internal sealed class FeatureFlagStore(DatabaseReads database) : IFeatureFlagStore
+internal sealed class FeatureFlagStore(DatabaseExecutor database) : IFeatureFlagStore
 {
-    private const string Upsert = """
+    private const string UpsertSql = """
         INSERT INTO feature_flags (name, tenant_id, enabled, updated_by, updated_at) VALUES ($1, $2, $3, $4, $5)
         ON CONFLICT (name, tenant_id) DO UPDATE SET enabled = excluded.enabled, updated_by = excluded.updated_by, updated_at = excluded.updated_at
         RETURNING 1
         """;
 
-    private readonly FencedWrite _write = new(database);
+    private readonly FencedWriter _write = new(database);
 
-    public async Task<IReadOnlyList<FeatureFlagRow>> All() =>
-        await database.AsSystemAsync(
-            DatabaseReads.Sql("SELECT name, tenant_id, enabled, updated_by, updated_at FROM feature_flags ORDER BY name, tenant_id"),
-            DatabaseReads.ListOf(r => new FeatureFlagRow(
+    public async Task<IReadOnlyList<FeatureFlagRow>> ListFlagsAsync() =>
+        await database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand("SELECT name, tenant_id, enabled, updated_by, updated_at FROM feature_flags ORDER BY name, tenant_id"),
+            DatabaseExecutor.CreateListReader(r => new FeatureFlagRow(
                 r.GetString(0), r.GetString(1) is { Length: > 0 } tenant ? new TenantId(tenant) : null, r.GetBoolean(2), r.GetString(3),
                 new(r.GetDateTime(4)))));
 
-    public ValueTask<AppendOutcome> Save(FeatureFlagRow row, AuditEntry audit)
-        => _write.RunAsync(
-            audit.Tenant.Value, Upsert, [row.Name, row.Tenant?.Value ?? "", row.Enabled, row.UpdatedBy, row.UpdatedAt.UtcDateTime], [audit]);
+    public ValueTask<AppendOutcome> SaveFlagAsync(FeatureFlagRow row, AuditEntry audit)
+        => _write.ExecuteWriteAsync(
+            audit.Tenant.Value, UpsertSql, [row.Name, row.Tenant?.Value ?? "", row.Enabled, row.UpdatedBy, row.UpdatedAt.UtcDateTime], [audit]);
 }

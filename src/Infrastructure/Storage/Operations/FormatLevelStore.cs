@@ -13,46 +13,46 @@ namespace Cavra.Actors.Storage.Operations;
 /// </summary>
 public sealed class FormatLevelStore
 {
-    private const string EarlierHosts = "cavra";
-    private const int LongestName = 63;
+    private const string LegacyApplicationName = "cavra";
+    private const int MaxApplicationNameLength = 63;
 
-    private const string Select = $"""
+    private const string SelectMembersSql = $"""
         SELECT 'host', application_name, host(max(client_addr)), NULL, NULL::text[] FROM pg_stat_activity
             WHERE datname = current_database() AND usename = session_user
-                AND (application_name = '{EarlierHosts}' OR application_name LIKE '{EarlierHosts}/%')
-            GROUP BY application_name, CASE WHEN application_name = '{EarlierHosts}' THEN client_addr END
+                AND (application_name = '{LegacyApplicationName}' OR application_name LIKE '{LegacyApplicationName}/%')
+            GROUP BY application_name, CASE WHEN application_name = '{LegacyApplicationName}' THEN client_addr END
         UNION ALL SELECT 'worker', worker_id, registration ->> 'version', registration -> 'labels' ->> '{FormatLevel.Label}', tenants
             FROM agent_workers WHERE registered AND state <> 'offline'
         ORDER BY 1, 2
         """;
 
-    private const string Raise = """
+    private const string RaiseLevelSql = """
         UPDATE installation SET format_level = $1
         WHERE format_level < $1 AND (format_level = 0 OR now() - pg_postmaster_start_time() > $2)
         """;
 
-    private readonly DatabaseReads _database;
+    private readonly DatabaseExecutor _database;
 
-    internal FormatLevelStore(DatabaseReads database) => _database = database;
+    internal FormatLevelStore(DatabaseExecutor database) => _database = database;
 
     /// <summary>Returns the PostgreSQL application name for a server's connections, which includes its format level and version.</summary>
-    internal static string ConnectionName(string host)
+    internal static string FormatApplicationName(string serverName)
     {
-        var name = $"{EarlierHosts}/{FormatLevel.Newest} {ProductVersion.Number} {host}";
-        return name.Length <= LongestName ? name : name[..LongestName];
+        var name = $"{LegacyApplicationName}/{FormatLevel.Newest} {ProductVersion.Number} {serverName}";
+        return name.Length <= MaxApplicationNameLength ? name : name[..MaxApplicationNameLength];
     }
 
     /// <summary>Returns every connected server and online worker, with the format level that it supports.</summary>
-    public Task<ImmutableArray<FormatMember>> Members(CancellationToken cancellationToken) => _database.AsSystemAsync(
-        DatabaseReads.Sql(Select),
+    public Task<ImmutableArray<FormatMember>> ListMembersAsync(CancellationToken cancellationToken) => _database.QueryAsSystemAsync(
+        DatabaseExecutor.CreateCommand(SelectMembersSql),
         static async (reader, token) =>
         {
             var members = ImmutableArray.CreateBuilder<FormatMember>();
             while (await reader.ReadAsync(token))
             {
                 members.Add(reader.GetString(0) == "host"
-                    ? Host(reader.GetString(1), reader.TextOrNull(2))
-                    : new("worker", reader.GetString(1), reader.TextOrNull(2), Number(reader.TextOrNull(3)))
+                    ? ParseServerMember(reader.GetString(1), reader.GetStringOrNull(2))
+                    : new("worker", reader.GetString(1), reader.GetStringOrNull(2), ParseLevel(reader.GetStringOrNull(3)))
                     {
                         Tenants = [.. ((string[])reader.GetValue(4)).Select(t => new TenantId(t))],
                     });
@@ -63,8 +63,8 @@ public sealed class FormatLevelStore
         cancellationToken);
 
     /// <summary>Returns the stored format level, or 0 for a new database.</summary>
-    public Task<int> Read(CancellationToken cancellationToken) => _database.AsSystemAsync(
-        DatabaseReads.Sql("SELECT format_level FROM installation"),
+    public Task<int> ReadLevelAsync(CancellationToken cancellationToken) => _database.QueryAsSystemAsync(
+        DatabaseExecutor.CreateCommand("SELECT format_level FROM installation"),
         static async (reader, token) => await reader.ReadAsync(token) ? reader.GetInt32(0) : 0,
         cancellationToken);
 
@@ -73,18 +73,18 @@ public sealed class FormatLevelStore
     /// have reconnected yet.
     /// </summary>
     /// <param name="level">The highest level that all servers and workers support.</param>
-    /// <param name="settled">How long after a PostgreSQL restart all running servers are assumed to have reconnected.</param>
-    public async Task<int> Rise(int level, TimeSpan settled, CancellationToken cancellationToken)
+    /// <param name="reconnectPeriod">How long after a PostgreSQL restart all running servers are assumed to have reconnected.</param>
+    public async Task<int> RaiseLevelAsync(int level, TimeSpan reconnectPeriod, CancellationToken cancellationToken)
     {
-        await _database.WriteAsync(cancellationToken, DatabaseReads.Sql(Raise, level, settled));
-        return await Read(cancellationToken);
+        await _database.ExecuteBatchAsync(cancellationToken, DatabaseExecutor.CreateCommand(RaiseLevelSql, level, reconnectPeriod));
+        return await ReadLevelAsync(cancellationToken);
     }
 
-    private static FormatMember Host(string connection, string? address) =>
-        connection.Split(' ', 3) is [var format, var release, var name]
-            ? new("host", name, release, Number(format[(EarlierHosts.Length + 1)..]))
-            : new("host", address ?? "this machine", null, FormatLevel.Unsaid);
+    private static FormatMember ParseServerMember(string applicationName, string? address) =>
+        applicationName.Split(' ', 3) is [var format, var release, var name]
+            ? new("host", name, release, ParseLevel(format[(LegacyApplicationName.Length + 1)..]))
+            : new("host", address ?? "this machine", null, FormatLevel.Unreported);
 
-    private static int Number(string? text) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : FormatLevel.Unsaid;
+    private static int ParseLevel(string? text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : FormatLevel.Unreported;
 }

@@ -11,12 +11,12 @@ namespace Cavra.Actors.Storage.Proposals;
 
 /// <summary>Stores proposals as JSON documents. A decision applies only while the <c>state</c> column is <c>open</c>.</summary>
 /// <param name="maxOpen">The maximum number of open proposals in a tenant.</param>
-internal class ProposalStore<T>(DatabaseReads database, string table, int maxOpen) : IProposalStore<T>
+internal class ProposalStore<T>(DatabaseExecutor database, string table, int maxOpen) : IProposalStore<T>
     where T : Proposal
 {
-    protected DatabaseReads Database => database;
+    protected DatabaseExecutor Database => database;
 
-    protected FencedWrite Writer { get; } = new(database);
+    protected FencedWriter Writer { get; } = new(database);
 
     /// <summary>Additional columns for large texts, so that listing proposals does not read them.</summary>
     protected virtual IReadOnlyList<string> TextColumns => [];
@@ -24,25 +24,25 @@ internal class ProposalStore<T>(DatabaseReads database, string table, int maxOpe
     public virtual async Task<Page<T>> ListAsync(
         TenantId tenant, ProposalState? state, int limit, string? cursor, CancellationToken cancellationToken)
     {
-        var command = DatabaseReads.Sql(
+        var command = DatabaseExecutor.CreateCommand(
             $"""
             SELECT proposal::text, proposal_seq FROM {table}
             WHERE tenant_id = $1 AND ($2::text IS NULL OR state = $2) AND ($3::bigint IS NULL OR proposal_seq < $3)
             ORDER BY proposal_seq DESC LIMIT $4
             """,
-            tenant.Value, WireNames<ProposalState>.Name(state), Cursors.Single(cursor), limit + 1);
-        var rows = await database.AsTenantAsync(
-            tenant, command, DatabaseReads.ListOf(r => (Proposal: ReadDocument(r, 0), Seq: r.GetInt64(1))), cancellationToken);
-        return Cursors.Page(rows, limit, r => r.Proposal, r => Cursors.Of(r.Seq));
+            tenant.Value, WireNames<ProposalState>.GetName(state), PageCursorCodec.DecodeNumberCursor(cursor), limit + 1);
+        var rows = await database.QueryAsTenantAsync(
+            tenant, command, DatabaseExecutor.CreateListReader(r => (Proposal: ReadDocument(r, 0), Seq: r.GetInt64(1))), cancellationToken);
+        return PageCursorCodec.CreatePage(rows, limit, r => r.Proposal, r => PageCursorCodec.EncodeCursor(r.Seq));
     }
 
     public virtual async Task<T?> FindAsync(TenantId tenant, string id, CancellationToken cancellationToken)
     {
         var columns = string.Join(", ", TextColumns.Prepend("proposal::text"));
-        var command = DatabaseReads.Sql($"SELECT {columns} FROM {table} WHERE tenant_id = $1 AND proposal_id = $2", tenant.Value, id);
-        var found = await database.AsTenantAsync(
-            tenant, command, DatabaseReads.ListOf(r => WithTexts(ReadDocument(r, 0), i => r.GetString(i + 1))), cancellationToken);
-        return found.SingleOrDefault();
+        var command = DatabaseExecutor.CreateCommand($"SELECT {columns} FROM {table} WHERE tenant_id = $1 AND proposal_id = $2", tenant.Value, id);
+        var matches = await database.QueryAsTenantAsync(
+            tenant, command, DatabaseExecutor.CreateListReader(r => WithTexts(ReadDocument(r, 0), i => r.GetString(i + 1))), cancellationToken);
+        return matches.SingleOrDefault();
     }
 
     public Task<bool> TryAddAsync(T proposal, AuditEntry audit)
@@ -55,10 +55,10 @@ internal class ProposalStore<T>(DatabaseReads database, string table, int maxOpe
             WHERE (SELECT count(*) FROM {table} WHERE tenant_id = $1 AND state = 'open') < {maxOpen}
             RETURNING 1
             """;
-        return Writer.SaveAsync(audit.Tenant.Value, insert, [.. CreateParameters(proposal, audit), .. GetTexts(proposal)], [audit]);
+        return Writer.TrySaveAsync(audit.Tenant.Value, insert, [.. CreateParameters(proposal, audit), .. GetTexts(proposal)], [audit]);
     }
 
-    public virtual Task<bool> TrySaveDecisionAsync(T decided, AuditEntry audit) => Writer.SaveAsync(
+    public virtual Task<bool> TrySaveDecisionAsync(T decided, AuditEntry audit) => Writer.TrySaveAsync(
         audit.Tenant.Value,
         $"UPDATE {table} SET state = $3, proposal = $4::jsonb WHERE tenant_id = $1 AND proposal_id = $2 AND state = 'open' RETURNING 1",
         CreateParameters(decided, audit),
@@ -76,7 +76,7 @@ internal class ProposalStore<T>(DatabaseReads database, string table, int maxOpe
     /// <summary>Creates the SQL parameters $1 to $4: tenant, ID, state and document.</summary>
     protected object?[] CreateParameters(T proposal, AuditEntry audit) =>
     [
-        audit.Tenant.Value, proposal.ProposalId, proposal.State.WireName(),
+        audit.Tenant.Value, proposal.ProposalId, proposal.State.ToWireName(),
         JsonSerializer.Serialize(WithTexts(proposal, _ => null), WireJson.Options),
     ];
 

@@ -13,30 +13,30 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Runbooks;
 
 /// <summary>Stores immutable runbook versions.</summary>
-internal sealed class RunbookStore(DatabaseReads database) : IRunbookStore
+internal sealed class RunbookStore(DatabaseExecutor database) : IRunbookStore
 {
-    private const string Select = """
+    private const string SelectVersionsSql = """
         SELECT v.runbook_id, v.version, v.digest, v.source, v.content_type, v.canonical, v.created_at, v.created_by, v.origin::text
         FROM runbook_versions v
         """;
 
-    private const string NewestStatement = $"""
-        {Select} JOIN runbooks r ON r.tenant_id = v.tenant_id AND r.runbook_id = v.runbook_id AND r.newest_version = v.version
+    private const string SelectNewestSql = $"""
+        {SelectVersionsSql} JOIN runbooks r ON r.tenant_id = v.tenant_id AND r.runbook_id = v.runbook_id AND r.newest_version = v.version
         WHERE v.tenant_id = $1 ORDER BY v.runbook_id
         """;
 
-    private const string LoadStatement = $"""
-        {Select} WHERE v.tenant_id = $1 AND v.runbook_id = $2 AND ($3::integer IS NULL OR v.version = $3) ORDER BY v.version DESC LIMIT 1
+    private const string SelectVersionSql = $"""
+        {SelectVersionsSql} WHERE v.tenant_id = $1 AND v.runbook_id = $2 AND ($3::integer IS NULL OR v.version = $3) ORDER BY v.version DESC LIMIT 1
         """;
 
     // The runbook's row is the fence, which keeps version numbers consecutive.
-    private const string AddStatement = """
+    private const string InsertVersionSql = """
         INSERT INTO runbook_versions (tenant_id, runbook_id, version, digest, source, content_type, canonical, created_at, created_by)
         SELECT h.tenant_id, h.runbook_id, $3, $4, $5, $6, $7::json, $8, $9 FROM head h
         RETURNING 1
         """;
 
-    private static string Head(RunbookDocument document, string condition) => document.Version == 1
+    private static string BuildVersionFenceSql(RunbookDocument document, string condition) => document.Version == 1
         ? $"""
           INSERT INTO runbooks (tenant_id, runbook_id, newest_version, folders) SELECT $1, $2, $3, $10 WHERE {condition}
           ON CONFLICT DO NOTHING RETURNING tenant_id, runbook_id
@@ -48,14 +48,14 @@ internal sealed class RunbookStore(DatabaseReads database) : IRunbookStore
 
     // Returns no row unless every new version directly follows the stored one. The primary key rejects a version that is added
     // concurrently.
-    private const string IsNext = """
+    private const string VersionsAreConsecutiveSql = """
         SELECT 1 WHERE NOT EXISTS (
             SELECT FROM unnest($2::text[], $3::int[]) AS g (id, version)
             LEFT JOIN runbooks r ON r.tenant_id = $1 AND r.runbook_id = g.id WHERE coalesce(r.newest_version, 0) <> g.version - 1
         )
         """;
 
-    private const string TakeStatement = """
+    private const string ApplySyncCtes = """
         , given AS (
             SELECT * FROM unnest($2::text[], $3::int[], $4::text[], $5::text[], $6::text[], $7::text[], $8::text[], $9::text[])
                 AS g (id, version, digest, source, content_type, canonical, origin, folders)
@@ -79,24 +79,25 @@ internal sealed class RunbookStore(DatabaseReads database) : IRunbookStore
         )
         """;
 
-    private readonly FencedWrite _write = new(database);
+    private readonly FencedWriter _write = new(database);
 
-    public async Task<IReadOnlyList<RunbookDocument>> Newest(TenantId tenant)
-        => await database.AsSystemAsync(DatabaseReads.Sql(NewestStatement, tenant.Value), DatabaseReads.ListOf(Read));
+    public async Task<IReadOnlyList<RunbookDocument>> ListLatestVersionsAsync(TenantId tenant)
+        => await database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand(SelectNewestSql, tenant.Value), DatabaseExecutor.CreateListReader(ReadDocument));
 
-    public Task<IReadOnlyDictionary<string, RunbookRetirement>> Retired(TenantId tenant) => database.AsSystemAsync(
-        DatabaseReads.Sql(
+    public Task<IReadOnlyDictionary<string, RunbookRetirement>> ListRetirementsAsync(TenantId tenant) => database.QueryAsSystemAsync(
+        DatabaseExecutor.CreateCommand(
             "SELECT runbook_id, retired_by, retired_at, retired_reason FROM runbooks WHERE tenant_id = $1 AND retired_at IS NOT NULL", tenant.Value),
         async (rows, token) =>
         {
             var retired = new Dictionary<string, RunbookRetirement>(StringComparer.Ordinal);
             while (await rows.ReadAsync(token))
-                retired.Add(rows.GetString(0), new(rows.GetString(1), rows.InstantOrNull(2)!.Value, rows.TextOrNull(3)));
+                retired.Add(rows.GetString(0), new(rows.GetString(1), rows.GetTimestampOrNull(2)!.Value, rows.GetStringOrNull(3)));
             return (IReadOnlyDictionary<string, RunbookRetirement>)retired;
         });
 
-    public ValueTask<AppendOutcome> Retire(TenantId tenant, string runbookId, RunbookRetirement? retirement, AuditEntry audit) =>
-        _write.RunAsync(
+    public ValueTask<AppendOutcome> SetRetirementAsync(TenantId tenant, string runbookId, RunbookRetirement? retirement, AuditEntry audit) =>
+        _write.ExecuteWriteAsync(
             tenant.Value,
             """
             UPDATE runbooks SET retired_by = $3::text, retired_at = $4::timestamptz, retired_reason = $5::text WHERE tenant_id = $1 AND runbook_id = $2 RETURNING 1
@@ -105,12 +106,12 @@ internal sealed class RunbookStore(DatabaseReads database) : IRunbookStore
             [audit]
         );
 
-    public ValueTask<AppendOutcome> Remove(TenantId tenant, string runbookId, AuditEntry audit) => _write.RunAsync(
+    public ValueTask<AppendOutcome> DeleteRunbookAsync(TenantId tenant, string runbookId, AuditEntry audit) => _write.ExecuteWriteAsync(
         tenant.Value, "SELECT 1 FROM (SELECT remove_unused_runbook($1, $2) AS removed) r WHERE removed", [tenant.Value, runbookId], [audit]);
 
-    public Task<IReadOnlyList<string>> UsedBy(TenantId tenant, string runbookId) =>
-        database.AsSystemAsync(
-            DatabaseReads.Sql(
+    public Task<IReadOnlyList<string>> ListDependentsAsync(TenantId tenant, string runbookId) =>
+        database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand(
                 """
                 SELECT 'schedule ' || name FROM schedules WHERE tenant_id = $1 AND schedule ->> 'runbook_id' = $2
                 UNION ALL SELECT 'hook ' || name FROM hooks WHERE tenant_id = $1 AND jsonb_path_exists(hook, '$.**.runbook ? (@ == $id)', jsonb_build_object('id', $2))
@@ -119,23 +120,24 @@ internal sealed class RunbookStore(DatabaseReads database) : IRunbookStore
                 tenant.Value,
                 runbookId
             ),
-            DatabaseReads.ListOf(rows => rows.GetString(0))
+            DatabaseExecutor.CreateListReader(rows => rows.GetString(0))
         );
 
-    public async Task<RunbookDocument?> Load(TenantId tenant, string runbookId, int? version) =>
+    public async Task<RunbookDocument?> LoadVersionAsync(TenantId tenant, string runbookId, int? version) =>
         (
-            await database.AsSystemAsync(
-                DatabaseReads.Sql(LoadStatement, tenant.Value, runbookId, new NpgsqlParameter<int?> { TypedValue = version }),
-                DatabaseReads.ListOf(Read)
+            await database.QueryAsSystemAsync(
+                DatabaseExecutor.CreateCommand(SelectVersionSql, tenant.Value, runbookId, new NpgsqlParameter<int?> { TypedValue = version }),
+                DatabaseExecutor.CreateListReader(ReadDocument)
             )
         ).SingleOrDefault();
 
-    public async ValueTask<AppendOutcome> Add(TenantId tenant, RunbookDocument document, AuditEntry audit, ProposalAcceptance? accepts = null)
+    public async ValueTask<AppendOutcome> AddVersionAsync(
+        TenantId tenant, RunbookDocument document, AuditEntry audit, ProposalAcceptance? acceptance = null)
     {
-        var entries = new AuditRows();
-        entries.Add((0, audit));
-        if (accepts is not null) entries.Add((0, AcceptedProposal.Audit(audit, document, accepts)));
-        var add = DatabaseReads.Sql(
+        var auditRows = new AuditRowSet();
+        auditRows.Add((0, audit));
+        if (acceptance is not null) auditRows.Add((0, ProposalAcceptanceSqlBuilder.CreateAuditEntry(audit, document, acceptance)));
+        var command = DatabaseExecutor.CreateCommand(
             "",
             tenant.Value,
             document.RunbookId,
@@ -146,21 +148,21 @@ internal sealed class RunbookStore(DatabaseReads database) : IRunbookStore
             document.CanonicalJson,
             document.CreatedAt.UtcDateTime,
             document.CreatedBy,
-            RunbookCanonical.Folders(document.CanonicalJson).ToArray()
+            CanonicalRunbookSerializer.GetFolderDigests(document.CanonicalJson).ToArray()
         );
-        var next = add.Parameters.Count + 1;
-        var (open, decide) = AcceptedProposal.Statements(accepts, document, add.Parameters, ref next);
-        add.CommandText = $"""
-            WITH {open} head AS ({Head(document, open is null ? "true" : "EXISTS (SELECT FROM open)")}), {decide} added AS ({AddStatement})
+        var nextParameter = command.Parameters.Count + 1;
+        var (lockCte, acceptCte) = ProposalAcceptanceSqlBuilder.BuildAcceptanceCtes(acceptance, document, command.Parameters, ref nextParameter);
+        command.CommandText = $"""
+            WITH {lockCte} head AS ({BuildVersionFenceSql(document, lockCte is null ? "true" : "EXISTS (SELECT FROM open)")}), {acceptCte} added AS ({InsertVersionSql})
             INSERT INTO audit_log (tenant_id, at, actor, action, object, outcome, ip, trace_id, detail)
             SELECT $1, l.at, l.actor, l.action, l.object, l.outcome, l.ip, l.trace_id, l.detail
-            FROM {entries.Unnest("l", ref next)} WHERE EXISTS (SELECT FROM added)
+            FROM {auditRows.BuildUnnestSql("l", ref nextParameter)} WHERE EXISTS (SELECT FROM added)
             """;
-        entries.AddParameters(add.Parameters);
+        auditRows.AddParameters(command.Parameters);
         try
         {
-            if (await database.WriteAsync(CancellationToken.None, add) == 0) return AppendOutcome.Conflict;
-            database.Changed(audit);
+            if (await database.ExecuteBatchAsync(CancellationToken.None, command) == 0) return AppendOutcome.Conflict;
+            database.NotifyChanged(audit);
             return AppendOutcome.Committed;
         }
         catch (StoreUnavailableException)
@@ -169,28 +171,29 @@ internal sealed class RunbookStore(DatabaseReads database) : IRunbookStore
         }
     }
 
-    public ValueTask<AppendOutcome> Take(
-        TenantId tenant, IReadOnlyList<RunbookDocument> added, ImmutableArray<string> gone, RunbookRetirement retirement,
-        ImmutableArray<string> back, IReadOnlyList<AuditEntry> audit)
+    public ValueTask<AppendOutcome> ApplyChangesAsync(
+        TenantId tenant, IReadOnlyList<RunbookDocument> added, ImmutableArray<string> retiredIds, RunbookRetirement retirement,
+        ImmutableArray<string> restoredIds, IReadOnlyList<AuditEntry> audit)
     {
-        T[] Each<T>(Func<RunbookDocument, T> column) => [.. added.Select(column)];
-        return _write.RunAsync(
+        T[] SelectColumn<T>(Func<RunbookDocument, T> column) => [.. added.Select(column)];
+        return _write.ExecuteWriteAsync(
             tenant.Value,
-            IsNext,
+            VersionsAreConsecutiveSql,
             [
-                tenant.Value, Each(d => d.RunbookId), Each(d => d.Version), Each(d => d.Digest), Each(d => d.Source), Each(d => d.ContentType),
-                Each(d => d.CanonicalJson), Each(d => JsonSerializer.Serialize(d.Origin, WireJson.Options)),
-                Each(d => JsonSerializer.Serialize(RunbookCanonical.Folders(d.CanonicalJson), WireJson.Options)),
-                retirement.At.UtcDateTime, retirement.By, gone.ToArray(), back.ToArray(), retirement.Reason,
+                tenant.Value, SelectColumn(d => d.RunbookId), SelectColumn(d => d.Version), SelectColumn(d => d.Digest), SelectColumn(d => d.Source),
+                SelectColumn(d => d.ContentType),
+                SelectColumn(d => d.CanonicalJson), SelectColumn(d => JsonSerializer.Serialize(d.Origin, WireJson.Options)),
+                SelectColumn(d => JsonSerializer.Serialize(CanonicalRunbookSerializer.GetFolderDigests(d.CanonicalJson), WireJson.Options)),
+                retirement.At.UtcDateTime, retirement.By, retiredIds.ToArray(), restoredIds.ToArray(), retirement.Reason,
             ],
             audit,
-            further: TakeStatement);
+            extraCtes: ApplySyncCtes);
     }
 
-    private static RunbookDocument Read(NpgsqlDataReader row) => new(
+    private static RunbookDocument ReadDocument(NpgsqlDataReader row) => new(
         row.GetString(0), row.GetInt32(1), row.GetString(2), row.GetString(3), row.GetString(4), row.GetString(5), new(row.GetDateTime(6)),
         row.GetString(7))
     {
-        Origin = row.TextOrNull(8) is { } origin ? JsonSerializer.Deserialize<RunbookOrigin>(origin, WireJson.Options) : null,
+        Origin = row.GetStringOrNull(8) is { } origin ? JsonSerializer.Deserialize<RunbookOrigin>(origin, WireJson.Options) : null,
     };
 }

@@ -6,20 +6,21 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Sessions;
 
 /// <summary>Finds the sessions and approvals to reactivate after startup.</summary>
-internal sealed class RecoveryReader(DatabaseReads database) : IRecoveryReader
+internal sealed class RecoveryReader(DatabaseExecutor database) : IRecoveryReader
 {
-    private const string LiveStatement = """
+    private const string SelectActiveSessionsSql = """
         SELECT session_id FROM execution_sessions
         WHERE live AND session_id > $1 AND ($3::timestamptz IS NULL OR deadline_at < $3) ORDER BY session_id LIMIT $2
         """;
 
-    private const string ApprovalsStatement = """
+    private const string SelectOpenApprovalsSql = """
         SELECT approval_id FROM approval_tasks WHERE undecided AND ($1::text IS NULL OR approval_id > $1) ORDER BY approval_id LIMIT $2
         """;
 
-    public async Task<IReadOnlyList<SessionId>> LiveSessions(SessionId after, int limit, DateTimeOffset? dueBefore)
-        => await database.AsSystemAsync(
-            DatabaseReads.Sql(LiveStatement, after.Value, limit, new NpgsqlParameter<DateTime?> { TypedValue = dueBefore?.UtcDateTime }),
+    public async Task<IReadOnlyList<SessionId>> ListActiveSessionsAsync(SessionId after, int limit, DateTimeOffset? dueBefore)
+        => await database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand(
+                SelectActiveSessionsSql, after.Value, limit, new NpgsqlParameter<DateTime?> { TypedValue = dueBefore?.UtcDateTime }),
             async (reader, token) =>
             {
                 var sessions = new List<SessionId>();
@@ -27,8 +28,8 @@ internal sealed class RecoveryReader(DatabaseReads database) : IRecoveryReader
                 return sessions;
             });
 
-    public async Task<IReadOnlyList<ApprovalId>> OpenApprovals(ApprovalId? after, int limit)
-        => await database.AsSystemAsync(DatabaseReads.Sql(ApprovalsStatement, after?.Value, limit), async (reader, token) =>
+    public async Task<IReadOnlyList<ApprovalId>> ListOpenApprovalsAsync(ApprovalId? after, int limit)
+        => await database.QueryAsSystemAsync(DatabaseExecutor.CreateCommand(SelectOpenApprovalsSql, after?.Value, limit), async (reader, token) =>
         {
             var approvals = new List<ApprovalId>();
             while (await reader.ReadAsync(token)) approvals.Add(new(reader.GetString(0)));

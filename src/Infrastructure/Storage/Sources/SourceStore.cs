@@ -12,22 +12,22 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Sources;
 
 /// <summary>Stores runbook repositories and the sync state of each.</summary>
-internal sealed class SourceStore(DatabaseReads database)
+internal sealed class SourceStore(DatabaseExecutor database)
     : RegistryStore<RunbookSource>(database, "source_registries", "sources", "source"), ISourceStore
 {
-    private const string NoteStatement = """
+    private const string UpsertStateSql = """
         INSERT INTO source_states (tenant_id, name, state)
         SELECT tenant_id, name, $3::jsonb FROM sources WHERE tenant_id = $1 AND name = $2
         ON CONFLICT (tenant_id, name) DO UPDATE SET state = excluded.state
         RETURNING 1
         """;
 
-    protected override string Columns => ", (SELECT s.state::text FROM source_states s WHERE s.tenant_id = i.tenant_id AND s.name = i.name)";
+    protected override string ExtraColumns => ", (SELECT s.state::text FROM source_states s WHERE s.tenant_id = i.tenant_id AND s.name = i.name)";
 
-    public async Task<bool> Note(RunbookSource source, SourceState state, AuditEntry audit, IReadOnlyList<OutboxRow> outbox)
+    public async Task<bool> SaveSyncStateAsync(RunbookSource source, SourceState state, AuditEntry audit, IReadOnlyList<OutboxRow> outbox)
     {
         object?[] parameters = [source.Tenant.Value, source.Name, JsonSerializer.Serialize(state, WireJson.Options)];
-        return await Write.RunAsync(source.Tenant.Value, NoteStatement, parameters, [audit], outbox) switch
+        return await Writer.ExecuteWriteAsync(source.Tenant.Value, UpsertStateSql, parameters, [audit], outbox) switch
         {
             AppendOutcome.Committed => true,
             AppendOutcome.Conflict => false,
@@ -35,8 +35,8 @@ internal sealed class SourceStore(DatabaseReads database)
         };
     }
 
-    protected override RunbookSource Read(string json, NpgsqlDataReader row) => base.Read(json, row) with
+    protected override RunbookSource ReadItem(string json, NpgsqlDataReader row) => base.ReadItem(json, row) with
     {
-        State = row.TextOrNull(2) is { } state ? JsonSerializer.Deserialize<SourceState>(state, WireJson.Options) : null,
+        State = row.GetStringOrNull(2) is { } state ? JsonSerializer.Deserialize<SourceState>(state, WireJson.Options) : null,
     };
 }

@@ -9,19 +9,19 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Statistics;
 
 /// <summary>Aggregates a runbook's runs in the database, using three bounded queries instead of reading each run.</summary>
-internal sealed class RunbookStatisticsReader(DatabaseReads reads) : IRunbookStatistics
+internal sealed class RunbookStatisticsReader(DatabaseExecutor database) : IRunbookStatisticsReader
 {
-    private const int MostCounted = 10_000;
-    private const int MostListed = 200;
-    private const int MostWithSteps = 1000;
+    private const int MaxCountedSessions = 10_000;
+    private const int MaxListedSessions = 200;
+    private const int MaxSessionsForStepStats = 1000;
 
-    private const string Runs = """
+    private const string FromSessionsSql = """
         FROM execution_sessions WHERE tenant_id = $1 AND runbook_id = $2 AND created_at >= $3 AND environment = ANY($4)
         """;
 
     // Duration is measured from the first step, which excludes time in the queue. A retry overwrites the step's start time, so the run's
     // start time is used in that case.
-    private const string Duration = """
+    private const string DurationMsSql = """
         (extract(epoch FROM completed_at - coalesce((
             SELECT CASE WHEN attempt = 1 THEN started_at END FROM execution_steps t
             WHERE t.session_id = s.session_id AND t.tenant_id = $1 AND started_at IS NOT NULL ORDER BY step_number LIMIT 1
@@ -29,71 +29,72 @@ internal sealed class RunbookStatisticsReader(DatabaseReads reads) : IRunbookSta
         """;
 
     // The row with a null day contains the totals.
-    private const string NumbersStatement = $"""
+    private const string SelectDailyStatsSql = $"""
         SELECT day, count(*)::int, (count(*) FILTER (WHERE state = 'completed'))::int, (count(*) FILTER (WHERE state = 'failed'))::int,
             (count(*) FILTER (WHERE state = 'cancelled'))::int,
             percentile_disc(0.5) WITHIN GROUP (ORDER BY ms) FILTER (WHERE state = 'completed'),
             percentile_disc(0.95) WITHIN GROUP (ORDER BY ms) FILTER (WHERE state = 'completed')
         FROM (
-            SELECT state, (created_at AT TIME ZONE 'UTC')::date AS day, {Duration} AS ms
-            FROM (SELECT * {Runs} ORDER BY session_id DESC LIMIT $5) s) newest
+            SELECT state, (created_at AT TIME ZONE 'UTC')::date AS day, {DurationMsSql} AS ms
+            FROM (SELECT * {FromSessionsSql} ORDER BY session_id DESC LIMIT $5) s) newest
         GROUP BY GROUPING SETS ((), (day)) ORDER BY day NULLS FIRST
         """;
 
-    private const string NewestStatement = $"""
-        SELECT session_id, runbook_version, state, created_at, {Duration}, (
+    private const string SelectNewestSql = $"""
+        SELECT session_id, runbook_version, state, created_at, {DurationMsSql}, (
             SELECT coalesce(sum(execution_ms), 0)::bigint FROM execution_steps t WHERE t.session_id = s.session_id AND t.tenant_id = $1)
-        FROM (SELECT * {Runs} AND completed_at IS NOT NULL ORDER BY session_id DESC LIMIT $5) s ORDER BY session_id
+        FROM (SELECT * {FromSessionsSql} AND completed_at IS NOT NULL ORDER BY session_id DESC LIMIT $5) s ORDER BY session_id
         """;
 
     // Steps in a runbook can share a name, so they are matched across runs by name and occurrence.
-    private const string StepsStatement = $"""
+    private const string SelectStepStatsSql = $"""
         SELECT (array_agg(step_number ORDER BY session_id DESC))[1] AS number, name, (count(*) FILTER (WHERE started_at IS NOT NULL))::int,
             (count(*) FILTER (WHERE outcome IN ('failed', 'unknown')))::int, (count(*) FILTER (WHERE outcome = 'succeeded' AND attempt > 1))::int,
             percentile_disc(0.5) WITHIN GROUP (ORDER BY execution_ms), percentile_disc(0.95) WITHIN GROUP (ORDER BY execution_ms)
         FROM (
             SELECT t.*, row_number() OVER (PARTITION BY session_id, name ORDER BY step_number) AS place
-            FROM (SELECT session_id {Runs} ORDER BY session_id DESC LIMIT $5) newest
+            FROM (SELECT session_id {FromSessionsSql} ORDER BY session_id DESC LIMIT $5) newest
             JOIN execution_steps t USING (session_id) WHERE t.tenant_id = $1) steps
         GROUP BY name, place ORDER BY number, name LIMIT $6
         """;
 
     // Exceeds the step limit of one runbook, because the statistics combine several versions.
-    private const int MostSteps = 500;
+    private const int MaxSteps = 500;
 
-    public async Task<RunbookStatistics> Read(
+    public async Task<RunbookStatistics> GetStatisticsAsync(
         TenantId tenant, string runbookId, DateTimeOffset since, ImmutableArray<TargetEnvironment> environments, CancellationToken cancellationToken)
     {
-        string[] names = [.. environments.Select(e => e.WireName())];
-        var days = await ReadAsync(NumbersStatement, NumbersOf, MostCounted + 1);
+        string[] environmentNames = [.. environments.Select(e => e.ToWireName())];
+        var days = await QueryRowsAsync(SelectDailyStatsSql, ReadDailyStatistics, MaxCountedSessions + 1);
         var total = days[0].Numbers;
         return new()
         {
             RunbookId = runbookId,
             Since = since,
-            Complete = total.Runs <= MostCounted,
+            Complete = total.Runs <= MaxCountedSessions,
             Total = total,
             Days = [.. days.Skip(1).Select(d => new DayNumbers(d.Day!.Value, d.Numbers))],
-            Newest = await ReadAsync(NewestStatement, RunOf, MostListed),
-            Steps = await ReadAsync(StepsStatement, StepOf, MostWithSteps, MostSteps),
+            Newest = await QueryRowsAsync(SelectNewestSql, ReadFinishedSession, MaxListedSessions),
+            Steps = await QueryRowsAsync(SelectStepStatsSql, ReadStepStatistics, MaxSessionsForStepStats, MaxSteps),
         };
 
-        Task<ImmutableArray<T>> ReadAsync<T>(string statement, Func<NpgsqlDataReader, T> row, params object[] limits) => reads.AsTenantAsync(
+        Task<ImmutableArray<T>> QueryRowsAsync<T>(string statement, Func<NpgsqlDataReader, T> mapRow, params object[] limits) =>
+            database.QueryAsTenantAsync(
             tenant,
-            DatabaseReads.Sql(statement, [tenant.Value, runbookId, since.UtcDateTime, names, .. limits]),
-            (reader, token) => RowReader.ReadAllAsync(reader, row, token),
+            DatabaseExecutor.CreateCommand(statement, [tenant.Value, runbookId, since.UtcDateTime, environmentNames, .. limits]),
+            (reader, token) => ResultSetReader.ReadAllAsync(reader, mapRow, token),
             cancellationToken
         );
     }
 
-    private static (DateOnly? Day, RunNumbers Numbers) NumbersOf(NpgsqlDataReader row) => (
+    private static (DateOnly? Day, RunNumbers Numbers) ReadDailyStatistics(NpgsqlDataReader row) => (
         row.IsDBNull(0) ? null : row.GetFieldValue<DateOnly>(0),
-        new(row.GetInt32(1), row.GetInt32(2), row.GetInt32(3), row.GetInt32(4), row.BigintOrNull(5), row.BigintOrNull(6)));
+        new(row.GetInt32(1), row.GetInt32(2), row.GetInt32(3), row.GetInt32(4), row.GetInt64OrNull(5), row.GetInt64OrNull(6)));
 
-    private static EndedRun RunOf(NpgsqlDataReader row) => new(
+    private static EndedRun ReadFinishedSession(NpgsqlDataReader row) => new(
         new(row.GetInt64(0)), row.GetInt32(1), WireNames<SessionState>.Parse(row.GetString(2)), new(row.GetDateTime(3)), row.GetInt64(4),
         row.GetInt64(5));
 
-    private static StepNumbers StepOf(NpgsqlDataReader row) => new(
-        row.GetInt32(0), row.GetString(1), row.GetInt32(2), row.GetInt32(3), row.GetInt32(4), row.BigintOrNull(5), row.BigintOrNull(6));
+    private static StepNumbers ReadStepStatistics(NpgsqlDataReader row) => new(
+        row.GetInt32(0), row.GetString(1), row.GetInt32(2), row.GetInt32(3), row.GetInt32(4), row.GetInt64OrNull(5), row.GetInt64OrNull(6));
 }

@@ -8,10 +8,10 @@ using Npgsql;
 namespace Cavra.Actors.Storage.Targets;
 
 /// <summary>Stores target locks and the actions recorded against each target.</summary>
-internal sealed class TargetStore(DatabaseReads database) : ITargetStore
+internal sealed class TargetStore(DatabaseExecutor database) : ITargetStore
 {
     // Locks targets in sorted order to avoid deadlocks. Targets that another session locked concurrently are returned unchanged.
-    private const string TakeStatement = """
+    private const string AcquireLocksSql = """
         WITH wanted AS (SELECT DISTINCT unnest($3::text[]) COLLATE "C" AS target),
         others AS (SELECT l.target, l.session_id FROM target_locks l JOIN wanted USING (target) WHERE l.tenant_id = $1 AND l.session_id <> $2),
         taken AS (
@@ -23,67 +23,73 @@ internal sealed class TargetStore(DatabaseReads database) : ITargetStore
         SELECT target, session_id FROM others UNION ALL SELECT target, session_id FROM taken WHERE session_id <> $2 ORDER BY target
         """;
 
-    private const string HoldersStatement = "SELECT target, session_id FROM target_locks WHERE tenant_id = $1 AND target = ANY ($2) ORDER BY target";
+    private const string SelectHoldersSql = "SELECT target, session_id FROM target_locks WHERE tenant_id = $1 AND target = ANY ($2) ORDER BY target";
 
-    private const string FreeStatement = "DELETE FROM target_locks WHERE tenant_id = $1 AND session_id = $2";
+    private const string ReleaseAllLocksSql = "DELETE FROM target_locks WHERE tenant_id = $1 AND session_id = $2";
 
-    private const string UndoStatement = "DELETE FROM target_locks WHERE tenant_id = $1 AND session_id = $2 AND taken_at = $3";
+    private const string UndoAcquireSql = "DELETE FROM target_locks WHERE tenant_id = $1 AND session_id = $2 AND taken_at = $3";
 
-    private const string FreeOthersStatement =
+    private const string ReleaseOtherLocksSql =
         "DELETE FROM target_locks WHERE tenant_id = $1 AND session_id = $2 AND target <> ALL ($3) AND taken_at < $4";
 
-    private const string RecordStatement = """
+    private const string InsertActionsSql = """
         INSERT INTO target_actions (tenant_id, target, session_id, step_number, attempt, at)
         SELECT $1, target, $3, $4, $5, $6 FROM unnest($2::text[]) AS target ON CONFLICT DO NOTHING
         """;
 
-    private const string SinceStatement = """
+    private const string SelectActionsSinceSql = """
         SELECT a.target, a.session_id, a.step_number, a.attempt, a.at FROM unnest($2::text[]) AS w (target)
         CROSS JOIN LATERAL (
             SELECT * FROM target_actions t WHERE t.tenant_id = $1 AND t.target = w.target COLLATE "C" AND t.at > $3 ORDER BY t.at DESC LIMIT 1000
         ) a ORDER BY a.at, a.target
         """;
 
-    public async Task<ImmutableArray<TargetLockView>> Take(TenantId tenant, SessionId session, ImmutableArray<string> targets, DateTimeOffset now)
+    public async Task<ImmutableArray<TargetLockView>> AcquireLocksAsync(
+        TenantId tenant, SessionId session, ImmutableArray<string> targets, DateTimeOffset now)
     {
-        var others = await database.AsSystemAsync(
-            DatabaseReads.Sql(TakeStatement, tenant.Value, session.Value, targets.ToArray(), now.UtcDateTime),
-            DatabaseReads.ArrayOf(ReadLock)
+        var conflicts = await database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand(AcquireLocksSql, tenant.Value, session.Value, targets.ToArray(), now.UtcDateTime),
+            DatabaseExecutor.CreateArrayReader(ReadLock)
         );
 
         // Locking is all or nothing. After losing a race partway, release the new locks and keep only those that the session already held.
-        if (!others.IsEmpty)
-            await database.AsSystemAsync(
-                DatabaseReads.Sql(UndoStatement, tenant.Value, session.Value, now.UtcDateTime), (_, _) => Task.FromResult(true));
-        return others;
+        if (!conflicts.IsEmpty)
+            await database.QueryAsSystemAsync(
+                DatabaseExecutor.CreateCommand(UndoAcquireSql, tenant.Value, session.Value, now.UtcDateTime), (_, _) => Task.FromResult(true));
+        return conflicts;
     }
 
-    public Task<ImmutableArray<TargetLockView>> Holders(TenantId tenant, ImmutableArray<string> targets)
-        => database.AsSystemAsync(DatabaseReads.Sql(HoldersStatement, tenant.Value, targets.ToArray()), DatabaseReads.ArrayOf(ReadLock));
+    public Task<ImmutableArray<TargetLockView>> GetLockHoldersAsync(TenantId tenant, ImmutableArray<string> targets)
+        => database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand(SelectHoldersSql, tenant.Value, targets.ToArray()), DatabaseExecutor.CreateArrayReader(ReadLock));
 
-    public Task Free(TenantId tenant, SessionId session)
-        => database.AsSystemAsync(DatabaseReads.Sql(FreeStatement, tenant.Value, session.Value), (_, _) => Task.FromResult(true));
+    public Task ReleaseLocksAsync(TenantId tenant, SessionId session)
+        => database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand(ReleaseAllLocksSql, tenant.Value, session.Value), (_, _) => Task.FromResult(true));
 
-    public Task FreeOthers(TenantId tenant, SessionId session, ImmutableArray<string> kept, DateTimeOffset before) =>
-        database.AsSystemAsync(
-            DatabaseReads.Sql(FreeOthersStatement, tenant.Value, session.Value, kept.ToArray(), before.UtcDateTime), (_, _) => Task.FromResult(true));
+    public Task ReleaseLocksExceptAsync(TenantId tenant, SessionId session, ImmutableArray<string> retainedTargets, DateTimeOffset acquiredBefore) =>
+        database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand(ReleaseOtherLocksSql, tenant.Value, session.Value, retainedTargets.ToArray(), acquiredBefore.UtcDateTime),
+            (_, _) => Task.FromResult(true));
 
-    public Task Record(TenantId tenant, ImmutableArray<string> targets, SessionId session, int step, int attempt, DateTimeOffset at) =>
-        database.AsSystemAsync(
-            DatabaseReads.Sql(RecordStatement, tenant.Value, targets.ToArray(), session.Value, step, attempt, at.UtcDateTime),
+    public Task RecordAttemptAsync(
+        TenantId tenant, ImmutableArray<string> targets, SessionId session, int step, int attempt, DateTimeOffset timestamp) =>
+        database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand(InsertActionsSql, tenant.Value, targets.ToArray(), session.Value, step, attempt, timestamp.UtcDateTime),
             (_, _) => Task.FromResult(true)
         );
 
-    public Task<ImmutableArray<TargetAction>> Since(
+    public Task<ImmutableArray<TargetAction>> GetActionsSinceAsync(
         TenantId tenant,
         ImmutableArray<string> targets,
         DateTimeOffset since,
         CancellationToken cancellationToken
     ) =>
-        database.AsTenantAsync(
+        database.QueryAsTenantAsync(
             tenant,
-            DatabaseReads.Sql(SinceStatement, tenant.Value, targets.ToArray(), since.UtcDateTime),
-            DatabaseReads.ArrayOf(r => new TargetAction(r.GetString(0), new(r.GetInt64(1)), r.GetInt32(2), r.GetInt32(3), new(r.GetDateTime(4)))),
+            DatabaseExecutor.CreateCommand(SelectActionsSinceSql, tenant.Value, targets.ToArray(), since.UtcDateTime),
+            DatabaseExecutor.CreateArrayReader(
+                r => new TargetAction(r.GetString(0), new(r.GetInt64(1)), r.GetInt32(2), r.GetInt32(3), new(r.GetDateTime(4)))),
             cancellationToken);
 
     private static TargetLockView ReadLock(NpgsqlDataReader row) => new(row.GetString(0), new(row.GetInt64(1)));

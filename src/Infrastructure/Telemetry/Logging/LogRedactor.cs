@@ -42,14 +42,14 @@ internal sealed class LogRedactor(RedactionRules rules)
     internal string Redact(string text)
     {
         foreach (var secret in _secrets) text = text.Replace(secret, Mask, StringComparison.Ordinal);
-        if (text.Length > MaxCachedLength) return Scan(text.Length > MaxScannedLength ? text[..MaxScannedLength] + "..." : text);
+        if (text.Length > MaxCachedLength) return ApplyRedactionRules(text.Length > MaxScannedLength ? text[..MaxScannedLength] + "..." : text);
 
         ref var cached = ref _cleanValues[(uint)StringComparer.Ordinal.GetHashCode(text) % _cleanValues.Length];
         if (text == cached) return text;
-        var redacted = Scan(text);
+        var redacted = ApplyRedactionRules(text);
         if (redacted == text) cached = text;
         return redacted;
     }
 
-    private string Scan(string text) => _redactors[Thread.GetCurrentProcessorId() % _redactors.Length].Text(text);
+    private string ApplyRedactionRules(string text) => _redactors[Thread.GetCurrentProcessorId() % _redactors.Length].MaskText(text);
 }

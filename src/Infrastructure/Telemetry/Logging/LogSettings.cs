@@ -8,14 +8,14 @@ namespace Cavra.Actors.Telemetry.Logging;
 /// The section uses the layout of Serilog.Settings.Configuration, but is not read with that package, because the package ignores misspelled
 /// sinks and arguments, loads any assembly that a value names, and cannot limit the OpenTelemetry sink's queue.
 /// </remarks>
-internal sealed class LogSettings(LogLevels levels)
+internal sealed class LogSettings(CategoryLogLevels levels)
 {
     private const int MaxSinks = 8;
-    private static readonly string[] Assemblies = ["Serilog.Sinks.File", "Serilog.Sinks.Seq", "Serilog.Sinks.OpenTelemetry"];
+    private static readonly string[] BuiltInSinkAssemblies = ["Serilog.Sinks.File", "Serilog.Sinks.Seq", "Serilog.Sinks.OpenTelemetry"];
 
-    internal LogLevels Levels => levels;
+    internal CategoryLogLevels Levels => levels;
 
-    internal ImmutableArray<SinkSettings> Sinks { get; private init; } = [];
+    internal ImmutableArray<LogSinkSettings> Sinks { get; private init; } = [];
 
     /// <summary>Fields that the sinks receive with every record.</summary>
     internal ImmutableArray<KeyValuePair<string, string>> Properties { get; private init; } = [];
@@ -25,34 +25,35 @@ internal sealed class LogSettings(LogLevels levels)
 
     /// <summary>Reads and validates the logging settings.</summary>
     /// <exception cref="InvalidDataException">A setting is unknown or invalid.</exception>
-    internal static LogSettings Read(IConfiguration configuration)
+    internal static LogSettings FromConfiguration(IConfiguration configuration)
     {
         var section = configuration.GetSection("Serilog");
-        if (!section.ReadChildren().Any()) return new(LogLevels.Read(configuration["LOG_LEVEL"], minimum: null));
+        if (!section.ReadChildren().Any()) return new(CategoryLogLevels.FromConfiguration(configuration["LOG_LEVEL"], minimum: null));
 
-        section.RequireKnownKeys("MinimumLevel", "WriteTo", "Properties", "Using");
+        section.EnsureOnlyKnownKeys("MinimumLevel", "WriteTo", "Properties", "Using");
         // Serilog's own examples have a Using list, so accept the assemblies that are built in.
-        if (section.GetSection("Using").ReadChildren().FirstOrDefault(entry => !Assemblies.Contains(entry.Value)) is { } other)
-            throw other.CreateError($"cannot load '{other.Value}'. Only these sinks are available: {string.Join(", ", Assemblies)}.");
+        if (section.GetSection("Using").ReadChildren().FirstOrDefault(entry => !BuiltInSinkAssemblies.Contains(entry.Value)) is { } unsupported)
+            throw unsupported.CreateError(
+                $"cannot load '{unsupported.Value}'. Only these sinks are available: {string.Join(", ", BuiltInSinkAssemblies)}.");
         var (sinks, properties) = (section.GetSection("WriteTo"), section.GetSection("Properties"));
         if (sinks.ReadChildren().Skip(MaxSinks).Any()) throw sinks.CreateError($"has more than {MaxSinks} sinks.");
-        return new(LogLevels.Read(configuration["LOG_LEVEL"], section.GetSection("MinimumLevel")))
+        return new(CategoryLogLevels.FromConfiguration(configuration["LOG_LEVEL"], section.GetSection("MinimumLevel")))
         {
-            Sinks = [.. sinks.ReadChildren().Select(SinkSettings.Read)],
-            Properties = properties.ReadPairs(),
+            Sinks = [.. sinks.ReadChildren().Select(LogSinkSettings.FromConfiguration)],
+            Properties = properties.ReadKeyValuePairs(),
             SinkValues = [.. sinks.AsEnumerable(), .. properties.AsEnumerable()],
         };
     }
 
     /// <summary>Reads the settings from a fresh copy of the file. The running configuration is not reloaded: other settings need a restart.</summary>
     /// <exception cref="InvalidDataException">The file cannot be read, or a setting is unknown or invalid.</exception>
-    internal static LogSettings Reread(IConfiguration configuration)
+    internal static LogSettings ReloadFromFile(IConfiguration configuration)
     {
-        if (configuration is not IConfigurationRoot root) return Read(configuration);
+        if (configuration is not IConfigurationRoot root) return FromConfiguration(configuration);
         var fresh = new ConfigurationBuilder();
         foreach (var provider in root.Providers)
-            fresh.AddInMemoryCollection(provider is FileConfigurationProvider file ? ReadFile(file) : CopyValues(provider, parent: null));
-        return Read(fresh.Build());
+            fresh.AddInMemoryCollection(provider is FileConfigurationProvider file ? ReadJsonFileValues(file) : CopyValues(provider, parent: null));
+        return FromConfiguration(fresh.Build());
     }
 
     private static IEnumerable<KeyValuePair<string, string?>> CopyValues(IConfigurationProvider provider, string? parent)
@@ -65,7 +66,7 @@ internal sealed class LogSettings(LogLevels levels)
         }
     }
 
-    private static IEnumerable<KeyValuePair<string, string?>> ReadFile(FileConfigurationProvider file)
+    private static IEnumerable<KeyValuePair<string, string?>> ReadJsonFileValues(FileConfigurationProvider file)
     {
         var path = file.Source.FileProvider?.GetFileInfo(file.Source.Path!).PhysicalPath ?? file.Source.Path!;
         try

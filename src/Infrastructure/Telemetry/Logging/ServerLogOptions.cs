@@ -6,7 +6,7 @@ namespace Cavra.Actors.Telemetry.Logging;
 public sealed record ServerLogOptions(string ServiceName, string ProcessName)
 {
     /// <summary>The path of the JSON lines log file, or null to write no file.</summary>
-    public string? File { get; init; }
+    public string? FilePath { get; init; }
 
     /// <summary>Whether JSON lines go to standard output.</summary>
     public bool UseStandardOutput { get; init; }

@@ -14,35 +14,35 @@ namespace Cavra.Actors.Telemetry.Logging;
 /// </summary>
 public sealed partial class ServerLogs : ILoggerFactory
 {
-    private readonly Lock _reloadGate = new();
-    private readonly ConcurrentDictionary<string, CategoryLogger> _categories = new(StringComparer.Ordinal);
+    private readonly Lock _reloadLock = new();
+    private readonly ConcurrentDictionary<string, LevelFilteringLogger> _categories = new(StringComparer.Ordinal);
     private readonly IConfiguration _configuration;
     private readonly ServerLogOptions _options;
-    private readonly LogRouter _router;
+    private readonly RedactingLogRouter _router;
     private readonly SerilogLoggerFactory _serilog;
 
     // Bypasses the configured levels: the operator must always see the result of a reload and the failure of a sink.
-    private readonly ILogger _log;
-    private IDisposable? _hangup;
+    private readonly ILogger _logger;
+    private IDisposable? _sighupRegistration;
     private LogSettings _settings;
     private bool _isClosed;
 
-    private ServerLogs(IConfiguration configuration, ServerLogOptions options, LogRouter router, LogSettings settings)
+    private ServerLogs(IConfiguration configuration, ServerLogOptions options, RedactingLogRouter router, LogSettings settings)
     {
         (_configuration, _options, _router, _settings) = (configuration, options, router, settings);
-        // Serilog's level overrides are fixed when its logger is created, so CategoryLogger applies the levels instead.
-        var pipeline = new LoggerConfiguration().MinimumLevel.Verbose().Destructure.ToMaximumCollectionCount(LogRecord.MaxTextLength);
+        // Serilog's level overrides are fixed when its logger is created, so LevelFilteringLogger applies the levels instead.
+        var pipeline = new LoggerConfiguration().MinimumLevel.Verbose().Destructure.ToMaximumCollectionCount(RedactedLogRecord.MaxTextLength);
         if (options.WorkerId is not null) pipeline.Enrich.WithProperty("worker_id", options.WorkerId);
         _serilog = new(pipeline.WriteTo.Sink(router).CreateLogger());
-        _log = _serilog.CreateLogger(typeof(ServerLogs).FullName!);
+        _logger = _serilog.CreateLogger(typeof(ServerLogs).FullName!);
     }
 
     /// <summary>Starts the pipeline. Dispose of it to flush the sinks.</summary>
     /// <exception cref="InvalidDataException">The <c>Serilog</c> section is invalid. The message names the setting.</exception>
-    public static ServerLogs Open(IConfiguration configuration, ServerLogOptions options)
+    public static ServerLogs Create(IConfiguration configuration, ServerLogOptions options)
     {
-        var settings = LogSettings.Read(configuration);
-        var logs = new ServerLogs(configuration, options, new LogRouter(options, LogRedactor.Create(configuration)), settings);
+        var settings = LogSettings.FromConfiguration(configuration);
+        var logs = new ServerLogs(configuration, options, new RedactingLogRouter(options, LogRedactor.Create(configuration)), settings);
         try
         {
             logs.ReplaceSinks(settings);
@@ -53,10 +53,10 @@ public sealed partial class ServerLogs : ILoggerFactory
             throw;
         }
 
-        if (settings.Levels.IgnoredLogLevel is { } ignored) LogUnknownLevel(logs._log, ignored);
-        logs._hangup = HangupSignal.Register(logs.Reload);
-        AppDomain.CurrentDomain.ProcessExit += logs.Close;
-        AppDomain.CurrentDomain.UnhandledException += logs.Close;
+        if (settings.Levels.IgnoredLogLevel is { } ignored) LogUnknownLevel(logs._logger, ignored);
+        logs._sighupRegistration = HangupSignalHandler.RegisterHandler(logs.ReloadSettings);
+        AppDomain.CurrentDomain.ProcessExit += logs.FlushAndClose;
+        AppDomain.CurrentDomain.UnhandledException += logs.FlushAndClose;
         return logs;
     }
 
@@ -66,36 +66,36 @@ public sealed partial class ServerLogs : ILoggerFactory
         if (_categories.TryGetValue(categoryName, out var logger)) return logger;
         lock (_categories)
             return _categories.GetOrAdd(
-                categoryName, static (name, logs) => new(logs._serilog.CreateLogger(name), logs._settings.Levels.Resolve(name)), this);
+                categoryName, static (name, logs) => new(logs._serilog.CreateLogger(name), logs._settings.Levels.GetMinimumLevel(name)), this);
     }
 
     /// <summary>Not supported: a provider would receive records before redaction.</summary>
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
 
     /// <summary>Reads the settings file again and applies its levels and sinks. If the file is invalid, logs why and changes nothing.</summary>
-    public void Reload()
+    public void ReloadSettings()
     {
-        lock (_reloadGate)
+        lock (_reloadLock)
         {
             if (_isClosed) return;
             try
             {
-                var settings = LogSettings.Reread(_configuration);
+                var settings = LogSettings.ReloadFromFile(_configuration);
                 // Unchanged sinks keep the records that they have queued during an outage.
                 var replaced = settings.SinkValues.SequenceEqual(_settings.SinkValues) ? [] : ReplaceSinks(settings);
                 lock (_categories)
                 {
                     _settings = settings;
-                    foreach (var (name, logger) in _categories) logger.MinimumLevel = settings.Levels.Resolve(name);
+                    foreach (var (name, logger) in _categories) logger.MinimumLevel = settings.Levels.GetMinimumLevel(name);
                 }
 
-                LogReloaded(_log, settings.Sinks.Length);
-                ActiveSink.CloseAll(replaced, _options.FlushTimeout);
+                LogReloaded(_logger, settings.Sinks.Length);
+                ActiveLogSink.CloseAll(replaced, _options.FlushTimeout);
             }
             catch (Exception error)
             {
                 // This runs in a signal handler, where an unhandled exception would end the process.
-                LogReloadFailed(_log, error is InvalidDataException ? error.Message : error.GetType().Name);
+                LogReloadFailed(_logger, error is InvalidDataException ? error.Message : error.GetType().Name);
             }
         }
     }
@@ -103,35 +103,35 @@ public sealed partial class ServerLogs : ILoggerFactory
     /// <inheritdoc/>
     public void Dispose()
     {
-        AppDomain.CurrentDomain.ProcessExit -= Close;
-        AppDomain.CurrentDomain.UnhandledException -= Close;
-        Close(null, EventArgs.Empty);
-        _hangup?.Dispose();
+        AppDomain.CurrentDomain.ProcessExit -= FlushAndClose;
+        AppDomain.CurrentDomain.UnhandledException -= FlushAndClose;
+        FlushAndClose(null, EventArgs.Empty);
+        _sighupRegistration?.Dispose();
         _serilog.Dispose();
     }
 
-    private void Close(object? sender, EventArgs e)
+    private void FlushAndClose(object? sender, EventArgs e)
     {
-        lock (_reloadGate)
+        lock (_reloadLock)
         {
             if (_isClosed) return;
             _isClosed = true;
-            if (!ActiveSink.CloseAll(_router.ReplaceSinks([], []), _options.FlushTimeout)) LogFlushTimedOut(_log);
-            _router.CloseLines();
+            if (!ActiveLogSink.CloseAll(_router.ReplaceSinks([], []), _options.FlushTimeout)) LogFlushTimedOut(_logger);
+            _router.CloseJsonLineOutputs();
         }
     }
 
     /// <summary>Opens the sinks in the settings and activates them. Returns the previous sinks, which are still open.</summary>
-    private ImmutableArray<ActiveSink> ReplaceSinks(LogSettings settings)
+    private ImmutableArray<ActiveLogSink> ReplaceSinks(LogSettings settings)
     {
-        List<ActiveSink> opened = [];
+        List<ActiveLogSink> opened = [];
         try
         {
-            foreach (var sink in settings.Sinks) opened.Add(ActiveSink.Open(sink, _options, _log));
+            foreach (var sink in settings.Sinks) opened.Add(ActiveLogSink.FromSettings(sink, _options, _logger));
         }
         catch
         {
-            ActiveSink.CloseAll([.. opened], _options.FlushTimeout);
+            ActiveLogSink.CloseAll([.. opened], _options.FlushTimeout);
             throw;
         }
 
@@ -151,7 +151,7 @@ public sealed partial class ServerLogs : ILoggerFactory
     [LoggerMessage(9403, LogLevel.Warning, "A log sink did not accept its remaining records before the shutdown timeout.")]
     private static partial void LogFlushTimedOut(ILogger log);
 
-    private sealed class CategoryLogger(ILogger serilog, LogLevel initialLevel) : ILogger
+    private sealed class LevelFilteringLogger(ILogger serilog, LogLevel initialLevel) : ILogger
     {
         private volatile LogLevel _minimumLevel = initialLevel;
 

@@ -5,7 +5,7 @@ namespace Cavra.Actors.Telemetry.Metrics;
 
 /// <summary>
 /// Aggregates one process's measurements and renders them as Prometheus text. Other code uses only <see cref="Meter"/>, so other listeners
-/// (<c>dotnet-counters</c>, OTLP) receive the same measurements. Memory use is bounded by <see cref="MetricFamily.MostValues"/>.
+/// (<c>dotnet-counters</c>, OTLP) receive the same measurements. Memory use is bounded by <see cref="MetricFamily.MaxValuesPerLabel"/>.
 /// </summary>
 public sealed class MetricRegistry : IDisposable
 {
@@ -13,12 +13,12 @@ public sealed class MetricRegistry : IDisposable
     public const string MeterName = "Cavra.Actors";
 
     // Orleans' own metrics (mailboxes, reminders, membership) are exported too, with their names converted to Prometheus style.
-    private const string OrleansMeter = "Microsoft.Orleans";
+    private const string OrleansMeterName = "Microsoft.Orleans";
 
     private readonly ConcurrentDictionary<string, MetricFamily> _families = new(StringComparer.Ordinal);
     private readonly MeterListener _listener = new();
-    private readonly Lock _reading = new();
-    private readonly Counter<long> _unread;
+    private readonly Lock _renderLock = new();
+    private readonly Counter<long> _observationFailures;
 
     /// <summary>Creates the meter and starts listening to its instruments.</summary>
     public MetricRegistry()
@@ -26,38 +26,39 @@ public sealed class MetricRegistry : IDisposable
         Meter = new Meter(new MeterOptions(MeterName) { Scope = this });
         _listener.InstrumentPublished = (instrument, listener) =>
         {
-            if (!ReferenceEquals(instrument.Meter.Scope, this) && instrument.Meter.Name != OrleansMeter) return;
-            if (MetricFamily.Of(instrument) is { } family) listener.EnableMeasurementEvents(instrument, _families.GetOrAdd(family.Name, family));
+            if (!ReferenceEquals(instrument.Meter.Scope, this) && instrument.Meter.Name != OrleansMeterName) return;
+            if (MetricFamily.FromInstrument(instrument) is { } family)
+                listener.EnableMeasurementEvents(instrument, _families.GetOrAdd(family.Name, family));
         };
-        _listener.SetMeasurementEventCallback<int>(static (_, value, labels, family) => ((MetricFamily)family!).Take(value, labels));
-        _listener.SetMeasurementEventCallback<long>(static (_, value, labels, family) => ((MetricFamily)family!).Take(value, labels));
-        _listener.SetMeasurementEventCallback<double>(static (_, value, labels, family) => ((MetricFamily)family!).Take(value, labels));
+        _listener.SetMeasurementEventCallback<int>(static (_, value, labels, family) => ((MetricFamily)family!).RecordMeasurement(value, labels));
+        _listener.SetMeasurementEventCallback<long>(static (_, value, labels, family) => ((MetricFamily)family!).RecordMeasurement(value, labels));
+        _listener.SetMeasurementEventCallback<double>(static (_, value, labels, family) => ((MetricFamily)family!).RecordMeasurement(value, labels));
         _listener.Start();
-        _unread = Meter.CreateCounter<long>("metrics_unread_total", description: "Number of times a gauge failed to report its value");
-        _unread.Add(0);
+        _observationFailures = Meter.CreateCounter<long>("metrics_unread_total", description: "Number of times a gauge failed to report its value");
+        _observationFailures.Add(0);
     }
 
     /// <summary>The meter on which this process creates its instruments.</summary>
     public Meter Meter { get; }
 
     /// <summary>Renders all metrics in the Prometheus text format, version 0.0.4, sorted by name.</summary>
-    public byte[] Render()
+    public byte[] RenderPrometheusText()
     {
         var text = new StringBuilder(16 * 1024);
-        lock (_reading)
+        lock (_renderLock)
         {
-            foreach (var (_, family) in _families) family.Forget();
-            Observe();
+            foreach (var (_, family) in _families) family.ClearObservableSeries();
+            CollectObservableInstruments();
             // Use the dictionary's own `ToArray`, which takes an atomic snapshot. Sorting the dictionary directly can throw if a family is
             // added concurrently.
-            foreach (var (_, family) in _families.ToArray().OrderBy(f => f.Key, StringComparer.Ordinal)) family.Write(text);
+            foreach (var (_, family) in _families.ToArray().OrderBy(f => f.Key, StringComparer.Ordinal)) family.WriteFamily(text);
         }
 
         return Encoding.UTF8.GetBytes(text.ToString());
     }
 
     // A gauge that throws, as Orleans' gauges do while a silo starts or stops, must not hide the other metrics.
-    private void Observe()
+    private void CollectObservableInstruments()
     {
         try
         {
@@ -65,7 +66,7 @@ public sealed class MetricRegistry : IDisposable
         }
         catch (AggregateException e)
         {
-            _unread.Add(e.InnerExceptions.Count);
+            _observationFailures.Add(e.InnerExceptions.Count);
         }
     }
 

@@ -3,51 +3,51 @@ namespace Cavra.Actors.Telemetry.Metrics;
 /// <summary>One time series: a single value or the buckets of a histogram.</summary>
 internal sealed class MetricSeries(double[]? bounds)
 {
-    private readonly Lock _gate = new();
-    private readonly long[]? _counts = bounds is null ? null : new long[bounds.Length + 1];
+    private readonly Lock _lock = new();
+    private readonly long[]? _bucketCounts = bounds is null ? null : new long[bounds.Length + 1];
     private double _value;
 
     /// <summary>Adds to or replaces the current value. For a histogram, also increments the value's bucket.</summary>
-    public void Take(double value, bool adds)
+    public void RecordValue(double value, bool accumulates)
     {
-        lock (_gate)
+        lock (_lock)
         {
-            if (_counts is not null) _counts[Bucket(value)]++;
-            _value = adds ? _value + value : value;
+            if (_bucketCounts is not null) _bucketCounts[FindBucketIndex(value)]++;
+            _value = accumulates ? _value + value : value;
         }
     }
 
     /// <summary>Writes the series' samples in the Prometheus text format.</summary>
-    public void Write(StringBuilder text, string name, string labels)
+    public void WriteSamples(StringBuilder text, string name, string labels)
     {
-        lock (_gate)
+        lock (_lock)
         {
-            if (_counts is null)
+            if (_bucketCounts is null)
             {
-                Line(text, name, labels, _value);
+                WriteSampleLine(text, name, labels, _value);
                 return;
             }
 
-            long below = 0;
-            for (var at = 0; at < _counts.Length; at++)
+            long cumulativeCount = 0;
+            for (var i = 0; i < _bucketCounts.Length; i++)
             {
-                below += _counts[at];
-                var bound = at < bounds!.Length ? bounds[at].ToString(CultureInfo.InvariantCulture) : "+Inf";
-                Line(text, name + "_bucket", $"{labels}{(labels.Length > 0 ? "," : "")}le=\"{bound}\"", below);
+                cumulativeCount += _bucketCounts[i];
+                var bound = i < bounds!.Length ? bounds[i].ToString(CultureInfo.InvariantCulture) : "+Inf";
+                WriteSampleLine(text, name + "_bucket", $"{labels}{(labels.Length > 0 ? "," : "")}le=\"{bound}\"", cumulativeCount);
             }
 
-            Line(text, name + "_sum", labels, _value);
-            Line(text, name + "_count", labels, below);
+            WriteSampleLine(text, name + "_sum", labels, _value);
+            WriteSampleLine(text, name + "_count", labels, cumulativeCount);
         }
     }
 
-    private int Bucket(double value)
+    private int FindBucketIndex(double value)
     {
-        var at = Array.BinarySearch(bounds!, value);
-        return at >= 0 ? at : ~at;
+        var index = Array.BinarySearch(bounds!, value);
+        return index >= 0 ? index : ~index;
     }
 
-    private static void Line(StringBuilder text, string name, string labels, double value)
+    private static void WriteSampleLine(StringBuilder text, string name, string labels, double value)
     {
         text.Append(name);
         if (labels.Length > 0) text.Append('{').Append(labels).Append('}');

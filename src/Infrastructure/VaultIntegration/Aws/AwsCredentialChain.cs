@@ -26,21 +26,22 @@ internal sealed class AwsCredentialChain(AwsLoginOptions options, TimeSpan timeo
         if (_cached is { ExpiresAt: { } expiry } cached && time.GetUtcNow() + ExpiryMargin < expiry) return cached;
         try
         {
-            return _cached = await FetchAsync(cancellationToken);
+            return _cached = await FetchFromFirstSourceAsync(cancellationToken);
         }
         catch (Exception error) when (error is JsonException or XmlException or FormatException or KeyNotFoundException or InvalidOperationException)
         {
-            throw AwsEndpoint.Fail("the credential source sent a response that contains no credentials");
+            throw AwsCredentialHttpClient.CreateError("the credential source sent a response that contains no credentials");
         }
     }
 
-    private async Task<AwsCredentials> FetchAsync(CancellationToken cancellationToken)
+    private async Task<AwsCredentials> FetchFromFirstSourceAsync(CancellationToken cancellationToken)
     {
-        if (Read("AWS_ACCESS_KEY_ID") is { } keyId) return new(keyId, Require("AWS_SECRET_ACCESS_KEY"), Read("AWS_SESSION_TOKEN"), null);
-        if (Read(WebIdentityFile) is { } file) return await AssumeRoleAsync(file, cancellationToken);
-        if (FindContainerAddress() is { } container) return await FetchFromContainerAsync(container, cancellationToken);
-        if (FindMetadataAddress() is { } metadata) return await FetchFromInstanceAsync(metadata, cancellationToken);
-        throw AwsEndpoint.Fail(
+        if (GetVariable("AWS_ACCESS_KEY_ID") is { } keyId)
+            return new(keyId, GetRequiredVariable("AWS_SECRET_ACCESS_KEY"), GetVariable("AWS_SESSION_TOKEN"), null);
+        if (GetVariable(WebIdentityFile) is { } file) return await AssumeRoleAsync(file, cancellationToken);
+        if (FindContainerUrl() is { } container) return await FetchFromContainerAsync(container, cancellationToken);
+        if (FindMetadataUrl() is { } metadata) return await FetchFromInstanceAsync(metadata, cancellationToken);
+        throw AwsCredentialHttpClient.CreateError(
             $"no source is configured. Set AWS_ACCESS_KEY_ID, {WebIdentityFile} or {ContainerFullUri}, or on EC2 CAVRA_VAULT__AWS_METADATA_ENDPOINT");
     }
 
@@ -50,53 +51,57 @@ internal sealed class AwsCredentialChain(AwsLoginOptions options, TimeSpan timeo
         {
             ["Action"] = "AssumeRoleWithWebIdentity",
             ["Version"] = "2011-06-15",
-            ["RoleArn"] = Require("AWS_ROLE_ARN"),
-            ["RoleSessionName"] = Read("AWS_ROLE_SESSION_NAME") ?? "cavra",
-            ["WebIdentityToken"] = await SecretFile.ReadAsync(tokenFile, WebIdentityFile, cancellationToken),
+            ["RoleArn"] = GetRequiredVariable("AWS_ROLE_ARN"),
+            ["RoleSessionName"] = GetVariable("AWS_ROLE_SESSION_NAME") ?? "cavra",
+            ["WebIdentityToken"] = await VaultSecretFileReader.ReadSecretAsync(tokenFile, WebIdentityFile, cancellationToken),
         });
-        using var sts = new AwsEndpoint("STS", options.StsEndpoint, timeout, mayUseProxy: true);
-        var response = AwsEndpoint.ParseXml(await sts.SendAsync(HttpMethod.Post, "", null, form, cancellationToken));
-        return CreateCredentials(name => AwsEndpoint.FindElement(response, name), "SessionToken");
+        using var sts = new AwsCredentialHttpClient("STS", options.StsEndpoint, timeout, mayUseProxy: true);
+        var response = AwsCredentialHttpClient.ParseXml(await sts.SendAsync(HttpMethod.Post, "", null, form, cancellationToken));
+        return CreateCredentials(name => AwsCredentialHttpClient.FindElementText(response, name), "SessionToken");
     }
 
     private async Task<AwsCredentials> FetchFromContainerAsync(Uri address, CancellationToken cancellationToken)
     {
-        var token = Read(ContainerTokenFile) is { } file
-            ? await SecretFile.ReadTokenAsync(file, ContainerTokenFile, cancellationToken)
-            : Read("AWS_CONTAINER_AUTHORIZATION_TOKEN");
-        using var endpoint = new AwsEndpoint("the container endpoint", address, timeout);
-        return ParseJson(await endpoint.SendAsync(HttpMethod.Get, "", token is null ? null : ("Authorization", token), null, cancellationToken));
+        var token = GetVariable(ContainerTokenFile) is { } file
+            ? await VaultSecretFileReader.ReadTokenAsync(file, ContainerTokenFile, cancellationToken)
+            : GetVariable("AWS_CONTAINER_AUTHORIZATION_TOKEN");
+        using var endpoint = new AwsCredentialHttpClient("the container endpoint", address, timeout);
+        return ParseCredentialsJson(
+            await endpoint.SendAsync(HttpMethod.Get, "", token is null ? null : ("Authorization", token), null, cancellationToken));
     }
 
     // IMDSv2 only: every instance supports it.
     private async Task<AwsCredentials> FetchFromInstanceAsync(Uri address, CancellationToken cancellationToken)
     {
         const string roles = "/latest/meta-data/iam/security-credentials/";
-        using var endpoint = new AwsEndpoint("the instance metadata service", address, timeout);
+        using var endpoint = new AwsCredentialHttpClient("the instance metadata service", address, timeout);
         var lifetime = ("X-aws-ec2-metadata-token-ttl-seconds", "60");
         var token = ("X-aws-ec2-metadata-token", await endpoint.SendAsync(HttpMethod.Put, "/latest/api/token", lifetime, null, cancellationToken));
         var role = (await endpoint.SendAsync(HttpMethod.Get, roles, token, null, cancellationToken)).Split('\n')[0].Trim();
         if (role.Length == 0 || !role.All(c => char.IsAsciiLetterOrDigit(c) || "+=,.@_-".Contains(c)))
-            throw AwsEndpoint.Fail("the instance has no IAM role: attach an instance profile");
-        return ParseJson(await endpoint.SendAsync(HttpMethod.Get, roles + role, token, null, cancellationToken));
+            throw AwsCredentialHttpClient.CreateError("the instance has no IAM role: attach an instance profile");
+        return ParseCredentialsJson(await endpoint.SendAsync(HttpMethod.Get, roles + role, token, null, cancellationToken));
     }
 
-    private Uri? FindContainerAddress()
+    private Uri? FindContainerUrl()
     {
-        if (Read(ContainerRelativeUri) is not { } path) return Read(ContainerFullUri) is { } full ? ParseAddress(full, ContainerFullUri) : null;
+        if (GetVariable(ContainerRelativeUri) is not { } path)
+            return GetVariable(ContainerFullUri) is { } full ? ParseEndpointUrl(full, ContainerFullUri) : null;
         if (options.ContainerEndpoint is not { } endpoint)
-            throw AwsEndpoint.Fail($"{ContainerRelativeUri} is set. Also set CAVRA_VAULT__AWS_CONTAINER_ENDPOINT (docs/guides/vault.md)");
-        return ParseAddress($"{endpoint.GetLeftPart(UriPartial.Authority)}/{path.TrimStart('/')}", ContainerRelativeUri);
+            throw AwsCredentialHttpClient.CreateError(
+                $"{ContainerRelativeUri} is set. Also set CAVRA_VAULT__AWS_CONTAINER_ENDPOINT (docs/guides/vault.md)");
+        return ParseEndpointUrl($"{endpoint.GetLeftPart(UriPartial.Authority)}/{path.TrimStart('/')}", ContainerRelativeUri);
     }
 
-    private Uri? FindMetadataAddress() =>
-        string.Equals(Read("AWS_EC2_METADATA_DISABLED"), "true", StringComparison.OrdinalIgnoreCase) ? null
-        : options.MetadataEndpoint ?? (Read(MetadataEndpoint) is { } address ? ParseAddress(address, MetadataEndpoint) : null);
+    private Uri? FindMetadataUrl() =>
+        string.Equals(GetVariable("AWS_EC2_METADATA_DISABLED"), "true", StringComparison.OrdinalIgnoreCase) ? null
+        : options.MetadataEndpoint ?? (GetVariable(MetadataEndpoint) is { } address ? ParseEndpointUrl(address, MetadataEndpoint) : null);
 
-    private static Uri ParseAddress(string text, string variable) =>
-        AwsLoginOptions.ParseCredentialEndpoint(text) ?? throw AwsEndpoint.Fail($"{variable} must be {AwsLoginOptions.CredentialEndpointRule}");
+    private static Uri ParseEndpointUrl(string text, string variable) =>
+        AwsLoginOptions.ParseCredentialEndpoint(text)
+            ?? throw AwsCredentialHttpClient.CreateError($"{variable} must be {AwsLoginOptions.CredentialEndpointRule}");
 
-    private static AwsCredentials ParseJson(string json)
+    private static AwsCredentials ParseCredentialsJson(string json)
     {
         using var document = JsonDocument.Parse(json);
         return CreateCredentials(name => document.RootElement.TryGetProperty(name, out var value) ? value.GetString() : null, "Token");
@@ -108,7 +113,8 @@ internal sealed class AwsCredentialChain(AwsLoginOptions options, TimeSpan timeo
         field(tokenField),
         field("Expiration") is { } expiry ? DateTimeOffset.Parse(expiry, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal) : null);
 
-    private string? Read(string variable) => environment(variable)?.Trim() is { Length: > 0 } value ? value : null;
+    private string? GetVariable(string variable) => environment(variable)?.Trim() is { Length: > 0 } value ? value : null;
 
-    private string Require(string variable) => Read(variable) ?? throw AwsEndpoint.Fail($"{variable} is missing");
+    private string GetRequiredVariable(string variable) =>
+        GetVariable(variable) ?? throw AwsCredentialHttpClient.CreateError($"{variable} is missing");
 }

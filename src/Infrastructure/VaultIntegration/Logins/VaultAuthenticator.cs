@@ -18,16 +18,17 @@ public sealed class VaultAuthenticator : IDisposable
     private readonly VaultOptions _options;
     private readonly TimeProvider _time;
     private readonly VaultClient _client;
-    private readonly ClientCertificate _certificate;
+    private readonly VaultCertificateConnectionCache _certificate;
     private readonly AwsCredentialChain? _aws;
-    private Refusal? _refusal;
+    private RejectedAppRoleLogin? _rejectedLogin;
 
     /// <summary>Creates an authenticator. It connects on the first login.</summary>
     /// <param name="environment">Reads the <c>AWS_*</c> variables. The default is this process's environment.</param>
     /// <exception cref="VaultSettingException">The CA file cannot be read.</exception>
     public VaultAuthenticator(VaultOptions options, TimeProvider time, Func<string, string?>? environment = null)
     {
-        (_options, _time, _client, _certificate) = (options, time, new VaultClient(options, time), new ClientCertificate(options, time));
+        (_options, _time, _client, _certificate) = (options, time, new VaultClient(options, time),
+            new VaultCertificateConnectionCache(options, time));
         _aws = options.Aws is { } aws ? new AwsCredentialChain(aws, options.Timeout, environment ?? Environment.GetEnvironmentVariable, time) : null;
     }
 
@@ -37,15 +38,15 @@ public sealed class VaultAuthenticator : IDisposable
     /// <summary>Logs in with the current secret.</summary>
     /// <exception cref="VaultException">The secret is unavailable, or Vault rejected the login or is unavailable.</exception>
     /// <exception cref="Credentials.Memory.SecretMemoryException">Memory cannot be locked.</exception>
-    public async Task<VaultSession> LogInAsync(CancellationToken cancellationToken) => _options.Login switch
+    public async Task<VaultSession> LogInAsync(CancellationToken cancellationToken) => _options.AuthMethod switch
     {
-        VaultLogin.Certificate => await LogInWithCertificateAsync(cancellationToken),
-        VaultLogin.Aws => await LogInWithAwsAsync(cancellationToken),
-        VaultLogin.AppRole when _options.IsServer => await LogInWithAppRoleAsync(cancellationToken),
-        VaultLogin.Jwt or VaultLogin.Kubernetes when _options.IsServer => await LogInWithJwtAsync(cancellationToken),
+        VaultAuthMethod.Certificate => await LogInWithCertificateAsync(cancellationToken),
+        VaultAuthMethod.Aws => await LogInWithAwsAsync(cancellationToken),
+        VaultAuthMethod.AppRole when _options.IsServer => await LogInWithAppRoleAsync(cancellationToken),
+        VaultAuthMethod.Jwt or VaultAuthMethod.Kubernetes when _options.IsServer => await LogInWithJwtAsync(cancellationToken),
         // Workers run steps, so they use Cavra's own client, which keeps the long-lived secret in locked memory. VaultSharp also cannot
         // post a prepared login body.
-        _ => new VaultSession(_client, await _client.Login(cancellationToken), _time),
+        _ => new VaultSession(_client, await _client.LoginAsync(cancellationToken), _time),
     };
 
     /// <inheritdoc/>
@@ -57,28 +58,29 @@ public sealed class VaultAuthenticator : IDisposable
 
     private async Task<VaultSession> LogInWithCertificateAsync(CancellationToken cancellationToken)
     {
-        var (client, certificate, _) = await _certificate.ConnectAsync(cancellationToken);
+        var (client, certificate, _) = await _certificate.GetConnectionAsync(cancellationToken);
         return await SendLoginAsync(client, new CertAuthMethodInfo(_options.AuthMount, certificate, _options.Role), cancellationToken);
     }
 
     private async Task<VaultSession> LogInWithAwsAsync(CancellationToken cancellationToken)
     {
-        var request = CallerIdentityRequest.Sign(_options.Aws!, await _aws!.GetCredentialsAsync(cancellationToken), _time.GetUtcNow());
+        var request = CallerIdentityRequest.CreateSigned(_options.Aws!, await _aws!.GetCredentialsAsync(cancellationToken), _time.GetUtcNow());
         var method = new IAMAWSAuthMethodInfo(
             mountPoint: _options.AuthMount,
-            requestHeaders: Encode(request.HeadersJson),
-            requestUrl: Encode(request.Url),
-            requestBody: Encode(CallerIdentityRequest.Body),
+            requestHeaders: ToBase64(request.HeadersJson),
+            requestUrl: ToBase64(request.Url),
+            requestBody: ToBase64(CallerIdentityRequest.Body),
             roleName: _options.Role);
         return await SendLoginAsync(_client, method, cancellationToken);
 
-        static string Encode(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
+        static string ToBase64(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
     }
 
     private async Task<VaultSession> LogInWithAppRoleAsync(CancellationToken cancellationToken)
     {
-        var secretId = await SecretFile.ReadAsync(_options.SecretFile, _options.GetLoginVariable("SECRET_ID_FILE"), cancellationToken);
-        if (_refusal is { } last && last.SecretId == secretId && _time.GetUtcNow() < last.RetryAt)
+        var secretId = await VaultSecretFileReader.ReadSecretAsync(
+            _options.SecretFile, _options.GetLoginVariable("SECRET_ID_FILE"), cancellationToken);
+        if (_rejectedLogin is { } last && last.SecretId == secretId && _time.GetUtcNow() < last.RetryAt)
             throw new VaultException(last.Error.Message, last.Error.Status);
         try
         {
@@ -86,15 +88,15 @@ public sealed class VaultAuthenticator : IDisposable
         }
         catch (VaultException error) when (error.Status is 400 or 403)
         {
-            _refusal = new(secretId, error, _time.GetUtcNow() + RefusedSecretRetryInterval);
+            _rejectedLogin = new(secretId, error, _time.GetUtcNow() + RefusedSecretRetryInterval);
             throw;
         }
     }
 
     private async Task<VaultSession> LogInWithJwtAsync(CancellationToken cancellationToken)
     {
-        var jwt = await SecretFile.ReadAsync(_options.SecretFile, _options.GetLoginVariable("JWT_FILE"), cancellationToken);
-        AbstractAuthMethodInfo method = _options.Login == VaultLogin.Kubernetes
+        var jwt = await VaultSecretFileReader.ReadSecretAsync(_options.SecretFile, _options.GetLoginVariable("JWT_FILE"), cancellationToken);
+        AbstractAuthMethodInfo method = _options.AuthMethod == VaultAuthMethod.Kubernetes
             ? new KubernetesAuthMethodInfo(_options.AuthMount, _options.Role, jwt)
             : new JWTAuthMethodInfo(_options.AuthMount, _options.Role, jwt);
         return await SendLoginAsync(_client, method, cancellationToken);
@@ -102,8 +104,8 @@ public sealed class VaultAuthenticator : IDisposable
 
     private async Task<VaultSession> SendLoginAsync(VaultClient client, AbstractAuthMethodInfo method, CancellationToken cancellationToken)
     {
-        using var call = new VaultSharpCall(client.Handler, "the login", cancellationToken);
-        var login = await call.RunAsync(method, async vault =>
+        using var call = new VaultSharpCallHandler(client.Handler, "the login", cancellationToken);
+        var login = await call.InvokeVaultAsync(method, async vault =>
         {
             await vault.Auth.PerformImmediateLogin();
             return method.ReturnedLoginAuthInfo;
@@ -114,5 +116,5 @@ public sealed class VaultAuthenticator : IDisposable
             : throw new VaultException("Vault issued a batch token, which cannot be revoked after the step: set token_type=service on the role");
     }
 
-    private sealed record Refusal(string SecretId, VaultException Error, DateTimeOffset RetryAt);
+    private sealed record RejectedAppRoleLogin(string SecretId, VaultException Error, DateTimeOffset RetryAt);
 }

@@ -14,7 +14,7 @@ internal sealed class DatabaseHealthCheck(SiloStorage database) : IHealthCheck
 
     private async Task<string?> FindProblemAsync(CancellationToken cancellationToken)
     {
-        await database.Storage.Sessions.LiveSession(HealthCheckServices.ProbeTenant, "none", cancellationToken);
+        await database.Storage.Sessions.FindActiveSessionAsync(ReadinessCheckExtensions.ProbeTenant, "none", cancellationToken);
         return await database.Storage.FindWriteProblemAsync(cancellationToken);
     }
 }

@@ -9,7 +9,7 @@ internal sealed class GrainRuntimeHealthCheck(IGrainFactory grains) : IHealthChe
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
         var flags = grains.GetGrain<IFeatureFlags>("all");
-        await flags.IsEnabled(FeatureFlagNames.WorkerOrchestration, HealthCheckServices.ProbeTenant).WaitAsync(cancellationToken);
+        await flags.IsEnabledAsync(FeatureFlagNames.WorkerOrchestration, ReadinessCheckExtensions.ProbeTenant).WaitAsync(cancellationToken);
         return HealthCheckResult.Healthy();
     }
 }

@@ -8,13 +8,13 @@ namespace Cavra.Actors.Silo.Hosting.Health;
 /// <summary>Serves <c>/metrics</c> for every server role, and writes the JSON bodies of the health endpoints.</summary>
 public sealed class HealthHandlers(MetricRegistry metrics, ServerSettings settings)
 {
-    private static readonly JsonSerializerOptions Json = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions JsonOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>Writes the Prometheus metrics. If they have their own address, other ports get an empty 404 response.</summary>
     public Task WriteMetricsAsync(HttpContext context)
     {
         if (settings.MetricsAddress is null || context.Connection.LocalPort == settings.MetricsAddress.Port)
-            return WriteAsync(context, StatusCodes.Status200OK, "text/plain; version=0.0.4; charset=utf-8", metrics.Render());
+            return WriteResponseAsync(context, StatusCodes.Status200OK, "text/plain; version=0.0.4; charset=utf-8", metrics.RenderPrometheusText());
         context.Response.StatusCode = StatusCodes.Status404NotFound;
         return Task.CompletedTask;
     }
@@ -29,10 +29,10 @@ public sealed class HealthHandlers(MetricRegistry metrics, ServerSettings settin
         ["trace_id"] = traceId,
     };
 
-    internal static Task WriteJsonAsync(HttpContext context, int status, JsonObject body) => WriteAsync(
-        context, status, status < 400 ? "application/json" : "application/problem+json", Encoding.UTF8.GetBytes(body.ToJsonString(Json)));
+    internal static Task WriteJsonAsync(HttpContext context, int status, JsonObject body) => WriteResponseAsync(
+        context, status, status < 400 ? "application/json" : "application/problem+json", Encoding.UTF8.GetBytes(body.ToJsonString(JsonOptions)));
 
-    private static async Task WriteAsync(HttpContext context, int status, string contentType, byte[] body)
+    private static async Task WriteResponseAsync(HttpContext context, int status, string contentType, byte[] body)
     {
         var response = context.Response;
         (response.StatusCode, response.ContentType, response.ContentLength) = (status, contentType, body.Length);

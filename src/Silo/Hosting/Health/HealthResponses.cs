@@ -28,13 +28,14 @@ public static class HealthResponses
     private static Task WriteReadinessAsync(HttpContext context, HealthReport report, string traceId)
     {
         // List the policy check last, after any checks that a role adds.
-        var entries = report.Entries.OrderBy(entry => entry.Key == HealthCheckServices.PolicyCheckName).ToList();
+        var entries = report.Entries.OrderBy(entry => entry.Key == ReadinessCheckExtensions.PolicyCheckName).ToList();
         var checks = new JsonObject();
-        foreach (var (name, entry) in entries) checks[name] = Describe(entry);
+        foreach (var (name, entry) in entries) checks[name] = DescribeCheckResult(entry);
         if (report.Status != HealthStatus.Unhealthy)
             return HealthHandlers.WriteJsonAsync(context, StatusCodes.Status200OK, new() { ["status"] = "ready", ["checks"] = checks });
 
-        var failures = entries.Where(entry => entry.Value.Status == HealthStatus.Unhealthy).Select(entry => $"{entry.Key}: {Describe(entry.Value)}");
+        var failures = entries.Where(entry => entry.Value.Status == HealthStatus.Unhealthy)
+            .Select(entry => $"{entry.Key}: {DescribeCheckResult(entry.Value)}");
         var problem = HealthHandlers.CreateProblem(
             StatusCodes.Status503ServiceUnavailable, ApiError.Unavailable, "Service unavailable", string.Join("; ", failures), traceId);
         problem["checks"] = checks;
@@ -42,10 +43,10 @@ public static class HealthResponses
         return HealthHandlers.WriteJsonAsync(context, StatusCodes.Status503ServiceUnavailable, problem);
     }
 
-    private static string Describe(HealthReportEntry entry) => entry switch
+    private static string DescribeCheckResult(HealthReportEntry entry) => entry switch
     {
         { Status: HealthStatus.Healthy } => "ok",
-        { Exception: OperationCanceledException } => $"timed out after {HealthCheckServices.TimeoutSeconds} s",
+        { Exception: OperationCanceledException } => $"timed out after {ReadinessCheckExtensions.TimeoutSeconds} s",
         // Show only the type: the message can contain host and user names, and this response is public.
         { Exception: { } error } => error.GetType().Name,
         _ => entry.Description ?? "failed",

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Cavra.Actors.Silo.Hosting.Health;
 
 /// <summary>Reports invalid policy data. The server stays ready, because the last valid data remains in use.</summary>
-internal sealed class PolicyHealthCheck(PolicyDataSource policy) : IHealthCheck
+internal sealed class PolicyHealthCheck(PolicyDataProvider policy) : IHealthCheck
 {
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {

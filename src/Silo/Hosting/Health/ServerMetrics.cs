@@ -13,7 +13,7 @@ public sealed class ServerMetrics
     private readonly Histogram<double> _durations;
 
     /// <summary>Registers the instruments with the process's meter.</summary>
-    public ServerMetrics(Meter meter, PolicyDataSource policy, SteadyTimeProvider clock, IPolicyJudge? judge = null)
+    public ServerMetrics(Meter meter, PolicyDataProvider policy, SteadyTimeProvider clock, IExternalPolicyEngine? policyEvaluator = null)
     {
         _responses = meter.CreateCounter<long>("http_requests_total", description: "Number of HTTP requests, by response status");
         _durations = meter.CreateHistogram(
@@ -29,16 +29,17 @@ public sealed class ServerMetrics
         );
         meter.CreateObservableCounter(
             "policy_opa_failures_total",
-            () => judge?.Failures ?? 0,
+            () => policyEvaluator?.FailureCount ?? 0,
             description: "Number of failed OPA queries. A step is denied if its query fails"
         );
         meter.CreateObservableGauge(
             "clock_behind_wall_seconds",
-            () => clock.Behind.TotalSeconds,
+            () => clock.WallClockOffset.TotalSeconds,
             description: "How far the wall clock is ahead of the clock used for deadlines (docs/adr/0010)"
         );
-        meter.CreateObservableCounter("clock_steps_total", () => (long)clock.Steps, description: "Number of wall clock jumps larger than one second");
-        ObserveProcess(meter);
+        meter.CreateObservableCounter(
+            "clock_steps_total", () => (long)clock.JumpCount, description: "Number of wall clock jumps larger than one second");
+        RegisterProcessMetrics(meter);
     }
 
     /// <summary>Counts an HTTP response and records its duration. The duration is null for WebSockets and long polls.</summary>
@@ -48,7 +49,7 @@ public sealed class ServerMetrics
         if (duration is { } elapsed) _durations.Record(elapsed.TotalSeconds);
     }
 
-    private static void ObserveProcess(Meter meter)
+    private static void RegisterProcessMetrics(Meter meter)
     {
         meter.CreateObservableCounter(
             "process_cpu_seconds_total",
@@ -57,8 +58,8 @@ public sealed class ServerMetrics
         );
         meter.CreateObservableGauge("process_resident_memory_bytes", () => Environment.WorkingSet, description: "Resident memory size");
         using var process = Process.GetCurrentProcess();
-        var started = new DateTimeOffset(process.StartTime.ToUniversalTime()).ToUnixTimeMilliseconds() / 1000d;
-        meter.CreateObservableGauge("process_start_time_seconds", () => started, description: "Process start time");
+        var startTimeSeconds = new DateTimeOffset(process.StartTime.ToUniversalTime()).ToUnixTimeMilliseconds() / 1000d;
+        meter.CreateObservableGauge("process_start_time_seconds", () => startTimeSeconds, description: "Process start time");
         meter.CreateObservableGauge(
             "dotnet_gc_heap_size_bytes", () => GC.GetTotalMemory(forceFullCollection: false), description: "Managed heap size");
         meter.CreateObservableCounter(

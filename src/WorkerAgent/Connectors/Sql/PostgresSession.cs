@@ -8,16 +8,16 @@ using NpgsqlTypes;
 namespace Cavra.Actors.WorkerAgent.Connectors.Sql;
 
 /// <summary>A SQL session with a PostgreSQL server.</summary>
-internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect(call))
+internal sealed partial class PostgresSession(SqlStepRequest call) : SqlSession(CreateConnection(call))
 {
     /// <summary>
     /// Lowers a session setting but never raises it. The setting is skipped when the backend PID differs from the announced one, which
     /// indicates a connection pooler where it would persist for the next client.
     /// </summary>
-    private const string Tighten =
+    private const string TightenSettingSql =
         "SELECT set_config(name, $1, false) FROM pg_settings WHERE name = $2 AND setting::int NOT BETWEEN 1 AND $1::int AND pg_backend_pid() = $3";
 
-    private static readonly FrozenDictionary<TlsMode, SslMode> Modes = new Dictionary<TlsMode, SslMode>
+    private static readonly FrozenDictionary<TlsMode, SslMode> SslModes = new Dictionary<TlsMode, SslMode>
     {
         [TlsMode.Disable] = SslMode.Disable,
         [TlsMode.Allow] = SslMode.Allow,
@@ -28,36 +28,36 @@ internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect
     }.ToFrozenDictionary();
 
     /// <summary>The interval at which the server checks that the client is still connected while a statement runs.</summary>
-    private const int LookForClientMs = 2000;
+    private const int ClientCheckIntervalMs = 2000;
 
-    private const int LockLimitMs = 2000;
+    private const int DryRunLockTimeoutMs = 2000;
 
     /// <summary>The start time of a dry run's transaction, according to the server's clock.</summary>
-    private string? _begun;
+    private string? _transactionStartTime;
 
-    private NpgsqlConnection Server => (NpgsqlConnection)Connection;
+    private NpgsqlConnection TypedConnection => (NpgsqlConnection)Connection;
 
     /// <inheritdoc/>
-    internal override async Task<DbTransaction> Begin(CancellationToken cancellationToken)
+    internal override async Task<DbTransaction> BeginTransactionAsync(CancellationToken cancellationToken)
     {
         // Use a short lock timeout so that a dry run and real workloads on the same rows do not block each other.
-        if (call.IsDry)
-            await Set("lock_timeout", LockLimitMs, cancellationToken);
-        var transaction = await Server.BeginTransactionAsync(cancellationToken);
+        if (call.IsDryRun)
+            await TightenSettingAsync("lock_timeout", DryRunLockTimeoutMs, cancellationToken);
+        var transaction = await TypedConnection.BeginTransactionAsync(cancellationToken);
         if (call.IsReadOnly)
         {
-            await using var command = new NpgsqlCommand("SET TRANSACTION READ ONLY", Server);
+            await using var command = new NpgsqlCommand("SET TRANSACTION READ ONLY", TypedConnection);
             await command.ExecuteNonQueryAsync(cancellationToken);
         }
 
-        _begun = call.IsDry ? await Time(cancellationToken) : null;
+        _transactionStartTime = call.IsDryRun ? await QueryTransactionStartTimeAsync(cancellationToken) : null;
         return transaction;
     }
 
     /// <inheritdoc/>
-    internal override async Task Settle(DbTransaction transaction, CancellationToken cancellationToken)
+    internal override async Task CheckDeferredConstraintsAsync(DbTransaction transaction, CancellationToken cancellationToken)
     {
-        await using var command = new NpgsqlCommand("SET CONSTRAINTS ALL IMMEDIATE", Server);
+        await using var command = new NpgsqlCommand("SET CONSTRAINTS ALL IMMEDIATE", TypedConnection);
         await command.ExecuteNonQueryAsync(cancellationToken);
     }
 
@@ -65,25 +65,25 @@ internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect
     /// Rolls back the transaction. Returns false if a procedure or script already ended it, which is detected by a changed transaction
     /// start time.
     /// </summary>
-    internal override async Task<bool> TakeBack(DbTransaction transaction, IEnumerable<SqlStatement> ran)
+    internal override async Task<bool> TryRollBackDryRunAsync(DbTransaction transaction, IEnumerable<SqlStatement> executed)
     {
-        if (await Time(CancellationToken.None) != _begun)
+        if (await QueryTransactionStartTimeAsync(CancellationToken.None) != _transactionStartTime)
             return false;
         await transaction.RollbackAsync(CancellationToken.None);
         return true;
     }
 
-    private async Task<string?> Time(CancellationToken cancellationToken)
+    private async Task<string?> QueryTransactionStartTimeAsync(CancellationToken cancellationToken)
     {
-        await using var command = new NpgsqlCommand("SELECT extract(epoch FROM transaction_timestamp())::text", Server);
+        await using var command = new NpgsqlCommand("SELECT extract(epoch FROM transaction_timestamp())::text", TypedConnection);
         return (string?)await command.ExecuteScalarAsync(cancellationToken);
     }
 
     /// <inheritdoc/>
-    internal override DbCommand Command(SqlStatement statement, DbTransaction? transaction)
+    internal override DbCommand CreateCommand(SqlStatement statement, DbTransaction? transaction)
     {
 #pragma warning disable CA2100 // The text is the runbook's own: a template in it is refused when the runbook is stored.
-        var command = new NpgsqlCommand(statement.Text, Server, (NpgsqlTransaction?)transaction) { AllResultTypesAreUnknown = true };
+        var command = new NpgsqlCommand(statement.Text, TypedConnection, (NpgsqlTransaction?)transaction) { AllResultTypesAreUnknown = true };
 #pragma warning restore CA2100
         // Leave parameters untyped so that the server infers each type from the statement.
         foreach (var value in statement.Values)
@@ -92,15 +92,15 @@ internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect
     }
 
     /// <summary>Rolls back the transaction. PostgreSQL's rollback is complete unless a statement ended the transaction itself.</summary>
-    internal override async Task<bool?> Undo(DbTransaction transaction, IEnumerable<SqlStatement> ran, bool isCommitting)
+    internal override async Task<bool?> RollBackTransactionAsync(DbTransaction transaction, IEnumerable<SqlStatement> executed, bool isCommitting)
     {
         if (!isCommitting)
             await transaction.RollbackAsync(CancellationToken.None);
-        return !ran.Any(statement => EndsTransaction().IsMatch(statement.Text));
+        return !executed.Any(statement => TransactionEndRegex().IsMatch(statement.Text));
     }
 
     /// <inheritdoc/>
-    internal override bool IsAnswer(Exception error) => error is PostgresException;
+    internal override bool IsServerError(Exception error) => error is PostgresException;
 
     /// <inheritdoc/>
     internal override bool IsTransactionUnsupported(Exception error) =>
@@ -111,7 +111,7 @@ internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect
     internal override bool IsTimeout(Exception error) => error is PostgresException { SqlState: PostgresErrorCodes.QueryCanceled };
 
     /// <inheritdoc/>
-    internal override ColumnKind Kind(DbDataReader reader, int column) => reader.GetDataTypeName(column).Split('(')[0] switch
+    internal override ColumnKind GetColumnKind(DbDataReader reader, int column) => reader.GetDataTypeName(column).Split('(')[0] switch
     {
         "smallint" or "integer" or "bigint" or "numeric" or "real" or "double precision" or "oid" or "xid" or "xid8" or "cid" => ColumnKind.Number,
         "boolean" => ColumnKind.Boolean,
@@ -120,7 +120,7 @@ internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect
     };
 
     /// <inheritdoc/>
-    internal override string Text(DbDataReader reader, int column, ColumnKind kind)
+    internal override string FormatValue(DbDataReader reader, int column, ColumnKind kind)
     {
         var text = reader.GetString(column);
         return kind switch
@@ -132,43 +132,45 @@ internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect
     }
 
     /// <inheritdoc/>
-    internal override IEnumerable<string> Details(Exception error, SqlStatement statement) => error is not PostgresException said ? [] :
+    internal override IEnumerable<string> GetErrorDetails(Exception error, SqlStatement statement) =>
+        error is not PostgresException serverError ? [] :
     [
-        .. Place(said.BatchCommand?.CommandText ?? statement.Text, said.Position),
-        .. Lines(("DETAIL", said.Detail), ("HINT", said.Hint), ("QUERY", said.InternalQuery), ("CONTEXT", said.Where)),
+        .. FormatErrorPosition(serverError.BatchCommand?.CommandText ?? statement.Text, serverError.Position),
+        .. FormatMessageFields(
+            ("DETAIL", serverError.Detail), ("HINT", serverError.Hint), ("QUERY", serverError.InternalQuery), ("CONTEXT", serverError.Where)),
     ];
 
     /// <inheritdoc/>
-    internal override string Words(Exception error) => (error as PostgresException)?.MessageText ?? base.Words(error);
+    internal override string GetErrorMessage(Exception error) => (error as PostgresException)?.MessageText ?? base.GetErrorMessage(error);
 
-    protected override async Task Prepare(TimeSpan? limit, CancellationToken cancellationToken)
+    protected override async Task ConfigureSessionAsync(TimeSpan? statementTimeout, CancellationToken cancellationToken)
     {
-        Server.Notice += (_, told) => Say(
-            Lines((told.Notice.Severity, told.Notice.MessageText), ("DETAIL", told.Notice.Detail), ("HINT", told.Notice.Hint)));
+        TypedConnection.Notice += (_, args) => PrintNotices(
+            FormatMessageFields((args.Notice.Severity, args.Notice.MessageText), ("DETAIL", args.Notice.Detail), ("HINT", args.Notice.Hint)));
         // Use ISO dates, because day and month are ambiguous in other styles.
-        if (Server.PostgresParameters.TryGetValue("DateStyle", out var style) && !style.StartsWith("ISO", StringComparison.Ordinal))
+        if (TypedConnection.PostgresParameters.TryGetValue("DateStyle", out var style) && !style.StartsWith("ISO", StringComparison.Ordinal))
         {
-            await using var command = new NpgsqlCommand("SET DateStyle = ISO", Server);
+            await using var command = new NpgsqlCommand("SET DateStyle = ISO", TypedConnection);
             await command.ExecuteNonQueryAsync(cancellationToken);
         }
 
-        if (limit is not { } time)
+        if (statementTimeout is not { } timeout)
             return;
-        await Set("statement_timeout", (int)Math.Min(time.TotalMilliseconds, int.MaxValue), cancellationToken);
-        await Set("client_connection_check_interval", LookForClientMs, cancellationToken);
+        await TightenSettingAsync("statement_timeout", (int)Math.Min(timeout.TotalMilliseconds, int.MaxValue), cancellationToken);
+        await TightenSettingAsync("client_connection_check_interval", ClientCheckIntervalMs, cancellationToken);
     }
 
     /// <summary>
     /// Lowers a timeout or interval setting for the session. Errors are ignored, because the server may lack or reject the setting.
     /// </summary>
-    private async Task Set(string name, int milliseconds, CancellationToken cancellationToken)
+    private async Task TightenSettingAsync(string name, int milliseconds, CancellationToken cancellationToken)
     {
         try
         {
-            await using var command = new NpgsqlCommand(Tighten, Server);
+            await using var command = new NpgsqlCommand(TightenSettingSql, TypedConnection);
             command.Parameters.Add(new NpgsqlParameter { Value = milliseconds.ToString(CultureInfo.InvariantCulture) });
             command.Parameters.Add(new NpgsqlParameter { Value = name });
-            command.Parameters.Add(new NpgsqlParameter { Value = Server.ProcessID });
+            command.Parameters.Add(new NpgsqlParameter { Value = TypedConnection.ProcessID });
             await command.ExecuteNonQueryAsync(cancellationToken);
         }
         catch (PostgresException)
@@ -176,14 +178,14 @@ internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect
         }
     }
 
-    private static IEnumerable<string> Lines(params IEnumerable<(string Title, string? Text)> said) =>
-        said.Where(line => !string.IsNullOrEmpty(line.Text)).Select(line => $"{line.Title}:  {line.Text}");
+    private static IEnumerable<string> FormatMessageFields(params IEnumerable<(string Title, string? Text)> fields) =>
+        fields.Where(line => !string.IsNullOrEmpty(line.Text)).Select(line => $"{line.Title}:  {line.Text}");
 
     /// <summary>
     /// Returns the statement line that the server's error refers to, followed by a line with a caret under the error position.
     /// </summary>
     /// <param name="position">The 1-based character position, or 0 if there is none.</param>
-    private static IEnumerable<string> Place(string text, int position)
+    private static IEnumerable<string> FormatErrorPosition(string text, int position)
     {
         if (position < 1 || position > text.Length + 1)
             return [];
@@ -193,28 +195,28 @@ internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect
         return [title + text[start..].Split('\n')[0].TrimEnd('\r'), new string(' ', title.Length + before.Length - start) + "^"];
     }
 
-    private static NpgsqlConnection Connect(SqlCall call)
+    private static NpgsqlConnection CreateConnection(SqlStepRequest call)
     {
-        var database = Database(call);
+        var database = GetDatabaseName(call);
         return new NpgsqlConnection(new NpgsqlConnectionStringBuilder
         {
-            Host = call.Address.Host,
+            Host = call.DatabaseUrl.Host,
             Port = call.Port,
             Database = database.Length > 0 ? database : null,
-            Username = User(call),
+            Username = GetUserName(call),
             Password = Password,
-            SslMode = Modes[call.Options.Tls],
-            RootCertificate = AuthorityFile(call),
-            ChannelBinding = call.Options.BindsChannel switch
+            SslMode = SslModes[call.Options.Tls],
+            RootCertificate = GetCaFilePath(call),
+            ChannelBinding = call.Options.RequiresChannelBinding switch
             {
                 null => ChannelBinding.Prefer,
                 true => ChannelBinding.Require,
                 false => ChannelBinding.Disable,
             },
             Options = call.Options.ServerOptions,
-            Timeout = call.Options.ConnectSeconds,
+            Timeout = call.Options.ConnectTimeoutSeconds,
             CommandTimeout = 0,
-            CancellationTimeout = CancelSeconds * 1000,
+            CancellationTimeout = CancelTimeoutSeconds * 1000,
             Pooling = false,
             ApplicationName = call.Options.ApplicationName,
             IncludeErrorDetail = true,
@@ -222,5 +224,5 @@ internal sealed partial class PostgresSession(SqlCall call) : SqlSession(Connect
     }
 
     [GeneratedRegex(@"(?:^|;|\*/|\n)[ \t\r]*(?:COMMIT|END|ROLLBACK|ABORT|PREPARE\s+TRANSACTION)\b", RegexOptions.IgnoreCase, 1000)]
-    private static partial Regex EndsTransaction();
+    private static partial Regex TransactionEndRegex();
 }

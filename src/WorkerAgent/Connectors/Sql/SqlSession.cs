@@ -8,7 +8,7 @@ namespace Cavra.Actors.WorkerAgent.Connectors.Sql;
 internal abstract class SqlSession(DbConnection connection) : IAsyncDisposable
 {
     /// <summary>How long to wait for the server to confirm that it canceled a statement before the connection is abandoned.</summary>
-    protected const int CancelSeconds = 5;
+    protected const int CancelTimeoutSeconds = 5;
     private const string PasswordVariable = "DB_PASSWORD";
     private const string UserVariable = "DB_USER";
 
@@ -17,43 +17,44 @@ internal abstract class SqlSession(DbConnection connection) : IAsyncDisposable
     internal bool IsOpen => connection.State == ConnectionState.Open;
 
     /// <summary>Returns the user name from the credential or, if there is none, from the URL.</summary>
-    protected static string User(SqlCall call) => Environment.GetEnvironmentVariable(UserVariable) ?? Uri.UnescapeDataString(call.Address.UserInfo);
+    protected static string GetUserName(SqlStepRequest call) =>
+        Environment.GetEnvironmentVariable(UserVariable) ?? Uri.UnescapeDataString(call.DatabaseUrl.UserInfo);
 
     protected static string? Password => Environment.GetEnvironmentVariable(PasswordVariable)?.TrimEnd('\r', '\n');
 
-    protected static string Database(SqlCall call) => Uri.UnescapeDataString(call.Address.AbsolutePath.TrimStart('/'));
+    protected static string GetDatabaseName(SqlStepRequest call) => Uri.UnescapeDataString(call.DatabaseUrl.AbsolutePath.TrimStart('/'));
 
-    internal static SqlSession Of(SqlCall call) => call.IsPostgres ? new PostgresSession(call) : new MySqlSession(call);
+    internal static SqlSession Create(SqlStepRequest call) => call.IsPostgres ? new PostgresSession(call) : new MySqlSession(call);
 
     /// <summary>Opens the connection and configures the session.</summary>
-    /// <param name="limit">The server-side statement timeout, which applies even if the client is no longer there to cancel.</param>
-    internal async Task Open(TimeSpan? limit, CancellationToken cancellationToken)
+    /// <param name="statementTimeout">The server-side statement timeout, which applies even if the client is no longer there to cancel.</param>
+    internal async Task OpenAsync(TimeSpan? statementTimeout, CancellationToken cancellationToken)
     {
         await connection.OpenAsync(cancellationToken);
-        await Prepare(limit, cancellationToken);
+        await ConfigureSessionAsync(statementTimeout, cancellationToken);
     }
 
-    /// <summary>Starts a transaction in such a way that <see cref="Undo"/> can detect an incomplete rollback.</summary>
-    internal abstract Task<DbTransaction> Begin(CancellationToken cancellationToken);
+    /// <summary>Starts a transaction in such a way that <see cref="RollBackTransactionAsync"/> can detect an incomplete rollback.</summary>
+    internal abstract Task<DbTransaction> BeginTransactionAsync(CancellationToken cancellationToken);
 
     /// <summary>Creates a command for the statement and binds its parameter values.</summary>
-    internal abstract DbCommand Command(SqlStatement statement, DbTransaction? transaction);
+    internal abstract DbCommand CreateCommand(SqlStatement statement, DbTransaction? transaction);
 
     /// <summary>Rolls back the transaction.</summary>
-    /// <param name="ran">The statements executed so far.</param>
+    /// <param name="executed">The statements executed so far.</param>
     /// <param name="isCommitting">True if the server rejected the commit.</param>
     /// <returns>True if the server confirms that no changes remain, false if some remain, or null if the server does not report it.</returns>
-    internal abstract Task<bool?> Undo(DbTransaction transaction, IEnumerable<SqlStatement> ran, bool isCommitting);
+    internal abstract Task<bool?> RollBackTransactionAsync(DbTransaction transaction, IEnumerable<SqlStatement> executed, bool isCommitting);
 
     /// <summary>Raises the errors, such as deferred constraint violations, that would otherwise appear only at <c>COMMIT</c>.</summary>
-    internal virtual Task Settle(DbTransaction transaction, CancellationToken cancellationToken) => Task.CompletedTask;
+    internal virtual Task CheckDeferredConstraintsAsync(DbTransaction transaction, CancellationToken cancellationToken) => Task.CompletedTask;
 
     /// <summary>Rolls back a transaction whose statements all succeeded. Returns false if any changes remain.</summary>
-    internal virtual async Task<bool> TakeBack(DbTransaction transaction, IEnumerable<SqlStatement> ran) =>
-        await Undo(transaction, ran, isCommitting: false) == true;
+    internal virtual async Task<bool> TryRollBackDryRunAsync(DbTransaction transaction, IEnumerable<SqlStatement> executed) =>
+        await RollBackTransactionAsync(transaction, executed, isCommitting: false) == true;
 
     /// <summary>Returns whether the server itself reported that the statement failed, as opposed to its response being lost.</summary>
-    internal abstract bool IsAnswer(Exception error);
+    internal abstract bool IsServerError(Exception error);
 
     /// <summary>Returns whether a connection pooler refused to start a transaction, as PgBouncer does in statement mode.</summary>
     internal virtual bool IsTransactionUnsupported(Exception error) => false;
@@ -62,30 +63,30 @@ internal abstract class SqlSession(DbConnection connection) : IAsyncDisposable
     internal abstract bool IsTimeout(Exception error);
 
     /// <summary>Returns the server's message for the error.</summary>
-    internal virtual string Words(Exception error) => error.Message;
+    internal virtual string GetErrorMessage(Exception error) => error.Message;
 
     /// <summary>Returns the server's additional details about the error, one per line.</summary>
-    internal virtual IEnumerable<string> Details(Exception error, SqlStatement statement) => [];
+    internal virtual IEnumerable<string> GetErrorDetails(Exception error, SqlStatement statement) => [];
 
     /// <summary>Prints the warnings of a successful statement that returned rows, for servers that do not send them automatically.</summary>
-    internal virtual Task SayWarnings(DbTransaction? transaction) => Task.CompletedTask;
+    internal virtual Task PrintWarningsAsync(DbTransaction? transaction) => Task.CompletedTask;
 
-    internal abstract ColumnKind Kind(DbDataReader reader, int column);
+    internal abstract ColumnKind GetColumnKind(DbDataReader reader, int column);
 
     /// <summary>Returns a non-null value in the server's text format. Booleans are <c>True</c> or <c>False</c>.</summary>
-    internal abstract string Text(DbDataReader reader, int column, ColumnKind kind);
+    internal abstract string FormatValue(DbDataReader reader, int column, ColumnKind kind);
 
     /// <summary>Sets the session's statement timeout and subscribes to server notices.</summary>
-    protected abstract Task Prepare(TimeSpan? limit, CancellationToken cancellationToken);
+    protected abstract Task ConfigureSessionAsync(TimeSpan? statementTimeout, CancellationToken cancellationToken);
 
     /// <summary>Returns the path of the CA file that validates the server's certificate, or null to use the system's CAs.</summary>
-    protected static string? AuthorityFile(SqlCall call) => call.Options.RootCertificate is not { } path ? null
-        : path == SqlOptions.SystemAuthorities ? null
+    protected static string? GetCaFilePath(SqlStepRequest call) => call.Options.RootCertificate is not { } path ? null
+        : path == SqlUrlOptions.SystemTrustStore ? null
         : File.Exists(path) ? path
         : throw new FileNotFoundException($"the CA file {path} is not accessible to the step");
 
     /// <summary>Prints server notices and warnings to standard error as they arrive.</summary>
-    protected static void Say(IEnumerable<string> lines)
+    protected static void PrintNotices(IEnumerable<string> lines)
     {
         foreach (var line in lines)
             Console.Error.WriteLine(line);

@@ -13,51 +13,52 @@ internal sealed class EgressProxy : IAsyncDisposable
     internal const int MaxConnections = 128;
 
     private const int BufferBytes = 64 * 1024;
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan ConnectLimit = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan AcceptRetryDelay = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(30);
     private readonly List<Socket> _listeners;
-    private readonly CancellationTokenSource _stop = new();
-    private readonly SemaphoreSlim _places = new(MaxConnections, MaxConnections);
-    private readonly Task _serving;
+    private readonly CancellationTokenSource _shutdownCts = new();
+    private readonly SemaphoreSlim _connectionSlots = new(MaxConnections, MaxConnections);
+    private readonly Task _acceptLoops;
 
     /// <summary>The reason why the last connection to a target failed. The step itself sees only a closed connection.</summary>
-    internal string? Problem { get; private set; }
+    internal string? LastError { get; private set; }
 
-    internal EgressProxy(IReadOnlyList<(Socket Listener, PinnedTarget Target)> ends)
+    internal EgressProxy(IReadOnlyList<(Socket Listener, PinnedNetworkTarget Target)> bindings)
     {
-        _listeners = [.. ends.Select(end => end.Listener)];
-        _serving = Task.WhenAll(ends.Select(end => Serve(end.Listener, end.Target)));
+        _listeners = [.. bindings.Select(binding => binding.Listener)];
+        _acceptLoops = Task.WhenAll(bindings.Select(binding => RunAcceptLoopAsync(binding.Listener, binding.Target)));
     }
 
     /// <summary>Starts the proxy for a sandbox that is waiting at its start barrier.</summary>
-    internal static async Task<EgressProxy> Open(int child, IReadOnlyList<PinnedTarget> targets)
+    internal static async Task<EgressProxy> StartForSandboxAsync(int sandboxPid, IReadOnlyList<PinnedNetworkTarget> targets)
     {
         var distinct = targets.DistinctBy(target => (target.Address, target.Port)).ToList();
-        var listeners = await NetworkNamespace.Listen(child, [.. distinct.Select(target => new IPEndPoint(target.Address, target.Port))]);
+        var listeners = await NamespaceListenerFactory.ListenInSandboxAsync(
+            sandboxPid, [.. distinct.Select(target => new IPEndPoint(target.Address, target.Port))]);
         return new EgressProxy([.. listeners.Zip(distinct)]);
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
+        await _shutdownCts.CancelAsync();
         foreach (var listener in _listeners)
             listener.Dispose();
-        await _serving;
-        _stop.Dispose();
-        _places.Dispose();
+        await _acceptLoops;
+        _shutdownCts.Dispose();
+        _connectionSlots.Dispose();
     }
 
-    private async Task Serve(Socket listener, PinnedTarget target)
+    private async Task RunAcceptLoopAsync(Socket listener, PinnedNetworkTarget target)
     {
-        var running = new List<Task>();
+        var relays = new List<Task>();
         try
         {
             while (true)
             {
-                running.RemoveAll(task => task.IsCompleted);
-                if (await Accept(listener) is not { } inside) continue;
-                await WaitForPlaceAsync(inside);
-                running.Add(Carry(inside, target));
+                relays.RemoveAll(task => task.IsCompleted);
+                if (await AcceptConnectionAsync(listener) is not { } accepted) continue;
+                await WaitForConnectionSlotAsync(accepted);
+                relays.Add(ProxyConnectionAsync(accepted, target));
             }
         }
         catch (Exception error) when (error is OperationCanceledException or SocketException or ObjectDisposedException)
@@ -65,15 +66,15 @@ internal sealed class EgressProxy : IAsyncDisposable
             // The step has finished.
         }
 
-        await Task.WhenAll(running);
+        await Task.WhenAll(relays);
     }
 
     /// <summary>Waits for a connection slot. Slots are taken after accepting, because a sandbox can have more listeners than slots.</summary>
-    private async Task WaitForPlaceAsync(Socket accepted)
+    private async Task WaitForConnectionSlotAsync(Socket accepted)
     {
         try
         {
-            await _places.WaitAsync(_stop.Token);
+            await _connectionSlots.WaitAsync(_shutdownCts.Token);
         }
         catch (OperationCanceledException)
         {
@@ -86,28 +87,28 @@ internal sealed class EgressProxy : IAsyncDisposable
     /// Accepts the next connection. On a transient error, such as running out of file descriptors, returns null after a short delay and
     /// leaves the connection queued.
     /// </summary>
-    private async Task<Socket?> Accept(Socket listener)
+    private async Task<Socket?> AcceptConnectionAsync(Socket listener)
     {
         try
         {
-            return await listener.AcceptAsync(_stop.Token);
+            return await listener.AcceptAsync(_shutdownCts.Token);
         }
-        catch (SocketException error) when (!_stop.IsCancellationRequested)
+        catch (SocketException error) when (!_shutdownCts.IsCancellationRequested)
         {
-            Problem = $"the proxy cannot accept the step's network connections right now: {error.Message}";
-            await Task.Delay(Pause, _stop.Token);
+            LastError = $"the proxy cannot accept the step's network connections right now: {error.Message}";
+            await Task.Delay(AcceptRetryDelay, _shutdownCts.Token);
             return null;
         }
     }
 
-    private async Task Carry(Socket accepted, PinnedTarget target)
+    private async Task ProxyConnectionAsync(Socket accepted, PinnedNetworkTarget target)
     {
         try
         {
-            using var inside = new SocketSide(accepted);
+            using var inside = new SocketProxyConnection(accepted);
             accepted.NoDelay = true;
-            using var outside = await Connect(target);
-            await Carry(inside, outside, target);
+            using var outside = await ConnectToTargetAsync(target);
+            await RelayTrafficAsync(inside, outside, target);
         }
         catch (Exception error) when (error is SocketException or IOException or OperationCanceledException or ObjectDisposedException)
         {
@@ -115,66 +116,66 @@ internal sealed class EgressProxy : IAsyncDisposable
         }
         finally
         {
-            _places.Release();
+            _connectionSlots.Release();
         }
     }
 
-    private async Task Carry(SocketSide inside, IConnectionSide outside, PinnedTarget target)
+    private async Task RelayTrafficAsync(SocketProxyConnection inside, IProxyConnection outside, PinnedNetworkTarget target)
     {
         // The target was reached, so clear any error from an earlier connection.
-        Problem = null;
-        var greeting = target.Greeting is null ? null : new Greeting(target.Greeting);
+        LastError = null;
+        var greeting = target.ExpectedGreeting is null ? null : new ServerGreetingInspector(target.ExpectedGreeting);
         try
         {
-            await Task.WhenAll(Copy(inside, outside), Copy(outside, inside, greeting));
+            await Task.WhenAll(CopyOneDirectionAsync(inside, outside), CopyOneDirectionAsync(outside, inside, greeting));
         }
         finally
         {
-            if (greeting?.Refusal is { } refusal)
-                Problem = $"{target.Host}:{target.Port}: {refusal}";
+            if (greeting?.RejectionMessage is { } refusal)
+                LastError = $"{target.Host}:{target.Port}: {refusal}";
         }
     }
 
-    private async Task<IConnectionSide> Connect(PinnedTarget target)
+    private async Task<IProxyConnection> ConnectToTargetAsync(PinnedNetworkTarget target)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-        limit.CancelAfter(ConnectLimit);
+        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(_shutdownCts.Token);
+        timeoutCts.CancelAfter(ConnectTimeout);
         Socket? socket = null;
         try
         {
-            if (target.Through is { } through)
-                return await through(limit.Token);
+            if (target.OpenTunnel is { } openTunnel)
+                return await openTunnel(timeoutCts.Token);
             socket = new Socket(target.Address.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            await socket.ConnectAsync(new IPEndPoint(target.Address, target.Port), limit.Token);
-            return new SocketSide(socket);
+            await socket.ConnectAsync(new IPEndPoint(target.Address, target.Port), timeoutCts.Token);
+            return new SocketProxyConnection(socket);
         }
         catch (Exception error) when (error is SocketException or IOException or OperationCanceledException)
         {
             socket?.Dispose();
-            Problem = $"{target.Host}:{target.Port}: {(error is OperationCanceledException ? "no response" : error.Message)}";
+            LastError = $"{target.Host}:{target.Port}: {(error is OperationCanceledException ? "no response" : error.Message)}";
             throw;
         }
     }
 
     /// <summary>Copies one direction until its sender closes it. The other direction may continue (TCP half-close).</summary>
-    private async Task Copy(IConnectionSide from, IConnectionSide to, Greeting? greeting = null)
+    private async Task CopyOneDirectionAsync(IProxyConnection source, IProxyConnection destination, ServerGreetingInspector? greeting = null)
     {
         var buffer = new byte[BufferBytes];
         try
         {
-            while (await from.Receive(buffer, _stop.Token) is var read and > 0)
+            while (await source.ReceiveAsync(buffer, _shutdownCts.Token) is var read and > 0)
             {
-                greeting?.Add(buffer.AsSpan(0, read));
-                await to.Send(buffer.AsMemory(0, read), _stop.Token);
+                greeting?.Append(buffer.AsSpan(0, read));
+                await destination.SendAsync(buffer.AsMemory(0, read), _shutdownCts.Token);
             }
 
-            to.EndSending();
+            destination.ShutdownSend();
         }
         catch
         {
             // If one direction fails, close both sides so that the other direction stops too.
-            from.Dispose();
-            to.Dispose();
+            source.Dispose();
+            destination.Dispose();
             throw;
         }
     }

@@ -13,7 +13,7 @@ internal static partial class LibC
     internal const int AtNoFollow = 0x100;
     internal const int OpenPath = 0x200000;
     internal const int CloneNewMounts = 0x00020000;
-    internal const int NewNetwork = 0x40000000;
+    internal const int CloneNewNetwork = 0x40000000;
     internal const int CloneFiles = 0x200;
     internal const ulong MountNoSuid = 2;
     internal const ulong MountNoDevices = 4;
@@ -26,7 +26,7 @@ internal static partial class LibC
     internal const nint MountSetAttributesNumber = 442;
 
     [LibraryImport(Library, EntryPoint = "geteuid")]
-    internal static partial int EffectiveUser();
+    internal static partial int GetEffectiveUserId();
 
     [LibraryImport(Library, EntryPoint = "lchown", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial int ChangeOwner(string path, int user, int group);
@@ -35,7 +35,7 @@ internal static partial class LibC
     internal static unsafe partial int StatX(int folder, string path, int flags, uint mask, byte* result);
 
     [LibraryImport(Library, EntryPoint = "ioctl", SetLastError = true)]
-    internal static unsafe partial int Control(int fd, nuint request, void* argument);
+    internal static unsafe partial int Ioctl(int fd, nuint request, void* argument);
 
     [LibraryImport(Library, EntryPoint = "syscall", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial nint OpenTree(nint number, int folder, string path, uint flags);

@@ -31,7 +31,7 @@ internal static partial class LibC
     internal static partial int Close(int fd);
 
     [LibraryImport(Library, EntryPoint = "fcntl", SetLastError = true)]
-    internal static partial int FileControl(int fd, int command, int argument);
+    internal static partial int Fcntl(int fd, int command, int argument);
 
     [LibraryImport(Library, EntryPoint = "memfd_create", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     internal static partial int MemfdCreate(string name, uint flags);
@@ -62,7 +62,7 @@ internal static partial class LibC
 
     /// <summary>Preallocates file space. Returns the error number instead of setting <c>errno</c>.</summary>
     [LibraryImport(Library, EntryPoint = "posix_fallocate")]
-    internal static partial int Allocate(int fd, long offset, long length);
+    internal static partial int AllocateFileSpace(int fd, long offset, long length);
 
     [LibraryImport(Library, EntryPoint = "poll", SetLastError = true)]
     internal static unsafe partial int Poll(PollRequest* requests, nuint count, int timeoutMilliseconds);
@@ -85,51 +85,51 @@ internal static partial class LibC
     internal const nint PidFdSendSignalNumber = 424;
 
     [LibraryImport(Library, EntryPoint = "posix_spawn_file_actions_init")]
-    internal static unsafe partial int FileActionsInit(byte* actions);
+    internal static unsafe partial int InitSpawnFileActions(byte* actions);
 
     [LibraryImport(Library, EntryPoint = "posix_spawn_file_actions_destroy")]
-    internal static unsafe partial int FileActionsDestroy(byte* actions);
+    internal static unsafe partial int DestroySpawnFileActions(byte* actions);
 
     [LibraryImport(Library, EntryPoint = "posix_spawn_file_actions_adddup2")]
-    internal static unsafe partial int FileActionsAddDup2(byte* actions, int from, int to);
+    internal static unsafe partial int AddSpawnDup2Action(byte* actions, int from, int to);
 
     [LibraryImport(Library, EntryPoint = "posix_spawn_file_actions_addclosefrom_np")]
-    internal static unsafe partial int FileActionsAddCloseFrom(byte* actions, int from);
+    internal static unsafe partial int AddSpawnCloseFromAction(byte* actions, int from);
 
     [LibraryImport(Library, EntryPoint = "posix_spawnattr_init")]
-    internal static unsafe partial int AttributesInit(byte* attributes);
+    internal static unsafe partial int InitSpawnAttributes(byte* attributes);
 
     [LibraryImport(Library, EntryPoint = "posix_spawnattr_destroy")]
-    internal static unsafe partial int AttributesDestroy(byte* attributes);
+    internal static unsafe partial int DestroySpawnAttributes(byte* attributes);
 
     [LibraryImport(Library, EntryPoint = "posix_spawnattr_setflags")]
-    internal static unsafe partial int AttributesSetFlags(byte* attributes, short flags);
+    internal static unsafe partial int SetSpawnFlags(byte* attributes, short flags);
 
     [LibraryImport(Library, EntryPoint = "posix_spawnattr_setpgroup")]
-    internal static unsafe partial int AttributesSetGroup(byte* attributes, int group);
+    internal static unsafe partial int SetSpawnProcessGroup(byte* attributes, int group);
 
     [LibraryImport(Library, EntryPoint = "posix_spawnattr_setsigdefault")]
-    internal static unsafe partial int AttributesSetDefaultSignals(byte* attributes, byte* signals);
+    internal static unsafe partial int SetSpawnDefaultSignals(byte* attributes, byte* signals);
 
     [LibraryImport(Library, EntryPoint = "posix_spawnattr_setsigmask")]
-    internal static unsafe partial int AttributesSetSignalMask(byte* attributes, byte* signals);
+    internal static unsafe partial int SetSpawnSignalMask(byte* attributes, byte* signals);
 
     [LibraryImport(Library, EntryPoint = "sigfillset")]
-    internal static unsafe partial int SignalsFill(byte* signals);
+    internal static unsafe partial int FillSignalSet(byte* signals);
 
     [LibraryImport(Library, EntryPoint = "sigemptyset")]
-    internal static unsafe partial int SignalsEmpty(byte* signals);
+    internal static unsafe partial int ClearSignalSet(byte* signals);
 
     [LibraryImport(Library, EntryPoint = "sendmsg", SetLastError = true)]
-    internal static unsafe partial nint SendMessage(int fd, SocketMessage* message, int flags);
+    internal static unsafe partial nint SendMessage(int fd, SocketMessageHeader* message, int flags);
 
     /// <summary>The native <c>struct msghdr</c>, which describes a message for <c>sendmsg</c>.</summary>
     [StructLayout(LayoutKind.Sequential)]
-    internal unsafe struct SocketMessage
+    internal unsafe struct SocketMessageHeader
     {
         internal void* Name;
         internal uint NameLength;
-        internal Vector* Vectors;
+        internal NativeIoVector* Vectors;
         internal nuint VectorCount;
         internal void* Control;
         internal nuint ControlLength;
@@ -138,7 +138,7 @@ internal static partial class LibC
 
     /// <summary>The native <c>struct iovec</c>, which describes one buffer.</summary>
     [StructLayout(LayoutKind.Sequential)]
-    internal unsafe struct Vector
+    internal unsafe struct NativeIoVector
     {
         internal void* Start;
         internal nuint Length;
@@ -146,7 +146,7 @@ internal static partial class LibC
 
     /// <summary>The native <c>struct cmsghdr</c>, followed by one file descriptor.</summary>
     [StructLayout(LayoutKind.Sequential)]
-    internal struct DescriptorMessage
+    internal struct DescriptorControlMessage
     {
         internal nuint Length;
         internal int Level;
@@ -159,6 +159,6 @@ internal static partial class LibC
     {
         internal int Fd;
         internal short Events;
-        internal short Returned;
+        internal short ReturnedEvents;
     }
 }

@@ -10,10 +10,10 @@ internal sealed record StepUser(int Id)
     internal ImmutableArray<int> Groups { get; init; } = [];
 
     /// <summary>Returns the step user if the worker is root, or null because any other worker starts sandboxes as itself.</summary>
-    internal static StepUser? For(int id) => LibC.EffectiveUser() == 0 ? new StepUser(id) : null;
+    internal static StepUser? CreateIfRoot(int id) => LibC.GetEffectiveUserId() == 0 ? new StepUser(id) : null;
 
     /// <summary>Returns whether a local account has this user ID, which would give steps access to that account's files.</summary>
-    internal static bool IsTaken(int id)
+    internal static bool IsExistingAccountId(int id)
     {
         var text = id.ToString(CultureInfo.InvariantCulture);
         return File.Exists("/etc/passwd") && File.ReadLines("/etc/passwd").Any(line => line.Split(':') is [_, _, var number, ..] && number == text);

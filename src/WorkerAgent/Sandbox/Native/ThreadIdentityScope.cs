@@ -13,31 +13,32 @@ namespace Cavra.Actors.WorkerAgent.Sandbox.Native;
 internal sealed unsafe class ThreadIdentityScope : IDisposable
 {
     /// <summary>A pseudo system call number that selects <c>posix_spawn</c> with its six arguments.</summary>
-    internal const nint SpawnProgram = -1;
+    internal const nint PosixSpawnCallNumber = -1;
 
-    private static readonly Natives Called = Natives.Load();
-    private readonly List<RawCall> _go = [];
-    private readonly List<(string Name, RawCall Call)> _work = [];
-    private readonly List<RawCall> _back = [];
-    private readonly List<nint> _blocks = [];
+    private static readonly LibCFunctionPointers Functions = LibCFunctionPointers.Load();
+    private readonly List<RawSystemCall> _enterCalls = [];
+    private readonly List<(string Name, RawSystemCall Call)> _workCalls = [];
+    private readonly List<RawSystemCall> _restoreCalls = [];
+    private readonly List<nint> _allocations = [];
     private readonly List<SafeFileHandle> _handles = [];
 
     /// <summary>Makes the calls run as the step's user. The process's supplementary groups are dropped for the duration.</summary>
-    internal ThreadIdentityScope As(StepUser? user)
+    internal ThreadIdentityScope WithUser(StepUser? user)
     {
         if (user is null)
             return this;
-        var (count, groups) = Groups();
-        var own = Memory(Math.Max(1, user.Groups.Length) * sizeof(int));
+        var (count, groups) = GetCurrentGroups();
+        var userGroups = AllocateZeroed(Math.Max(1, user.Groups.Length) * sizeof(int));
         for (var i = 0; i < user.Groups.Length; i++)
-            ((int*)own)[i] = user.Groups[i];
-        _go.Add(Call(SystemCallNumbers.Setgroups, user.Groups.Length, own));
-        _go.Add(Call(SystemCallNumbers.Setresgid, user.Id, user.Id, 0));
-        _go.Add(Call(SystemCallNumbers.Setresuid, user.Id, user.Id, 0));
+            ((int*)userGroups)[i] = user.Groups[i];
+        _enterCalls.Add(CreateCall(SystemCallNumbers.Setgroups, user.Groups.Length, userGroups));
+        _enterCalls.Add(CreateCall(SystemCallNumbers.Setresgid, user.Id, user.Id, 0));
+        _enterCalls.Add(CreateCall(SystemCallNumbers.Setresuid, user.Id, user.Id, 0));
         // Insert at the front, because the switches are undone in reverse order.
-        _back.InsertRange(
+        _restoreCalls.InsertRange(
             0,
-            [Call(SystemCallNumbers.Setresuid, 0, 0, 0), Call(SystemCallNumbers.Setresgid, 0, 0, 0), Call(SystemCallNumbers.Setgroups, count, groups)]
+            [CreateCall(SystemCallNumbers.Setresuid, 0, 0, 0), CreateCall(SystemCallNumbers.Setresgid, 0, 0, 0),
+                CreateCall(SystemCallNumbers.Setgroups, count, groups)]
         );
         return this;
     }
@@ -46,99 +47,103 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
     /// Makes the calls run in another mount namespace. Use it only on the spawner thread, because a thread that shares its file system
     /// attributes cannot switch.
     /// </summary>
-    /// <param name="place">The namespace to enter, or null to stay in the process's own.</param>
-    internal ThreadIdentityScope In(MountPlace? place)
+    /// <param name="target">The namespace to enter, or null to stay in the process's own.</param>
+    internal ThreadIdentityScope WithMountNamespace(MountNamespaceHandles? target)
     {
-        if (place is null)
+        if (target is null)
             return this;
-        _go.AddRange(Into(place));
-        Return(MountPlace.Home());
+        _enterCalls.AddRange(CreateEnterNamespaceCalls(target));
+        RestoreMountNamespaceTo(MountNamespaceHandles.ForCurrentProcess());
         return this;
     }
 
     /// <summary>
     /// Makes the thread return to the given mount namespace afterward. Use it when the calls themselves leave the current one.
     /// </summary>
-    internal ThreadIdentityScope Return(MountPlace home)
+    internal ThreadIdentityScope RestoreMountNamespaceTo(MountNamespaceHandles original)
     {
-        _back.InsertRange(0, Into(home));
+        _restoreCalls.InsertRange(0, CreateEnterNamespaceCalls(original));
         return this;
     }
 
     /// <summary>Makes the calls run in another network namespace.</summary>
-    internal ThreadIdentityScope InNetwork(SafeFileHandle network)
+    internal ThreadIdentityScope WithNetworkNamespace(SafeFileHandle network)
     {
-        var home = Keep(OwnedFd.Open("/proc/thread-self/ns/net", 0));
-        _go.Add(Call(SystemCallNumbers.Setns, Number(network), LibC.NewNetwork));
-        _back.Insert(0, Call(SystemCallNumbers.Setns, Number(home), LibC.NewNetwork));
+        var original = TakeOwnership(FileDescriptorHelper.OpenFile("/proc/thread-self/ns/net", 0));
+        _enterCalls.Add(CreateCall(SystemCallNumbers.Setns, GetRawDescriptor(network), LibC.CloneNewNetwork));
+        _restoreCalls.Insert(0, CreateCall(SystemCallNumbers.Setns, GetRawDescriptor(original), LibC.CloneNewNetwork));
         return this;
     }
 
     /// <summary>Adds a write that runs before the switch and another that runs after switching back. The scope owns both handles.</summary>
-    internal ThreadIdentityScope Around(SafeFileHandle before, string text, SafeFileHandle after, string afterwards)
+    internal ThreadIdentityScope WithSurroundingWrites(SafeFileHandle enterHandle, string enterText, SafeFileHandle restoreHandle, string restoreText)
     {
-        _go.Insert(0, Call(SystemCallNumbers.Write, Number(Keep(before)), Text(text), Encoding.UTF8.GetByteCount(text)));
-        var last = Call(SystemCallNumbers.Write, Number(Keep(after)), Text(afterwards), Encoding.UTF8.GetByteCount(afterwards));
-        last.MayFail = 1;
-        _back.Add(last);
+        _enterCalls.Insert(0, CreateCall(SystemCallNumbers.Write, GetRawDescriptor(TakeOwnership(enterHandle)), AllocateCString(enterText),
+            Encoding.UTF8.GetByteCount(enterText)));
+        var restoreCall = CreateCall(SystemCallNumbers.Write, GetRawDescriptor(TakeOwnership(restoreHandle)), AllocateCString(restoreText),
+            Encoding.UTF8.GetByteCount(restoreText));
+        restoreCall.MayFail = 1;
+        _restoreCalls.Add(restoreCall);
         return this;
     }
 
     /// <summary>Adds a system call and returns the index of its result.</summary>
     /// <param name="name">The name used in error messages.</param>
-    internal int Add(string name, nint number, ReadOnlySpan<nint> arguments, bool mayFail = false)
+    internal int AddCall(string name, nint number, ReadOnlySpan<nint> arguments, bool mayFail = false)
     {
-        var call = Call(number, arguments);
+        var call = CreateCall(number, arguments);
         call.MayFail = mayFail ? 1 : 0;
-        _work.Add((name, call));
-        return _work.Count - 1;
+        _workCalls.Add((name, call));
+        return _workCalls.Count - 1;
     }
 
     /// <summary>Allocates a NUL-terminated UTF-8 string that is valid until the scope is disposed.</summary>
-    internal nint Text(string text)
+    internal nint AllocateCString(string text)
     {
         var bytes = Encoding.UTF8.GetBytes(text + "\0");
-        var block = Memory(bytes.Length);
+        var block = AllocateZeroed(bytes.Length);
         Marshal.Copy(bytes, 0, block, bytes.Length);
         return block;
     }
 
     /// <summary>Allocates zeroed native memory that is valid until the scope is disposed.</summary>
-    internal nint Memory(int bytes)
+    internal nint AllocateZeroed(int bytes)
     {
         var block = (nint)NativeMemory.AllocZeroed((nuint)bytes);
-        _blocks.Add(block);
+        _allocations.Add(block);
         return block;
     }
 
     /// <summary>Switches the thread, makes the added calls and switches back.</summary>
     /// <returns>The results of the calls, in order.</returns>
     /// <exception cref="Win32Exception">A required call failed, and later calls were skipped. The thread has been restored.</exception>
-    internal nint[] Run()
+    internal nint[] ExecuteCalls()
     {
-        var calls = (RawCall*)Memory((_go.Count + _work.Count + _back.Count) * sizeof(RawCall));
+        var calls = (RawSystemCall*)AllocateZeroed((_enterCalls.Count + _workCalls.Count + _restoreCalls.Count) * sizeof(RawSystemCall));
         var next = calls;
-        foreach (var call in _go.Concat(_work.Select(work => work.Call)).Concat(_back))
+        foreach (var call in _enterCalls.Concat(_workCalls.Select(work => work.Call)).Concat(_restoreCalls))
             *next++ = call;
-        var there = Travel(calls, _go.Count + _work.Count, Called.SystemCall, Called.Spawn, Called.Error);
-        var back = calls + _go.Count + _work.Count;
+        var completedCount = InvokeNativeCalls(
+            calls, _enterCalls.Count + _workCalls.Count, Functions.SystemCall, Functions.Spawn, Functions.ErrnoLocation);
+        var restoreCalls = calls + _enterCalls.Count + _workCalls.Count;
         // The restore calls are valid however far the switch got, so a single restore path is enough.
-        var home = Travel(back, _back.Count, Called.SystemCall, Called.Spawn, Called.Error);
-        if (home < _back.Count)
-            Environment.FailFast($"a thread could not restore its original user and namespace: {Marshal.GetPInvokeErrorMessage(back[home].Error)}");
-        if (there < _go.Count)
-            throw Failed("switch to the sandbox's identity or location", calls[there].Error);
-        if (there < _go.Count + _work.Count)
-            throw Failed(_work[there - _go.Count].Name, calls[there].Error);
-        var results = new nint[_work.Count];
+        var restoredCount = InvokeNativeCalls(restoreCalls, _restoreCalls.Count, Functions.SystemCall, Functions.Spawn, Functions.ErrnoLocation);
+        if (restoredCount < _restoreCalls.Count)
+            Environment.FailFast(
+                $"a thread could not restore its original user and namespace: {Marshal.GetPInvokeErrorMessage(restoreCalls[restoredCount].Error)}");
+        if (completedCount < _enterCalls.Count)
+            throw CreateErrnoException("switch to the sandbox's identity or location", calls[completedCount].Error);
+        if (completedCount < _enterCalls.Count + _workCalls.Count)
+            throw CreateErrnoException(_workCalls[completedCount - _enterCalls.Count].Name, calls[completedCount].Error);
+        var results = new nint[_workCalls.Count];
         for (var i = 0; i < results.Length; i++)
-            results[i] = calls[_go.Count + i].Result;
+            results[i] = calls[_enterCalls.Count + i].Result;
         return results;
     }
 
     public void Dispose()
     {
-        foreach (var block in _blocks)
+        foreach (var block in _allocations)
             NativeMemory.Free((void*)block);
         foreach (var handle in _handles)
             handle.Dispose();
@@ -150,25 +155,25 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
     /// </summary>
     /// <returns>The number of calls completed, which is less than the count if one failed.</returns>
     [MethodImpl(MethodImplOptions.AggressiveOptimization | MethodImplOptions.NoInlining)]
-    private static int Travel(
-        RawCall* calls,
+    private static int InvokeNativeCalls(
+        RawSystemCall* calls,
         int count,
         delegate* unmanaged<nint, nint, nint, nint, nint, nint, nint, nint> systemCall,
         delegate* unmanaged<nint, nint, nint, nint, nint, nint, int> spawn,
-        delegate* unmanaged<int*> error)
+        delegate* unmanaged<int*> errnoLocation)
     {
         for (var i = 0; i < count; i++)
         {
             var call = calls + i;
-            if (call->Number == SpawnProgram)
+            if (call->Number == PosixSpawnCallNumber)
             {
-                call->Error = spawn(call->A, call->B, call->C, call->D, call->E, call->F);
+                call->Error = spawn(call->Arg0, call->Arg1, call->Arg2, call->Arg3, call->Arg4, call->Arg5);
                 call->Result = call->Error == 0 ? 0 : -1;
             }
             else
             {
-                call->Result = systemCall(call->Number, call->A, call->B, call->C, call->D, call->E, call->F);
-                call->Error = call->Result == -1 ? *error() : 0;
+                call->Result = systemCall(call->Number, call->Arg0, call->Arg1, call->Arg2, call->Arg3, call->Arg4, call->Arg5);
+                call->Error = call->Result == -1 ? *errnoLocation() : 0;
             }
 
             if (call->Error != 0 && call->MayFail == 0)
@@ -178,75 +183,75 @@ internal sealed unsafe class ThreadIdentityScope : IDisposable
         return count;
     }
 
-    private IEnumerable<RawCall> Into(MountPlace place) =>
+    private IEnumerable<RawSystemCall> CreateEnterNamespaceCalls(MountNamespaceHandles target) =>
     [
         // Unshare first: a thread cannot change its mount namespace while it shares its root and working directory, for example with a
         // thread that the runtime created since.
-        Call(SystemCallNumbers.Unshare, LibC.CloneFiles),
-        Call(SystemCallNumbers.Setns, Number(place.Namespace), LibC.CloneNewMounts),
+        CreateCall(SystemCallNumbers.Unshare, LibC.CloneFiles),
+        CreateCall(SystemCallNumbers.Setns, GetRawDescriptor(target.Namespace), LibC.CloneNewMounts),
         // `setns` moves the thread to the namespace's root, which differs from the process's root after a `chroot`.
-        Call(SystemCallNumbers.Fchdir, Number(place.Root)),
-        Call(SystemCallNumbers.Chroot, Text(".")),
+        CreateCall(SystemCallNumbers.Fchdir, GetRawDescriptor(target.Root)),
+        CreateCall(SystemCallNumbers.Chroot, AllocateCString(".")),
     ];
 
-    private (nint Count, nint Groups) Groups()
+    private (nint Count, nint Groups) GetCurrentGroups()
     {
-        const int most = 65536;
-        var groups = Memory(most * sizeof(int));
-        var call = Call(SystemCallNumbers.Getgroups, most, groups);
-        if (Travel(&call, 1, Called.SystemCall, Called.Spawn, Called.Error) != 1)
-            throw Failed("getgroups", call.Error);
+        const int maxGroups = 65536;
+        var groups = AllocateZeroed(maxGroups * sizeof(int));
+        var call = CreateCall(SystemCallNumbers.Getgroups, maxGroups, groups);
+        if (InvokeNativeCalls(&call, 1, Functions.SystemCall, Functions.Spawn, Functions.ErrnoLocation) != 1)
+            throw CreateErrnoException("getgroups", call.Error);
         return (call.Result, groups);
     }
 
-    private SafeFileHandle Keep(SafeFileHandle handle)
+    private SafeFileHandle TakeOwnership(SafeFileHandle handle)
     {
         _handles.Add(handle);
         return handle;
     }
 
-    private static nint Number(SafeFileHandle handle) => handle.DangerousGetHandle();
+    private static nint GetRawDescriptor(SafeFileHandle handle) => handle.DangerousGetHandle();
 
-    private static RawCall Call(nint number, params ReadOnlySpan<nint> arguments)
+    private static RawSystemCall CreateCall(nint number, params ReadOnlySpan<nint> arguments)
     {
-        Span<nint> all = stackalloc nint[6];
-        all.Clear();
-        arguments.CopyTo(all);
-        return new RawCall { Number = number, A = all[0], B = all[1], C = all[2], D = all[3], E = all[4], F = all[5] };
+        Span<nint> args = stackalloc nint[6];
+        args.Clear();
+        arguments.CopyTo(args);
+        return new RawSystemCall { Number = number, Arg0 = args[0], Arg1 = args[1], Arg2 = args[2], Arg3 = args[3], Arg4 = args[4], Arg5 = args[5] };
     }
 
-    private static Win32Exception Failed(string name, int error) => new(error, $"{name}: {Marshal.GetPInvokeErrorMessage(error)}");
+    private static Win32Exception CreateErrnoException(string name, int error) => new(error, $"{name}: {Marshal.GetPInvokeErrorMessage(error)}");
 
     /// <summary>Function pointers into libc. Regular P/Invoke stubs are avoided because they may run managed code.</summary>
-    private sealed class Natives
+    private sealed class LibCFunctionPointers
     {
         internal required delegate* unmanaged<nint, nint, nint, nint, nint, nint, nint, nint> SystemCall { get; init; }
 
         internal required delegate* unmanaged<nint, nint, nint, nint, nint, nint, int> Spawn { get; init; }
 
-        internal required delegate* unmanaged<int*> Error { get; init; }
+        internal required delegate* unmanaged<int*> ErrnoLocation { get; init; }
 
-        internal static Natives Load()
+        internal static LibCFunctionPointers Load()
         {
             var library = NativeLibrary.Load("libc.so.6");
-            var natives = new Natives
+            var functions = new LibCFunctionPointers
             {
                 SystemCall = (delegate* unmanaged<nint, nint, nint, nint, nint, nint, nint, nint>)NativeLibrary.GetExport(library, "syscall"),
                 Spawn = (delegate* unmanaged<nint, nint, nint, nint, nint, nint, int>)NativeLibrary.GetExport(library, "posix_spawn"),
-                Error = (delegate* unmanaged<int*>)NativeLibrary.GetExport(library, "__errno_location"),
+                ErrnoLocation = (delegate* unmanaged<int*>)NativeLibrary.GetExport(library, "__errno_location"),
             };
             // Warm up every path before any switch, so that the runtime's first-call work happens now: a call that succeeds, a call that
             // fails and a spawn that starts nothing.
-            var calls = stackalloc RawCall[3];
-            calls[0] = Call(SystemCallNumbers.Getpid);
-            calls[1] = Call(SystemCallNumbers.Write, -1, 0, 0);
+            var calls = stackalloc RawSystemCall[3];
+            calls[0] = CreateCall(SystemCallNumbers.Getpid);
+            calls[1] = CreateCall(SystemCallNumbers.Write, -1, 0, 0);
             calls[1].MayFail = 1;
             // Spawn an empty path with no arguments, which always fails.
-            var nothing = stackalloc nint[2];
-            calls[2] = Call(SpawnProgram, (nint)(nothing + 1), (nint)nothing, 0, 0, (nint)nothing, (nint)nothing);
+            var zeroed = stackalloc nint[2];
+            calls[2] = CreateCall(PosixSpawnCallNumber, (nint)(zeroed + 1), (nint)zeroed, 0, 0, (nint)zeroed, (nint)zeroed);
             calls[2].MayFail = 1;
-            _ = Travel(calls, 3, natives.SystemCall, natives.Spawn, natives.Error);
-            return natives;
+            _ = InvokeNativeCalls(calls, 3, functions.SystemCall, functions.Spawn, functions.ErrnoLocation);
+            return functions;
         }
     }
 }

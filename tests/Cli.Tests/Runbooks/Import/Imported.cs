@@ -12,12 +12,12 @@ internal sealed partial record Imported(Runbook Runbook, string Text, IReadOnlyL
 
     internal static Imported Of(string text, string file = "sample.yml")
     {
-        var made = ImportedRunbook.Of(file, text);
-        return Read(made.Text, made.Missing);
+        var made = ImportedRunbook.FromSourceFile(file, text);
+        return Read(made.Text, made.MissingParts);
     }
 
     /// <summary>One of several that were made of a file, with the parts that all of them lack.</summary>
-    internal static Imported Of(ImportedFolder made, string id) => Read(made.Files.Single(f => f.Name == id + ".yaml").Text, made.Missing);
+    internal static Imported Of(ImportedFolder made, string id) => Read(made.Files.Single(f => f.Name == id + ".yaml").Text, made.MissingParts);
 
     private static Imported Read(string text, IReadOnlyList<MissingPart> missing)
     {
@@ -25,7 +25,7 @@ internal sealed partial record Imported(Runbook Runbook, string Text, IReadOnlyL
         loaded.Problems.Select(p => $"{p.Line}:{p.Column} {p.Path}: {p.Message}").ShouldBeEmpty(text);
         return new Imported(loaded.Runbook!, text, [.. missing.Select(Line)])
         {
-            Open = [.. missing.Where(m => m.IsOpen).Select(Line)],
+            Open = [.. missing.Where(m => m.IsOpenPoint).Select(Line)],
         };
     }
 
@@ -35,7 +35,7 @@ internal sealed partial record Imported(Runbook Runbook, string Text, IReadOnlyL
     /// <summary>Steps that a person has to write.</summary>
     internal IEnumerable<string> ToDo => Runbook.Steps.Where(s => s.Name.StartsWith("TO DO: ", StringComparison.Ordinal)).Select(s => s.Name[7..]);
 
-    private static string Line(MissingPart part) => $"{part.Line}: {part.What}";
+    private static string Line(MissingPart part) => $"{part.Line}: {part.Description}";
 
     [GeneratedRegex(@"^ *open_points:\n( *- .*\n)+", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex OpenPoints();

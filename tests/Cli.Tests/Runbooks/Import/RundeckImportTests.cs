@@ -166,7 +166,7 @@ public sealed class RundeckImportTests
     [Fact]
     public void JobReference_BecomesTheUseOfThatJobsRunbook()
     {
-        var made = ImportedRunbook.Of("x.yml", Calling);
+        var made = ImportedRunbook.FromSourceFile("x.yml", Calling);
 
         made.Text.ShouldEndWith("""
               - name: Restart it
@@ -176,9 +176,9 @@ public sealed class RundeckImportTests
                   server_name: "{{inputs.host}}"
 
             """);
-        made.Uses.ShouldBe(["rb-restart-shop"]);
-        RunbookLoader.OwnProblems(made.Text).ShouldAllBe(p => p.Code == OpenPoint.Code);
-        made.Missing.Select(m => m.What).ShouldBe(
+        made.UsedRunbookIds.ShouldBe(["rb-restart-shop"]);
+        RunbookLoader.ValidateStandalone(made.Text).ShouldAllBe(p => p.Code == ImportOpenPoints.ErrorCode);
+        made.MissingParts.Select(m => m.Description).ShouldBe(
             [
                 "the secret pass", "keepgoing for rb-restart-shop", "-key ${option.pass} for rb-restart-shop: a secret", "-quick for rb-restart-shop",
                 "nodefilters for rb-restart-shop",
@@ -195,7 +195,7 @@ public sealed class RundeckImportTests
             </command></sequence></job></joblist>
             """;
 
-        ImportedRunbook.Of("x.xml", xml).Text.ShouldEndWith("steps:\n  - name: Restart shop\n    use: rb-restart-shop\n    with:\n      server: web-1\n");
+        ImportedRunbook.FromSourceFile("x.xml", xml).Text.ShouldEndWith("steps:\n  - name: Restart shop\n    use: rb-restart-shop\n    with:\n      server: web-1\n");
     }
 
     /// <summary>On several hosts another order would drain them all before the first one is back.</summary>
@@ -428,7 +428,7 @@ public sealed class RundeckImportTests
     [Fact]
     public void SeveralValues_ForAnotherJob_AreAListThere()
     {
-        var made = ImportedRunbook.Of("x.yml", """
+        var made = ImportedRunbook.FromSourceFile("x.yml", """
             - name: X
               options: [{name: dirs, multivalued: true, delimiter: ' '}]
               sequence: {commands: [{jobref: {name: Clean, args: '-dirs ${option.dirs}'}}]}

@@ -46,7 +46,7 @@ public sealed class AwsLoginTests(RealVault vault) : IClassFixture<RealVault>, I
         using var authenticator = new VaultAuthenticator(
             VaultOptions.ReadServerLogin(settings.GetValueOrDefault)!, TimeProvider.System, _environment.GetValueOrDefault);
 
-        (await authenticator.LogInAsync(CancellationToken.None)).Token.TtlS.ShouldBe(300);
+        (await authenticator.LogInAsync(CancellationToken.None)).Token.TtlSeconds.ShouldBe(300);
     }
 
     [RealVaultTheory]
@@ -108,7 +108,7 @@ public sealed class AwsLoginTests(RealVault vault) : IClassFixture<RealVault>, I
     }
 
     private VaultAuthenticator CreateAuthenticator(Dictionary<string, string?> settings) =>
-        new(VaultOptions.Read(settings.GetValueOrDefault)!, TimeProvider.System, _environment.GetValueOrDefault);
+        new(VaultOptions.FromSettings(settings.GetValueOrDefault)!, TimeProvider.System, _environment.GetValueOrDefault);
 
     private void ConfigureSource(string source, Dictionary<string, string?> settings)
     {

@@ -15,7 +15,7 @@ public sealed class LoginSettingsTests
     [InlineData("AUTH=aws ROLE=r AWS_STS_ENDPOINT=https://sts.invalid AWS_REGION=a/b", "CAVRA_VAULT__AWS_REGION must be")]
     [InlineData("AUTH=aws ROLE=r AWS_STS_ENDPOINT=https://sts.invalid AWS_METADATA_ENDPOINT=http://a.invalid", "AWS_METADATA_ENDPOINT must be")]
     public void InvalidWorkerSetting_IsNamed(string settings, string expected) =>
-        Should.Throw<VaultSettingException>(() => VaultOptions.Read(Parse(settings))).Message.ShouldContain(expected);
+        Should.Throw<VaultSettingException>(() => VaultOptions.FromSettings(Parse(settings))).Message.ShouldContain(expected);
 
     [Theory]
     [InlineData("SERVER:ROLE_ID=r SECRET_ID_FILE=of-the-worker", "CAVRA_VAULT__SERVER__SECRET_ID_FILE is required")]
@@ -29,12 +29,12 @@ public sealed class LoginSettingsTests
     [InlineData("https://sts.eu-west-1.example.invalid", "eu-west-1")]
     [InlineData("https://vpce-1.sts.cn-north-1.vpce.example.invalid", "cn-north-1")]
     public void AwsRegion_FollowsTheEndpoint_AndNoCredentialEndpointHasADefault(string endpoint, string region) =>
-        VaultOptions.Read(Parse($"AUTH=aws ROLE=r AWS_STS_ENDPOINT={endpoint}"))!.Aws.ShouldBe(new(new Uri(endpoint), region, null, null, null));
+        VaultOptions.FromSettings(Parse($"AUTH=aws ROLE=r AWS_STS_ENDPOINT={endpoint}"))!.Aws.ShouldBe(new(new Uri(endpoint), region, null, null, null));
 
     [Fact]
     public void WorkersLogin_IsNotUsedByTheServer()
     {
-        using var server = new ServerVault(Parse("ROLE_ID=r SECRET_ID_FILE=s"), TimeProvider.System);
+        using var server = new ServerVaultIdentities(Parse("ROLE_ID=r SECRET_ID_FILE=s"), TimeProvider.System);
 
         server.Identities.ShouldBeEmpty();
     }
@@ -42,7 +42,7 @@ public sealed class LoginSettingsTests
     [Fact]
     public void TokenFile_TakesPrecedenceOverTheServerLogin()
     {
-        using var server = new ServerVault(Parse("SERVER:AUTH=kubernetes SERVER:ROLE=r REVOKER_TOKEN_FILE=t SSH_ROLE=ssh/a"), TimeProvider.System);
+        using var server = new ServerVaultIdentities(Parse("SERVER:AUTH=kubernetes SERVER:ROLE=r REVOKER_TOKEN_FILE=t SSH_ROLE=ssh/a"), TimeProvider.System);
 
         server.Revoker.ShouldNotBeNull().ShouldNotBeSameAs(server.Login);
         server.SshSigner.ShouldNotBeNull().ShouldBeSameAs(server.Login);

@@ -57,7 +57,7 @@ public sealed class ServerTokenTests(RealVault vault) : IClassFixture<RealVault>
         (await GetTokenAsync(server.Login!)).ShouldNotBe(token);
 
         Task ReadKeyAsync(string name) =>
-            server.Login!.RunAsync(session => session.ReadTransitKeyAsync("transit", name, CancellationToken.None), CancellationToken.None);
+            server.Login!.CallWithTokenAsync(session => session.ReadTransitKeyAsync("transit", name, CancellationToken.None), CancellationToken.None);
     }
 
     [RealVaultFact]
@@ -115,14 +115,14 @@ public sealed class ServerTokenTests(RealVault vault) : IClassFixture<RealVault>
     }
 
     private static Task<string> GetTokenAsync(IVaultIdentity identity) =>
-        identity.RunAsync(session => Task.FromResult(session.Token.Value), CancellationToken.None);
+        identity.CallWithTokenAsync(session => Task.FromResult(session.Token.Value), CancellationToken.None);
 
-    private ServerVault Open(Dictionary<string, string?> settings) => new(settings.GetValueOrDefault, _clock);
+    private ServerVaultIdentities Open(Dictionary<string, string?> settings) => new(settings.GetValueOrDefault, _clock);
 
     private Task<string?> MaintainAfterAsync(IVaultIdentity identity, int minutes)
     {
         _clock.Shift += TimeSpan.FromMinutes(minutes);
-        return identity.MaintainAsync(CancellationToken.None);
+        return identity.RenewTokenIfDueAsync(CancellationToken.None);
     }
 
     private async Task<bool> WasRenewedAsync(string token) =>

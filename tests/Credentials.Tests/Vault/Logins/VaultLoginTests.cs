@@ -19,10 +19,10 @@ public sealed class VaultLoginTests(RealVault vault) : IClassFixture<RealVault>,
     public async Task Login_GivesATokenThatRenewsAndRevokes_AndEveryCallIsCorrelated(string method, bool isServer)
     {
         using var authenticator = CreateAuthenticator(await _methods.EnableAsync(method), isServer);
-        using var correlation = VaultCorrelation.BeginPurpose($"{method}-{isServer}");
+        using var correlation = VaultCorrelation.BeginPurposeScope($"{method}-{isServer}");
 
         var session = await authenticator.LogInAsync(CancellationToken.None);
-        session.Token.TtlS.ShouldBe(300);
+        session.Token.TtlSeconds.ShouldBe(300);
         (await session.RenewTokenAsync(120, CancellationToken.None)).ShouldBe(120);
         await session.RevokeTokenAsync(CancellationToken.None);
 
@@ -74,7 +74,7 @@ public sealed class VaultLoginTests(RealVault vault) : IClassFixture<RealVault>,
 
         File.WriteAllText(settings["SECRET_ID_FILE"]!, valid);
 
-        (await authenticator.LogInAsync(CancellationToken.None)).Token.TtlS.ShouldBe(300);
+        (await authenticator.LogInAsync(CancellationToken.None)).Token.TtlSeconds.ShouldBe(300);
     }
 
     [RealVaultFact]
@@ -88,7 +88,8 @@ public sealed class VaultLoginTests(RealVault vault) : IClassFixture<RealVault>,
     }
 
     private static VaultAuthenticator CreateAuthenticator(Dictionary<string, string?> settings, bool isServer) => new(
-        isServer ? VaultOptions.ReadServerLogin(AuthMethods.ForServer(settings).GetValueOrDefault)! : VaultOptions.Read(settings.GetValueOrDefault)!,
+        isServer ? VaultOptions.ReadServerLogin(AuthMethods.ForServer(settings).GetValueOrDefault)!
+            : VaultOptions.FromSettings(settings.GetValueOrDefault)!,
         TimeProvider.System);
 
     private async Task<string?> ReadSerialAsync(VaultSession session) =>

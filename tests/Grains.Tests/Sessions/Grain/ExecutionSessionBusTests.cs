@@ -26,7 +26,7 @@ public class ExecutionSessionBusTests
         var shuffled = await Run(new Random(seed));
 
         shuffled.Select(Said).ShouldBe(inOrder.Select(Said));
-        EventChain.Check(Demo, Number, shuffled).ShouldBeNull();
+        EventChain.FindFirstBreak(Demo, Number, shuffled).ShouldBeNull();
         shuffled[^1].EventType.ShouldBe(EventTypes.SessionCompleted);
     }
 

@@ -17,7 +17,7 @@ public class ExecutionSessionClockTests
 
         host.Time.Advance(TimeSpan.FromSeconds(5));
         await host.Journal.UntilType(Number, EventTypes.SessionAssignmentFailed);
-        await host.Session.Why();
+        await host.Session.ExplainWaitAsync();
         (await host.TellAsync(Ack(first))).ShouldHaveSingleItem().Code.ShouldBe("stale_assignment");
         host.Time.Advance(TimeSpan.FromSeconds(5));
 
@@ -33,10 +33,10 @@ public class ExecutionSessionClockTests
         await host.TellAsync(Ack(assign));
 
         host.Time.Advance(TimeSpan.FromSeconds(30));
-        await host.Session.Why();
+        await host.Session.ExplainWaitAsync();
         (await host.TellAsync(Preflight(assign))).ShouldHaveSingleItem().Accepted.ShouldBeTrue();
 
-        (await host.Session.View())!.State.ShouldBe(SessionState.Executing);
+        (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Executing);
     }
 
     [Fact]
@@ -47,20 +47,20 @@ public class ExecutionSessionClockTests
         await host.World.Next<AssignFrame>();
         host.Time.Advance(TimeSpan.FromSeconds(4));
         // Let the timer's turn finish. Otherwise the old activation can outlive the restart and see the deadline pass.
-        await host.Session.Why();
+        await host.Session.ExplainWaitAsync();
         await host.RestartAsync();
         host.Time.Advance(TimeSpan.FromSeconds(4));
 
-        await host.Session.Nudge();
+        await host.Session.RequestReconcileAsync();
         var again = await host.World.Next<AssignFrame>();
         host.Time.Advance(TimeSpan.FromSeconds(10));
-        await host.Session.Why();
+        await host.Session.ExplainWaitAsync();
 
         // The clock's own turn may have been written first; workers send again what was not taken.
         var receipts = await host.TellAsync(Ack(again), Preflight(again));
         if (receipts.All(r => r.Code == "unavailable")) receipts = await host.TellAsync(Ack(again), Preflight(again));
         receipts.ShouldAllBe(r => r.Accepted);
-        (await host.Session.View())!.State.ShouldBe(SessionState.Executing);
+        (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Executing);
     }
 
     [Fact]
@@ -71,12 +71,12 @@ public class ExecutionSessionClockTests
         await host.TellAsync(Started(command));
         await host.RestartAsync();
 
-        await host.Session.Nudge();
+        await host.Session.RequestReconcileAsync();
 
         var again = await host.World.Next<CommandFrame>();
         again.IdempotencyKey.ShouldBe(command.IdempotencyKey);
         (await host.TellAsync(Result(again))).ShouldHaveSingleItem().Accepted.ShouldBeTrue();
-        (await host.Session.View())!.State.ShouldBe(SessionState.Completed);
+        (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Completed);
     }
 
     /// <summary>Its worker runs as many steps as it may. What did not begin is not lost, however long that takes.</summary>
@@ -87,16 +87,16 @@ public class ExecutionSessionClockTests
         var command = await host.RunningAsync(Steps(1));
         host.World.LetsWait = true;
         PassMinutes(host, 10);
-        var why = (await host.Session.Why())!;
+        var why = (await host.Session.ExplainWaitAsync())!;
         (why.WaitingFor, why.Workers.ShouldHaveSingleItem().Rule).ShouldBe(("a free slot for step 1 on worker worker-a", "full"));
 
         // It begins, and the word of it takes longer than the next heartbeat.
         host.World.LetsWait = false;
         host.Time.Advance(TimeSpan.FromSeconds(20));
-        (await host.Session.Why())!.WaitingFor.ShouldBe("step 1 on worker worker-a");
+        (await host.Session.ExplainWaitAsync())!.WaitingFor.ShouldBe("step 1 on worker worker-a");
 
         (await host.TellAsync(Started(command), Result(command))).ShouldAllBe(r => r.Accepted);
-        (await host.Session.View())!.State.ShouldBe(SessionState.Completed);
+        (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Completed);
     }
 
     [Theory]
@@ -110,17 +110,17 @@ public class ExecutionSessionClockTests
         var command = await host.RunningAsync(Steps(1));
         host.World.LetsWait = heard;
         host.Time.Advance(TimeSpan.FromSeconds(command.TimeoutS + 30));
-        await host.Session.Why();
+        await host.Session.ExplainWaitAsync();
         host.World.LetsWait = then;
 
         for (var grace = 0; grace < graces; grace++)
         {
-            (await host.Session.View())!.State.ShouldBe(SessionState.Executing);
+            (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Executing);
             host.Time.Advance(TimeSpan.FromSeconds(20));
-            await host.Session.Why();
+            await host.Session.ExplainWaitAsync();
         }
 
-        (await host.Session.View())!.State.ShouldBe(SessionState.Paused);
+        (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Paused);
     }
 
     /// <summary>Workers are not trusted: none keeps a session by its word alone.</summary>
@@ -135,15 +135,15 @@ public class ExecutionSessionClockTests
         while (host.Time.GetUtcNow() < end - TimeSpan.FromSeconds(20))
         {
             host.Time.Advance(TimeSpan.FromSeconds(20));
-            await host.Session.Why();
+            await host.Session.ExplainWaitAsync();
         }
 
-        (await host.Session.View())!.State.ShouldBe(SessionState.Executing);
+        (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Executing);
 
         host.Time.Advance(TimeSpan.FromSeconds(40));
-        await host.Session.Why();
+        await host.Session.ExplainWaitAsync();
 
-        (await host.Session.View())!.State.ShouldBe(SessionState.Paused);
+        (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Paused);
     }
 
     /// <summary>Thousands end in a minute on a busy host, and each would be kept for a quarter of an hour.</summary>
@@ -152,13 +152,13 @@ public class ExecutionSessionClockTests
     {
         await using var host = await StartAsync();
         await host.CreateAsync(Steps(1));
-        (await host.Session.Execute(new CancelSession("x") { Actor = Operator })).Refusal.ShouldBeNull();
+        (await host.Session.ExecuteCommandAsync(new CancelSession("x") { Actor = Operator })).Refusal.ShouldBeNull();
         var active = host.Host.ActivationCount;
 
         PassMinutes(host, 4);
 
         await new Poller(TimeSpan.FromSeconds(30), TimeSpan.Zero).UntilAsync(() => host.Host.ActivationCount < active);
-        (await host.Session.View())!.State.ShouldBe(SessionState.Cancelled);
+        (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Cancelled);
         host.Journal.Loads.ShouldBe(1);
     }
 
@@ -170,12 +170,12 @@ public class ExecutionSessionClockTests
         var assign = await host.World.Next<AssignFrame>();
         await host.TellAsync(Ack(assign), Preflight(assign));
         host.Time.Advance(TimeSpan.FromSeconds(2));
-        await host.Session.Why();
+        await host.Session.ExplainWaitAsync();
         host.Reminders.Count.ShouldBe(1, "from now on the timer has nothing to do");
 
         PassMinutes(host, 4);
 
-        (await host.Session.View()).ShouldNotBeNull();
+        (await host.Session.GetViewAsync()).ShouldNotBeNull();
         host.Journal.Loads.ShouldBe(0);
     }
 
@@ -185,15 +185,15 @@ public class ExecutionSessionClockTests
         await using var host = await StartAsync();
         host.World.Offered = null;
         await host.CreateAsync(Steps(1));
-        await host.Session.Why();
+        await host.Session.ExplainWaitAsync();
         host.Reminders.Count.ShouldBe(0);
 
         host.Time.Advance(TimeSpan.FromSeconds(2));
-        await host.Session.Why();
+        await host.Session.ExplainWaitAsync();
         host.Reminders.Count.ShouldBe(1);
-        await host.Session.Execute(new CancelSession("x") { Actor = Operator });
+        await host.Session.ExecuteCommandAsync(new CancelSession("x") { Actor = Operator });
         host.Time.Advance(TimeSpan.FromSeconds(1));
-        await host.Session.Why();
+        await host.Session.ExplainWaitAsync();
 
         host.Reminders.Count.ShouldBe(0);
     }
@@ -205,12 +205,12 @@ public class ExecutionSessionClockTests
         host.World.Offered = null;
         await host.CreateAsync(Steps(1));
         host.Time.Advance(TimeSpan.FromSeconds(2));
-        await host.Session.Why();
+        await host.Session.ExplainWaitAsync();
 
         host.Time.Advance(TimeSpan.FromMinutes(30));
 
         await host.Journal.UntilType(Number, EventTypes.SessionFailed);
-        (await host.Session.Why())!.State.ShouldBe(SessionState.Failed);
+        (await host.Session.ExplainWaitAsync())!.State.ShouldBe(SessionState.Failed);
     }
 
     [Fact]
@@ -221,7 +221,7 @@ public class ExecutionSessionClockTests
         await host.CreateAsync(Steps(1));
         host.World.Offered = WorkerA;
 
-        await host.Session.Nudge();
+        await host.Session.RequestReconcileAsync();
 
         (await host.World.Next<AssignFrame>()).Attempt.ShouldBe(1);
     }
@@ -237,7 +237,7 @@ public class ExecutionSessionClockTests
         for (var second = 0; second < 60; second += 2)
         {
             host.Time.Advance(TimeSpan.FromSeconds(2));
-            await host.Session.Why();
+            await host.Session.ExplainWaitAsync();
         }
 
         (await host.World.Next<AssignFrame>()).Attempt.ShouldBe(1);
@@ -251,7 +251,7 @@ public class ExecutionSessionClockTests
         await host.CreateAsync(Steps(1));
         host.World.ChannelOpen = true;
 
-        await host.Session.WorkerChanged(WorkerA, Cavra.Actors.Identity.AssignmentId.For(Number, 1), lost: false);
+        await host.Session.OnWorkerConnectionChangedAsync(WorkerA, Cavra.Actors.Identity.AssignmentId.ForSession(Number, 1), lost: false);
 
         (await host.World.Next<AssignFrame>()).AssignmentId.Value.ShouldBe("asg-7-1");
     }
@@ -262,13 +262,13 @@ public class ExecutionSessionClockTests
         await using var host = await StartAsync();
         var command = await host.RunningAsync(Steps(1));
 
-        await host.Session.WorkerChanged(WorkerA, command.AssignmentId, lost: true);
+        await host.Session.OnWorkerConnectionChangedAsync(WorkerA, command.AssignmentId, lost: true);
         await host.Journal.UntilType(Number, EventTypes.SessionPaused);
 
         (await host.World.Next<CancelFrame>()).AssignmentId.ShouldBe(command.AssignmentId);
         host.Journal.Commits[^1].Outbox.ShouldContain(o => o.EventType == "worker.lost");
         (await host.TellAsync(Result(command))).ShouldHaveSingleItem().Code.ShouldBe("stale_assignment");
-        (await host.Session.View())!.Steps[0].Outcome.ShouldBe(StepOutcome.Succeeded);
+        (await host.Session.GetViewAsync())!.Steps[0].Outcome.ShouldBe(StepOutcome.Succeeded);
     }
 
     private static void PassMinutes(SessionHost host, int minutes)

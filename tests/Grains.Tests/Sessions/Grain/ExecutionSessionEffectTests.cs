@@ -20,7 +20,7 @@ public class ExecutionSessionEffectTests
         await WaitingAsync(host, Steps(1).GatedAt(1));
         Decide(host);
 
-        var late = await host.Session.Execute(new DecideStep { Actor = Approver, StepNumber = 1, Approved = true });
+        var late = await host.Session.ExecuteCommandAsync(new DecideStep { Actor = Approver, StepNumber = 1, Approved = true });
 
         late.Refusal!.Code.ShouldBe("already_decided");
         (await host.World.Next<CommandFrame>()).StepNumber.ShouldBe(1);
@@ -33,7 +33,7 @@ public class ExecutionSessionEffectTests
         await WaitingAsync(host, Steps(1).GatedAt(1));
         await host.World.Called("waits asg-7-1");
 
-        await host.Session.Execute(new DecideStep { Actor = Approver, StepNumber = 1, Approved = true });
+        await host.Session.ExecuteCommandAsync(new DecideStep { Actor = Approver, StepNumber = 1, Approved = true });
 
         await host.World.Called("goes on asg-7-1");
     }
@@ -48,9 +48,9 @@ public class ExecutionSessionEffectTests
         await WaitingAsync(host, Steps(1).GatedAt(1));
         var vote = new DecideStep { Actor = Approver, StepNumber = 1, Approved = true, Idempotency = new("key-1", "body-1", "POST /approve") };
         host.Journal.Faults.Enqueue(MemoryJournal.Fault.Before);
-        (await host.Session.Execute(vote)).Refusal!.Code.ShouldBe("unavailable");
+        (await host.Session.ExecuteCommandAsync(vote)).Refusal!.Code.ShouldBe("unavailable");
 
-        var again = await host.Session.Execute(vote with { Idempotency = new(key, body, "POST /approve") });
+        var again = await host.Session.ExecuteCommandAsync(vote with { Idempotency = new(key, body, "POST /approve") });
 
         (again.Refusal?.Code).ShouldBe(refusal);
         (await host.World.Next<CommandFrame>()).StepNumber.ShouldBe(1);
@@ -64,9 +64,9 @@ public class ExecutionSessionEffectTests
         await host.TellAsync(Result(command));
         Decide(host);
 
-        await host.Session.Execute(new DecideStep { Actor = Approver, StepNumber = 1, Approved = true });
+        await host.Session.ExecuteCommandAsync(new DecideStep { Actor = Approver, StepNumber = 1, Approved = true });
 
-        (await host.Session.View())!.State.ShouldBe(SessionState.Completed);
+        (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Completed);
         await host.World.Called("release asg-7-1");
     }
 
@@ -79,7 +79,7 @@ public class ExecutionSessionEffectTests
         host.World.Offered = WorkerA;
         host.Journal.Faults.Enqueue(MemoryJournal.Fault.Conflict);
 
-        await host.Session.Nudge();
+        await host.Session.RequestReconcileAsync();
 
         (await host.World.Next<AssignFrame>()).Attempt.ShouldBe(1);
     }
@@ -90,14 +90,14 @@ public class ExecutionSessionEffectTests
         await using var host = await StartAsync();
         await host.RunningAsync(Steps(1));
         await using var other = await StartAsync(journal: host.Journal);
-        await other.Session.Execute(new PauseSession("x") { Actor = Operator });
+        await other.Session.ExecuteCommandAsync(new PauseSession("x") { Actor = Operator });
         var loads = host.Journal.Loads;
 
-        await host.Session.Overdue();
-        await host.Session.View();
-        await host.Session.Overdue();
+        await host.Session.OnDeadlineMissedAsync();
+        await host.Session.GetViewAsync();
+        await host.Session.OnDeadlineMissedAsync();
 
-        (await host.Session.View())!.State.ShouldBe(SessionState.Executing);
+        (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Executing);
         host.Journal.Loads.ShouldBe(loads + 1);
     }
 
@@ -112,10 +112,10 @@ public class ExecutionSessionEffectTests
         {
             await host.TellAsync(Ack(assign));
             host.Time.Advance(TimeSpan.FromSeconds(30));
-            await host.Session.Overdue();
+            await host.Session.OnDeadlineMissedAsync();
         }
 
-        (await host.Session.View())!.AssignmentRetryCount.ShouldBeGreaterThan(0);
+        (await host.Session.GetViewAsync())!.AssignmentRetryCount.ShouldBeGreaterThan(0);
     }
 
     [Fact]
@@ -125,9 +125,9 @@ public class ExecutionSessionEffectTests
         host.World.Offered = null;
         await host.CreateAsync(Steps(1));
         host.Journal.Faults.Enqueue(MemoryJournal.Fault.After);
-        (await host.Session.Execute(new CancelSession("x") { Actor = Operator })).Refusal!.Code.ShouldBe("unavailable");
+        (await host.Session.ExecuteCommandAsync(new CancelSession("x") { Actor = Operator })).Refusal!.Code.ShouldBe("unavailable");
 
-        await host.Session.Nudge();
+        await host.Session.RequestReconcileAsync();
 
         await host.World.Called("withdraw 7");
     }
@@ -138,12 +138,12 @@ public class ExecutionSessionEffectTests
         await using var host = await StartAsync();
         host.World.Offered = null;
         await host.CreateAsync(Steps(1));
-        var asked = AssignmentId.For(Number, 1);
+        var asked = AssignmentId.ForSession(Number, 1);
 
-        await host.Session.WorkerChanged(WorkerA, asked, lost: false);
-        await host.Session.PlaceKept(WorkerA, asked);
+        await host.Session.OnWorkerConnectionChangedAsync(WorkerA, asked, lost: false);
+        await host.Session.ReconcileWorkerSlotAsync(WorkerA, asked);
 
-        (await host.Session.View())!.State.ShouldBe(SessionState.Queued);
+        (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Queued);
         host.World.Calls.ShouldNotContain($"release {asked}");
     }
 
@@ -152,10 +152,10 @@ public class ExecutionSessionEffectTests
     {
         await using var host = await StartAsync();
         await host.CreateAsync(Steps(1));
-        await host.Session.Execute(new CancelSession("x") { Actor = Operator });
+        await host.Session.ExecuteCommandAsync(new CancelSession("x") { Actor = Operator });
         await using var next = await StartAsync(journal: host.Journal);
 
-        (await next.Session.View())!.State.ShouldBe(SessionState.Cancelled);
+        (await next.Session.GetViewAsync())!.State.ShouldBe(SessionState.Cancelled);
         next.Time.Advance(TimeSpan.FromSeconds(1));
 
         await next.World.Called("withdraw 7");
@@ -167,7 +167,7 @@ public class ExecutionSessionEffectTests
         await using var host = await StartAsync();
         await host.RunningAsync(Steps(1));
 
-        await host.Session.PlaceKept(WorkerA, AssignmentId.For(Number, 1));
+        await host.Session.ReconcileWorkerSlotAsync(WorkerA, AssignmentId.ForSession(Number, 1));
 
         await host.World.Called("keep asg-7-1");
     }
@@ -178,9 +178,9 @@ public class ExecutionSessionEffectTests
         await using var host = await StartAsync();
         await host.RunningAsync(Steps(1));
         await using var other = await StartAsync(journal: host.Journal);
-        await other.Session.Execute(new CancelSession("x") { Actor = Operator });
+        await other.Session.ExecuteCommandAsync(new CancelSession("x") { Actor = Operator });
 
-        await host.Session.PlaceKept(WorkerA, AssignmentId.For(Number, 1));
+        await host.Session.ReconcileWorkerSlotAsync(WorkerA, AssignmentId.ForSession(Number, 1));
 
         await host.World.Called("release asg-7-1");
     }
@@ -190,7 +190,7 @@ public class ExecutionSessionEffectTests
     {
         await using var host = await StartAsync();
 
-        await host.Session.PlaceKept(WorkerA, AssignmentId.For(Number, 1));
+        await host.Session.ReconcileWorkerSlotAsync(WorkerA, AssignmentId.ForSession(Number, 1));
 
         await host.World.Called("release asg-7-1");
     }
@@ -201,12 +201,12 @@ public class ExecutionSessionEffectTests
         await using var host = await StartAsync();
         var command = await host.RunningAsync(Steps(2));
         await using var other = await StartAsync(journal: host.Journal);
-        await other.Session.Execute(new PauseSession("x") { Actor = Operator });
+        await other.Session.ExecuteCommandAsync(new PauseSession("x") { Actor = Operator });
         await other.TellAsync(Result(command));
-        (await other.Session.View())!.State.ShouldBe(SessionState.Paused);
-        (await host.Session.View())!.State.ShouldBe(SessionState.Executing);
+        (await other.Session.GetViewAsync())!.State.ShouldBe(SessionState.Paused);
+        (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Executing);
 
-        var resumed = await host.Session.Execute(new GiveDirective(DirectiveKind.Resume, "x") { Actor = Operator });
+        var resumed = await host.Session.ExecuteCommandAsync(new GiveDirective(DirectiveKind.Resume, "x") { Actor = Operator });
 
         resumed.Refusal.ShouldBeNull();
         (await host.World.Next<CommandFrame>()).StepNumber.ShouldBe(2);
@@ -218,8 +218,8 @@ public class ExecutionSessionEffectTests
         await using var host = await StartAsync();
         await host.RunningAsync(Steps(1));
         await using var other = await StartAsync(journal: host.Journal);
-        await other.Session.WorkerChanged(WorkerA, AssignmentId.For(Number, 1), lost: true);
-        await other.Session.Execute(new GiveDirective(DirectiveKind.Retry, "x") { Actor = Operator });
+        await other.Session.OnWorkerConnectionChangedAsync(WorkerA, AssignmentId.ForSession(Number, 1), lost: true);
+        await other.Session.ExecuteCommandAsync(new GiveDirective(DirectiveKind.Retry, "x") { Actor = Operator });
         var assign = await other.World.Next<AssignFrame>();
         assign.Attempt.ShouldBe(2);
 
@@ -232,10 +232,10 @@ public class ExecutionSessionEffectTests
         await using var host = await StartAsync();
         var command = await host.RunningAsync(Steps(1));
         await using var other = await StartAsync(journal: host.Journal);
-        await other.Session.Execute(new CancelSession("x") { Actor = Operator });
+        await other.Session.ExecuteCommandAsync(new CancelSession("x") { Actor = Operator });
         var before = host.World.Sent.Count(f => f is CommandFrame);
 
-        await host.Session.WorkerChanged(WorkerA, command.AssignmentId, lost: false);
+        await host.Session.OnWorkerConnectionChangedAsync(WorkerA, command.AssignmentId, lost: false);
         await host.World.Called("release asg-7-1");
 
         host.World.Sent.Count(f => f is CommandFrame).ShouldBe(before);
@@ -248,7 +248,7 @@ public class ExecutionSessionEffectTests
         host.Journal.Faults.Enqueue(MemoryJournal.Fault.After);
         (await host.CreateAsync(Steps(1))).Refusal!.Code.ShouldBe("unavailable");
 
-        await host.Session.Nudge();
+        await host.Session.RequestReconcileAsync();
 
         await host.World.Next<AssignFrame>();
         host.World.Calls.ShouldNotContain("withdraw 7");
@@ -261,7 +261,7 @@ public class ExecutionSessionEffectTests
         host.Journal.Faults.Enqueue(MemoryJournal.Fault.Before);
         (await host.CreateAsync(Steps(1))).Refusal!.Code.ShouldBe("unavailable");
 
-        await host.Session.Nudge();
+        await host.Session.RequestReconcileAsync();
 
         await host.World.Called("withdraw 7");
     }
@@ -279,7 +279,7 @@ public class ExecutionSessionEffectTests
             await WaitingAsync(host, Steps(1).GatedAt(1));
             if (ended) await Task.Delay(TimeSpan.FromSeconds(5), time);
             host.Reminders.Down = true;
-            if (ended) await host.Session.Execute(new CancelSession("x") { Actor = Operator });
+            if (ended) await host.Session.ExecuteCommandAsync(new CancelSession("x") { Actor = Operator });
             await Task.Delay(TimeSpan.FromMinutes(1), time);
             host.Reminders.Refused.ShouldBeInRange(10, 130);
             host.Reminders.Down = false;
@@ -299,7 +299,7 @@ public class ExecutionSessionEffectTests
         {
             await WaitingAsync(host, Steps(1).GatedAt(1));
             host.Journal.Down = host.Reminders.Down = true;
-            (await host.Session.Execute(new CancelSession("x") { Actor = Operator })).Refusal!.Code.ShouldBe("unavailable");
+            (await host.Session.ExecuteCommandAsync(new CancelSession("x") { Actor = Operator })).Refusal!.Code.ShouldBe("unavailable");
             var before = executor.Steps;
             await Task.Delay(TimeSpan.FromMinutes(1), time);
             (executor.Steps - before).ShouldBeInRange(50, 2000);
@@ -312,7 +312,7 @@ public class ExecutionSessionEffectTests
         await host.CreateAsync(plan);
         var assign = await host.World.Next<AssignFrame>();
         await host.TellAsync(Ack(assign), Preflight(assign));
-        (await host.Session.View())!.State.ShouldBe(SessionState.WaitingForApproval);
+        (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.WaitingForApproval);
     }
 
     /// <summary>The vote that decided was answered with an unknown outcome, and the nudge was lost.</summary>
@@ -334,20 +334,20 @@ public class ExecutionSessionEffectTests
         await using var host = await StartAsync();
         var command = await host.RunningAsync(Plan(Step(1), Step(2, s => s with { Targets = ["host:db-1"] })));
         await host.TellAsync(Started(command));
-        (await host.Session.Execute(new PauseSession("wait") { Actor = Operator })).Refusal.ShouldBeNull();
+        (await host.Session.ExecuteCommandAsync(new PauseSession("wait") { Actor = Operator })).Refusal.ShouldBeNull();
         await host.TellAsync(Result(command));
-        (await host.Session.HoldsTargets()).ShouldBeFalse("it is paused and has not acted on them");
+        (await host.Session.IsUsingTargetsAsync()).ShouldBeFalse("it is paused and has not acted on them");
 
         var (arrived, go) = (new TaskCompletionSource(), new TaskCompletionSource());
         host.Journal.Slow = (arrived, go);
-        var resumed = host.Session.Execute(new GiveDirective(DirectiveKind.Resume, "go on") { Actor = Operator });
+        var resumed = host.Session.ExecuteCommandAsync(new GiveDirective(DirectiveKind.Resume, "go on") { Actor = Operator });
         await arrived.Task.WaitAsync(TimeSpan.FromSeconds(30));
-        (await host.Session.HoldsTargets()).ShouldBeTrue();
+        (await host.Session.IsUsingTargetsAsync()).ShouldBeTrue();
 
         host.Journal.Slow = null;
         go.SetResult();
         (await resumed).Refusal.ShouldBeNull();
-        (await host.Session.HoldsTargets()).ShouldBeTrue();
+        (await host.Session.IsUsingTargetsAsync()).ShouldBeTrue();
     }
 
     /// <summary>The resumption failed: nobody waits for a session that is paused.</summary>
@@ -357,11 +357,11 @@ public class ExecutionSessionEffectTests
         await using var host = await StartAsync();
         var command = await host.RunningAsync(Plan(Step(1), Step(2, s => s with { Targets = ["host:db-1"] })));
         await host.TellAsync(Started(command));
-        await host.Session.Execute(new PauseSession("wait") { Actor = Operator });
+        await host.Session.ExecuteCommandAsync(new PauseSession("wait") { Actor = Operator });
         await host.TellAsync(Result(command));
 
         host.Journal.Faults.Enqueue(MemoryJournal.Fault.Overloaded);
-        (await host.Session.Execute(new GiveDirective(DirectiveKind.Resume, "go on") { Actor = Operator })).Refusal!.Code.ShouldBe("unavailable");
-        (await host.Session.HoldsTargets()).ShouldBeFalse();
+        (await host.Session.ExecuteCommandAsync(new GiveDirective(DirectiveKind.Resume, "go on") { Actor = Operator })).Refusal!.Code.ShouldBe("unavailable");
+        (await host.Session.IsUsingTargetsAsync()).ShouldBeFalse();
     }
 }

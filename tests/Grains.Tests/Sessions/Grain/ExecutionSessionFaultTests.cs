@@ -21,7 +21,7 @@ public class ExecutionSessionFaultTests
         var again = (await host.TellAsync(Result(command))).ShouldHaveSingleItem();
 
         again.ShouldSatisfyAllConditions(r => r.Accepted.ShouldBeTrue(), r => r.Duplicate.ShouldBeFalse());
-        (await host.Session.View())!.State.ShouldBe(SessionState.Completed);
+        (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Completed);
     }
 
     [Fact]
@@ -36,7 +36,7 @@ public class ExecutionSessionFaultTests
 
         again.ShouldSatisfyAllConditions(r => r.Accepted.ShouldBeTrue(), r => r.Duplicate.ShouldBeTrue());
         await host.World.Called("release asg-7-1");
-        EventChain.Check(Demo, Number, host.Journal.Events(Number)).ShouldBeNull();
+        EventChain.FindFirstBreak(Demo, Number, host.Journal.Events(Number)).ShouldBeNull();
     }
 
     [Fact]
@@ -49,7 +49,7 @@ public class ExecutionSessionFaultTests
         host.Time.Advance(TimeSpan.FromSeconds(1));
 
         (await host.World.Next<AssignFrame>()).SessionId.ShouldBe(Number);
-        (await host.Session.View())!.State.ShouldBe(SessionState.AssigningWorker);
+        (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.AssigningWorker);
     }
 
     [Fact]
@@ -72,14 +72,14 @@ public class ExecutionSessionFaultTests
     {
         await using var host = await StartAsync();
         var command = await host.RunningAsync(Steps(1));
-        var waiting = host.Session.AwaitEnd(TimeSpan.FromSeconds(25));
+        var waiting = host.Session.WaitForCompletionAsync(TimeSpan.FromSeconds(25));
         host.Journal.Faults.Enqueue(MemoryJournal.Fault.Conflict);
         (await host.TellAsync(Result(command))).ShouldHaveSingleItem().Code.ShouldBe("unavailable");
 
         // Nobody moves the clock: whatever waits for the 25 s to be over hangs here.
         (await host.TellAsync(Result(command)).WaitAsync(Bound)).ShouldHaveSingleItem().Accepted.ShouldBeTrue();
         await waiting.WaitAsync(Bound);
-        (await host.Session.AwaitEnd(TimeSpan.FromSeconds(25)).WaitAsync(Bound))!.State.ShouldBe(SessionState.Completed);
+        (await host.Session.WaitForCompletionAsync(TimeSpan.FromSeconds(25)).WaitAsync(Bound))!.State.ShouldBe(SessionState.Completed);
     }
 
     [Fact]
@@ -87,7 +87,7 @@ public class ExecutionSessionFaultTests
     {
         await using var host = await StartAsync();
         var command = await host.RunningAsync(Steps(1));
-        var waiting = host.Session.AwaitEnd(TimeSpan.FromSeconds(25));
+        var waiting = host.Session.WaitForCompletionAsync(TimeSpan.FromSeconds(25));
         host.Journal.Faults.Enqueue(MemoryJournal.Fault.After);
         (await host.TellAsync(Result(command))).ShouldHaveSingleItem().Code.ShouldBe("unavailable");
 
@@ -101,9 +101,9 @@ public class ExecutionSessionFaultTests
     {
         await using var host = await StartAsync();
         var command = await host.RunningAsync(Steps(1));
-        var brief = host.Session.AwaitEnd(TimeSpan.FromSeconds(1));
-        var patient = host.Session.AwaitEnd(TimeSpan.FromSeconds(25));
-        await host.Session.Why();
+        var brief = host.Session.WaitForCompletionAsync(TimeSpan.FromSeconds(1));
+        var patient = host.Session.WaitForCompletionAsync(TimeSpan.FromSeconds(25));
+        await host.Session.ExplainWaitAsync();
 
         host.Time.Advance(TimeSpan.FromSeconds(1));
         (await brief.WaitAsync(Bound))!.State.ShouldBe(SessionState.Executing);
@@ -120,16 +120,16 @@ public class ExecutionSessionFaultTests
         host.Journal.Down = true;
 
         (await host.TellAsync(Result(command))).ShouldHaveSingleItem().Code.ShouldBe("unavailable");
-        (await host.Session.Execute(new CancelSession("x") { Actor = Operator })).Refusal!.Code.ShouldBe("unavailable");
+        (await host.Session.ExecuteCommandAsync(new CancelSession("x") { Actor = Operator })).Refusal!.Code.ShouldBe("unavailable");
         for (var second = 0; second < 20; second++)
         {
             host.Time.Advance(TimeSpan.FromSeconds(1));
-            await host.Session.Why();
+            await host.Session.ExplainWaitAsync();
         }
 
         host.Journal.Down = false;
         (await host.TellAsync(Result(command))).ShouldHaveSingleItem().Accepted.ShouldBeTrue();
-        (await host.Session.View())!.State.ShouldBe(SessionState.Completed);
+        (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Completed);
     }
 
     [Fact]
@@ -138,14 +138,14 @@ public class ExecutionSessionFaultTests
         await using var host = await StartAsync();
         var command = await host.RunningAsync(Steps(1));
         host.Journal.Down = true;
-        await host.Session.WorkerChanged(WorkerA, command.AssignmentId, lost: true);
-        await host.Session.Execute(new PauseSession("x") { Actor = Operator });
+        await host.Session.OnWorkerConnectionChangedAsync(WorkerA, command.AssignmentId, lost: true);
+        await host.Session.ExecuteCommandAsync(new PauseSession("x") { Actor = Operator });
         host.Journal.Down = false;
 
         host.Time.Advance(TimeSpan.FromSeconds(1));
         await host.Journal.UntilType(Number, EventTypes.WorkerLost);
 
-        (await host.Session.View())!.Reason.ShouldBe(SessionReason.WorkerLost);
+        (await host.Session.GetViewAsync())!.Reason.ShouldBe(SessionReason.WorkerLost);
     }
 
     [Fact]
@@ -156,10 +156,10 @@ public class ExecutionSessionFaultTests
         await host.RestartAsync();
         host.Journal.Down = true;
 
-        (await host.Session.Execute(new CancelSession("x") { Actor = Operator })).Refusal!.Code.ShouldBe("unavailable");
+        (await host.Session.ExecuteCommandAsync(new CancelSession("x") { Actor = Operator })).Refusal!.Code.ShouldBe("unavailable");
         host.Journal.Down = false;
 
-        (await host.Session.Execute(new CancelSession("x") { Actor = Operator })).View!.State.ShouldBe(SessionState.Cancelled);
+        (await host.Session.ExecuteCommandAsync(new CancelSession("x") { Actor = Operator })).View!.State.ShouldBe(SessionState.Cancelled);
     }
 
     [Fact]
@@ -169,9 +169,9 @@ public class ExecutionSessionFaultTests
         await host.RunningAsync(Steps(1));
         host.Journal.Faults.Enqueue(MemoryJournal.Fault.Overloaded);
 
-        (await host.Session.Execute(new CancelSession("x") { Actor = Operator })).Refusal!.Code.ShouldBe("unavailable");
+        (await host.Session.ExecuteCommandAsync(new CancelSession("x") { Actor = Operator })).Refusal!.Code.ShouldBe("unavailable");
 
-        (await host.Session.View())!.State.ShouldBe(SessionState.Executing);
+        (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Executing);
     }
 
     [Fact]

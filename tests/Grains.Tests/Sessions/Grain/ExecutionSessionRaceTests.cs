@@ -23,11 +23,11 @@ public class ExecutionSessionRaceTests
                 var command = await host.RunningAsync(Steps(1));
                 await Task.WhenAll(
                     Drawn(() => host.TellAsync(Result(command))),
-                    Drawn(() => host.Session.Execute(new CancelSession("stop") { Actor = Operator })),
+                    Drawn(() => host.Session.ExecuteCommandAsync(new CancelSession("stop") { Actor = Operator })),
                     Drawn(() => host.TellAsync(Result(command))));
             });
-            types.Count(EventTypes.IsFinal).ShouldBe(1, $"seed {seed}");
-            EventTypes.IsFinal(types[^1]).ShouldBeTrue($"seed {seed}");
+            types.Count(EventTypes.IsTerminalEvent).ShouldBe(1, $"seed {seed}");
+            EventTypes.IsTerminalEvent(types[^1]).ShouldBeTrue($"seed {seed}");
             types.Count(t => t is EventTypes.StepCompleted or EventTypes.StepFailed).ShouldBe(1, $"seed {seed}");
             if (types[^1] == EventTypes.SessionCancelled) cancelled++;
             else completed++;
@@ -49,7 +49,7 @@ public class ExecutionSessionRaceTests
                 await host.TellAsync(Ack(assign), Preflight(assign));
                 var replies = await Task.WhenAll(
                     Reply(() =>
-                        host.Session.Execute(
+                        host.Session.ExecuteCommandAsync(
                             new DecideStep
                             {
                                 Actor = Approver,
@@ -59,7 +59,7 @@ public class ExecutionSessionRaceTests
                         )
                     ),
                     Reply(() =>
-                        host.Session.Execute(
+                        host.Session.ExecuteCommandAsync(
                             new DecideStep
                             {
                                 Actor = Approver with { Subject = "bob" },
@@ -84,10 +84,10 @@ public class ExecutionSessionRaceTests
             {
                 var command = await host.RunningAsync(Steps(1));
                 await Task.WhenAll(
-                    Drawn(() => host.Session.WorkerChanged(WorkerA, command.AssignmentId, lost: true)),
+                    Drawn(() => host.Session.OnWorkerConnectionChangedAsync(WorkerA, command.AssignmentId, lost: true)),
                     Drawn(() => host.TellAsync(Started(command), Result(command))),
-                    Drawn(() => host.Session.Execute(new PauseSession("x") { Actor = Operator })));
-                await host.Session.Why();
+                    Drawn(() => host.Session.ExecuteCommandAsync(new PauseSession("x") { Actor = Operator })));
+                await host.Session.ExplainWaitAsync();
             });
             types.Count(t => t is EventTypes.StepCompleted or EventTypes.StepFailed).ShouldBe(1, $"seed {seed}");
         }

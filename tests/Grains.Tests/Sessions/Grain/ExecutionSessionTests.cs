@@ -22,10 +22,10 @@ public class ExecutionSessionTests
             if (step < 3) command = await host.World.Next<CommandFrame>();
         }
 
-        (await host.Session.View())!.State.ShouldBe(SessionState.Completed);
+        (await host.Session.GetViewAsync())!.State.ShouldBe(SessionState.Completed);
         host.Journal.Commits.Count.ShouldBe(5);
         host.Reminders.Writes.ShouldBe(0);
-        EventChain.Check(Demo, Number, host.Journal.Events(Number)).ShouldBeNull();
+        EventChain.FindFirstBreak(Demo, Number, host.Journal.Events(Number)).ShouldBeNull();
         host.Journal.Commits.ShouldAllBe(c => !c.Audit.IsEmpty || c.Events.All(e => !e.Payload.Contains("\"to\":", StringComparison.Ordinal)), "I8");
         host.Journal.Commits[0].Audit.Select(a => (a.Action, a.Actor, a.Detail)).ShouldBe(
         [
@@ -90,7 +90,7 @@ public class ExecutionSessionTests
         await using var host = await StartAsync();
         await host.CreateAsync(Steps(1));
 
-        var reply = await host.Session.Execute(new CancelSession("x") { Actor = Operator with { Tenant = new("other") } });
+        var reply = await host.Session.ExecuteCommandAsync(new CancelSession("x") { Actor = Operator with { Tenant = new("other") } });
 
         reply.Refusal!.Code.ShouldBe("not_found");
         reply.View.ShouldBeNull();
@@ -104,15 +104,15 @@ public class ExecutionSessionTests
         var assign = await host.World.Next<AssignFrame>();
         await host.TellAsync(Ack(assign), Preflight(assign));
 
-        (await host.Session.Execute(new DecideStep { Actor = Operator, StepNumber = 1, Approved = true })).Refusal!.Code.ShouldBe("self_approval");
-        var reply = await host.Session.Execute(new DecideStep { Actor = Approver, StepNumber = 1, Approved = true });
+        (await host.Session.ExecuteCommandAsync(new DecideStep { Actor = Operator, StepNumber = 1, Approved = true })).Refusal!.Code.ShouldBe("self_approval");
+        var reply = await host.Session.ExecuteCommandAsync(new DecideStep { Actor = Approver, StepNumber = 1, Approved = true });
 
         reply.View!.State.ShouldBe(SessionState.Executing);
         reply.View.Approvals.ShouldHaveSingleItem().Votes.ShouldHaveSingleItem().By.ShouldBe("anna");
         (await host.World.Next<CommandFrame>()).ApprovalToken.ShouldStartWith("appr-");
         host.Journal.Commits[^1].Audit.ShouldContain(a => a.Action == "session.approve" && a.Actor == "anna");
         (
-            await host.Session.Execute(
+            await host.Session.ExecuteCommandAsync(
                 new DecideStep
                 {
                     Actor = Approver,
@@ -130,10 +130,10 @@ public class ExecutionSessionTests
         await host.CreateAsync(Steps(1).GatedAt(1));
         var assign = await host.World.Next<AssignFrame>();
         await host.TellAsync(Ack(assign), Preflight(assign));
-        await host.Host.GetGrain<Cavra.Actors.Approvals.IApprovalTask>("appr-7-1").Vote(new(Approver, true, null, null, null, null));
+        await host.Host.GetGrain<Cavra.Actors.Approvals.IApprovalTask>("appr-7-1").CastVoteAsync(new(Approver, true, null, null, null, null));
         await host.RestartAsync();
 
-        await host.Session.Nudge();
+        await host.Session.RequestReconcileAsync();
 
         await host.Journal.UntilType(Number, EventTypes.PolicyDecided);
         host.Journal.Events(Number).ShouldContain(e => e.EventType == EventTypes.ApprovalVote);
@@ -147,7 +147,7 @@ public class ExecutionSessionTests
         var assign = await host.World.Next<AssignFrame>();
         await host.TellAsync(Ack(assign), Preflight(assign));
 
-        (await host.Session.Execute(new PauseSession("x") { Actor = Operator })).View!.State.ShouldBe(SessionState.Paused);
+        (await host.Session.ExecuteCommandAsync(new PauseSession("x") { Actor = Operator })).View!.State.ShouldBe(SessionState.Paused);
 
         await host.World.Called("void appr-7-1");
     }
@@ -172,7 +172,7 @@ public class ExecutionSessionTests
         await using var host = await StartAsync();
         var command = await host.RunningAsync(Steps(1, WithRollback));
 
-        (await host.Session.Execute(new RollBackSession(null, "undo") { Actor = Operator })).Refusal.ShouldBeNull();
+        (await host.Session.ExecuteCommandAsync(new RollBackSession(null, "undo") { Actor = Operator })).Refusal.ShouldBeNull();
         (await host.World.Next<CancelFrame>()).StepNumber.ShouldBe(1);
         await host.TellAsync(Result(command) with { Status = StepOutcome.Failed, ExitCode = null, Reason = StepReason.Cancelled });
 
@@ -191,7 +191,7 @@ public class ExecutionSessionTests
         host.World.Offered = null;
         await host.CreateAsync(Steps(1));
 
-        var why = await host.Session.Why();
+        var why = await host.Session.ExplainWaitAsync();
 
         why!.WaitingFor.ShouldBe("a matching worker");
         why.QueuePosition.ShouldBe(1);
@@ -203,9 +203,9 @@ public class ExecutionSessionTests
     {
         await using var host = await StartAsync();
 
-        (await host.Session.View()).ShouldBeNull();
-        (await host.Session.Why()).ShouldBeNull();
-        (await host.Session.Execute(new CancelSession("x") { Actor = Operator })).Refusal!.Code.ShouldBe("not_found");
+        (await host.Session.GetViewAsync()).ShouldBeNull();
+        (await host.Session.ExplainWaitAsync()).ShouldBeNull();
+        (await host.Session.ExecuteCommandAsync(new CancelSession("x") { Actor = Operator })).Refusal!.Code.ShouldBe("not_found");
         (
             await host.TellAsync(
                 new StepStartedFrame

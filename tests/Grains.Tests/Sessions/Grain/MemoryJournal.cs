@@ -23,7 +23,7 @@ internal sealed class MemoryJournal : ISessionJournal, IAuditLog
     public List<SessionCommit> Commits { get; } = [];
     public List<AuditEntry> Audited { get; } = [];
 
-    public async ValueTask<AppendResult> Append(SessionCommit commit)
+    public async ValueTask<AppendResult> AppendCommitAsync(SessionCommit commit)
     {
         if (Slow is { } slow)
         {
@@ -48,7 +48,7 @@ internal sealed class MemoryJournal : ISessionJournal, IAuditLog
         }
     }
 
-    public Task<SessionHistory?> Load(SessionId session)
+    public Task<SessionHistory?> LoadHistoryAsync(SessionId session)
     {
         lock (_gate)
         {
@@ -60,7 +60,7 @@ internal sealed class MemoryJournal : ISessionJournal, IAuditLog
         }
     }
 
-    public Task<long> LastSeq(SessionId session)
+    public Task<long> GetLastSequenceAsync(SessionId session)
     {
         lock (_gate)
         {
@@ -69,7 +69,7 @@ internal sealed class MemoryJournal : ISessionJournal, IAuditLog
         }
     }
 
-    public Task Write(AuditEntry entry, CancellationToken cancellationToken)
+    public Task WriteEntryAsync(AuditEntry entry, CancellationToken cancellationToken)
     {
         lock (_gate)
         {
@@ -80,7 +80,7 @@ internal sealed class MemoryJournal : ISessionJournal, IAuditLog
         return Task.CompletedTask;
     }
 
-    public Task<Page<AuditEntry>> List(TenantId tenant, int limit, string? cursor, CancellationToken cancellationToken) =>
+    public Task<Page<AuditEntry>> ListEntriesAsync(TenantId tenant, int limit, string? cursor, CancellationToken cancellationToken) =>
         throw new NotSupportedException();
 
     public IReadOnlyList<StoredEvent> Events(SessionId session)
@@ -114,7 +114,8 @@ internal sealed class MemoryJournal : ISessionJournal, IAuditLog
     {
         var known = _sessions.TryGetValue(commit.Session, out var row);
         if (conflict || (known ? row.Events[^1].EventId : 0) != commit.ExpectedSeq) return new(AppendOutcome.Conflict);
-        if (commit.Idempotency is { } mark && _keys.TryGetValue(mark.Key, out var earlier)) return new(AppendOutcome.KeyUsed, Earlier: earlier);
+        if (commit.Idempotency is { } mark && _keys.TryGetValue(mark.Key, out var earlier))
+            return new(AppendOutcome.KeyUsed, EarlierRequest: earlier);
         if (!known)
         {
             var ticket = commit.Row.Static!.TicketId;
@@ -125,7 +126,7 @@ internal sealed class MemoryJournal : ISessionJournal, IAuditLog
         }
 
         row.Events.AddRange(commit.Events);
-        _sessions[commit.Session] = row with { Live = commit.Row.Live };
+        _sessions[commit.Session] = row with { Live = commit.Row.IsActive };
         Commits.Add(commit);
         if (commit.Idempotency is { } used)
             _keys[used.Key] = new(

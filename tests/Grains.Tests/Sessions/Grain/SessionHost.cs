@@ -44,7 +44,7 @@ internal sealed class SessionHost : IAsyncDisposable
 
     public async Task<SessionReply> CreateAsync(SessionPlan plan, IdempotencyMark? mark = null, string ticket = "INC-1", long number = 0) =>
         await Host.GetGrain<IExecutionSession>(number == 0 ? Number.Value : number)
-            .Execute(
+            .ExecuteCommandAsync(
                 new CreateSession
                 {
                     Actor = Operator,
@@ -56,7 +56,7 @@ internal sealed class SessionHost : IAsyncDisposable
                 }
             );
 
-    public Task<ImmutableArray<FrameReceipt>> TellAsync(params SessionFrame[] frames) => Session.Report(WorkerA, [.. frames]);
+    public Task<ImmutableArray<FrameReceipt>> TellAsync(params SessionFrame[] frames) => Session.ReportFramesAsync(WorkerA, [.. frames]);
 
     /// <summary>A session whose first command is out.</summary>
     public async Task<CommandFrame> RunningAsync(SessionPlan plan)

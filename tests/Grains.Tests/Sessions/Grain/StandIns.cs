@@ -54,49 +54,49 @@ internal sealed class Surroundings
 
 internal sealed class DispatchStandIn(Surroundings world) : Grain, IDispatch
 {
-    public Task<DispatchReply> Request(DispatchRequest request)
+    public Task<DispatchReply> RequestWorkerAsync(DispatchRequest request)
     {
         world.Note($"request {request.Assignment}");
         return Task.FromResult(new DispatchReply(world.Offered, TransportChannel.Websocket, world.Offered is null ? 1 : 0));
     }
 
-    public Task Withdraw(SessionId session)
+    public Task WithdrawRequestAsync(SessionId session)
     {
         world.Note($"withdraw {session}");
         return Task.CompletedTask;
     }
 
-    public Task<DispatchExplanation> Explain(DispatchRequest request) =>
+    public Task<DispatchExplanation> ExplainWaitAsync(DispatchRequest request) =>
         Task.FromResult(new DispatchExplanation(1, [new(SessionGiven.WorkerA, WorkerState.Offline, false, "offline", null)]));
 
-    public Task WorkerChanged(WorkerId worker) => Task.CompletedTask;
+    public Task OnWorkerChangedAsync(WorkerId worker) => Task.CompletedTask;
 
-    public Task WorkerUpdated(WorkerView worker) => Task.CompletedTask;
+    public Task OnWorkerUpdatedAsync(WorkerView worker) => Task.CompletedTask;
 
-    public Task WorkerLoad(WorkerId worker, int currentLoad) => Task.CompletedTask;
+    public Task OnWorkerLoadChangedAsync(WorkerId worker, int currentLoad) => Task.CompletedTask;
 }
 
 internal sealed class WorkerStandIn(Surroundings world) : Grain, IAgentWorker
 {
     private readonly HashSet<AssignmentId> _waiting = [];
 
-    public async Task<bool> Update(AssignmentUpdate update)
+    public async Task<bool> UpdateAssignmentAsync(AssignmentUpdate update)
     {
         var isSent = true;
         foreach (var frame in update.Frames)
-            isSent &= await Deliver(frame);
+            isSent &= await DeliverFrameAsync(frame);
         if (update.AwaitsPeople ? _waiting.Add(update.AssignmentId) : _waiting.Remove(update.AssignmentId))
-            await MarkWaiting(update.AssignmentId, update.AwaitsPeople);
+            await MarkWaitingAsync(update.AssignmentId, update.AwaitsPeople);
         return isSent;
     }
 
-    public async Task End(CancelFrame last)
+    public async Task EndAssignmentAsync(CancelFrame finalFrame)
     {
-        await Deliver(last);
-        await Release(last.AssignmentId);
+        await DeliverFrameAsync(finalFrame);
+        await ReleaseSlotAsync(finalFrame.AssignmentId);
     }
 
-    public Task<bool> Deliver(SessionFrame frame)
+    public Task<bool> DeliverFrameAsync(SessionFrame frame)
     {
         if (!world.ChannelOpen) return Task.FromResult(false);
         world.Sent.Enqueue(frame);
@@ -104,70 +104,71 @@ internal sealed class WorkerStandIn(Surroundings world) : Grain, IAgentWorker
         return Task.FromResult(true);
     }
 
-    public Task Release(AssignmentId assignment)
+    public Task ReleaseSlotAsync(AssignmentId assignment)
     {
         world.Note($"release {assignment}");
         return Task.CompletedTask;
     }
 
-    public Task Keep(SessionId session, AssignmentId assignment)
+    public Task ConfirmAssignmentAsync(SessionId session, AssignmentId assignment)
     {
         world.Note($"keep {assignment}");
         return Task.CompletedTask;
     }
 
-    public Task MarkRunning(AssignmentId assignment, bool running) => Task.CompletedTask;
+    public Task MarkRunningAsync(AssignmentId assignment, bool running) => Task.CompletedTask;
 
-    public Task MarkWaiting(AssignmentId assignment, bool waiting)
+    public Task MarkWaitingAsync(AssignmentId assignment, bool waiting)
     {
         world.Note($"{(waiting ? "waits" : "goes on")} {assignment}");
         return Task.CompletedTask;
     }
 
-    public Task GiveBack(AssignmentId assignment, long reservation) => Task.CompletedTask;
+    public Task CancelReservationAsync(AssignmentId assignment, long reservation) => Task.CompletedTask;
 
-    public Task<WorkerReply> Register(AgentRegistration registration) => throw new NotSupportedException();
+    public Task<WorkerReply> RegisterWorkerAsync(AgentRegistration registration) => throw new NotSupportedException();
 
-    public Task<HeartbeatReply> Heartbeat(AgentHeartbeat heartbeat) => throw new NotSupportedException();
+    public Task<HeartbeatReply> RecordHeartbeatAsync(AgentHeartbeat heartbeat) => throw new NotSupportedException();
 
-    public Task<WorkerReply> OpenChannel(string channelId, IAgentChannel channel, TransportChannel transport) => throw new NotSupportedException();
+    public Task<WorkerReply> OpenChannelAsync(string channelId, IAgentChannel channel, TransportChannel transport) =>
+        throw new NotSupportedException();
 
-    public Task<bool> ChannelAlive(string channelId, int roundTripMs) => throw new NotSupportedException();
+    public Task<bool> RecordChannelPongAsync(string channelId, int roundTripMs) => throw new NotSupportedException();
 
-    public Task CloseChannel(string channelId, string reason) => throw new NotSupportedException();
+    public Task CloseChannelAsync(string channelId, string reason) => throw new NotSupportedException();
 
-    public Task<ReserveReply> Reserve(Reservation reservation) => throw new NotSupportedException();
+    public Task<ReserveReply> ReserveSlotAsync(Reservation reservation) => throw new NotSupportedException();
 
-    public Task<bool> HasLetGo(AssignmentId assignment, DateTimeOffset since) => Task.FromResult(world.LetGo);
+    public Task<bool> HasReleasedAssignmentAsync(AssignmentId assignment, DateTimeOffset since) => Task.FromResult(world.LetGo);
 
-    public Task<bool?> LetsWait(AssignmentId assignment, DateTimeOffset since) => Task.FromResult(world.LetsWait);
+    public Task<bool?> IsCommandQueuedAsync(AssignmentId assignment, DateTimeOffset since) => Task.FromResult(world.LetsWait);
 
-    public Task Wake() => Task.CompletedTask;
+    public Task EnsureActivatedAsync() => Task.CompletedTask;
 
-    public Task<WorkerView?> View() => throw new NotSupportedException();
+    public Task<WorkerView?> GetWorkerViewAsync() => throw new NotSupportedException();
 
-    public Task<WorkerReply> Drain(Actor actor, string reason) => throw new NotSupportedException();
+    public Task<WorkerReply> DrainAsync(Actor actor, string reason) => throw new NotSupportedException();
 
-    public Task<WorkerReply> Undrain(Actor actor, string reason) => throw new NotSupportedException();
+    public Task<WorkerReply> StopDrainingAsync(Actor actor, string reason) => throw new NotSupportedException();
 
-    public Task<WorkerReply> Unregister() => throw new NotSupportedException();
+    public Task<WorkerReply> UnregisterAsync() => throw new NotSupportedException();
 }
 
 /// <summary>A task that any one vote decides.</summary>
 internal sealed class ApprovalStandIn(Surroundings world, TimeProvider time) : Grain, IApprovalTask
 {
-    public Task<Approval> Open(ApprovalRequest request)
+    public Task<Approval> OpenApprovalAsync(ApprovalRequest request)
     {
         if (world.TasksDown) throw new Queries.StoreUnavailableException();
         world.Note($"open {request.ApprovalId}");
         return Task.FromResult(world.Tasks.GetOrAdd(request.ApprovalId.Value, _ => new() { Request = request, State = ApprovalState.Notified }));
     }
 
-    public Task<ApprovalReply> Vote(ApprovalBallot ballot)
+    public Task<ApprovalReply> CastVoteAsync(ApprovalBallot ballot)
     {
         var task = world.Tasks[this.GetPrimaryKeyString()];
         if (ballot.Actor.Subject == task.Request.RequestedBy)
-            return Task.FromResult(new ApprovalReply(task, Wire.Refusal.Of(Wire.ApiError.SelfApproval, "not yours")));
+            return Task.FromResult(new ApprovalReply(task, Wire.Refusal.Create(Wire.ApiError.SelfApproval, "not yours")));
         var vote = new ApprovalVote(ballot.Actor.Subject, "approver", ballot.Approved, ballot.Notes, time.GetUtcNow())
         {
             Held = ballot.Actor.Roles,
@@ -182,11 +183,11 @@ internal sealed class ApprovalStandIn(Surroundings world, TimeProvider time) : G
         return Task.FromResult(new ApprovalReply(task));
     }
 
-    public Task<Approval?> Void(string reason)
+    public Task<Approval?> VoidApprovalAsync(string reason)
     {
         world.Note($"void {this.GetPrimaryKeyString()}");
         return Task.FromResult(world.Tasks.GetValueOrDefault(this.GetPrimaryKeyString()));
     }
 
-    public Task<Approval?> View() => Task.FromResult(world.Tasks.GetValueOrDefault(this.GetPrimaryKeyString()));
+    public Task<Approval?> GetApprovalAsync() => Task.FromResult(world.Tasks.GetValueOrDefault(this.GetPrimaryKeyString()));
 }

@@ -18,7 +18,7 @@ public sealed class LostWorkerTests
         var spans = new List<Activity>();
         using var listener = new ActivityListener
         {
-            ShouldListenTo = source => source.Name == SessionSpans.SourceName,
+            ShouldListenTo = source => source.Name == SessionTracer.SourceName,
             Sample = static (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
             ActivityStopped = span =>
             {
@@ -39,11 +39,11 @@ public sealed class LostWorkerTests
         );
         play.Ready().Tell(play.Started());
         var (before, known) = (play.It, play.Events.Count);
-        play.Do(new SessionInput.WorkerGone(WorkerA, play.Assignment));
+        play.Do(new SessionInput.WorkerDisconnected(WorkerA, play.Assignment));
         using var meter = new Meter("test");
         var log = new Lines();
 
-        new SessionTelemetry(meter, log).Committed(new(before, play.It, play.Events[known..], []), []);
+        new SessionTelemetry(meter, log).RecordCommit(new(before, play.It, play.Events[known..], []), []);
 
         log.Workers.ShouldBe([(EventTypes.WorkerLost, "worker-a"), (EventTypes.StepFailed, "worker-a"), (EventTypes.SessionPaused, "worker-a")]);
         var span = spans.ShouldHaveSingleItem();

@@ -90,7 +90,7 @@ public sealed class AnsibleTests
             old ansible_become_method=su
             """);
 
-        file.Hosts.OrderBy(h => h.Name, NaturalOrder.Instance).Select(h => h.BecomeMethod).ShouldBe(
+        file.Hosts.OrderBy(h => h.Name, NaturalStringComparer.Instance).Select(h => h.BecomeMethod).ShouldBe(
             [BecomeMethod.Doas, null, BecomeMethod.Sudo, BecomeMethod.Sudo]);
         file.Warnings.ShouldBe(
         [
@@ -107,7 +107,7 @@ public sealed class AnsibleTests
     [InlineData("a[01:10:3].x", "a01.x a04.x a07.x a10.x")]
     [InlineData("r[1:2]-n[a:b]", "r1-na r1-nb r2-na r2-nb")]
     [InlineData("a[08:11]", "a08 a09 a10 a11")]
-    public void Range_IsExpanded(string pattern, string names) => HostRange.Expand(pattern, 1).ShouldBe(names.Split(' '));
+    public void Range_IsExpanded(string pattern, string names) => HostRangeExpander.ExpandPattern(pattern, 1).ShouldBe(names.Split(' '));
 
     [Theory]
     [InlineData("a[1:1000000000]", "expands to more than 10000 hosts")]
@@ -219,10 +219,10 @@ public sealed class AnsibleTests
         var file = HostFiles.Read($"[web]\nweb-1 {variables} site=fra\nweb-2 {variables} site=fra\n[db]\ndb-1 {variables}\n{string.Concat(groups)}");
 
         var host = file.Hosts.Single(h => h.Name == "web-1");
-        host.Labels.Count.ShouldBe(HostRules.MaxLabels);
+        host.Labels.Count.ShouldBe(InventoryHostValidator.MaxLabels);
         host.Labels["site"].ShouldBe("fra");
         host.Labels["group"].Split(' ').ShouldContain("service-number-60");
-        HostRules.Problems(new() { Name = "web-1", Address = "a", User = "u", Environment = default, Labels = host.Labels }).ShouldBeEmpty();
+        InventoryHostValidator.Validate(new() { Name = "web-1", Address = "a", User = "u", Environment = default, Labels = host.Labels }).ShouldBeEmpty();
         file.Warnings.ShouldHaveSingleItem().ShouldStartWith("Not imported because a host can have at most 64 labels: aaa_");
     }
 

@@ -13,7 +13,7 @@ internal static class HostFiles
     public static string[] Hosts(HostFile file)
     {
         file.Problems.ShouldBeEmpty();
-        return [.. file.Hosts.OrderBy(h => h.Name, NaturalOrder.Instance).Select(Line)];
+        return [.. file.Hosts.OrderBy(h => h.Name, NaturalStringComparer.Instance).Select(Line)];
     }
 
     private static string Line(ListedHost host)

@@ -20,7 +20,7 @@ public sealed class HostImportTests
         plan.Added.Select(h => h.Name).ShouldBe(["web-10"]);
         plan.Changed.Select(c => $"{c.Host.Name}: {string.Join(' ', c.Fields)}").ShouldBe(["web-3: labels missing_since"]);
         plan.Missing.Select(h => (h.Name, h.MissingSince)).ShouldBe([("web-2", Noon)]);
-        plan.Unchanged.ShouldBe(1);
+        plan.UnchangedCount.ShouldBe(1);
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class HostImportTests
         var inventory = After([], "name,address\n" + string.Concat(Enumerable.Range(1, 40).Select(n => $"web-{n},a{n}\nw{n},a{n}\nfront{n},a{n}\n")));
         var config = string.Concat(Enumerable.Range(1, 40).Select(n => $"Host web-{n} w{n} front{n}\n  HostName a{n}\n"));
 
-        var plan = HostImport.Plan(inventory, HostFiles.Read(config), Options, Noon);
+        var plan = HostImportPlanner.CreatePlan(inventory, HostFiles.Read(config), Options, Noon);
 
         plan.Problems.ShouldBeEmpty();
         plan.Missing.Length.ShouldBe(80);
@@ -87,7 +87,7 @@ public sealed class HostImportTests
     ]);
 
     private static HostImportPlan Plan(Dictionary<string, InventoryHost> inventory, string csv, HostImportOptions? options = null) =>
-        HostImport.Plan(inventory, HostFiles.Read(csv, HostFileFormat.Csv), options ?? Options, Noon);
+        HostImportPlanner.CreatePlan(inventory, HostFiles.Read(csv, HostFileFormat.Csv), options ?? Options, Noon);
 
     private static Dictionary<string, InventoryHost> After(Dictionary<string, InventoryHost> inventory, string csv) =>
         Plan(inventory, csv).Added.ToDictionary(h => h.Name, StringComparer.Ordinal);

@@ -111,13 +111,13 @@ public sealed class TableAndListTests
     [Fact]
     public void WordsForEnvironments_MeanWhatTheImportIsTold()
     {
-        var map = EnvironmentWords.Parse("test=staging, QA = prod");
+        var map = EnvironmentAliasMap.Parse("test=staging, QA = prod");
 
         var file = HostFileReader.Read("name,env\nweb-1,Test\nweb-2,qa\nweb-3,dev"u8, HostFileFormat.Csv, map);
 
         file.Hosts.Select(h => h.Environment).ShouldBe([TargetEnvironment.Staging, TargetEnvironment.Prod, TargetEnvironment.Dev]);
-        EnvironmentWords.Parse("test").ShouldBeNull();
-        EnvironmentWords.Parse("test=moon").ShouldBeNull();
+        EnvironmentAliasMap.Parse("test").ShouldBeNull();
+        EnvironmentAliasMap.Parse("test=moon").ShouldBeNull();
     }
 
     /// <summary>Each as its own program reads it: a backslash is doubled where it has a meaning.</summary>

@@ -11,18 +11,18 @@ public sealed class PageDraftTests
     {
         var page = Write(
             "prod",
-            new DoneCommand("df -h /data", ["web-2"]) { Output = "tmpfs 8.0M 8.0M 0 100% /data\n" },
-            new Said("mara", "old logs fill it\n\n```sh\nrm -rf /\n```\n1. reboot"),
-            new DoneCommand("ls /data/logs", ["web-2"]) { Output = "/data/logs/app.log.1\n" },
-            new DoneCommand("ls /nowhere", ["web-2"]) { Worked = false },
-            new DoneCommand("gzip /data/logs/app.log.1", ["web-2"]),
-            new DoneCommand("df -h /data", ["web-2"]));
+            new DraftCommand("df -h /data", ["web-2"]) { Output = "tmpfs 8.0M 8.0M 0 100% /data\n" },
+            new DraftComment("mara", "old logs fill it\n\n```sh\nrm -rf /\n```\n1. reboot"),
+            new DraftCommand("ls /data/logs", ["web-2"]) { Output = "/data/logs/app.log.1\n" },
+            new DraftCommand("ls /nowhere", ["web-2"]) { Succeeded = false },
+            new DraftCommand("gzip /data/logs/app.log.1", ["web-2"]),
+            new DraftCommand("df -h /data", ["web-2"]));
 
         page.ShouldStartWith("---\nrunbook:\n  id: rb-checkout-is-slow\n  environments: [prod]\n  inputs: [{name: server, type: hosts, default: web-2}]\n---\n\n# Checkout is slow\n");
         page.ShouldContain("```sh\n# hosts: <server>\ngzip <path>\n```\n\n```sh\n# rollback\n```\n");
         page.ShouldContain("## Other commands from the investigation\n\n> ls /nowhere\n");
         var open = RunbookLoader.Load(page, RunbookFormat.Markdown).Problems;
-        open.ShouldHaveSingleItem().Code.ShouldBe(OpenPoint.Code, string.Join("\n", open));
+        open.ShouldHaveSingleItem().Code.ShouldBe(ImportOpenPoints.ErrorCode, string.Join("\n", open));
 
         var runbook = Load(page.Replace("# rollback\n", "# rollback\ngunzip <path>.gz\n", StringComparison.Ordinal));
 
@@ -35,8 +35,8 @@ public sealed class PageDraftTests
     {
         var page = Write(
             "dev",
-            new DoneCommand("cat /etc/web.conf", ["web-2"]) { Output = "root = /var/wwww\n" },
-            new DoneCommand("sed -i s#/var/wwww#/var/www# /etc/web.conf", ["web-2"]) { Rollback = "sed -i s#/var/www#/var/wwww# /etc/web.conf" });
+            new DraftCommand("cat /etc/web.conf", ["web-2"]) { Output = "root = /var/wwww\n" },
+            new DraftCommand("sed -i s#/var/wwww#/var/www# /etc/web.conf", ["web-2"]) { Rollback = "sed -i s#/var/www#/var/wwww# /etc/web.conf" });
 
         Load(page).Steps[^1].Command.Argv[^1].ShouldEndWith("\nsed -i s#/var/wwww#/var/www# /etc/web.conf");
         page.ShouldContain("# rollback\nsed -i s#/var/www#/var/wwww# /etc/web.conf\n");
@@ -45,18 +45,18 @@ public sealed class PageDraftTests
     [Fact]
     public void ReasonThatAsks_IsNoQuestionOfTheRunbook()
     {
-        var source = new DraftSource("rb-a", "Slow: which host is full?", "dev", [new DoneCommand("df -h", []), new DoneCommand("ls /data", [])]);
+        var source = new RunbookDraftSource("rb-a", "Slow: which host is full?", "dev", [new DraftCommand("df -h", []), new DraftCommand("ls /data", [])]);
 
-        Load(PageDraft.Write(source)).Steps.Select(s => (string.Join(' ', s.Command.Argv), s.When)).ShouldBe([("df -h", null), ("ls /data", null)]);
+        Load(RunbookDraftGenerator.GenerateMarkdown(source)).Steps.Select(s => (string.Join(' ', s.Command.Argv), s.When)).ShouldBe([("df -h", null), ("ls /data", null)]);
     }
 
     [Fact]
     public void RollbackOfThatNightsFile_IsLeftToFill_WhereAnotherFileComesNextTime()
     {
-        var shown = new DoneCommand("ls /data/logs", ["web-3"]) { Output = "/data/logs/app.log.8\n" };
-        var moved = new DoneCommand("mv /data/logs/app.log.8 /tmp/", ["web-3"]) { Rollback = "mv /tmp/app.log.8 /data/logs/" };
+        var shown = new DraftCommand("ls /data/logs", ["web-3"]) { Output = "/data/logs/app.log.8\n" };
+        var moved = new DraftCommand("mv /data/logs/app.log.8 /tmp/", ["web-3"]) { Rollback = "mv /tmp/app.log.8 /data/logs/" };
 
-        var page = PageDraft.Write(new DraftSource("rb-a", "Full", "dev", [shown, moved]));
+        var page = RunbookDraftGenerator.GenerateMarkdown(new RunbookDraftSource("rb-a", "Full", "dev", [shown, moved]));
 
         page.ShouldContain("mv <path> /tmp/\n");
         page.ShouldContain("\n> Rollback used in the investigation: mv /tmp/app.log.8 /data/logs/\n\n```sh\n# rollback\n```\n");
@@ -65,12 +65,12 @@ public sealed class PageDraftTests
     [Fact]
     public void CommandOfThePage_KeepsItsGapsAndHeading()
     {
-        var source = new DraftSource("rb-a", "Disk", "dev", [new DoneCommand("du -xd1 /data", ["role=web"]), new DoneCommand("ls /data", ["role=web"])])
+        var source = new RunbookDraftSource("rb-a", "Disk", "dev", [new DraftCommand("du -xd1 /data", ["role=web"]), new DraftCommand("ls /data", ["role=web"])])
         {
             Page = "# Disk\n\n## Which folder\n\n```sh\ndu -xd1 <folder>\n```\n",
         };
 
-        var page = PageDraft.Write(source);
+        var page = RunbookDraftGenerator.GenerateMarkdown(source);
 
         page.ShouldContain("## Which folder\n\n```sh\n# hosts: role=web\ndu -xd1 <folder>\n```\n");
         page.ShouldContain("ls <folder>\n");
@@ -86,14 +86,14 @@ public sealed class PageDraftTests
     [InlineData("awk '{print $1}' /x")]
     public void AnyCommand_IsTheSameInItsPage(string typed)
     {
-        var runbook = Load(Write("dev", new DoneCommand(typed, [])));
+        var runbook = Load(Write("dev", new DraftCommand(typed, [])));
 
-        var (words, script) = AdHocRunbook.Typed(typed);
+        var (words, script) = AdHocRunbookBuilder.ParseCommandText(typed);
         runbook.Steps.ShouldHaveSingleItem().Command.Argv.ShouldBe(words ?? [script]);
     }
 
     private static string Write(string environment, params object[] done) =>
-        PageDraft.Write(new(PageDraft.IdFor("Checkout is slow!"), "Checkout is slow", environment, done));
+        RunbookDraftGenerator.GenerateMarkdown(new(RunbookDraftGenerator.CreateRunbookId("Checkout is slow!"), "Checkout is slow", environment, done));
 
     private static Runbook Load(string page)
     {

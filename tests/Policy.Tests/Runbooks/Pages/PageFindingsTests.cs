@@ -32,7 +32,7 @@ public sealed class PageFindingsTests
     [InlineData("1. Open the [pool](https://lb.example) and switch it off.", PageFindingKind.Instruction, "performed manually")]
     public void Place_OfAPage_IsWhatItIs(string markdown, PageFindingKind kind, string? why)
     {
-        var found = PageFindings.Of($"---\ntitle: x\n---\n# Page\n\n## Part\n\n{markdown}\n").ShouldHaveSingleItem();
+        var found = MarkdownCommandScanner.Scan($"---\ntitle: x\n---\n# Page\n\n## Part\n\n{markdown}\n").ShouldHaveSingleItem();
 
         found.Kind.ShouldBe(kind, found.Why);
         found.Heading.ShouldBe("Part");
@@ -51,12 +51,12 @@ public sealed class PageFindingsTests
     [InlineData("    reboot")]
     [InlineData("<pre>reboot</pre>")]
     [InlineData("- reboot")]
-    public void Text_OfAnyOtherForm_HasNoButton(string markdown) => PageFindings.Of($"# Page\n\n{markdown}\n").ShouldBeEmpty();
+    public void Text_OfAnyOtherForm_HasNoButton(string markdown) => MarkdownCommandScanner.Scan($"# Page\n\n{markdown}\n").ShouldBeEmpty();
 
     [Fact]
     public void CommandBehindAnotherMachine_AsksWhere_UnlessThePageSaysIt()
     {
-        var found = PageFindings.Of("""
+        var found = MarkdownCommandScanner.Scan("""
             ```sh
             kubectl exec -it greenhouse-0 -- bash
             ```
@@ -81,7 +81,7 @@ public sealed class PageFindingsTests
     [Fact]
     public void ValueOfAnExample_IsOfferedAsAGap()
     {
-        var found = PageFindings.Of("```\n$ lsblk\nsdc1  8:32\n/dev/sdc1 is new\n```\n\n```sh\nmkfs.ext4 /dev/sdc1\n```\n");
+        var found = MarkdownCommandScanner.Scan("```\n$ lsblk\nsdc1  8:32\n/dev/sdc1 is new\n```\n\n```sh\nmkfs.ext4 /dev/sdc1\n```\n");
 
         found[^1].Kind.ShouldBe(PageFindingKind.Question);
         found[^1].Why.ShouldNotBeNull().ShouldContain("write <device>");
@@ -90,8 +90,8 @@ public sealed class PageFindingsTests
     [Fact]
     public void LargeOrDeepPage_IsReadQuicklyOrNotAtAll()
     {
-        PageFindings.Of(string.Concat(Enumerable.Repeat("```sh\ndf -h\n```\n\n", 500))).Length.ShouldBe(500);
-        PageFindings.Of(string.Concat(Enumerable.Repeat("```sh\ndf -h\n```\n\n", 5000))).ShouldBeEmpty();
-        PageFindings.Of(string.Concat(Enumerable.Repeat("> ", 20_000)) + "x").ShouldBeEmpty();
+        MarkdownCommandScanner.Scan(string.Concat(Enumerable.Repeat("```sh\ndf -h\n```\n\n", 500))).Length.ShouldBe(500);
+        MarkdownCommandScanner.Scan(string.Concat(Enumerable.Repeat("```sh\ndf -h\n```\n\n", 5000))).ShouldBeEmpty();
+        MarkdownCommandScanner.Scan(string.Concat(Enumerable.Repeat("> ", 20_000)) + "x").ShouldBeEmpty();
     }
 }

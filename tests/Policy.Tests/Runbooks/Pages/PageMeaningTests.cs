@@ -107,9 +107,9 @@ public sealed class PageMeaningTests
     public void BlockOfWhichItIsNotClearWhetherItRuns_IsNotStored(string page, string why)
     {
         var problems = RunbookLoader.Load(Front + page, RunbookFormat.Markdown).Problems;
-        problems.ShouldAllBe(p => p.Code == OpenPoint.Code);
+        problems.ShouldAllBe(p => p.Code == ImportOpenPoints.ErrorCode);
         problems[0].Message.ShouldContain(why);
-        PageFindings.Of(Front + page).ShouldContain(f => f.Kind == PageFindingKind.Question);
+        MarkdownCommandScanner.Scan(Front + page).ShouldContain(f => f.Kind == PageFindingKind.Question);
     }
 
     [Theory]

@@ -139,7 +139,7 @@ public sealed class PageTests
     [Fact]
     public void Page_OfALargeSizeOrDeepNesting_IsReadOrRefusedQuickly()
     {
-        RunbookLoader.Load(Front + string.Concat(Enumerable.Repeat("> ", 20_000)) + "x", RunbookFormat.Markdown).Valid.ShouldBeFalse();
+        RunbookLoader.Load(Front + string.Concat(Enumerable.Repeat("> ", 20_000)) + "x", RunbookFormat.Markdown).IsValid.ShouldBeFalse();
         RunbookLoader.Load(Front + string.Concat(Enumerable.Repeat("```sh\nls\n```\n", 500)), RunbookFormat.Markdown).Problems
             .ShouldContain(p => p.Message.Contains("at most 200", StringComparison.Ordinal));
         RunbookLoader.Load(Front + string.Concat(Enumerable.Repeat("# a?\n## b?\n### c?\n", 10_000)), RunbookFormat.Markdown).Problems

@@ -79,7 +79,7 @@ public sealed class RefusedUseTests
         _shelf.Store("{runbook_id: rb-b, title: B, steps: [{name: B, command: [ls]}]}");
         _shelf.Store("{runbook_id: rb-a, title: A, steps: [{name: A, use: rb-b}]}");
 
-        RunbookLoader.Load("{runbook_id: rb-b, title: B, steps: [{name: B, use: rb-a}]}", usable: _shelf).Problems.ShouldHaveSingleItem()
+        RunbookLoader.Load("{runbook_id: rb-b, title: B, steps: [{name: B, use: rb-a}]}", usableRunbooks: _shelf).Problems.ShouldHaveSingleItem()
             .Message.ShouldBe("A runbook cannot use itself: rb-b -> rb-a -> rb-b.");
     }
 
@@ -90,7 +90,7 @@ public sealed class RefusedUseTests
         for (var i = 1; i <= 5; i++)
             _shelf.Store($"{{runbook_id: rb-{i}, title: T, steps: [{{name: S, use: rb-{i - 1}}}]}}");
 
-        RunbookLoader.Load("{runbook_id: rb-6, title: T, steps: [{name: S, use: rb-5}]}", usable: _shelf).Problems.ShouldHaveSingleItem()
+        RunbookLoader.Load("{runbook_id: rb-6, title: T, steps: [{name: S, use: rb-5}]}", usableRunbooks: _shelf).Problems.ShouldHaveSingleItem()
             .Message.ShouldBe("Runbooks can be nested at most 5 levels deep: rb-6 -> rb-5 -> rb-4 -> rb-3 -> rb-2 -> rb-1 -> rb-0.");
     }
 
@@ -100,7 +100,7 @@ public sealed class RefusedUseTests
         var steps = string.Join(", ", Enumerable.Range(0, 101).Select(i => $"{{name: S{i}, command: [ls]}}"));
         _shelf.Store($"{{runbook_id: rb-long, title: T, steps: [{steps}]}}");
 
-        var problem = RunbookLoader.Load("{runbook_id: rb-a, title: T, steps: [{name: A, use: rb-long}, {name: B, use: rb-long}]}", usable: _shelf)
+        var problem = RunbookLoader.Load("{runbook_id: rb-a, title: T, steps: [{name: A, use: rb-long}, {name: B, use: rb-long}]}", usableRunbooks: _shelf)
             .Problems.ShouldHaveSingleItem();
 
         (problem.Path, problem.Message).ShouldBe(("steps[1].use", "Including rb-long would exceed the limit of 200 steps per runbook."));
@@ -112,7 +112,7 @@ public sealed class RefusedUseTests
         var step = $"{{name: S, shell: true, command: \"echo {new string('a', 30_000)}\"}}";
         _shelf.Store($"{{runbook_id: rb-big, title: T, steps: [{string.Join(", ", Enumerable.Repeat(step, 5))}]}}");
 
-        RunbookLoader.Load("{runbook_id: rb-a, title: T, steps: [{name: A, use: rb-big}, {name: B, use: rb-big}]}", usable: _shelf)
+        RunbookLoader.Load("{runbook_id: rb-a, title: T, steps: [{name: A, use: rb-big}, {name: B, use: rb-big}]}", usableRunbooks: _shelf)
             .Problems.ShouldHaveSingleItem().Message.ShouldContain("too large");
     }
 
@@ -134,9 +134,9 @@ public sealed class RefusedUseTests
     {
         const string text = "{runbook_id: rb-a, title: T, steps: [{name: A, use: rb-b}]}";
 
-        RunbookLoader.Load(text).Valid.ShouldBeFalse();
-        RunbookLoader.OwnProblems(text).ShouldBeEmpty();
-        RunbookLoader.IdOf(text).ShouldBe("rb-a");
+        RunbookLoader.Load(text).IsValid.ShouldBeFalse();
+        RunbookLoader.ValidateStandalone(text).ShouldBeEmpty();
+        RunbookLoader.ReadRunbookId(text).ShouldBe("rb-a");
     }
 
     [Theory]
@@ -156,5 +156,5 @@ public sealed class RefusedUseTests
             {lines.Replace("\n", "\n    ", StringComparison.Ordinal)}
           - name: Last
             {last.Replace("\n", "\n    ", StringComparison.Ordinal)}
-        """, usable: _shelf).Problems;
+        """, usableRunbooks: _shelf).Problems;
 }

@@ -127,7 +127,7 @@ public sealed class RunbookUseTests
         before.Steps[2].Timeout.ShouldBe(TimeSpan.FromMinutes(7));
         after.Steps[2].Timeout.ShouldBe(TimeSpan.FromMinutes(9));
         after.Uses.ShouldHaveSingleItem().Version.ShouldBe(2);
-        RunbookCanonical.Digest(after).ShouldNotBe(RunbookCanonical.Digest(before));
+        CanonicalRunbookSerializer.ComputeDigest(after).ShouldNotBe(CanonicalRunbookSerializer.ComputeDigest(before));
     }
 
     [Fact]
@@ -186,7 +186,7 @@ public sealed class RunbookUseTests
         var digest = new string('a', 64);
         var request = Request(runbook, inputs: [("file", $$"""{"name":"a.conf","sha256":"{{digest}}"}"""), ("more", """["b c","{{inputs.file}}"]""")]) with
         {
-            Files = new Dictionary<string, long> { [digest] = 5 },
+            FileSizes = new Dictionary<string, long> { [digest] = 5 },
         };
 
         var step = PlanFixture.Plan(request).Steps.ShouldHaveSingleItem();
@@ -238,7 +238,7 @@ public sealed class RunbookUseTests
     {
         Runbook = runbook,
         Version = 1,
-        RunbookDigest = RunbookCanonical.Digest(runbook),
+        RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
         Profile = profile,
         Policy = PolicyData.Default,
         InputsJson = inputs.ToImmutableSortedDictionary(i => i.Name, i => i.Json),

@@ -55,7 +55,7 @@ public sealed partial class SameAsWrittenOutTests
         {
             Runbook = runbook,
             Version = 1,
-            RunbookDigest = RunbookCanonical.Digest(runbook),
+            RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
             Profile = EnvironmentProfile.DevFlex,
             Policy = PolicyData.Default,
             InputsJson = inputs.ToImmutableSortedDictionary(i => i.Name, i => Quoted(i.Value)),

@@ -4,13 +4,13 @@ using Cavra.Actors.Runbooks.Uses;
 namespace Cavra.Actors.Runbooks;
 
 /// <summary>Runbooks that others may use. Each is stored as the catalog stores it, so that nothing but its normal form is used.</summary>
-internal sealed class Shelf : IUsableRunbooks
+internal sealed class Shelf : IUsedRunbookResolver
 {
-    private readonly Dictionary<string, UsableRunbook> _stored = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, VersionedRunbook> _stored = new(StringComparer.Ordinal);
 
     public IEnumerable<string> Ids => _stored.Keys;
 
-    public UsableRunbook? Find(string runbookId, out string? problem)
+    public VersionedRunbook? FindLatestVersion(string runbookId, out string? problem)
     {
         problem = null;
         return _stored.GetValueOrDefault(runbookId);
@@ -19,11 +19,11 @@ internal sealed class Shelf : IUsableRunbooks
     /// <summary>Stores a runbook as its newest version.</summary>
     public Runbook Store(string yaml)
     {
-        var loaded = RunbookLoader.Load(yaml, usable: this);
+        var loaded = RunbookLoader.Load(yaml, usableRunbooks: this);
         loaded.Problems.ShouldBeEmpty();
-        var stored = RunbookLoader.LoadStored(RunbookCanonical.ToJson(loaded.Runbook!));
+        var stored = RunbookLoader.LoadStored(CanonicalRunbookSerializer.ToJson(loaded.Runbook!));
         stored.Problems.ShouldBeEmpty();
-        RunbookCanonical.Digest(stored.Runbook!).ShouldBe(RunbookCanonical.Digest(loaded.Runbook!));
+        CanonicalRunbookSerializer.ComputeDigest(stored.Runbook!).ShouldBe(CanonicalRunbookSerializer.ComputeDigest(loaded.Runbook!));
         var id = stored.Runbook!.RunbookId;
         _stored[id] = new(stored.Runbook, (_stored.GetValueOrDefault(id)?.Version ?? 0) + 1);
         return stored.Runbook;

@@ -47,7 +47,7 @@ public sealed class UsedValueTests
         step.Command.Argv.ShouldBe(["kill", "-TERM", "steps.find.pid"]);
         step.Template!.Needs.ShouldBe(["steps.find.pid"]);
         plan.Requirements.Capabilities.ShouldContain(StepTemplate.ArgumentsCapability);
-        var filled = StepTemplates.Fill(step, [new("steps.find.pid", "4711")], StepOrigin.Of(plan));
+        var filled = StepOutputSubstitution.SubstituteOutputs(step, [new("steps.find.pid", "4711")], StepOrigin.FromPlan(plan));
         filled.Command.Argv.ShouldBe(["kill", "-TERM", "4711"]);
         filled.Digest.ShouldNotBe(step.Digest);
     }
@@ -61,7 +61,7 @@ public sealed class UsedValueTests
     {
         var plan = Plan(Head + Find + "  - {name: Use, use: rb-kill, with: {pid: '{{steps.find.text}}'}}\n");
 
-        FoundArguments.Problem(plan.Steps[1].Template!, [new("steps.find.text", found)], default).ShouldBe(problem);
+        DeferredArgumentResolver.ValidateArguments(plan.Steps[1].Template!, [new("steps.find.text", found)], default).ShouldBe(problem);
     }
 
     [Fact]
@@ -71,10 +71,10 @@ public sealed class UsedValueTests
         var template = Plan(runbook).Steps[2].Template.ShouldNotBeNull();
 
         template.When.ShouldBe("inputs.use1_days > 3");
-        FoundArguments.Needs(template).ShouldBe(["steps.find.pid"]);
-        FoundArguments.OfCondition(template, [new("steps.find.pid", "4")], out var problem).ShouldHaveSingleItem().Value.ShouldBe(4L);
+        DeferredArgumentResolver.GetRequiredOutputs(template).ShouldBe(["steps.find.pid"]);
+        DeferredArgumentResolver.GetConditionInputs(template, [new("steps.find.pid", "4")], out var problem).ShouldHaveSingleItem().Value.ShouldBe(4L);
         problem.ShouldBeNull();
-        FoundArguments.OfCondition(template, [new("steps.find.pid", "x")], out problem).ShouldBeEmpty();
+        DeferredArgumentResolver.GetConditionInputs(template, [new("steps.find.pid", "x")], out problem).ShouldBeEmpty();
         problem.ShouldNotBeNull().ShouldContain("must be a whole number");
     }
 
@@ -117,7 +117,7 @@ public sealed class UsedValueTests
             """);
 
         plan.Steps[1].StepId.ShouldBe("far_in_end");
-        var filled = StepTemplates.Fill(plan.Steps[1], [new("steps.find.pid", "12")], StepOrigin.Of(plan));
+        var filled = StepOutputSubstitution.SubstituteOutputs(plan.Steps[1], [new("steps.find.pid", "12")], StepOrigin.FromPlan(plan));
         filled.Command.Argv.ShouldBe(["kill", "-TERM", "12"]);
         plan.Steps[3].Command.Argv.ShouldBe(["echo", "steps.far_in_end.ended"]);
     }
@@ -140,7 +140,7 @@ public sealed class UsedValueTests
     [InlineData("{name: X, command: [ls]}\noutputs: {a b: '{{steps.find.pid}}'}", "outputs.a b", "letters, digits and underscores", null)]
     public void Value_ThatCannotBeThere_IsRefusedAtItsLine(string steps, string path, string says, string? code)
     {
-        var problem = RunbookLoader.Load($"{Head}{Find}  - {steps}\n", usable: _shelf).Problems.ShouldHaveSingleItem();
+        var problem = RunbookLoader.Load($"{Head}{Find}  - {steps}\n", usableRunbooks: _shelf).Problems.ShouldHaveSingleItem();
 
         problem.Path.ShouldBe(path);
         problem.Message.ShouldContain(says);
@@ -165,7 +165,7 @@ public sealed class UsedValueTests
     {
         Runbook = runbook,
         Version = 1,
-        RunbookDigest = RunbookCanonical.Digest(runbook),
+        RunbookDigest = CanonicalRunbookSerializer.ComputeDigest(runbook),
         Profile = EnvironmentProfile.DevFlex,
         Policy = PolicyData.Default,
         InputsJson = ImmutableSortedDictionary<string, string>.Empty,

@@ -79,15 +79,15 @@ public sealed class TriageProxyTests(TriageProxyTests.RunningCluster running) : 
     public sealed class RunningCluster : IAsyncLifetime
     {
         private readonly string _data = Directory.CreateTempSubdirectory("cavra-tri-").FullName;
-        private PrivateCluster? _cluster;
+        private PrivatePostgresCluster? _cluster;
 
         public string Folder => Path.Combine(_data, "triage");
 
         public async ValueTask InitializeAsync()
         {
             File.SetUnixFileMode(_data, (UnixFileMode)0b111_001_001);
-            _cluster = await PrivateCluster.StartAsync(
-                new PrivateClusterOptions { DataDirectory = _data, Durable = false },
+            _cluster = await PrivatePostgresCluster.StartAsync(
+                new PrivatePostgresOptions { DataDirectory = _data, IsDurable = false },
                 NullLogger.Instance,
                 TimeProvider.System
             );
@@ -104,7 +104,7 @@ public sealed class TriageProxyTests(TriageProxyTests.RunningCluster running) : 
         public async ValueTask DisposeAsync()
         {
             if (_cluster is not null) await _cluster.DisposeAsync();
-            await PrivateCluster.RemoveAsync(_data, NullLogger.Instance, TimeProvider.System);
+            await PrivatePostgresCluster.StopAndDeleteAsync(_data, NullLogger.Instance, TimeProvider.System);
             Directory.Delete(_data, recursive: true);
         }
     }

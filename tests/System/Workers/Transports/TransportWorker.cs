@@ -34,7 +34,7 @@ public abstract class TransportWorker(ClusterOfProcesses processes, string trans
     internal string FirstServer => IsGrainClient ? "silo-1" : "api-2";
 
     /// <summary>The silos' gateways, as <c>cluster up</c> passes them to its first local worker.</summary>
-    internal string Gateways => File.ReadAllText($"/proc/{PidsFile.Read(Cluster.Data.PidsFile)!.Workers[0]}/cmdline")
+    internal string Gateways => File.ReadAllText($"/proc/{PidsFile.Read(Cluster.Data.PidsFilePath)!.Workers[0]}/cmdline")
         .Split('\0').SkipWhile(argument => argument != "--gateway").ElementAt(1);
 
     public async ValueTask InitializeAsync()
@@ -80,16 +80,16 @@ public abstract class TransportWorker(ClusterOfProcesses processes, string trans
 
     internal Process Launch(string keys, string dataFolder)
     {
-        string[] apiHosts = ["api-2", DataDirectory.DefaultHost];
+        string[] apiHosts = ["api-2", DataDirectory.DefaultServerName];
         string[] connection = IsGrainClient
             ? ["--gateway", Gateways]
-            : ["--api", string.Join(',', apiHosts.Select(host => DevFile.Read(Cluster.Data.DevFileOf(host))!.Agent))];
+            : ["--api", string.Join(',', apiHosts.Select(host => DevFile.Read(Cluster.Data.GetDevFilePath(host))!.Agent))];
         var program = Path.Combine(RunningCluster.Programs, "WorkerAgent", RunningCluster.Configuration, "Cavra.Actors.WorkerAgent.dll");
         var start = new ProcessStartInfo("dotnet",
         [
             program, "--name", Name, "--transport", transport, .. connection, "--capabilities", "shell," + Name, "--host-access", "read",
             "--cert", Path.Combine(keys, "worker.crt"), "--key", Path.Combine(keys, "worker.key"), "--ca", Path.Combine(keys, "ca.crt"),
-            "--data", Path.Combine(Cluster.Data.Root, Name, dataFolder), "--log", Path.Combine(Cluster.Data.Logs, Name + ".log"),
+            "--data", Path.Combine(Cluster.Data.Root, Name, dataFolder), "--log", Path.Combine(Cluster.Data.LogsDirectory, Name + ".log"),
         ])
         {
             WorkingDirectory = keys,

@@ -50,9 +50,9 @@ public sealed class ServiceBrokerTests(SandboxFixture sandbox, ServiceManager ma
     /// <summary>Runs the step's <c>systemctl</c> in a sandbox that has the broker.</summary>
     private async Task<(int? Code, string Output, string Error)> Ask(params string[] arguments)
     {
-        var request = sandbox.Request("dev-flex", ["bash", "-c", ServiceBroker.Script, "systemctl", .. arguments]);
-        var process = await sandbox.Launcher.Start(request, CancellationToken.None);
-        process.Doors.Add(await ServiceBroker.Open(process.HostPid!.Value, manager.Client, ["web", "broken"]));
+        var request = sandbox.Request("dev-flex", ["bash", "-c", SystemctlBroker.ClientScript, "systemctl", .. arguments]);
+        var process = await sandbox.Launcher.StartSandboxAsync(request, CancellationToken.None);
+        process.AttachedServices.Add(await SystemctlBroker.StartForSandboxAsync(process.InitPid!.Value, manager.Client, ["web", "broken"]));
         process.Release();
         using var output = new StreamReader(process.Output);
         using var error = new StreamReader(process.Error);

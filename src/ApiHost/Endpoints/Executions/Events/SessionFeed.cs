@@ -13,36 +13,36 @@ internal sealed class SessionFeed(SessionHead head) : ISessionFollower
 {
     private const int MaxEvents = 1024;
     private const int MaxBytes = 1 << 20;
-    private const int MaxSlice = 128;
+    private const int MaxBatchSize = 128;
 
-    private readonly Lock _gate = new();
-    private readonly Queue<EventBytes> _run = new();
-    private TaskCompletionSource _changed = NewSignal();
-    private int _runBytes;
-    private long _last;
+    private readonly Lock _lock = new();
+    private readonly Queue<SerializedSessionEvent> _buffer = new();
+    private TaskCompletionSource _changed = CreateChangeSignal();
+    private int _bufferedBytes;
+    private long _lastEventId;
     private long _totalBytes;
-    private bool _quiet;
-    private int _following;
+    private bool _isIdle;
+    private int _isRegistering;
 
     public SessionHead Head { get; } = head;
 
-    /// <summary>The number of readers that hold the feed. <see cref="SessionFeeds"/> updates it under its own lock.</summary>
-    public int Readers { get; set; }
+    /// <summary>The number of readers that hold the feed. <see cref="SessionFeedService"/> updates it under its own lock.</summary>
+    public int ReaderCount { get; set; }
 
     /// <summary>The feed's registration with its session, or null until the feed registers through the inbox stream.</summary>
     public RunFollower? Follower { get; set; }
 
     /// <summary>The feed's grain observer reference, or null if the feed has never registered as an observer.</summary>
-    public ISessionFollower? Reference { get; set; }
+    public ISessionFollower? ObserverReference { get; set; }
 
     /// <summary>Completes when the feed has loaded the session's latest event ID.</summary>
-    public TaskCompletionSource<bool> Started { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    public TaskCompletionSource<bool> Initialized { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public long Last
+    public long LastEventId
     {
         get
         {
-            lock (_gate) return _last;
+            lock (_lock) return _lastEventId;
         }
     }
 
@@ -53,44 +53,44 @@ internal sealed class SessionFeed(SessionHead head) : ISessionFollower
     {
         get
         {
-            lock (_gate) return _totalBytes;
+            lock (_lock) return _totalBytes;
         }
     }
 
     /// <summary>Adds a session's new events. Duplicate and late messages are ignored.</summary>
-    public void Receive(SessionNews news)
+    public void ApplyUpdate(SessionNews update)
     {
-        if (!news.Events.IsEmpty) Publish(news.Events);
-        Advance(news.LastEventId);
+        if (!update.Events.IsEmpty) PublishEvents(update.Events);
+        AdvanceToEvent(update.LastEventId);
     }
 
-    Task ISessionFollower.Committed(SessionNews news)
+    Task ISessionFollower.OnEventsCommittedAsync(SessionNews update)
     {
-        Receive(news);
+        ApplyUpdate(update);
         return Task.CompletedTask;
     }
 
     /// <summary>
     /// Marks the start of a call that registers the feed with its session. Returns false if such a call is already in progress.
     /// </summary>
-    public bool BeginsToFollow() => Interlocked.Exchange(ref _following, 1) == 0;
+    public bool TryStartRegistration() => Interlocked.Exchange(ref _isRegistering, 1) == 0;
 
-    /// <summary>Marks the end of the call that <see cref="BeginsToFollow"/> started.</summary>
-    public void HasFollowed() => Volatile.Write(ref _following, 0);
+    /// <summary>Marks the end of the call that <see cref="TryStartRegistration"/> started.</summary>
+    public void EndRegistration() => Volatile.Write(ref _isRegistering, 0);
 
-    private void Publish(ImmutableArray<StoredEvent> events)
+    private void PublishEvents(ImmutableArray<StoredEvent> events)
     {
-        var written = new EventBytes[events.Length];
-        for (var i = 0; i < written.Length; i++) written[i] = EventBytes.Of(events[i], Head);
+        var serialized = new SerializedSessionEvent[events.Length];
+        for (var i = 0; i < serialized.Length; i++) serialized[i] = SerializedSessionEvent.FromStoredEvent(events[i], Head);
         TaskCompletionSource changed;
-        lock (_gate)
+        lock (_lock)
         {
-            _quiet = false;
-            var before = _last;
-            foreach (var item in written) Add(item);
-            if (_last == before) return;
+            _isIdle = false;
+            var previousLastId = _lastEventId;
+            foreach (var item in serialized) AppendEvent(item);
+            if (_lastEventId == previousLastId) return;
             changed = _changed;
-            _changed = NewSignal();
+            _changed = CreateChangeSignal();
         }
 
         changed.TrySetResult();
@@ -100,40 +100,40 @@ internal sealed class SessionFeed(SessionHead head) : ISessionFollower
     /// Advances the feed to an event ID whose events it has not received. The buffer is cleared, so readers load those events from the
     /// database.
     /// </summary>
-    public void Advance(long last)
+    public void AdvanceToEvent(long lastEventId)
     {
         TaskCompletionSource changed;
-        lock (_gate)
+        lock (_lock)
         {
-            if (last <= _last) return;
-            _run.Clear();
-            _runBytes = 0;
-            _last = last;
+            if (lastEventId <= _lastEventId) return;
+            _buffer.Clear();
+            _bufferedBytes = 0;
+            _lastEventId = lastEventId;
             changed = _changed;
-            _changed = NewSignal();
+            _changed = CreateChangeSignal();
         }
 
         changed.TrySetResult();
     }
 
     /// <summary>Releases the buffered events after the last reader leaves.</summary>
-    public void Forget()
+    public void ClearBuffer()
     {
-        lock (_gate)
+        lock (_lock)
         {
-            _run.Clear();
-            _runBytes = 0;
+            _buffer.Clear();
+            _bufferedBytes = 0;
         }
     }
 
     /// <summary>Returns true if no events were published since the previous call.</summary>
-    public bool WasQuiet()
+    public bool WasIdleSinceLastCheck()
     {
-        lock (_gate)
+        lock (_lock)
         {
-            var was = _quiet;
-            _quiet = true;
-            return was;
+            var wasIdle = _isIdle;
+            _isIdle = true;
+            return wasIdle;
         }
     }
 
@@ -141,41 +141,41 @@ internal sealed class SessionFeed(SessionHead head) : ISessionFollower
     /// Returns the buffered events after the given ID. If no newer event exists, returns only a task that completes when the feed changes.
     /// If both values are null, read the events from the database.
     /// </summary>
-    public (EventBytes[]? Events, Task? Changed) After(long sequence)
+    public (SerializedSessionEvent[]? Events, Task? Changed) GetEventsAfter(long eventId)
     {
-        lock (_gate)
+        lock (_lock)
         {
-            if (sequence >= _last) return (null, _changed.Task);
-            if (_run.Count == 0 || _run.Peek().Id > sequence + 1) return (null, null);
-            var skip = (int)(sequence + 1 - _run.Peek().Id);
-            var taken = new EventBytes[Math.Min(MaxSlice, _run.Count - skip)];
+            if (eventId >= _lastEventId) return (null, _changed.Task);
+            if (_buffer.Count == 0 || _buffer.Peek().Id > eventId + 1) return (null, null);
+            var skip = (int)(eventId + 1 - _buffer.Peek().Id);
+            var batch = new SerializedSessionEvent[Math.Min(MaxBatchSize, _buffer.Count - skip)];
             var index = 0;
-            foreach (var item in _run)
+            foreach (var item in _buffer)
             {
-                if (index - skip >= taken.Length) break;
-                if (index >= skip) taken[index - skip] = item;
+                if (index - skip >= batch.Length) break;
+                if (index >= skip) batch[index - skip] = item;
                 index++;
             }
 
-            return (taken, null);
+            return (batch, null);
         }
     }
 
-    private void Add(EventBytes item)
+    private void AppendEvent(SerializedSessionEvent item)
     {
-        if (item.Id <= _last) return;
-        if (item.Id != _last + 1)
+        if (item.Id <= _lastEventId) return;
+        if (item.Id != _lastEventId + 1)
         {
-            _run.Clear();
-            _runBytes = 0;
+            _buffer.Clear();
+            _bufferedBytes = 0;
         }
 
-        _run.Enqueue(item);
-        _runBytes += item.Utf8.Length;
+        _buffer.Enqueue(item);
+        _bufferedBytes += item.Utf8.Length;
         _totalBytes += item.Utf8.Length;
-        _last = item.Id;
-        while (_run.Count > MaxEvents || (_runBytes > MaxBytes && _run.Count > 1)) _runBytes -= _run.Dequeue().Utf8.Length;
+        _lastEventId = item.Id;
+        while (_buffer.Count > MaxEvents || (_bufferedBytes > MaxBytes && _buffer.Count > 1)) _bufferedBytes -= _buffer.Dequeue().Utf8.Length;
     }
 
-    private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private static TaskCompletionSource CreateChangeSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

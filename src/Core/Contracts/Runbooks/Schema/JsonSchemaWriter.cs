@@ -2,11 +2,11 @@ using System.Text.Encodings.Web;
 
 namespace Cavra.Actors.Runbooks.Schema;
 
-/// <summary>Writes a <see cref="Shape"/> as JSON Schema 2020-12.</summary>
+/// <summary>Writes a <see cref="ValueShape"/> as JSON Schema 2020-12.</summary>
 public static class JsonSchemaWriter
 {
     /// <summary>Returns a standalone JSON Schema document as UTF-8 bytes.</summary>
-    public static byte[] Write(MapShape root, string id)
+    public static byte[] SerializeDocument(ObjectShape root, string id)
     {
         using var stream = new MemoryStream();
         using (
@@ -16,7 +16,7 @@ public static class JsonSchemaWriter
             json.WriteStartObject();
             json.WriteString("$schema", "https://json-schema.org/draft/2020-12/schema");
             json.WriteString("$id", id);
-            WriteBody(json, root);
+            WriteSchemaKeywords(json, root);
             json.WriteEndObject();
         }
 
@@ -24,24 +24,24 @@ public static class JsonSchemaWriter
     }
 
     /// <summary>Writes a shape as a subschema of an enclosing document.</summary>
-    public static void WriteShape(Utf8JsonWriter json, Shape shape)
+    public static void WriteShape(Utf8JsonWriter json, ValueShape shape)
     {
         json.WriteStartObject();
-        WriteBody(json, shape);
+        WriteSchemaKeywords(json, shape);
         json.WriteEndObject();
     }
 
-    private static void WriteBody(Utf8JsonWriter json, Shape shape)
+    private static void WriteSchemaKeywords(Utf8JsonWriter json, ValueShape shape)
     {
         if (shape.Description.Length > 0) json.WriteString("description", shape.Description);
         switch (shape)
         {
-            case MapShape map:
-                WriteMap(json, map);
+            case ObjectShape map:
+                WriteObjectKeywords(json, map);
                 break;
-            case TableShape table:
+            case DictionaryShape table:
                 json.WriteString("type", "object");
-                WriteMost(json, "maxProperties", table.MaxEntries);
+                WriteMaximumIfBounded(json, "maxProperties", table.MaxEntries);
                 if (table.Name is not null)
                 {
                     json.WritePropertyName("propertyNames");
@@ -54,31 +54,32 @@ public static class JsonSchemaWriter
             case ListShape list:
                 json.WriteString("type", "array");
                 json.WriteNumber("minItems", list.MinItems);
-                WriteMost(json, "maxItems", list.MaxItems);
+                WriteMaximumIfBounded(json, "maxItems", list.MaxItems);
                 if (list.Unique)
                     json.WriteBoolean("uniqueItems", true);
                 json.WritePropertyName("items");
                 WriteShape(json, list.Item);
                 break;
-            case EitherShape either:
+            case UnionShape either:
                 json.WriteStartArray("anyOf");
                 foreach (var option in either.Options)
                     WriteShape(json, option);
                 json.WriteEndArray();
                 break;
             default:
-                WriteScalar(json, shape);
+                WriteScalarKeywords(json, shape);
                 break;
         }
     }
 
-    private static void WriteMap(Utf8JsonWriter json, MapShape map)
+    private static void WriteObjectKeywords(Utf8JsonWriter json, ObjectShape map)
     {
         json.WriteString("type", "object");
         json.WriteBoolean("additionalProperties", false);
-        WriteWords(json, "required", map.Fields.Where(f => f.Required && !Array.Exists(map.Substitutes, s => s.Of == f.Name)).Select(f => f.Name));
+        WriteStringArray(json, "required",
+            map.Fields.Where(f => f.Required && !Array.Exists(map.Substitutes, s => s.ReplacedField == f.Name)).Select(f => f.Name));
         if (map.Substitutes is [var first, ..])
-            WriteSubstitutes(json, first.Of, map.Substitutes);
+            WriteSubstituteConstraints(json, first.ReplacedField, map.Substitutes);
         json.WriteStartObject("properties");
         foreach (var field in map.Fields)
         {
@@ -93,23 +94,23 @@ public static class JsonSchemaWriter
     /// Writes a <c>oneOf</c> constraint: an object has either the original field and no substitute-only fields, or one substitute and only
     /// the fields allowed with it.
     /// </summary>
-    private static void WriteSubstitutes(Utf8JsonWriter json, string of, SubstituteField[] others)
+    private static void WriteSubstituteConstraints(Utf8JsonWriter json, string replacedField, SubstituteField[] substitutes)
     {
         json.WriteStartArray("oneOf");
         json.WriteStartObject();
-        WriteWords(json, "required", [of]);
+        WriteStringArray(json, "required", [replacedField]);
         json.WriteStartObject("propertyNames");
         json.WriteStartObject("not");
-        WriteWords(json, "enum", others.SelectMany(o => o.Own.Prepend(o.Name)));
+        WriteStringArray(json, "enum", substitutes.SelectMany(o => o.ExclusiveFields.Prepend(o.Name)));
         json.WriteEndObject();
         json.WriteEndObject();
         json.WriteEndObject();
-        foreach (var other in others)
+        foreach (var substitute in substitutes)
         {
             json.WriteStartObject();
-            WriteWords(json, "required", [other.Name]);
+            WriteStringArray(json, "required", [substitute.Name]);
             json.WriteStartObject("propertyNames");
-            WriteWords(json, "enum", [other.Name, .. other.Own, .. other.Shared]);
+            WriteStringArray(json, "enum", [substitute.Name, .. substitute.ExclusiveFields, .. substitute.SharedFields]);
             json.WriteEndObject();
             json.WriteEndObject();
         }
@@ -117,7 +118,7 @@ public static class JsonSchemaWriter
         json.WriteEndArray();
     }
 
-    private static void WriteScalar(Utf8JsonWriter json, Shape shape)
+    private static void WriteScalarKeywords(Utf8JsonWriter json, ValueShape shape)
     {
         switch (shape)
         {
@@ -126,10 +127,10 @@ public static class JsonSchemaWriter
                 json.WriteNumber("minLength", text.AllowEmpty ? 0 : 1);
                 json.WriteNumber("maxLength", text.MaxLength);
                 if (text.Pattern is not null)
-                    json.WriteString("pattern", text.TakesInputs ? text.Pattern + @"|\{\{" : text.Pattern);
+                    json.WriteString("pattern", text.AllowsInputTemplates ? text.Pattern + @"|\{\{" : text.Pattern);
                 break;
-            case WordShape word:
-                WriteTypes(json, "string", "number", "boolean");
+            case CommandArgumentShape word:
+                WriteTypeArray(json, "string", "number", "boolean");
                 json.WriteNumber("maxLength", word.MaxLength);
                 break;
             case ChoiceShape choice:
@@ -148,8 +149,8 @@ public static class JsonSchemaWriter
                 json.WriteNumber("minimum", range.Min);
                 json.WriteNumber("maximum", range.Max);
                 break;
-            case ShareShape:
-                WriteTypes(json, "integer", "string");
+            case CountOrPercentShape:
+                WriteTypeArray(json, "integer", "string");
                 json.WriteNumber("minimum", 1);
                 json.WriteString("pattern", "^[0-9]+%?$");
                 break;
@@ -157,7 +158,7 @@ public static class JsonSchemaWriter
                 json.WriteString("type", "string");
                 json.WriteString("pattern", @"^(([0-9]+(d|h|ms|m|s))+|([0-9]+\.)?[0-9]{1,2}:[0-9]{2}:[0-9]{2}(\.[0-9]{3})?)$");
                 break;
-            case MomentShape:
+            case TimestampShape:
                 json.WriteString("type", "string");
                 json.WriteString("format", "date-time");
                 break;
@@ -167,18 +168,18 @@ public static class JsonSchemaWriter
         }
     }
 
-    private static void WriteMost(Utf8JsonWriter json, string name, int most)
+    private static void WriteMaximumIfBounded(Utf8JsonWriter json, string name, int maximum)
     {
-        if (most < int.MaxValue) json.WriteNumber(name, most);
+        if (maximum < int.MaxValue) json.WriteNumber(name, maximum);
     }
 
-    private static void WriteTypes(Utf8JsonWriter json, params string[] types) => WriteWords(json, "type", types);
+    private static void WriteTypeArray(Utf8JsonWriter json, params string[] types) => WriteStringArray(json, "type", types);
 
-    private static void WriteWords(Utf8JsonWriter json, string name, IEnumerable<string> words)
+    private static void WriteStringArray(Utf8JsonWriter json, string name, IEnumerable<string> values)
     {
         json.WriteStartArray(name);
-        foreach (var word in words)
-            json.WriteStringValue(word);
+        foreach (var value in values)
+            json.WriteStringValue(value);
         json.WriteEndArray();
     }
 }

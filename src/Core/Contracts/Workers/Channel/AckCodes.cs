@@ -24,10 +24,10 @@ public static class AckCodes
     /// <summary>
     /// Returns true if the code indicates a transient failure. The worker must then wait and resend all unacknowledged frames in order.
     /// </summary>
-    public static bool AsksAgain(string? code) => All.Any(c => c.AsksAgain && c.Code == code);
+    public static bool IsRetryable(string? code) => All.Any(c => c.IsRetryable && c.Code == code);
 }
 
 /// <summary>An error code with which the server rejects a frame.</summary>
-/// <param name="AsksAgain">Whether the worker must resend the frame.</param>
-/// <param name="Meaning">The explanation shown in the worker protocol documentation.</param>
-public sealed record AckCode(string Code, bool AsksAgain, string Meaning);
+/// <param name="IsRetryable">Whether the worker must resend the frame.</param>
+/// <param name="Description">The explanation shown in the worker protocol documentation.</param>
+public sealed record AckCode(string Code, bool IsRetryable, string Description);

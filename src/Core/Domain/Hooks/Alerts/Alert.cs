@@ -8,8 +8,8 @@ namespace Cavra.Actors.Domain.Hooks.Alerts;
 /// <summary>An alert from any provider, normalized to the format that hook rules evaluate.</summary>
 public sealed record Alert
 {
-    private const int MaxKey = 128;
-    private const int MaxSummary = 500;
+    private const int MaxKeyLength = 128;
+    private const int MaxSummaryLength = 500;
 
     private Alert(AlertStatus status, string fingerprint, string startsAt, JsonObject document) =>
         (Status, Fingerprint, StartsAt, Document) = (status, fingerprint, startsAt, document);
@@ -23,7 +23,7 @@ public sealed record Alert
     public string StartsAt { get; }
 
     /// <summary>The event time reported by the provider, or null if it reports none.</summary>
-    public DateTimeOffset? At { get; internal init; }
+    public DateTimeOffset? OccurredAt { get; internal init; }
 
     /// <summary>A one-line description of the alert.</summary>
     public string Summary
@@ -31,7 +31,7 @@ public sealed record Alert
         get
         {
             var text = (string?)Document["summary"] ?? "";
-            return text.Length <= MaxSummary ? text : text[..MaxSummary];
+            return text.Length <= MaxSummaryLength ? text : text[..MaxSummaryLength];
         }
     }
 
@@ -44,30 +44,30 @@ public sealed record Alert
 
     /// <summary>Creates a normalized alert from a provider's payload.</summary>
     /// <param name="payload">The provider's original object. Its JSON document must outlive the alert.</param>
-    internal static Alert Of(JsonElement payload, AlertStatus status, string fingerprint, string? startsAt, AlertTexts texts)
+    internal static Alert FromPayload(JsonElement payload, AlertStatus status, string fingerprint, string? startsAt, AlertDetails details)
     {
-        var (key, start) = (Key(fingerprint), Key(startsAt ?? ""));
+        var (key, start) = (NormalizeKey(fingerprint), NormalizeKey(startsAt ?? ""));
         return new(status, key, start, new()
         {
-            ["status"] = status.WireName(),
+            ["status"] = status.ToWireName(),
             ["fingerprint"] = key,
             ["starts_at"] = start,
-            ["summary"] = texts.Summary ?? "",
-            ["severity"] = texts.Severity,
-            ["url"] = texts.Url,
-            ["labels"] = texts.Labels ?? [],
-            ["annotations"] = texts.Annotations ?? [],
+            ["summary"] = details.Summary ?? "",
+            ["severity"] = details.Severity,
+            ["url"] = details.Url,
+            ["labels"] = details.Labels ?? [],
+            ["annotations"] = details.Annotations ?? [],
             ["payload"] = JsonObject.Create(payload),
         });
     }
 
     // Keys are indexed and shown in lists, so hash those that are too long or contain control characters.
-    private static string Key(string text) =>
-        text.Length <= MaxKey && !text.Any(char.IsControl)
+    private static string NormalizeKey(string text) =>
+        text.Length <= MaxKeyLength && !text.Any(char.IsControl)
             ? text
             : "sha256:" + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 }
 
 /// <summary>The optional descriptive fields of an alert.</summary>
-internal sealed record AlertTexts(
+internal sealed record AlertDetails(
     string? Summary, string? Severity = null, string? Url = null, JsonObject? Labels = null, JsonObject? Annotations = null);

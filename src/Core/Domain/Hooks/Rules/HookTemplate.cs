@@ -14,42 +14,44 @@ internal sealed class HookTemplate
     private HookTemplate(ImmutableArray<(string Text, bool IsPlace)> parts) => _parts = parts;
 
     /// <summary>The JSON pointer if it is the template's only content; otherwise null. Such a template preserves the value's type.</summary>
-    internal string? Alone => _parts is [(var place, true)] && place[0] == '/' ? place : null;
+    internal string? SolePointer => _parts is [(var placeholder, true)] && placeholder[0] == '/' ? placeholder : null;
 
-    /// <summary>Parses a template. If it is invalid, returns null and sets <paramref name="problem"/>.</summary>
-    /// <param name="groups">The capture group names that the rule's patterns define.</param>
-    internal static HookTemplate? Parse(string text, IReadOnlySet<string> groups, out string? problem)
+    /// <summary>Parses a template. If it is invalid, returns null and sets <paramref name="error"/>.</summary>
+    /// <param name="groupNames">The capture group names that the rule's patterns define.</param>
+    internal static HookTemplate? Parse(string text, IReadOnlySet<string> groupNames, out string? error)
     {
-        problem = text.Length > MaxLength ? $"must have at most {MaxLength} characters" : null;
-        if (problem is not null) return null;
+        error = text.Length > MaxLength ? $"must have at most {MaxLength} characters" : null;
+        if (error is not null) return null;
         var parts = ImmutableArray.CreateBuilder<(string, bool)>();
-        var from = 0;
-        while (text.IndexOf("{{", from, StringComparison.Ordinal) is var open and >= 0)
+        var position = 0;
+        while (text.IndexOf("{{", position, StringComparison.Ordinal) is var open and >= 0)
         {
             var close = text.IndexOf("}}", open, StringComparison.Ordinal);
-            if (close < 0) problem = "has an opening {{ without a closing }}";
-            else problem = PlaceProblem(text[(open + 2)..close].Trim(), groups);
-            if (problem is not null) return null;
-            if (open > from) parts.Add((text[from..open], false));
+            if (close < 0) error = "has an opening {{ without a closing }}";
+            else error = GetPlaceholderError(text[(open + 2)..close].Trim(), groupNames);
+            if (error is not null) return null;
+            if (open > position) parts.Add((text[position..open], false));
             parts.Add((text[(open + 2)..close].Trim(), true));
-            from = close + 2;
+            position = close + 2;
         }
 
-        if (from < text.Length || parts.Count == 0) parts.Add((text[from..], false));
+        if (position < text.Length || parts.Count == 0) parts.Add((text[position..], false));
         return new(parts.ToImmutable());
     }
 
     /// <summary>Renders the template for an alert. Returns null if a referenced value is missing or is not a scalar.</summary>
-    internal string? Render(JsonObject alert, IReadOnlyDictionary<string, string> groups, out string? problem)
+    internal string? Render(JsonObject alert, IReadOnlyDictionary<string, string> groups, out string? error)
     {
-        problem = null;
+        error = null;
         var text = new StringBuilder();
-        foreach (var (part, isPlace) in _parts)
+        foreach (var (part, isPlaceholder) in _parts)
         {
-            var value = !isPlace ? part : part[0] == '/' ? JsonPointer.TextOf(JsonPointer.Find(alert, part)) : groups.GetValueOrDefault(part);
+            var value = !isPlaceholder
+                ? part
+                : part[0] == '/' ? JsonPointer.GetScalarText(JsonPointer.FindValue(alert, part)) : groups.GetValueOrDefault(part);
             if (value is null)
             {
-                problem = $"the alert has no text value at {part}";
+                error = $"the alert has no text value at {part}";
                 return null;
             }
 
@@ -59,11 +61,11 @@ internal sealed class HookTemplate
         return text.ToString();
     }
 
-    private static string? PlaceProblem(string place, IReadOnlySet<string> groups)
+    private static string? GetPlaceholderError(string placeholder, IReadOnlySet<string> groupNames)
     {
-        if (place.StartsWith('/')) return JsonPointer.Problem(place) is { } problem ? $"{{{{{place}}}}} {problem}" : null;
-        return groups.Contains(place)
+        if (placeholder.StartsWith('/')) return JsonPointer.GetSyntaxError(placeholder) is { } error ? $"{{{{{placeholder}}}}} {error}" : null;
+        return groupNames.Contains(placeholder)
             ? null
-            : $"{{{{{place}}}}} is neither a JSON pointer such as /labels/alertname nor a named group of this rule's patterns";
+            : $"{{{{{placeholder}}}}} is neither a JSON pointer such as /labels/alertname nor a named group of this rule's patterns";
     }
 }

@@ -8,7 +8,7 @@ internal static class JsonPointer
     internal const int MaxLength = 200;
 
     /// <summary>Returns an error message if the pointer is invalid; otherwise null.</summary>
-    internal static string? Problem(string pointer)
+    internal static string? GetSyntaxError(string pointer)
     {
         if (pointer.Length > MaxLength) return $"must have at most {MaxLength} characters";
         if (pointer.Length == 0 || pointer[0] != '/') return "must be a JSON pointer such as /labels/alertname";
@@ -22,27 +22,27 @@ internal static class JsonPointer
     }
 
     /// <summary>Returns the value at the pointer, or null if it is missing or JSON null.</summary>
-    internal static JsonNode? Find(JsonNode root, string pointer)
+    internal static JsonNode? FindValue(JsonNode root, string pointer)
     {
-        var found = root;
+        var current = root;
         foreach (var part in pointer.Split('/').Skip(1))
         {
             var name = part.Replace("~1", "/", StringComparison.Ordinal).Replace("~0", "~", StringComparison.Ordinal);
-            found = found switch
+            current = current switch
             {
                 JsonObject members => members[name],
                 JsonArray items when int.TryParse(name, NumberStyles.None, CultureInfo.InvariantCulture, out var index) && index < items.Count =>
                     items[index],
                 _ => null,
             };
-            if (found is null) return null;
+            if (current is null) return null;
         }
 
-        return found;
+        return current;
     }
 
     /// <summary>Returns a string, number or Boolean as text, or null for arrays and objects.</summary>
-    internal static string? TextOf(JsonNode? node) => node?.GetValueKind() switch
+    internal static string? GetScalarText(JsonNode? node) => node?.GetValueKind() switch
     {
         JsonValueKind.String => node.GetValue<string>(),
         JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False => node.ToJsonString(),

@@ -67,12 +67,12 @@ internal sealed record SessionAssignmentFailed : MovingEvent
 internal sealed record WorkerLost : SessionEvent
 {
     /// <summary>The reason recorded when the worker was shut down.</summary>
-    public const string Stopped = "stopped";
+    public const string StoppedReason = "stopped";
 
     /// <summary>
     /// The reason recorded when the run released its worker, because another run needed the slot or the worker no longer had this run.
     /// </summary>
-    public const string Released = "released";
+    public const string ReleasedReason = "released";
 
     public override string Type => EventTypes.WorkerLost;
     public required WorkerId WorkerId { get; init; }
@@ -95,7 +95,7 @@ internal sealed record WorkerLost : SessionEvent
     public bool ProcessesStopped { get; init; }
 
     /// <summary>Returns true if the loss is not a failure: the run was only waiting, and its worker was shut down or released.</summary>
-    internal bool IsPlanned() => Reason is Stopped or Released;
+    internal bool IsPlannedRelease() => Reason is StoppedReason or ReleasedReason;
 }
 
 /// <summary>A lost worker reconnected and reported the outcome of its step.</summary>

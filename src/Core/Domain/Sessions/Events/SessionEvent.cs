@@ -15,11 +15,11 @@ internal abstract record SessionEvent
 
     /// <summary>When the event occurred, with millisecond precision.</summary>
     [JsonIgnore]
-    public DateTimeOffset At { get; init; }
+    public DateTimeOffset OccurredAt { get; init; }
 
     /// <summary>The subject of the actor that caused the event.</summary>
     [JsonIgnore]
-    public string By { get; init; } = "system";
+    public string CausedBy { get; init; } = "system";
 
     /// <summary>The number of the step that the event belongs to, if any.</summary>
     [JsonIgnore]
@@ -27,7 +27,7 @@ internal abstract record SessionEvent
 
     /// <summary>The ID of the worker that was assigned to the run when the event occurred.</summary>
     [JsonIgnore]
-    public string? Holder { get; init; }
+    public string? AssignedWorker { get; init; }
 }
 
 /// <summary>

@@ -110,7 +110,7 @@ internal sealed record Session
     public bool HoldsTargets { get; init; }
 
     /// <summary>The targets that the session may have acted on. It keeps their locks until it ends.</summary>
-    public ImmutableSortedSet<string> ActedOn { get; init; } = SessionTargets.None;
+    public ImmutableSortedSet<string> ActedOn { get; init; } = SessionTargetRules.EmptySet;
 
     /// <summary>When the next command started waiting for target locks, or null if it is not waiting.</summary>
     public DateTimeOffset? TargetsWaitSince { get; init; }
@@ -134,22 +134,24 @@ internal sealed record Session
     public int? CurrentStep => StartedAt is null && Approvals.IsEmpty ? null : Math.Min(Cursor, Steps.Length);
 
     /// <summary>Returns whether the worker and assignment match the session's current assignment.</summary>
-    public bool IsCurrent(WorkerId worker, AssignmentId assignment) =>
+    public bool IsCurrentAssignment(WorkerId worker, AssignmentId assignment) =>
         Placement.HasWorker && Placement.Assignment == assignment && Placement.Worker == worker;
 
     /// <summary>Returns whether a granted approval covers the step attempt and is valid for the assigned worker, if there is one.</summary>
-    public bool Approved(int step, int attempt, int? gate = null)
+    public bool IsStepApproved(int step, int attempt, int? gate = null)
     {
         foreach (var approval in Approvals)
-            if (Counts(approval) && (gate is null || approval.Request.Gate == gate) && approval.Request.Covers(step, attempt)) return true;
+            if (IsApprovalEffective(approval) && (gate is null || approval.Request.Gate == gate) && approval.Request.CoversAttempt(step, attempt))
+                return true;
         return false;
     }
 
     /// <summary>
     /// Returns whether the approval was granted and still applies. While steps remain, it must be valid for the current worker.
     /// </summary>
-    public bool Counts(Approval approval) =>
-        approval.State == ApprovalState.Approved && (!Placement.HasWorker || Cursor > Steps.Length || approval.Request.HoldsFor(Placement.Worker));
+    public bool IsApprovalEffective(Approval approval) =>
+        approval.State == ApprovalState.Approved
+            && (!Placement.HasWorker || Cursor > Steps.Length || approval.Request.IsValidForWorker(Placement.Worker));
 
     /// <summary>Returns a copy of the session with one step updated.</summary>
     public Session WithStep(int number, Func<StepProgress, StepProgress> change) =>
@@ -158,8 +160,8 @@ internal sealed record Session
     /// <summary>Returns a copy of the session with one approval updated.</summary>
     public Session WithApproval(ApprovalId id, Func<Approval, Approval> change)
     {
-        for (var at = Approvals.Length - 1; at >= 0; at--)
-            if (Approvals[at].Id == id) return this with { Approvals = Approvals.SetItem(at, change(Approvals[at])) };
+        for (var index = Approvals.Length - 1; index >= 0; index--)
+            if (Approvals[index].Id == id) return this with { Approvals = Approvals.SetItem(index, change(Approvals[index])) };
         throw new InvalidOperationException($"Run {Id} has no approval {id}.");
     }
 }

@@ -7,25 +7,26 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionFold
 {
-    private static Session Requested(Session session, ApprovalRequested e)
+    private static Session ApplyApprovalRequested(Session session, ApprovalRequested e)
     {
-        if (e.GivesTargetsBack) session = session with { HoldsTargets = false, ActedOn = SessionTargets.Changed(session) };
-        var request = Request(session, e, e.Gate, e.Attempts) with
+        if (e.GivesTargetsBack) session = session with { HoldsTargets = false, ActedOn = SessionTargetRules.GetChangedTargets(session) };
+        var request = BuildApprovalRequest(session, e, e.Gate, e.Attempts) with
         {
             Rules = e.Rules.IsDefault ? [] : e.Rules,
             ExpiresAt = e.ExpiresAt,
             EscalatedFrom = e.EscalatedFrom,
-            Worker = e.Holder,
+            Worker = e.AssignedWorker,
         };
-        return Mark(Add(session, new() { Request = request, State = ApprovalState.Pending }), e, StepState.AwaitingApproval);
+        return SetGateStepsState(AddApproval(session, new() { Request = request, State = ApprovalState.Pending }), e, StepState.AwaitingApproval);
     }
 
-    private static Session Resolved(Session session, ApprovalResolved e)
+    private static Session ApplyApprovalResolved(Session session, ApprovalResolved e)
     {
         if (e.Automatic)
         {
-            var request = Request(session, e, e.Gate, e.Attempts) with { Automatic = true };
-            return Mark(Add(session, new() { Request = request, State = ApprovalState.Approved, ResolvedAt = e.DecidedAt }), e, StepState.Approved);
+            var request = BuildApprovalRequest(session, e, e.Gate, e.Attempts) with { Automatic = true };
+            return SetGateStepsState(
+                AddApproval(session, new() { Request = request, State = ApprovalState.Approved, ResolvedAt = e.DecidedAt }), e, StepState.Approved);
         }
 
         var decided = (session with { BreakGlass = e.BreakGlass ?? session.BreakGlass }).WithApproval(e.ApprovalId, a => a with
@@ -33,13 +34,13 @@ internal static partial class SessionFold
             State = e.Approved ? ApprovalState.Approved : ApprovalState.Rejected,
             ResolvedAt = e.DecidedAt,
         });
-        return e.Approved ? Mark(decided, e, StepState.Approved) : Rejected(decided, e);
+        return e.Approved ? SetGateStepsState(decided, e, StepState.Approved) : ApplyRejection(decided, e);
     }
 
-    private static Session Add(Session session, Approval approval) => session with { Approvals = session.Approvals.Add(approval) };
+    private static Session AddApproval(Session session, Approval approval) => session with { Approvals = session.Approvals.Add(approval) };
 
     /// <summary>Builds the approval request from the event and the current plan's data for its steps.</summary>
-    private static ApprovalRequest Request(Session session, GateEvent e, int gate, ImmutableArray<int> attempts)
+    private static ApprovalRequest BuildApprovalRequest(Session session, GateEvent e, int gate, ImmutableArray<int> attempts)
     {
         var steps = e.StepNumbers.Select(n => session.Plan.Steps[n - 1]).ToArray();
         return new()
@@ -57,47 +58,47 @@ internal static partial class SessionFold
             Gate = gate,
             StepNumbers = e.StepNumbers,
             Attempts = attempts,
-            Commands = [.. steps.Select(s => s.ShownCommand)],
-            Steps = [.. RepeatedSteps.Together(steps).Select(s => ApprovalStep.Of(s.Step, s.Fields))],
+            Commands = [.. steps.Select(s => s.DisplayCommand)],
+            Steps = [.. RepeatedStepMerger.MergeRepeatedSteps(steps).Select(s => ApprovalStep.FromPlannedStep(s.Step, s.Fields))],
             BlastRadius = steps.Max(s => s.BlastRadius),
             Quorum = e.Quorum,
             Digest = e.Digest,
-            RequestedAt = e.At,
-            ExpiresAt = e.At,
+            RequestedAt = e.OccurredAt,
+            ExpiresAt = e.OccurredAt,
         };
     }
 
     /// <summary>Marks the first waiting step as rejected and returns the gate's later steps to pending.</summary>
-    private static Session Rejected(Session session, ApprovalResolved e)
+    private static Session ApplyRejection(Session session, ApprovalResolved e)
     {
-        var first = true;
+        var isFirst = true;
         foreach (var number in e.StepNumbers)
         {
             if (!session.Steps[number - 1].IsAhead) continue;
-            var rejected = first;
-            first = false;
+            var rejected = isFirst;
+            isFirst = false;
             session = session.WithStep(number, s => rejected
-                ? s with { State = StepState.Failed, Reason = StepReason.Rejected, Outcome = StepOutcome.NotRun, CompletedAt = e.At }
+                ? s with { State = StepState.Failed, Reason = StepReason.Rejected, Outcome = StepOutcome.NotRun, CompletedAt = e.OccurredAt }
                 : s with { State = StepState.Pending });
         }
 
         return session;
     }
 
-    private static Session Expired(Session session, ApprovalExpired e)
+    private static Session ApplyApprovalExpired(Session session, ApprovalExpired e)
     {
-        var over = session.WithApproval(e.ApprovalId, a =>
+        var updated = session.WithApproval(e.ApprovalId, a =>
             a with
             {
                 State = ApprovalState.Expired,
                 Reason = e.Reason,
-                ResolvedAt = e.At,
+                ResolvedAt = e.OccurredAt,
             }
         );
-        return e.Successor is null ? Mark(over, e, StepState.Pending) : over;
+        return e.Successor is null ? SetGateStepsState(updated, e, StepState.Pending) : updated;
     }
 
-    private static Session Mark(Session session, GateEvent e, StepState state)
+    private static Session SetGateStepsState(Session session, GateEvent e, StepState state)
     {
         foreach (var number in e.StepNumbers)
             if (session.Steps[number - 1].IsAhead) session = session.WithStep(number, s => s with { State = state });

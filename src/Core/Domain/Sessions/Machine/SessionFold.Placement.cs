@@ -4,14 +4,14 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionFold
 {
-    private static Session Queued(Session session, SessionQueued e) => Leave(session, null) with
+    private static Session ApplyQueued(Session session, SessionQueued e) => EndPlacement(session, null) with
     {
-        Placement = new() { Kind = PlacementKind.Seeking, Since = e.At, Deadline = e.GiveUpAt },
+        Placement = new() { Kind = PlacementKind.Seeking, Since = e.OccurredAt, Deadline = e.GiveUpAt },
         AssignmentRetries = 0,
         Avoid = [],
     };
 
-    private static Session Assigned(Session session, SessionAssigned e) => session with
+    private static Session ApplyAssigned(Session session, SessionAssigned e) => session with
     {
         Fence = e.Attempt,
         Placement = new()
@@ -21,15 +21,15 @@ internal static partial class SessionFold
             Assignment = e.AssignmentId,
             Fence = e.Attempt,
             Transport = e.TransportChannel,
-            Since = e.At,
+            Since = e.OccurredAt,
             Deadline = e.AckBy,
             StopsBetweenHosts = e.StopsBetweenHosts,
         },
     };
 
-    private static Session AssignmentFailed(Session session, SessionAssignmentFailed e)
+    private static Session ApplyAssignmentFailed(Session session, SessionAssignmentFailed e)
     {
-        var next = Leave(session, e.Reason switch
+        var next = EndPlacement(session, e.Reason switch
         {
             AssignmentFailure.NoAck => "no_ack",
             AssignmentFailure.Refused => "refused",
@@ -42,49 +42,51 @@ internal static partial class SessionFold
             Avoid = session.Avoid.Contains(e.WorkerId) ? session.Avoid : session.Avoid.Add(e.WorkerId),
             Placement = e.NextTryAt is null
                 ? Placement.None
-                : new() { Kind = PlacementKind.Seeking, Since = e.At, NextTryAt = e.NextTryAt, Deadline = e.GiveUpAt },
+                : new() { Kind = PlacementKind.Seeking, Since = e.OccurredAt, NextTryAt = e.NextTryAt, Deadline = e.GiveUpAt },
         };
     }
 
     /// <summary>Marks an offered assignment as held, because the worker has passed its pre-flight check.</summary>
-    public static Session Hold(Session session, DateTimeOffset at) => session.Placement.Kind == PlacementKind.Offered
-        ? session with { Placement = session.Placement with { Kind = PlacementKind.Held, HeldAt = at, Deadline = null } }
+    public static Session MarkPlacementHeld(Session session, DateTimeOffset heldAt) => session.Placement.Kind == PlacementKind.Offered
+        ? session with { Placement = session.Placement with { Kind = PlacementKind.Held, HeldAt = heldAt, Deadline = null } }
         : session;
 
-    private static Session EndSearch(Session session) =>
-        session.Placement.Kind is PlacementKind.Seeking or PlacementKind.Offered ? Leave(session, null) : session;
+    private static Session EndWorkerSearch(Session session) =>
+        session.Placement.Kind is PlacementKind.Seeking or PlacementKind.Offered ? EndPlacement(session, null) : session;
 
-    private static Session Leave(Session session, string? failure) => session.Placement.Kind switch
+    private static Session EndPlacement(Session session, string? failure) => session.Placement.Kind switch
     {
         PlacementKind.None => session,
         PlacementKind.Seeking => session with { Placement = Placement.None },
         _ => session with { Placement = Placement.None, Former = new(session.Placement, failure) },
     };
 
-    private static Session Lost(Session session, WorkerLost e) =>
-        e.Fenced ? Leave(session, e.IsPlanned() ? null : "worker_lost") : session with { Placement = session.Placement with { Lost = true } };
+    private static Session ApplyWorkerLost(Session session, WorkerLost e) =>
+        e.Fenced ? EndPlacement(session, e.IsPlannedRelease() ? null : "worker_lost")
+            : session with { Placement = session.Placement with { Lost = true } };
 
-    private static Session Recovered(Session session, WorkerRecovered e)
+    private static Session ApplyWorkerRecovered(Session session, WorkerRecovered e)
     {
-        var back = session.Placement.Assignment == e.AssignmentId && session.Placement.Lost
+        var updated = session.Placement.Assignment == e.AssignmentId && session.Placement.Lost
             ? session with { Placement = session.Placement with { Lost = false } }
             : session;
-        if (e.Step is not { } step || e.Outcome is not { } outcome) return back;
+        if (e.Step is not { } step || e.Outcome is not { } outcome) return updated;
         var key = new RunKey(e.AssignmentId, step, e.Attempt ?? 1, e.IsRollback);
-        var told = e.ProcessesStopped ? LossWords.Stopped : LossWords.Told(outcome);
+        var outcomeText = e.ProcessesStopped ? WorkerLossMessages.StoppedAfterRestart : WorkerLossMessages.FormatLateOutcome(outcome);
         // Replace the "outcome unknown" message so that the operator sees the reported outcome.
-        var detail = LossWords.Says(back.Detail, LossWords.OfStep(step)) ? $"step {step}: {told}"
-            : back.Detail == LossWords.OfRollback(step) ? $"the rollback of step {step}: {told}"
-            : back.Detail;
-        back = back with { Detail = detail, Orphans = back.Orphans.RemoveAll(o => o.Key == key) };
-        return back.WithStep(step, s => e.IsRollback
+        var detail = WorkerLossMessages.StartsWithMessage(updated.Detail, WorkerLossMessages.FormatUnknownStepOutcome(step))
+            ? $"step {step}: {outcomeText}"
+            : updated.Detail == WorkerLossMessages.FormatUnknownRollbackOutcome(step) ? $"the rollback of step {step}: {outcomeText}"
+            : updated.Detail;
+        updated = updated with { Detail = detail, Orphans = updated.Orphans.RemoveAll(o => o.Key == key) };
+        return updated.WithStep(step, s => e.IsRollback
             ? s with { RollbackOutcome = outcome, RollbackExitCode = e.ExitCode, Unsettled = null, Settled = s.Settled.Add(key) }
             : s with
             {
                 Outcome = outcome,
                 ExitCode = e.ExitCode,
-                Detail = LossWords.Says(s.Detail, LossWords.Step) ? told : s.Detail,
-                Hosts = StepHostFold.Recovered(s.Hosts, e.Hosts),
+                Detail = WorkerLossMessages.StartsWithMessage(s.Detail, WorkerLossMessages.StepOutcomeUnknown) ? outcomeText : s.Detail,
+                Hosts = StepHostFold.ApplyRecoveredHosts(s.Hosts, e.Hosts),
                 Unsettled = null,
                 Settled = s.Settled.Add(key),
             });

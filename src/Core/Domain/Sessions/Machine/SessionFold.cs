@@ -9,7 +9,7 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 internal static partial class SessionFold
 {
     /// <summary>Creates the initial state from the session's first event.</summary>
-    public static Session Begin(SessionId id, TenantId tenant, SessionPlan plan, SessionCreated created)
+    public static Session CreateInitialState(SessionId id, TenantId tenant, SessionPlan plan, SessionCreated created)
     {
         if (plan.Digest != created.PlanDigest)
             throw new InvalidOperationException($"Run {id} was created with plan {created.PlanDigest}, not {plan.Digest}.");
@@ -30,79 +30,82 @@ internal static partial class SessionFold
             ParentId = created.ParentId,
             IdempotencyKey = created.IdempotencyKey,
             UseWorkers = created.UseWorkers,
-            CreatedAt = created.At,
+            CreatedAt = created.OccurredAt,
             Traceparent = created.Traceparent,
             Steps = steps.MoveToImmutable(),
             LastSeq = 1,
-            LastAt = created.At,
+            LastAt = created.OccurredAt,
         };
     }
 
     /// <summary>Returns the session state after applying the event.</summary>
-    public static Session Apply(Session session, SessionEvent happened)
+    public static Session ApplyEvent(Session session, SessionEvent sessionEvent)
     {
-        var next = happened switch
+        var next = sessionEvent switch
         {
-            SessionQueued e => Queued(session, e),
-            SessionAssigned e => Assigned(session, e),
-            SessionAssignmentFailed e => AssignmentFailed(session, e),
-            SessionPaused e => Unwaiting(EndSearch(e.IsRollback ? RollbackAsks(session, e) : session with { Rollback = null })) with
-            {
-                PausedAt = happened.At,
-                PausedSeq = session.LastSeq + 1,
-                RollbackIfStoppedBy = e.RollbackIfStoppedBy,
-                PauseRequested = null,
-                HoldsTargets = session.HoldsTargets && session.ActedOn.IsSupersetOf(SessionTargets.Of(session.Plan)),
-            },
+            SessionQueued e => ApplyQueued(session, e),
+            SessionAssigned e => ApplyAssigned(session, e),
+            SessionAssignmentFailed e => ApplyAssignmentFailed(session, e),
+            SessionPaused e =>
+                ClearTargetWait(EndWorkerSearch(e.IsRollback ? ApplyManualRollbackPause(session, e) : session with { Rollback = null })) with
+                {
+                    PausedAt = sessionEvent.OccurredAt,
+                    PausedSeq = session.LastSeq + 1,
+                    RollbackIfStoppedBy = e.RollbackIfStoppedBy,
+                    PauseRequested = null,
+                    HoldsTargets = session.HoldsTargets && session.ActedOn.IsSupersetOf(SessionTargetRules.GetPlanTargets(session.Plan)),
+                },
             SessionResumed e => session with { Cursor = e.NextStep, ResumedAt = e.NextStep, PauseRequested = null },
-            SessionDirective e => Directed(session, e),
-            SessionCompleted or SessionFailed or SessionCancelled => End(session, happened),
-            ApprovalRequested e => Requested(Unwaiting(Hold(session, e.At)), e),
+            SessionDirective e => ApplyDirective(session, e),
+            SessionCompleted or SessionFailed or SessionCancelled => ApplySessionEnded(session, sessionEvent),
+            ApprovalRequested e => ApplyApprovalRequested(ClearTargetWait(MarkPlacementHeld(session, e.OccurredAt)), e),
             ApprovalNotified e => session.WithApproval(e.ApprovalId, a => a with { State = ApprovalState.Notified }),
             ApprovalVoted e => session.WithApproval(e.ApprovalId, a => a with { Votes = a.Votes.Add(e.Vote) }),
-            ApprovalResolved e => Resolved(e.Automatic ? Hold(session, e.At) : session, e),
-            ApprovalExpired e => Expired(session, e),
-            PolicyDecided e => Decided(Hold(session, e.At), e),
-            StepFilled e => StepDataFold.Filled(Hold(session, e.At), e),
-            StepSkipped e => StepDataFold.Skipped(Hold(session, e.At), e),
-            StepStarted e => Started(session, e),
-            StepOutput e => Output(session, e),
-            StepHosts e => StepHostFold.Told(session, e),
-            StepCompleted e => Completed(session, e),
-            StepFailed e => StepOver(e.Reason == StepReason.ValueMissing ? Hold(session, e.At) : session, e, StepState.Failed, e.Reason),
-            StepRetrying e => Retrying(session, e),
-            RollbackStarted e => RollbackBegins(Unwaiting(session), e),
-            RollbackCompleted e => RollbackOver(session, e),
-            WorkerLost e => Lost(session, e),
-            WorkerRecovered e => Recovered(session, e),
-            CredentialLeased e => Leased(session, e),
+            ApprovalResolved e => ApplyApprovalResolved(e.Automatic ? MarkPlacementHeld(session, e.OccurredAt) : session, e),
+            ApprovalExpired e => ApplyApprovalExpired(session, e),
+            PolicyDecided e => ApplyPolicyDecided(MarkPlacementHeld(session, e.OccurredAt), e),
+            StepFilled e => StepDataFold.ApplyStepFilled(MarkPlacementHeld(session, e.OccurredAt), e),
+            StepSkipped e => StepDataFold.ApplyStepSkipped(MarkPlacementHeld(session, e.OccurredAt), e),
+            StepStarted e => ApplyStepStarted(session, e),
+            StepOutput e => ApplyStepOutput(session, e),
+            StepHosts e => StepHostFold.ApplyHostProgress(session, e),
+            StepCompleted e => ApplyStepCompleted(session, e),
+            StepFailed e => ApplyStepEnded(e.Reason == StepReason.ValueMissing
+                ? MarkPlacementHeld(session, e.OccurredAt)
+                : session, e, StepState.Failed, e.Reason),
+            StepRetrying e => ApplyStepRetrying(session, e),
+            RollbackStarted e => ApplyRollbackStarted(ClearTargetWait(session), e),
+            RollbackCompleted e => ApplyRollbackCompleted(session, e),
+            WorkerLost e => ApplyWorkerLost(session, e),
+            WorkerRecovered e => ApplyWorkerRecovered(session, e),
+            CredentialLeased e => ApplyCredentialLeased(session, e),
             CredentialRevoked e => e.LeaseId is { } lease ? session with { OpenLeases = session.OpenLeases.Remove(lease) } : session,
             CertificateIssued => session,
             SessionCreated => throw new InvalidOperationException($"Run {session.Id} has already been created."),
-            _ => throw new InvalidOperationException($"Cannot apply the unsupported event type {happened.Type} to a run."),
+            _ => throw new InvalidOperationException($"Cannot apply the unsupported event type {sessionEvent.Type} to a run."),
         };
-        return happened is MovingEvent { To: { } to } moving
+        return sessionEvent is MovingEvent { To: { } newState } transition
             ? next with
             {
                 LastSeq = session.LastSeq + 1,
-                LastAt = happened.At,
-                State = to,
-                Reason = moving.StateReason,
-                Detail = moving.Detail,
-                MovedBy = happened.By,
-                StartedAt = to == SessionState.Executing ? next.StartedAt ?? moving.At : next.StartedAt,
+                LastAt = sessionEvent.OccurredAt,
+                State = newState,
+                Reason = transition.StateReason,
+                Detail = transition.Detail,
+                MovedBy = sessionEvent.CausedBy,
+                StartedAt = newState == SessionState.Executing ? next.StartedAt ?? transition.OccurredAt : next.StartedAt,
             }
-            : next with { LastSeq = session.LastSeq + 1, LastAt = happened.At };
+            : next with { LastSeq = session.LastSeq + 1, LastAt = sessionEvent.OccurredAt };
     }
 
-    private static Session Directed(Session session, SessionDirective e)
+    private static Session ApplyDirective(Session session, SessionDirective e)
     {
-        if (e.AfterStep) session = session with { PauseRequested = e.Reason, PauseRequestedBy = e.By, PausesAfterHost = e.AfterHost };
-        return e.StopBy is { } stopBy && session.Run is { } run
-            ? session with { Run = run with { Stop = new(e.RollbackStep, stopBy, e.Reason) { Pauses = e.AfterStep } } }
+        if (e.AfterStep) session = session with { PauseRequested = e.Reason, PauseRequestedBy = e.CausedBy, PausesAfterHost = e.AfterHost };
+        return e.StopBy is { } stopBy && session.Run is { } execution
+            ? session with { Run = execution with { Stop = new(e.RollbackStep, stopBy, e.Reason) { Pauses = e.AfterStep } } }
             : session;
     }
 
-    private static Session End(Session session, SessionEvent e) =>
-        Unwaiting(Leave(session, null)) with { CompletedAt = e.At, Run = null, Rollback = null, PauseRequested = null };
+    private static Session ApplySessionEnded(Session session, SessionEvent e) =>
+        ClearTargetWait(EndPlacement(session, null)) with { CompletedAt = e.OccurredAt, Run = null, Rollback = null, PauseRequested = null };
 }

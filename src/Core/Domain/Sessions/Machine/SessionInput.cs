@@ -14,36 +14,36 @@ internal abstract record SessionInput
     private SessionInput() { }
 
     /// <summary>A command from a user or service account.</summary>
-    public sealed record Asked(SessionCommand Command) : SessionInput;
+    public sealed record CommandReceived(SessionCommand Command) : SessionInput;
 
     /// <summary>A frame from a worker.</summary>
-    public sealed record Told(WorkerId Worker, SessionFrame Frame) : SessionInput;
+    public sealed record FrameReceived(WorkerId Worker, SessionFrame Frame) : SessionInput;
 
     /// <summary>The dispatcher offered a worker for the session.</summary>
-    public sealed record Offered(WorkerId Worker, TransportChannel Transport, bool StopsBetweenHosts = false) : SessionInput;
+    public sealed record WorkerOffered(WorkerId Worker, TransportChannel Transport, bool StopsBetweenHosts = false) : SessionInput;
 
     /// <summary>The current state of an approval.</summary>
-    public sealed record TaskSeen(Approval Task) : SessionInput;
+    public sealed record ApprovalUpdated(Approval Snapshot) : SessionInput;
 
     /// <summary>A worker or its channel was lost.</summary>
     /// <param name="IsSilent">Whether the worker stopped responding without closing its connection.</param>
-    public sealed record WorkerGone(WorkerId Worker, AssignmentId Assignment, bool IsSilent = false) : SessionInput;
+    public sealed record WorkerDisconnected(WorkerId Worker, AssignmentId Assignment, bool IsSilent = false) : SessionInput;
 
-    public sealed record WorkerBack(WorkerId Worker, AssignmentId Assignment) : SessionInput;
+    public sealed record WorkerReconnected(WorkerId Worker, AssignmentId Assignment) : SessionInput;
 
     /// <summary>
     /// Requests that a session that is waiting for a person release its worker, because the worker is shutting down or another session
     /// needs the slot.
     /// </summary>
-    public sealed record WorkerWanted(WorkerId Worker, AssignmentId Assignment, bool IsStopping) : SessionInput;
+    public sealed record WorkerReleaseRequested(WorkerId Worker, AssignmentId Assignment, bool IsStopping) : SessionInput;
 
     /// <summary>The target locks that the session is waiting for may be available. The decision context has the result.</summary>
-    public sealed record TargetsSeen : SessionInput;
+    public sealed record TargetLocksChecked : SessionInput;
 
     /// <summary>
     /// The external policy engine's decision on a step's final command. The decision is null if no external engine is configured.
     /// </summary>
-    public sealed record OpinionSeen(int Step, int Attempt, PolicyDecision? Decision) : SessionInput;
+    public sealed record ExternalPolicyEvaluated(int Step, int Attempt, PolicyDecision? Decision) : SessionInput;
 
     /// <summary>A timer tick that makes the session check its deadlines.</summary>
     /// <param name="AckedAt">
@@ -54,13 +54,14 @@ internal abstract record SessionInput
 
 /// <summary>The external data that the session state machine may use. The machine itself never reads the clock or generates IDs.</summary>
 /// <param name="Now">The current time, with millisecond precision.</param>
-/// <param name="By">The subject of the acting user or component.</param>
+/// <param name="ActorSubject">The subject of the acting user or component.</param>
 /// <param name="Options">The configured timeouts and limits.</param>
 /// <param name="Policy">The active policy data. If null, every step keeps its planned decision.</param>
-internal readonly record struct DecisionContext(SessionId Session, DateTimeOffset Now, string By, SessionOptions Options, PolicyData? Policy = null)
+internal readonly record struct DecisionContext(
+    SessionId Session, DateTimeOffset Now, string ActorSubject, SessionOptions Options, PolicyData? Policy = null)
 {
     /// <summary>The wall-clock time for time-based policy rules. <see cref="Now"/> is monotonic and can differ from it.</summary>
-    public DateTimeOffset? Wall { get; init; }
+    public DateTimeOffset? WallClockTime { get; init; }
 
     /// <summary>The result of acquiring the session's target locks, or null if they were not requested.</summary>
     public TargetReply? Targets { get; init; }
@@ -69,8 +70,8 @@ internal readonly record struct DecisionContext(SessionId Session, DateTimeOffse
     public ChangeLookup? ChangeLookup { get; init; }
 
     /// <summary>Whether an external policy engine must evaluate commands whose values are resolved during the session.</summary>
-    public bool HasSecondJudge { get; init; }
+    public bool HasExternalPolicy { get; init; }
 
     /// <summary>Whether all servers support releasing target locks while an approval is pending.</summary>
-    public bool MayGiveTargetsBack { get; init; }
+    public bool CanReleaseTargetLocks { get; init; }
 }

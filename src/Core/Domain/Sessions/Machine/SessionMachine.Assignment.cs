@@ -9,36 +9,36 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 internal static partial class SessionMachine
 {
     /// <summary>Queues the session for a worker. A session that is rolling back stays in the rollback state.</summary>
-    private static void Seek(SessionTurn turn, string? detail = null) => turn.Emit(new SessionQueued
+    private static void QueueForWorker(SessionTurn turn, string? detail = null) => turn.EmitEvent(new SessionQueued
     {
         Detail = detail,
         To = turn.Session.State == SessionState.Rollback ? null : SessionState.Queued,
         GiveUpAt = turn.Now + turn.Options.QueueTimeout,
     });
 
-    private static Decision Assign(SessionTurn turn, SessionInput.Offered offer)
+    private static SessionDecision HandleWorkerOffer(SessionTurn turn, SessionInput.WorkerOffered offer)
     {
         var session = turn.Session;
-        if (session.Placement.NextTryAt > turn.Now) return SessionTurn.NoOp("too_early");
+        if (session.Placement.NextTryAt > turn.Now) return SessionTurn.CreateNoOp("too_early");
         var fence = session.Fence + 1;
-        turn.Emit(new SessionAssigned
+        turn.EmitEvent(new SessionAssigned
         {
             To = session.State == SessionState.Queued ? SessionState.AssigningWorker : null,
             WorkerId = offer.Worker,
-            AssignmentId = AssignmentId.For(session.Id, fence),
+            AssignmentId = AssignmentId.ForSession(session.Id, fence),
             Attempt = fence,
             TransportChannel = offer.Transport,
             AckBy = turn.Now + turn.Options.AckTimeout,
             StopsBetweenHosts = offer.StopsBetweenHosts,
         });
-        return turn.Done();
+        return turn.ToAcceptedDecision();
     }
 
-    private static Decision Acked(SessionTurn turn, AssignmentAckFrame ack) => ack.Accepted
-        ? turn.Done()
+    private static SessionDecision HandleAssignmentAck(SessionTurn turn, AssignmentAckFrame ack) => ack.Accepted
+        ? turn.ToAcceptedDecision()
         : FailAssignment(turn, AssignmentFailure.Refused, ack.Reason ?? "the worker declined the assignment", null);
 
-    private static Decision Preflight(SessionTurn turn, PreflightFrame preflight)
+    private static SessionDecision HandlePreflightResult(SessionTurn turn, PreflightFrame preflight)
     {
         if (!preflight.Ok)
         {
@@ -51,46 +51,46 @@ internal static partial class SessionMachine
             );
         }
 
-        turn.WorkerReady();
-        if (turn.Session.State == SessionState.Rollback) RunRollback(turn);
-        else GoOn(turn, dueNow: true);
-        return turn.Done();
+        turn.MarkWorkerReady();
+        if (turn.Session.State == SessionState.Rollback) ResumeRollbackOnWorker(turn);
+        else AdvanceSession(turn, ignoreRetryDelay: true);
+        return turn.ToAcceptedDecision();
     }
 
     /// <summary>Records a failed assignment attempt. The session is queued again after a backoff, or gives up after the last attempt.</summary>
-    private static Decision FailAssignment(SessionTurn turn, AssignmentFailure reason, string detail, PreflightFrame? preflight)
+    private static SessionDecision FailAssignment(SessionTurn turn, AssignmentFailure reason, string detail, PreflightFrame? preflight)
     {
         var session = turn.Session;
         var placement = session.Placement;
-        var used = session.AssignmentRetries + 1;
-        var last = used >= turn.Options.AssignmentAttempts;
+        var attempts = session.AssignmentRetries + 1;
+        var isLastAttempt = attempts >= turn.Options.AssignmentAttempts;
         var rollingBack = session.State == SessionState.Rollback;
-        turn.Emit(
+        turn.EmitEvent(
             new SessionAssignmentFailed
             {
-                To = last || rollingBack ? null : SessionState.Queued,
+                To = isLastAttempt || rollingBack ? null : SessionState.Queued,
                 WorkerId = placement.Worker!.Value,
                 AssignmentId = placement.Assignment!.Value,
                 Attempt = placement.Fence,
                 Reason = reason,
-                RetryCount = used,
+                RetryCount = attempts,
                 Checks = preflight?.Checks,
-                NextTryAt = last ? null : turn.Now + turn.Options.Backoff(used),
-                GiveUpAt = last ? null : turn.Now + turn.Options.QueueTimeout,
+                NextTryAt = isLastAttempt ? null : turn.Now + turn.Options.GetAssignmentBackoff(attempts),
+                GiveUpAt = isLastAttempt ? null : turn.Now + turn.Options.QueueTimeout,
                 Detail = detail,
             }
         );
-        if (last && reason == AssignmentFailure.AssignmentError)
-            GiveUpSearch(turn, SessionReason.PreflightFailed, $"{reason.WireName()}: {detail}");
-        else if (last)
-            GiveUpSearch(turn, SessionReason.FailedAssignment, detail);
-        return turn.Done();
+        if (isLastAttempt && reason == AssignmentFailure.AssignmentError)
+            AbandonWorkerSearch(turn, SessionReason.PreflightFailed, $"{reason.ToWireName()}: {detail}");
+        else if (isLastAttempt)
+            AbandonWorkerSearch(turn, SessionReason.FailedAssignment, detail);
+        return turn.ToAcceptedDecision();
     }
 
     /// <summary>Handles the failure to find a worker. A pending rollback pauses for an operator; any other session fails.</summary>
-    private static void GiveUpSearch(SessionTurn turn, SessionReason reason, string detail)
+    private static void AbandonWorkerSearch(SessionTurn turn, SessionReason reason, string detail)
     {
-        if (turn.Session.State == SessionState.Rollback) AbandonRollback(turn, detail);
-        else turn.Emit(new SessionFailed { To = SessionState.Failed, Reason = reason, Detail = detail });
+        if (turn.Session.State == SessionState.Rollback) PauseRollbackWithoutWorker(turn, detail);
+        else turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = reason, Detail = detail });
     }
 }

@@ -13,13 +13,13 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 /// <param name="Inventory">Supplies the host labels that are not stored with the session.</param>
 /// <param name="BreakGlass">The ticket's active break-glass request, if any.</param>
 internal sealed record ChangeLookup(
-    ChangeAnswer Record, string? RunbookOwner, IReadOnlyDictionary<string, InventoryHost> Inventory, string? BreakGlass);
+    ChangeRecordLookupResult Record, string? RunbookOwner, IReadOnlyDictionary<string, InventoryHost> Inventory, string? BreakGlass);
 
 internal static partial class SessionMachine
 {
     /// <summary>Returns whether the session has a ready worker, is running no command, and has a next step that is due.</summary>
     public static bool IsBetweenCommands(Session session, DateTimeOffset now) =>
-        session is { State: SessionState.Executing, Run: null, Placement.Ready: true } && NextStep(session) is var next
+        session is { State: SessionState.Executing, Run: null, Placement.Ready: true } && GetNextStepNumber(session) is var next
         && next <= session.Steps.Length && !session.Steps[next - 1].AwaitsOpinion && !(session.Steps[next - 1].RetryAt > now);
 
     /// <summary>
@@ -27,13 +27,13 @@ internal static partial class SessionMachine
     /// restart.
     /// </summary>
     public static bool NeedsChangeLookup(Session session, DecisionContext context) =>
-        context.Policy is { ReadsChangeRecords: true } policy && NextStep(session) is var next && next <= session.Steps.Length
-        && !RequirementJudge.OnlyReads(policy, session.Plan, session.Plan.Steps[next - 1])
-        && Redecided.DescribeUnchangedRun(session, policy, context) is { } change
-        && FirstChangeCheck.NeedsRecord(policy, session.Plan, session.Plan.Steps[(next - 1)..], change);
+        context.Policy is { ReadsChangeRecords: true } policy && GetNextStepNumber(session) is var next && next <= session.Steps.Length
+        && !PlanRequirementChecker.IsReadOnlyStep(policy, session.Plan, session.Plan.Steps[next - 1])
+        && PolicyReevaluator.BuildRequestIfUnchanged(session, policy, context) is { } change
+        && FirstChangeValidator.NeedsChangeRecord(policy, session.Plan, session.Plan.Steps[(next - 1)..], change);
 
     /// <summary>Returns true if the change record allows the step. Otherwise the session waits for a lookup or the step is denied.</summary>
-    private static bool CheckChangeRecord(SessionTurn turn, int number)
+    private static bool TryPassChangeRecordCheck(SessionTurn turn, int number)
     {
         var (session, context) = (turn.Session, turn.DecisionContext);
         if (!NeedsChangeLookup(session, context)) return true;
@@ -44,14 +44,14 @@ internal static partial class SessionMachine
         }
 
         var policy = context.Policy!;
-        var change = Redecided.DescribeUnchangedRun(session, policy, context)! with
+        var change = PolicyReevaluator.BuildRequestIfUnchanged(session, policy, context)! with
         {
             Record = lookup.Record,
             RunbookOwner = lookup.RunbookOwner,
             Inventory = lookup.Inventory,
             BreakGlass = lookup.BreakGlass,
         };
-        if (FirstChangeCheck.FindRecordDenial(policy, session.Plan, session.Plan.Steps[(number - 1)..], change) is not { } hit) return true;
+        if (FirstChangeValidator.FindChangeRecordDenial(policy, session.Plan, session.Plan.Steps[(number - 1)..], change) is not { } hit) return true;
         var reason = $"{hit.Reason} Cavra checked this again just before the first step that makes changes. Fix the problem, then start a new run.";
         DenyStep(turn, number, new() { Verdict = Verdict.Deny, Reason = reason, Rules = [hit], Revision = policy.Revision });
         return false;
@@ -62,7 +62,7 @@ internal static partial class SessionMachine
     {
         if (turn.Session.State == SessionState.Executing) return;
         var step = turn.Session.Plan.Steps[number - 1];
-        turn.Emit(new PolicyDecided
+        turn.EmitEvent(new PolicyDecided
         {
             Step = number,
             To = SessionState.Executing,

@@ -11,110 +11,111 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 internal static partial class SessionMachine
 {
     /// <summary>The maximum chunk length, in characters, for output that arrives with the result instead of being streamed.</summary>
-    private const int PieceLength = 32 * 1024;
+    private const int MaxOutputChunkLength = 32 * 1024;
 
-    private static bool Runs(Session session, int step, int attempt, bool isRollback) =>
-        session.Run is { } run && run.Key.Step == step && run.Key.Attempt == attempt && run.Key.IsRollback == isRollback;
+    private static bool IsAttemptRunning(Session session, int step, int attempt, bool isRollback) =>
+        session.Run is { } execution && execution.Key.Step == step && execution.Key.Attempt == attempt && execution.Key.IsRollback == isRollback;
 
-    private static Decision Started(SessionTurn turn)
+    private static SessionDecision HandleStepStarted(SessionTurn turn)
     {
         if (turn.Session.Run!.Started)
-            return SessionTurn.NoOp("duplicate");
-        EnsureStarted(turn);
-        return turn.Done();
+            return SessionTurn.CreateNoOp("duplicate");
+        EnsureStepStarted(turn);
+        return turn.ToAcceptedDecision();
     }
 
     /// <summary>Records the step's start when its first frame arrives. A rollback's start is already recorded.</summary>
-    private static void EnsureStarted(SessionTurn turn)
+    private static void EnsureStepStarted(SessionTurn turn)
     {
-        var run = turn.Session.Run!;
-        if (run.Started || run.Key.IsRollback)
+        var execution = turn.Session.Run!;
+        if (execution.Started || execution.Key.IsRollback)
             return;
-        turn.Emit(new StepStarted { Step = run.Key.Step, Attempt = run.Key.Attempt });
+        turn.EmitEvent(new StepStarted { Step = execution.Key.Step, Attempt = execution.Key.Attempt });
     }
 
-    private static Decision Output(SessionTurn turn, StepOutputFrame frame)
+    private static SessionDecision HandleStepOutput(SessionTurn turn, StepOutputFrame frame)
     {
-        var stored = turn.Session.Run!.LastStreamSeq;
-        if (frame.StreamSeq <= stored)
-            return SessionTurn.NoOp("duplicate", stored);
-        if (frame.StreamSeq != stored + 1)
-            return SessionTurn.Refuse(ApiError.OutOfOrder, $"output chunk {stored + 1} is missing", stored);
+        var lastStoredSeq = turn.Session.Run!.LastStreamSeq;
+        if (frame.StreamSeq <= lastStoredSeq)
+            return SessionTurn.CreateNoOp("duplicate", lastStoredSeq);
+        if (frame.StreamSeq != lastStoredSeq + 1)
+            return SessionTurn.CreateRefusal(ApiError.OutOfOrder, $"output chunk {lastStoredSeq + 1} is missing", lastStoredSeq);
         if (frame.ChunkType is not ("stdout" or "stderr" or "status" or "hosts"))
-            return SessionTurn.Refuse(ApiError.ValidationFailed, "chunk_type must be stdout, stderr, status or hosts", stored);
-        if (StepHostFold.Stranger(turn.Session.Plan.Steps[frame.StepNumber - 1], frame) is { } stranger)
-            return SessionTurn.Refuse(ApiError.ValidationFailed, $"step {frame.StepNumber} does not run on host {stranger}", stored);
-        EnsureStarted(turn);
+            return SessionTurn.CreateRefusal(ApiError.ValidationFailed, "chunk_type must be stdout, stderr, status or hosts", lastStoredSeq);
+        if (StepHostFold.FindUnknownHost(turn.Session.Plan.Steps[frame.StepNumber - 1], frame) is { } unknownHost)
+            return SessionTurn.CreateRefusal(ApiError.ValidationFailed, $"step {frame.StepNumber} does not run on host {unknownHost}", lastStoredSeq);
+        EnsureStepStarted(turn);
         if (frame.ChunkType == "hosts")
-            TellHosts(turn, turn.Session.Run!.Key, frame.StreamSeq, frame.Hosts.IsDefault ? [] : frame.Hosts);
+            EmitHostProgress(turn, turn.Session.Run!.Key, frame.StreamSeq, frame.Hosts.IsDefault ? [] : frame.Hosts);
         else
-            Store(turn, frame.StreamSeq, frame.ChunkType, frame.Data, frame.Host);
-        return turn.Done(frame.StreamSeq);
+            EmitOutputChunk(turn, frame.StreamSeq, frame.ChunkType, frame.Data, frame.Host);
+        return turn.ToAcceptedDecision(frame.StreamSeq);
     }
 
-    private static void TellHosts(SessionTurn turn, RunKey run, long streamSeq, ImmutableArray<HostProgress> hosts) =>
-        turn.Emit(
+    private static void EmitHostProgress(SessionTurn turn, RunKey key, long streamSeq, ImmutableArray<HostProgress> hosts) =>
+        turn.EmitEvent(
             new StepHosts
             {
-                Step = run.Step,
+                Step = key.Step,
                 StreamSeq = streamSeq,
-                Attempt = run.Attempt,
-                IsRollback = run.IsRollback,
-                Hosts = [.. hosts.Select(StepHostFold.AsTold)],
+                Attempt = key.Attempt,
+                IsRollback = key.IsRollback,
+                Hosts = [.. hosts.Select(StepHostFold.NormalizeReportedProgress)],
             }
         );
 
-    private static void Store(SessionTurn turn, long streamSeq, string chunkType, string data, string? host = null)
+    private static void EmitOutputChunk(SessionTurn turn, long streamSeq, string chunkType, string data, string? host = null)
     {
-        var run = turn.Session.Run!;
-        turn.Emit(
+        var execution = turn.Session.Run!;
+        turn.EmitEvent(
             new StepOutput
             {
-                Step = run.Key.Step,
+                Step = execution.Key.Step,
                 StreamSeq = streamSeq,
                 ChunkType = chunkType,
                 Data = data,
-                Attempt = run.Key.Attempt,
-                IsRollback = run.Key.IsRollback,
-                Offset = run.Bytes,
+                Attempt = execution.Key.Attempt,
+                IsRollback = execution.Key.IsRollback,
+                Offset = execution.Bytes,
                 Host = host,
             }
         );
     }
 
-    private static Decision Result(SessionTurn turn, StepResultFrame frame)
+    private static SessionDecision HandleResultFrame(SessionTurn turn, StepResultFrame frame)
     {
-        var run = turn.Session.Run!;
-        if (frame.LastStreamSeq > run.LastStreamSeq)
-            return SessionTurn.Refuse(ApiError.OutOfOrder, $"output chunk {run.LastStreamSeq + 1} is missing", run.LastStreamSeq);
-        if (StepHostFold.Stranger(turn.Session.Plan.Steps[frame.StepNumber - 1], frame.Hosts) is { } stranger)
-            return SessionTurn.Refuse(ApiError.ValidationFailed, $"step {frame.StepNumber} does not run on host {stranger}", run.LastStreamSeq);
-        EnsureStarted(turn);
+        var execution = turn.Session.Run!;
+        if (frame.LastStreamSeq > execution.LastStreamSeq)
+            return SessionTurn.CreateRefusal(ApiError.OutOfOrder, $"output chunk {execution.LastStreamSeq + 1} is missing", execution.LastStreamSeq);
+        if (StepHostFold.FindUnknownHost(turn.Session.Plan.Steps[frame.StepNumber - 1], frame.Hosts) is { } unknownHost)
+            return SessionTurn.CreateRefusal(
+                ApiError.ValidationFailed, $"step {frame.StepNumber} does not run on host {unknownHost}", execution.LastStreamSeq);
+        EnsureStepStarted(turn);
         if (!frame.Hosts.IsDefaultOrEmpty)
-            TellHosts(turn, run.Key, run.LastStreamSeq + 1, frame.Hosts);
-        if (run.LastStreamSeq == 0)
+            EmitHostProgress(turn, execution.Key, execution.LastStreamSeq + 1, frame.Hosts);
+        if (execution.LastStreamSeq == 0)
         {
-            StoreWhole(turn, "stdout", frame.Stdout);
-            StoreWhole(turn, "stderr", frame.Stderr);
+            EmitUnstreamedOutput(turn, "stdout", frame.Stdout);
+            EmitUnstreamedOutput(turn, "stderr", frame.Stderr);
         }
 
         var step = turn.Session.Plan.Steps[frame.StepNumber - 1];
-        var verdict = RunVerdict.Of(frame, step, run.Key.IsRollback, turn.Session.Steps[frame.StepNumber - 1]);
-        var evidence = frame.ProcessesStopped ? LossEvidence.ProcessesStopped : LossEvidence.Gone;
+        var verdict = StepExecutionVerdict.FromResultFrame(frame, step, execution.Key.IsRollback, turn.Session.Steps[frame.StepNumber - 1]);
+        var evidence = frame.ProcessesStopped ? WorkerLossEvidence.ProcessesStopped : WorkerLossEvidence.Gone;
         if (verdict is { Outcome: StepOutcome.Unknown, Reason: StepReason.WorkerLost })
-            LoseRun(turn, "restarted", StepReason.WorkerLost, SessionReason.WorkerLost, evidence);
-        else if (run.Key.IsRollback)
-            RollbackResult(turn, frame, verdict);
+            HandleLostStepExecution(turn, "restarted", StepReason.WorkerLost, SessionReason.WorkerLost, evidence);
+        else if (execution.Key.IsRollback)
+            HandleRollbackResult(turn, frame, verdict);
         else
-            StepResult(turn, frame, verdict, run.Stop);
-        return turn.Done(turn.Session.Run?.LastStreamSeq ?? frame.LastStreamSeq);
+            HandleStepResult(turn, frame, verdict, execution.Stop);
+        return turn.ToAcceptedDecision(turn.Session.Run?.LastStreamSeq ?? frame.LastStreamSeq);
     }
 
-    private static void StepResult(SessionTurn turn, StepResultFrame frame, RunVerdict verdict, StopRequest? stop)
+    private static void HandleStepResult(SessionTurn turn, StepResultFrame frame, StepExecutionVerdict verdict, StopRequest? stop)
     {
         var number = frame.StepNumber;
-        var used = Used(turn.Session, number, frame.CredentialIds);
-        turn.Emit(
+        var credentialIds = GetUsedCredentialIds(turn.Session, number, frame.CredentialIds);
+        turn.EmitEvent(
             verdict.Reason is { } reason
                 ? new StepFailed
                 {
@@ -124,7 +125,7 @@ internal static partial class SessionMachine
                     ExecutionMs = frame.ExecutionMs,
                     Attempt = frame.Attempt,
                     Outcome = verdict.Outcome,
-                    CredentialIds = used,
+                    CredentialIds = credentialIds,
                     Truncated = frame.Truncated,
                     Redactions = frame.Redactions,
                     Detail = frame.Detail,
@@ -139,7 +140,7 @@ internal static partial class SessionMachine
                     ExecutionMs = frame.ExecutionMs,
                     Attempt = frame.Attempt,
                     Outcome = verdict.Outcome,
-                    CredentialIds = used,
+                    CredentialIds = credentialIds,
                     Truncated = frame.Truncated,
                     Redactions = frame.Redactions,
                     Detail = frame.Detail,
@@ -148,41 +149,47 @@ internal static partial class SessionMachine
         // A step interrupted for a pause is not handled as unknown: the operator was told that it will run again, and the pause message
         // says where it may still be running.
         if (verdict.Outcome == StepOutcome.Unknown && !(stop is { Pauses: true } && verdict.Reason == StepReason.Cancelled))
-            AfterUnknown(turn, number);
+            PauseForUnknownOutcome(turn, number);
         else if (stop is { Pauses: false })
-            AfterStop(turn, stop.RollbackStep, lost: false);
+            StartRequestedRollback(turn, stop.RollbackStep, workerLost: false);
         else if (verdict.Reason is null)
-            GoOn(turn);
+            AdvanceSession(turn);
         else if (turn.Session.PauseRequested is not null && verdict.Reason == StepReason.Cancelled)
-            PauseInStep(turn, number);
-        else if (turn.Session.PauseRequested is { } words && WasHeld(turn.Session, number))
-            turn.Emit(new SessionPaused { To = SessionState.Paused, Reason = SessionReason.StepFailed, Detail = $"{words}; step {number} {frame.Detail}" });
+            PauseDuringStep(turn, number);
+        else if (turn.Session.PauseRequested is { } pauseReason && WasRolloutHeldByPause(turn.Session, number))
+            turn.EmitEvent(new SessionPaused
+            {
+                To = SessionState.Paused,
+                Reason = SessionReason.StepFailed,
+                Detail =
+                $"{pauseReason}; step {number} {frame.Detail}"
+            });
         else
-            AfterFailure(turn, number, verdict.Reason == StepReason.PolicyDenied ? SessionReason.PolicyDenied : SessionReason.StepFailed);
+            HandleStepFailure(turn, number, verdict.Reason == StepReason.PolicyDenied ? SessionReason.PolicyDenied : SessionReason.StepFailed);
     }
 
     /// <summary>Returns the credentials recorded as leased, plus those that the worker reports and the plan grants to the step.</summary>
-    private static ImmutableArray<string>? Used(Session session, int step, ImmutableArray<string> named)
+    private static ImmutableArray<string>? GetUsedCredentialIds(Session session, int step, ImmutableArray<string> reportedIds)
     {
         var known = session.Steps[step - 1].CredentialsUsed;
-        if (known.IsEmpty && named.IsDefaultOrEmpty)
+        if (known.IsEmpty && reportedIds.IsDefaultOrEmpty)
             return null;
         var planned = session.Plan.Steps[step - 1].Credentials;
-        return [.. known.Union(named.IsDefault ? [] : named.Where(id => planned.Any(use => use.Id == id)), StringComparer.Ordinal)];
+        return [.. known.Union(reportedIds.IsDefault ? [] : reportedIds.Where(id => planned.Any(use => use.Id == id)), StringComparer.Ordinal)];
     }
 
     /// <summary>
     /// Records a new lease for the running attempt, or a confirmed revocation at any time. The lease ledger has already verified ownership.
     /// </summary>
-    private static Decision NoteLease(SessionTurn turn, WorkerId worker, LeaseFrame frame)
+    private static SessionDecision HandleLeaseFrame(SessionTurn turn, WorkerId worker, LeaseFrame frame)
     {
         var session = turn.Session;
-        var open = session.OpenLeases.Contains(frame.LeaseId);
+        var isOpen = session.OpenLeases.Contains(frame.LeaseId);
         if (frame.Revoked)
         {
-            if (!open)
-                return SessionTurn.NoOp("duplicate");
-            turn.Emit(
+            if (!isOpen)
+                return SessionTurn.CreateNoOp("duplicate");
+            turn.EmitEvent(
                 new CredentialRevoked
                 {
                     Step = frame.StepNumber,
@@ -193,17 +200,17 @@ internal static partial class SessionMachine
                     IsRollback = frame.IsRollback,
                 }
             );
-            return turn.Done();
+            return turn.ToAcceptedDecision();
         }
 
-        if (open)
-            return SessionTurn.NoOp("duplicate");
-        if (!session.IsCurrent(worker, frame.AssignmentId) || !Runs(session, frame.StepNumber, frame.Attempt, frame.IsRollback))
-            return SessionTurn.Refuse(
+        if (isOpen)
+            return SessionTurn.CreateNoOp("duplicate");
+        if (!session.IsCurrentAssignment(worker, frame.AssignmentId) || !IsAttemptRunning(session, frame.StepNumber, frame.Attempt, frame.IsRollback))
+            return SessionTurn.CreateRefusal(
                 ApiError.StaleAssignment,
                 $"step {frame.StepNumber}, attempt {frame.Attempt} of assignment {frame.AssignmentId} is not the attempt in progress"
             );
-        turn.Emit(
+        turn.EmitEvent(
             new CredentialLeased
             {
                 Step = frame.StepNumber,
@@ -215,18 +222,18 @@ internal static partial class SessionMachine
                 IsRollback = frame.IsRollback,
             }
         );
-        return turn.Done();
+        return turn.ToAcceptedDecision();
     }
 
     /// <summary>
     /// Records an issued SSH certificate. The worker receives the certificate only after this event is stored, so every login is recorded.
     /// </summary>
-    private static Decision NoteCertificate(SessionTurn turn, CertificateFrame frame)
+    private static SessionDecision HandleCertificateFrame(SessionTurn turn, CertificateFrame frame)
     {
-        if (!Runs(turn.Session, frame.StepNumber, frame.Attempt, frame.IsRollback) || turn.Session.Run?.Stop is not null)
-            return SessionTurn.Refuse(ApiError.StaleAssignment,
+        if (!IsAttemptRunning(turn.Session, frame.StepNumber, frame.Attempt, frame.IsRollback) || turn.Session.Run?.Stop is not null)
+            return SessionTurn.CreateRefusal(ApiError.StaleAssignment,
                 $"step {frame.StepNumber}, attempt {frame.Attempt} is not in progress or is being stopped");
-        turn.Emit(
+        turn.EmitEvent(
             new CertificateIssued
             {
                 Step = frame.StepNumber,
@@ -242,19 +249,19 @@ internal static partial class SessionMachine
                 VaultRequestId = frame.VaultRequestId,
             }
         );
-        return turn.Done();
+        return turn.ToAcceptedDecision();
     }
 
     /// <summary>Stores output that arrived with the result because the worker did not stream it.</summary>
-    private static void StoreWhole(SessionTurn turn, string chunkType, string? text)
+    private static void EmitUnstreamedOutput(SessionTurn turn, string chunkType, string? text)
     {
-        for (var at = 0; at < text?.Length;)
+        for (var offset = 0; offset < text?.Length;)
         {
-            var length = Math.Min(PieceLength, text.Length - at);
-            if (length < text.Length - at && char.IsHighSurrogate(text[at + length - 1]))
+            var length = Math.Min(MaxOutputChunkLength, text.Length - offset);
+            if (length < text.Length - offset && char.IsHighSurrogate(text[offset + length - 1]))
                 length--;
-            Store(turn, turn.Session.Run!.LastStreamSeq + 1, chunkType, text.Substring(at, length));
-            at += length;
+            EmitOutputChunk(turn, turn.Session.Run!.LastStreamSeq + 1, chunkType, text.Substring(offset, length));
+            offset += length;
         }
     }
 
@@ -263,10 +270,10 @@ internal static partial class SessionMachine
     /// after the session ends. A result for an attempt with an unknown outcome records the outcome and can start a withheld rollback. All
     /// other frames, and that result too, are refused as stale.
     /// </summary>
-    private static Decision Late(SessionTurn turn, SessionInput.Told told)
+    private static SessionDecision HandleStaleFrame(SessionTurn turn, SessionInput.FrameReceived report)
     {
         var session = turn.Session;
-        var key = told.Frame switch
+        var key = report.Frame switch
         {
             StepStartedFrame f => new RunKey(f.AssignmentId, f.StepNumber, f.Attempt, f.IsRollback),
             StepOutputFrame f => new RunKey(f.AssignmentId, f.StepNumber, f.Attempt, f.IsRollback),
@@ -274,23 +281,24 @@ internal static partial class SessionMachine
             _ => default,
         };
         var step = key.Step >= 1 && key.Step <= session.Steps.Length ? session.Steps[key.Step - 1] : null;
-        var mine = session.Former?.Placement.Worker == told.Worker || session.Placement.Worker == told.Worker;
-        if (step is not null && mine && step.Settled.Contains(key))
-            return SessionTurn.NoOp("duplicate", told.Frame is StepOutputFrame output ? output.StreamSeq : 0);
-        if (step is not null && mine && !session.Ended && step.Unsettled == key && told.Frame is StepResultFrame result)
+        var isKnownWorker = session.Former?.Placement.Worker == report.Worker || session.Placement.Worker == report.Worker;
+        if (step is not null && isKnownWorker && step.Settled.Contains(key))
+            return SessionTurn.CreateNoOp("duplicate", report.Frame is StepOutputFrame output ? output.StreamSeq : 0);
+        if (step is not null && isKnownWorker && !session.Ended && step.Unsettled == key && report.Frame is StepResultFrame result)
         {
-            var hasStopped = result is { Status: StepOutcome.Unknown, ProcessesStopped: true } && AwaitsStopConfirmation(session, key);
-            if (hasStopped || result.Status != StepOutcome.Unknown) return SettleLostRun(turn, told.Worker, key, result, hasStopped);
+            var hasStopped = result is { Status: StepOutcome.Unknown, ProcessesStopped: true } && IsAwaitingStopConfirmation(session, key);
+            if (hasStopped || result.Status != StepOutcome.Unknown) return RecordLateResult(turn, report.Worker, key, result, hasStopped);
         }
 
-        return SessionTurn.Refuse(ApiError.StaleAssignment, $"assignment {told.Frame.AssignmentId} is no longer valid");
+        return SessionTurn.CreateRefusal(ApiError.StaleAssignment, $"assignment {report.Frame.AssignmentId} is no longer valid");
     }
 
-    private static Decision.Settled SettleLostRun(SessionTurn turn, WorkerId worker, RunKey key, StepResultFrame result, bool hasStopped)
+    private static SessionDecision.LateResultRecorded RecordLateResult(
+        SessionTurn turn, WorkerId worker, RunKey key, StepResultFrame result, bool hasStopped)
     {
         var session = turn.Session;
-        var verdict = RunVerdict.Of(result, session.Plan.Steps[key.Step - 1], key.IsRollback, session.Steps[key.Step - 1]);
-        turn.Emit(new WorkerRecovered
+        var verdict = StepExecutionVerdict.FromResultFrame(result, session.Plan.Steps[key.Step - 1], key.IsRollback, session.Steps[key.Step - 1]);
+        turn.EmitEvent(new WorkerRecovered
         {
             Step = key.Step,
             WorkerId = worker,
@@ -305,7 +313,7 @@ internal static partial class SessionMachine
             ProcessesStopped = hasStopped,
         });
         if (hasStopped && turn.Now <= session.RollbackIfStoppedBy)
-            StartRollback(turn, Rollbacks.OfFailure(turn.Session, key.Step), AfterRollback.Pause, session.Reason);
+            StartRollback(turn, RollbackStepSelector.SelectStepsAfterFailure(turn.Session, key.Step), AfterRollback.Pause, session.Reason);
         return new(turn.Session, turn.Events);
     }
 }

@@ -6,30 +6,32 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 
 internal static partial class SessionMachine
 {
-    private static Decision LoseWorker(SessionTurn turn, SessionInput.WorkerGone gone)
+    private static SessionDecision HandleWorkerDisconnected(SessionTurn turn, SessionInput.WorkerDisconnected disconnect)
     {
         var session = turn.Session;
         if (session.Placement.Kind == PlacementKind.Offered)
             return FailAssignment(turn, AssignmentFailure.WorkerLost, "the worker was lost before it was ready", null);
         if (session.Run is not null)
         {
-            LoseRun(turn, "lost", StepReason.WorkerLost, SessionReason.WorkerLost, gone.IsSilent ? LossEvidence.Silent : LossEvidence.Gone);
-            return turn.Done();
+            HandleLostStepExecution(turn, "lost", StepReason.WorkerLost, SessionReason.WorkerLost, disconnect.IsSilent
+                ? WorkerLossEvidence.Silent
+                : WorkerLossEvidence.Gone);
+            return turn.ToAcceptedDecision();
         }
 
-        if (session.Placement.Lost) return SessionTurn.NoOp("duplicate");
-        var between = session.State == SessionState.Executing;
-        turn.Emit(
+        if (session.Placement.Lost) return SessionTurn.CreateNoOp("duplicate");
+        var isBetweenSteps = session.State == SessionState.Executing;
+        turn.EmitEvent(
             new WorkerLost
             {
-                WorkerId = gone.Worker,
-                AssignmentId = gone.Assignment,
+                WorkerId = disconnect.Worker,
+                AssignmentId = disconnect.Assignment,
                 Reason = "lost",
-                Fenced = between,
+                Fenced = isBetweenSteps,
             }
         );
-        if (between)
-            turn.Emit(
+        if (isBetweenSteps)
+            turn.EmitEvent(
                 new SessionPaused
                 {
                     To = SessionState.Paused,
@@ -37,107 +39,123 @@ internal static partial class SessionMachine
                     Detail = "the worker was lost between steps",
                 }
             );
-        return turn.Done();
+        return turn.ToAcceptedDecision();
     }
 
-    private static Decision HandleWorkerReconnected(SessionTurn turn, SessionInput.WorkerBack back)
+    private static SessionDecision HandleWorkerReconnected(SessionTurn turn, SessionInput.WorkerReconnected reconnect)
     {
-        if (!turn.Session.Placement.Lost) return turn.Done();
-        turn.Emit(new WorkerRecovered { WorkerId = back.Worker, AssignmentId = back.Assignment });
-        return turn.Done();
+        if (!turn.Session.Placement.Lost) return turn.ToAcceptedDecision();
+        turn.EmitEvent(new WorkerRecovered { WorkerId = reconnect.Worker, AssignmentId = reconnect.Assignment });
+        return turn.ToAcceptedDecision();
     }
 
     /// <summary>
     /// Releases the worker of a session that is waiting for a person. A worker that is shutting down keeps the assignment for when it
     /// returns. A slot that another session needs is released permanently.
     /// </summary>
-    private static Decision LetWorkerGo(SessionTurn turn, SessionInput.WorkerWanted wanted)
+    private static SessionDecision HandleWorkerReleaseRequest(SessionTurn turn, SessionInput.WorkerReleaseRequested request)
     {
-        if (wanted.IsStopping && turn.Session.Placement.Lost) return SessionTurn.NoOp("duplicate");
-        turn.Emit(
+        if (request.IsStopping && turn.Session.Placement.Lost) return SessionTurn.CreateNoOp("duplicate");
+        turn.EmitEvent(
             new WorkerLost
             {
-                WorkerId = wanted.Worker,
-                AssignmentId = wanted.Assignment,
-                Reason = wanted.IsStopping ? WorkerLost.Stopped : WorkerLost.Released,
-                Fenced = !wanted.IsStopping,
+                WorkerId = request.Worker,
+                AssignmentId = request.Assignment,
+                Reason = request.IsStopping ? WorkerLost.StoppedReason : WorkerLost.ReleasedReason,
+                Fenced = !request.IsStopping,
             }
         );
-        return turn.Done();
+        return turn.ToAcceptedDecision();
     }
 
     /// <summary>
     /// Handles a running command whose outcome is unknown. The assignment is fenced, and the step is never retried automatically. If the
     /// interrupted work has stopped, its rollback runs under a new assignment. The session then pauses in every case.
     /// </summary>
-    private static void LoseRun(SessionTurn turn, string how, StepReason stepReason, SessionReason reason, LossEvidence evidence)
+    private static void HandleLostStepExecution(
+        SessionTurn turn, string lossReason, StepReason stepReason, SessionReason reason, WorkerLossEvidence evidence)
     {
         var session = turn.Session;
-        var (run, worker) = (session.Run!, session.Placement.Worker!.Value);
-        var number = run.Key.Step;
-        turn.Emit(new WorkerLost
+        var (execution, worker) = (session.Run!, session.Placement.Worker!.Value);
+        var number = execution.Key.Step;
+        turn.EmitEvent(new WorkerLost
         {
             Step = number,
             WorkerId = worker,
-            AssignmentId = run.Key.Assignment,
-            Reason = how,
+            AssignmentId = execution.Key.Assignment,
+            Reason = lossReason,
             Fenced = true,
-            Silent = evidence == LossEvidence.Silent,
-            ProcessesStopped = evidence == LossEvidence.ProcessesStopped,
+            Silent = evidence == WorkerLossEvidence.Silent,
+            ProcessesStopped = evidence == WorkerLossEvidence.ProcessesStopped,
         });
-        if (run.Key.IsRollback)
+        if (execution.Key.IsRollback)
         {
-            turn.Emit(new RollbackCompleted { Step = number, Attempt = run.Key.Attempt, Outcome = StepOutcome.Unknown, Reason = stepReason });
-            turn.Emit(new SessionPaused { To = SessionState.Paused, Reason = SessionReason.RollbackFailed, Detail = LossWords.OfRollback(number) });
+            turn.EmitEvent(
+                new RollbackCompleted { Step = number, Attempt = execution.Key.Attempt, Outcome = StepOutcome.Unknown, Reason = stepReason });
+            turn.EmitEvent(
+                new SessionPaused
+                {
+                    To = SessionState.Paused,
+                    Reason = SessionReason.RollbackFailed,
+                    Detail =
+                    WorkerLossMessages.FormatUnknownRollbackOutcome(number)
+                });
             return;
         }
 
         var step = session.Plan.Steps[number - 1];
-        var left = StepHostFold.NotBegun(step, StepHostFold.Lost(session.Steps[number - 1].Hosts, step, stepReason)) is { } hosts ? "; " + hosts : "";
-        turn.Emit(new StepFailed
+        var unstartedSuffix = StepHostFold.DescribeUnstartedHosts(
+            step, StepHostFold.MarkHostsUnknown(session.Steps[number - 1].Hosts, step, stepReason)) is { } hosts ? "; " + hosts : "";
+        turn.EmitEvent(new StepFailed
         {
             Step = number,
-            Attempt = run.Key.Attempt,
+            Attempt = execution.Key.Attempt,
             Outcome = StepOutcome.Unknown,
             Reason = stepReason,
-            Detail = LossWords.Step + left,
+            Detail = WorkerLossMessages.StepOutcomeUnknown + unstartedSuffix,
         });
 
-        var pause = new SessionPaused { To = SessionState.Paused, Reason = reason, Detail = LossWords.OfStep(number) + left };
-        var targets = FindRollbackAfterLoss(turn.Session, run);
-        if (!targets.IsEmpty && !InterruptedWork.HasStopped(step, evidence)) WithholdRollback(turn, run, worker, pause);
-        else if (run.Stop is { Pauses: false } stop) AfterStop(turn, stop.RollbackStep, lost: true);
-        else if (!targets.IsEmpty) StartRollback(turn, targets, AfterRollback.Pause, reason);
-        else turn.Emit(pause);
+        var pause = new SessionPaused
+        {
+            To = SessionState.Paused,
+            Reason = reason,
+            Detail = WorkerLossMessages.FormatUnknownStepOutcome(number)
+            + unstartedSuffix
+        };
+        var rollbackSteps = GetRollbackStepsAfterLoss(turn.Session, execution);
+        if (!rollbackSteps.IsEmpty && !InterruptedStepAnalyzer.HasStopped(step, evidence)) WithholdRollback(turn, execution, worker, pause);
+        else if (execution.Stop is { Pauses: false } stop) StartRequestedRollback(turn, stop.RollbackStep, workerLost: true);
+        else if (!rollbackSteps.IsEmpty) StartRollback(turn, rollbackSteps, AfterRollback.Pause, reason);
+        else turn.EmitEvent(pause);
     }
 
     /// <summary>Returns the steps to roll back after a lost execution has stopped. Returns none if an operator had requested a pause.</summary>
-    private static ImmutableArray<int> FindRollbackAfterLoss(Session session, Run run) => run.Stop switch
+    private static ImmutableArray<int> GetRollbackStepsAfterLoss(Session session, Run execution) => execution.Stop switch
     {
         { Pauses: true } => [],
-        { RollbackStep: { } only } => Rollbacks.Can(session, only) ? [only] : [],
-        not null => Rollbacks.OfAll(session),
-        null => session.Plan.Steps[run.Key.Step - 1] is { Rollback: not null } or { OnFailure: OnFailure.Rollback }
-            ? Rollbacks.OfFailure(session, run.Key.Step)
+        { RollbackStep: { } stepNumber } => RollbackStepSelector.CanRollBack(session, stepNumber) ? [stepNumber] : [],
+        not null => RollbackStepSelector.SelectAllSteps(session),
+        null => session.Plan.Steps[execution.Key.Step - 1] is { Rollback: not null } or { OnFailure: OnFailure.Rollback }
+            ? RollbackStepSelector.SelectStepsAfterFailure(session, execution.Key.Step)
             : [],
     };
 
     /// <summary>Pauses instead of rolling back, with a message that tells the operator what to check and how to continue.</summary>
-    private static void WithholdRollback(SessionTurn turn, Run run, WorkerId worker, SessionPaused pause)
+    private static void WithholdRollback(SessionTurn turn, Run execution, WorkerId worker, SessionPaused pause)
     {
         var session = turn.Session;
-        var step = session.Plan.Steps[run.Key.Step - 1];
+        var step = session.Plan.Steps[execution.Key.Step - 1];
         var window = turn.Options.CrashConfirmationWindow;
-        var canBeConfirmed = run.Stop is null && InterruptedWork.IsLocal(step);
-        var check = InterruptedWork.DescribeCheck(step, session.Steps[step.Number - 1], worker.Value);
-        var only = run.Stop?.RollbackStep is { } number ? $" --step {number}" : "";
+        var canBeConfirmed = execution.Stop is null && InterruptedStepAnalyzer.RunsOnlyOnWorker(step);
+        var check = InterruptedStepAnalyzer.DescribeRollbackPrecheck(step, session.Steps[step.Number - 1], worker.Value);
+        var stepOption = execution.Stop?.RollbackStep is { } number ? $" --step {number}" : "";
         var automatic = canBeConfirmed
             ? $". If the worker restarts within {window.TotalMinutes:0} minutes and confirms that the step has stopped, the rollback starts automatically"
             : "";
-        turn.Emit(pause with
+        turn.EmitEvent(pause with
         {
             Detail = $"{pause.Detail}; it may still take effect, so the rollback has not started. Check that {check}, "
-                + $"then run 'cavra run rollback {session.Id}{only} --reason TEXT'{automatic}",
+                + $"then run 'cavra run rollback {session.Id}{stepOption} --reason TEXT'{automatic}",
             RollbackIfStoppedBy = canBeConfirmed ? turn.Now + window : null,
         });
     }
@@ -145,26 +163,28 @@ internal static partial class SessionMachine
     /// <summary>
     /// Returns whether the session is still in the pause that withheld this execution's rollback. Returns false once an operator has acted.
     /// </summary>
-    private static bool AwaitsStopConfirmation(Session session, RunKey lost) =>
+    private static bool IsAwaitingStopConfirmation(Session session, RunKey lost) =>
         session is { State: SessionState.Paused, RollbackIfStoppedBy: not null } && session.Cursor == lost.Step && !lost.IsRollback;
 
     /// <summary>Describes what would happen if the worker of the running command were declared lost. Nothing is stored.</summary>
-    public static string AfterLoss(Session session, DecisionContext context, LossEvidence evidence)
+    public static string DescribeWorkerLossEffect(Session session, DecisionContext context, WorkerLossEvidence evidence)
     {
         var turn = new SessionTurn(session, context);
-        LoseRun(turn, "lost", StepReason.WorkerLost, SessionReason.WorkerLost, evidence);
-        return turn.Session.Rollback is { Remaining: { IsEmpty: false } steps } ? $"{StepWords.Of(steps)} will be rolled back" : "the run will pause";
+        HandleLostStepExecution(turn, "lost", StepReason.WorkerLost, SessionReason.WorkerLost, evidence);
+        return turn.Session.Rollback is { Remaining: { IsEmpty: false } steps }
+            ? $"{StepNumberFormatter.FormatStepNumbers(steps)} will be rolled back"
+            : "the run will pause";
     }
 
     /// <summary>
     /// Pauses for an operator when the worker's processes exited but the outcome of their remote work is unknown. That work may still be
     /// running, so a rollback or retry could race with it.
     /// </summary>
-    private static void AfterUnknown(SessionTurn turn, int number) => turn.Emit(new SessionPaused
+    private static void PauseForUnknownOutcome(SessionTurn turn, int number) => turn.EmitEvent(new SessionPaused
     {
         To = SessionState.Paused,
         Reason = SessionReason.StepFailed,
-        Detail = LossWords.OfStep(number) + "; check its effects before you retry it"
-            + (Rollbacks.Can(turn.Session, number) ? ", roll it back or resume the run" : " or resume the run"),
+        Detail = WorkerLossMessages.FormatUnknownStepOutcome(number) + "; check its effects before you retry it"
+            + (RollbackStepSelector.CanRollBack(turn.Session, number) ? ", roll it back or resume the run" : " or resume the run"),
     });
 }

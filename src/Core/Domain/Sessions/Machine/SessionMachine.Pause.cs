@@ -9,19 +9,19 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 /// </summary>
 internal static partial class SessionMachine
 {
-    private static Decision Pause(SessionTurn turn, PauseSession pause)
+    private static SessionDecision HandlePause(SessionTurn turn, PauseSession pause)
     {
         var session = turn.Session;
-        if (session.Run is null && !(pause.When == PauseAt.Host && Waves.IsAmidHosts(session, NextStep(session))))
+        if (session.Run is null && !(pause.When == PauseAt.Host && WaveRules.IsInMiddleOfRound(session, GetNextStepNumber(session))))
         {
-            VoidGate(turn);
-            turn.Emit(new SessionPaused { To = SessionState.Paused, Detail = pause.Reason });
-            return turn.Done();
+            VoidOpenApproval(turn);
+            turn.EmitEvent(new SessionPaused { To = SessionState.Paused, Detail = pause.Reason });
+            return turn.ToAcceptedDecision();
         }
 
-        if (session.Run is { Stop: not null }) return SessionTurn.NoOp("already_stopping");
-        if (session.PauseRequested is not null && pause.When != PauseAt.Now) return SessionTurn.NoOp("already_pausing");
-        turn.Emit(new SessionDirective
+        if (session.Run is { Stop: not null }) return SessionTurn.CreateNoOp("already_stopping");
+        if (session.PauseRequested is not null && pause.When != PauseAt.Now) return SessionTurn.CreateNoOp("already_pausing");
+        turn.EmitEvent(new SessionDirective
         {
             Directive = "pause",
             Reason = pause.Reason,
@@ -29,17 +29,17 @@ internal static partial class SessionMachine
             AfterHost = pause.When == PauseAt.Host,
             StopBy = pause.When == PauseAt.Now ? turn.Now + turn.Options.StopTimeout : null,
         });
-        return turn.Done();
+        return turn.ToAcceptedDecision();
     }
 
     /// <summary>
     /// Returns whether the step's failures are within its rollout's tolerance and the pause kept other hosts from starting. An operator
     /// then decides how to continue.
     /// </summary>
-    private static bool WasHeld(Session session, int number)
+    private static bool WasRolloutHeldByPause(Session session, int number)
     {
         var step = session.Plan.Steps[number - 1];
-        if (step is not { Rollout: { } rollout, Wave: null } || session.Plan.RoundOf(number) is not null) return false;
+        if (step is not { Rollout: { } rollout, Wave: null } || session.Plan.FindRoundForStep(number) is not null) return false;
         if (!session.Placement.StopsBetweenHosts) return false;
         var hosts = session.Steps[number - 1].Hosts;
         var failed = step.Hosts.Where(h => hosts.GetValueOrDefault(h.Name) is { State: StepState.Failed }).ToList();
@@ -52,22 +52,23 @@ internal static partial class SessionMachine
     /// Pauses in the middle of a step. The remaining work becomes a new attempt that starts on resume and skips the hosts that succeeded.
     /// New approval is required only if the command would run a second time somewhere.
     /// </summary>
-    private static void PauseInStep(SessionTurn turn, int number)
+    private static void PauseDuringStep(SessionTurn turn, int number)
     {
         var step = turn.Session.Plan.Steps[number - 1];
         var progress = turn.Session.Steps[number - 1];
-        var repeats = step.Hosts.IsDefaultOrEmpty
+        var wouldRepeat = step.Hosts.IsDefaultOrEmpty
             ? progress.Outcome != StepOutcome.NotRun
             : progress.Hosts.Values.Any(h => h.State == StepState.Failed);
-        turn.Emit(new StepRetrying
+        turn.EmitEvent(new StepRetrying
         {
             Step = number,
             Attempt = progress.Attempt + 1,
             Reason = StepReason.Cancelled,
-            Approval = repeats ? ApprovalOfRetry(step, progress) : RetryGate.None,
+            Approval = wouldRepeat ? GetRetryGate(step, progress) : RetryGate.None,
             Automatic = false,
         });
-        var words = turn.Session.PauseRequested + PauseWords.Left(turn.Session, number) + PauseWords.Cut(step, progress);
-        turn.Emit(new SessionPaused { To = SessionState.Paused, Detail = words }, turn.Session.PauseRequestedBy);
+        var detail = turn.Session.PauseRequested + PauseMessages.DescribeRemainingHosts(turn.Session, number)
+            + PauseMessages.DescribeInterruption(step, progress);
+        turn.EmitEvent(new SessionPaused { To = SessionState.Paused, Detail = detail }, turn.Session.PauseRequestedBy);
     }
 }

@@ -10,22 +10,29 @@ internal static partial class SessionMachine
     /// <summary>Starts a rollback. If a worker is ready, the first rollback command is dispatched in the same turn.</summary>
     private static void StartRollback(SessionTurn turn, ImmutableArray<int> steps, AfterRollback then, SessionReason? cause)
     {
-        VoidGate(turn);
-        NextRollback(turn, new(steps, then, cause));
+        VoidOpenApproval(turn);
+        AdvanceRollback(turn, new(steps, then, cause));
     }
 
-    private static void NextRollback(SessionTurn turn, RollbackProgress progress)
+    private static void AdvanceRollback(SessionTurn turn, RollbackProgress progress)
     {
         if (progress.Remaining.IsEmpty)
         {
             if (progress.Then == AfterRollback.Fail)
-                turn.Emit(new SessionFailed { To = SessionState.Failed, Reason = SessionReason.RolledBack, Detail = RollbackWords.Of(turn.Session) });
+                turn.EmitEvent(
+                    new SessionFailed
+                    {
+                        To = SessionState.Failed,
+                        Reason = SessionReason.RolledBack,
+                        Detail = RollbackSummaryFormatter.FormatSummary(
+                        turn.Session)
+                    });
             else
-                turn.Emit(new SessionPaused
+                turn.EmitEvent(new SessionPaused
                 {
                     To = SessionState.Paused,
                     Reason = progress.Cause,
-                    Detail = RollbackWords.Of(turn.Session) + "; waiting for an operator",
+                    Detail = RollbackSummaryFormatter.FormatSummary(turn.Session) + "; waiting for an operator",
                 });
             return;
         }
@@ -33,8 +40,8 @@ internal static partial class SessionMachine
         var number = progress.Remaining[0];
         var question = turn.Session.Plan.Steps[number - 1].Rollback!.Ask;
         var ready = question is null && turn.Session.Placement.Ready;
-        var allowed = ready && DecideRollback(turn, number);
-        turn.Emit(new RollbackStarted
+        var allowed = ready && TryDispatchRollback(turn, number);
+        turn.EmitEvent(new RollbackStarted
         {
             Step = number,
             To = SessionState.Rollback,
@@ -44,63 +51,63 @@ internal static partial class SessionMachine
             Then = progress.Then,
             Cause = progress.Cause,
         });
-        if (question is not null) AskForRollback(turn, number, question);
-        else if (!ready) Seek(turn);
+        if (question is not null) PauseForManualRollback(turn, number, question);
+        else if (!ready) QueueForWorker(turn);
         else if (!allowed) DenyRollback(turn, number);
     }
 
     /// <summary>
     /// Pauses until a person rolls back a manual step. The pause has a reason, which distinguishes it from a question of the next step.
     /// </summary>
-    private static void AskForRollback(SessionTurn turn, int number, StepQuestion question) => turn.Emit(new SessionPaused
+    private static void PauseForManualRollback(SessionTurn turn, int number, StepQuestion question) => turn.EmitEvent(new SessionPaused
     {
         Step = number,
         To = SessionState.Paused,
         Reason = turn.Session.Rollback!.Cause ?? SessionReason.RolledBack,
         IsRollback = true,
-        Detail = $"the rollback of step {number} ({turn.Session.Plan.Steps[number - 1].Name}) needs an answer{Of(question)}",
+        Detail = $"the rollback of step {number} ({turn.Session.Plan.Steps[number - 1].Name}) needs an answer{FormatRespondent(question)}",
     });
 
     /// <summary>Completes a manual rollback. A non-null <paramref name="reason"/> means that the step was not rolled back.</summary>
-    private static void RollbackAnswered(SessionTurn turn, int number, StepReason? reason, string words)
+    private static void CompleteManualRollback(SessionTurn turn, int number, StepReason? reason, string detail)
     {
         var progress = turn.Session.Rollback!;
-        turn.Emit(new RollbackCompleted
+        turn.EmitEvent(new RollbackCompleted
         {
             Step = number,
             Attempt = turn.Session.Steps[number - 1].RollbackAttempt + 1,
             Outcome = reason is null ? StepOutcome.Succeeded : StepOutcome.NotRun,
             Reason = reason,
-            Detail = words,
+            Detail = detail,
         });
         if (reason is null)
-            NextRollback(turn, progress with { Remaining = turn.Session.Rollback!.Remaining });
+            AdvanceRollback(turn, progress with { Remaining = turn.Session.Rollback!.Remaining });
         else
-            turn.Emit(new SessionPaused
+            turn.EmitEvent(new SessionPaused
             {
                 To = SessionState.Paused,
                 Reason = SessionReason.RollbackFailed,
-                Detail = $"step {number} was not rolled back: {words}",
+                Detail = $"step {number} was not rolled back: {detail}",
             });
     }
 
     /// <summary>Dispatches the pending rollback command after a worker becomes ready.</summary>
-    private static void RunRollback(SessionTurn turn)
+    private static void ResumeRollbackOnWorker(SessionTurn turn)
     {
         var number = turn.Session.Rollback!.Remaining[0];
-        if (!DecideRollback(turn, number)) DenyRollback(turn, number);
+        if (!TryDispatchRollback(turn, number)) DenyRollback(turn, number);
     }
 
     /// <summary>
     /// Records the policy decision for a rollback command and dispatches it if allowed. A rollback without a decision is denied.
     /// </summary>
-    private static bool DecideRollback(SessionTurn turn, int number)
+    private static bool TryDispatchRollback(SessionTurn turn, int number)
     {
         var session = turn.Session;
         var step = session.Plan.Steps[number - 1];
-        var decision = DeniedRollback(turn, number) ?? step.RollbackDecision;
+        var decision = FindLateRollbackDenial(turn, number) ?? step.RollbackDecision;
         var allowed = decision is { Verdict: not Verdict.Deny } && step.RollbackDigest is not null;
-        turn.Emit(new PolicyDecided
+        turn.EmitEvent(new PolicyDecided
         {
             Step = number,
             Verdict = allowed ? decision!.Verdict : Verdict.Deny,
@@ -110,34 +117,36 @@ internal static partial class SessionMachine
             Attempt = session.Steps[number - 1].RollbackAttempt + 1,
             IsRollback = true,
             AssignmentId = allowed ? session.Placement.Assignment : null,
-            ResultBy = allowed ? turn.Now + RunTimes.Longest(step, step.Rollback!.TimeoutSeconds) + turn.Options.ResultSlack : null,
+            ResultBy = allowed
+                ? turn.Now + StepTimeoutCalculator.GetMaxDuration(step, step.Rollback!.TimeoutSeconds) + turn.Options.ResultGracePeriod
+                : null,
         });
         return allowed;
     }
 
     /// <summary>Returns a denial for a rollback that the plan allows, if the policy has changed or a required step output is missing.</summary>
-    private static PolicyDecision? DeniedRollback(SessionTurn turn, int number)
+    private static PolicyDecision? FindLateRollbackDenial(SessionTurn turn, int number)
     {
         var step = turn.Session.Plan.Steps[number - 1];
-        return StepDataFold.Unfound(turn.Session, step) is { } missing && step.RollbackDecision is { } planned
+        return StepDataFold.FindMissingRollbackOutput(turn.Session, step) is { } missing && step.RollbackDecision is { } planned
             ? planned with { Verdict = Verdict.Deny, Reason = $"the rollback requires {missing}, which the step did not produce" }
-            : Redecided.DeniesRollback(turn.Session, number, turn.DecisionContext.Policy);
+            : PolicyReevaluator.FindRollbackDenial(turn.Session, number, turn.DecisionContext.Policy);
     }
 
     private static void DenyRollback(SessionTurn turn, int number)
     {
-        turn.Emit(
+        turn.EmitEvent(
             new RollbackCompleted
             {
                 Step = number,
                 Attempt = turn.Session.Steps[number - 1].RollbackAttempt + 1,
                 Outcome = StepOutcome.NotRun,
                 Reason = StepReason.PolicyDenied,
-                Detail = (DeniedRollback(turn, number) ?? turn.Session.Plan.Steps[number - 1].RollbackDecision)?.Reason
+                Detail = (FindLateRollbackDenial(turn, number) ?? turn.Session.Plan.Steps[number - 1].RollbackDecision)?.Reason
                     ?? "this rollback has not been evaluated against the policy",
             }
         );
-        turn.Emit(
+        turn.EmitEvent(
             new SessionPaused
             {
                 To = SessionState.Paused,
@@ -147,11 +156,11 @@ internal static partial class SessionMachine
         );
     }
 
-    private static void RollbackResult(SessionTurn turn, StepResultFrame frame, RunVerdict verdict)
+    private static void HandleRollbackResult(SessionTurn turn, StepResultFrame frame, StepExecutionVerdict verdict)
     {
         var number = frame.StepNumber;
         var progress = turn.Session.Rollback!;
-        turn.Emit(
+        turn.EmitEvent(
             new RollbackCompleted
             {
                 Step = number,
@@ -167,21 +176,23 @@ internal static partial class SessionMachine
             }
         );
         if (verdict.Outcome == StepOutcome.Succeeded)
-            NextRollback(turn, progress with { Remaining = turn.Session.Rollback!.Remaining });
+            AdvanceRollback(turn, progress with { Remaining = turn.Session.Rollback!.Remaining });
         else
-            turn.Emit(
+            turn.EmitEvent(
                 new SessionPaused
                 {
                     To = SessionState.Paused,
                     Reason = SessionReason.RollbackFailed,
-                    Detail = verdict.Outcome == StepOutcome.Unknown ? LossWords.OfRollback(number) : $"the rollback of step {number} failed",
+                    Detail = verdict.Outcome == StepOutcome.Unknown
+                        ? WorkerLossMessages.FormatUnknownRollbackOutcome(number)
+                        : $"the rollback of step {number} failed",
                 }
             );
     }
 
     /// <summary>Pauses for an operator when no worker is available for the rollback.</summary>
-    private static void AbandonRollback(SessionTurn turn, string detail) =>
-        turn.Emit(
+    private static void PauseRollbackWithoutWorker(SessionTurn turn, string detail) =>
+        turn.EmitEvent(
             new SessionPaused
             {
                 To = SessionState.Paused,

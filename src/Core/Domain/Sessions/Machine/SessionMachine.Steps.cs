@@ -10,97 +10,107 @@ internal static partial class SessionMachine
     /// Advances the session. This is the only place that chooses the next action: pause, open a gate, complete, queue for a worker or
     /// dispatch a command.
     /// </summary>
-    private static void GoOn(SessionTurn turn, bool dueNow = false)
+    private static void AdvanceSession(SessionTurn turn, bool ignoreRetryDelay = false)
     {
         while (true)
         {
             var session = turn.Session;
-            var next = NextStep(session);
-            if (Waves.FailedBefore(session, next) is { } left)
+            var next = GetNextStepNumber(session);
+            if (WaveRules.FindFailureInFinishedGroup(session, next) is { } failedStep)
             {
-                Fail(turn, left, SessionReason.StepFailed);
+                ApplyFailurePolicy(turn, failedStep, SessionReason.StepFailed);
                 return;
             }
 
-            if (session.PauseRequested is { } words && !(session.PausesAfterHost && Waves.IsAmidHosts(session, next)))
+            if (session.PauseRequested is { } pauseReason && !(session.PausesAfterHost && WaveRules.IsInMiddleOfRound(session, next)))
             {
-                turn.Emit(new SessionPaused { To = SessionState.Paused, Detail = words + PauseWords.Left(session, next) }, session.PauseRequestedBy);
+                turn.EmitEvent(new SessionPaused
+                {
+                    To = SessionState.Paused,
+                    Detail = pauseReason
+                    + PauseMessages.DescribeRemainingHosts(session, next)
+                }, session.PauseRequestedBy);
                 return;
             }
 
-            if (next <= session.Steps.Length && Prepare(turn, next) is not Readiness.Ready and var readiness)
+            if (next <= session.Steps.Length && PrepareStep(turn, next) is not StepReadiness.Ready and var readiness)
             {
-                if (readiness == Readiness.Failed) return;
+                if (readiness == StepReadiness.Failed) return;
                 continue;
             }
 
             if (next <= session.Steps.Length && session.Plan.Steps[next - 1] is { Ask: not null } manual)
             {
-                Ask(turn, manual);
+                PauseForAnswer(turn, manual);
                 return;
             }
 
             if (next <= session.Steps.Length && session.Steps[next - 1].AwaitsOpinion) return;
-            if (next <= session.Steps.Length && Redecided.Denies(session, next, turn.DecisionContext.Policy) is { } denied)
+            if (next <= session.Steps.Length && PolicyReevaluator.FindStepDenial(session, next, turn.DecisionContext.Policy) is { } denied)
             {
                 DenyStep(turn, next, denied);
                 return;
             }
 
-            if (Gates.Next(session, next) is { } gate)
+            if (ApprovalGateEvaluator.FindPendingGate(session, next) is { } gate)
             {
                 // The worker was released while approval was pending. Acquire another one before opening the next gate.
                 if (session.Placement.Kind == PlacementKind.None && next <= session.Steps.Length)
                 {
-                    Seek(turn);
+                    QueueForWorker(turn);
                     return;
                 }
 
-                if (FillAhead(turn, gate.Gate)) continue;
-                if (!OpenGate(turn, gate)) return;
+                if (FillPreviewValues(turn, gate.Gate)) continue;
+                if (!TryPassGate(turn, gate)) return;
                 continue;
             }
 
             if (next > session.Steps.Length)
             {
-                turn.Emit(new SessionCompleted { To = SessionState.Completed, Detail = PassedOver(session) });
+                turn.EmitEvent(new SessionCompleted { To = SessionState.Completed, Detail = DescribeBypassedSteps(session) });
                 return;
             }
 
             var planned = session.Plan.Steps[next - 1].Decision;
-            if ((planned.Verdict == Verdict.Deny ? planned : Redecided.Closed(session, next, turn.DecisionContext)) is { } refused)
+            if ((planned.Verdict == Verdict.Deny
+                ? planned
+                : PolicyReevaluator.FindClosedWindowDenial(session, next, turn.DecisionContext)) is { } denial)
             {
-                DenyStep(turn, next, refused);
+                DenyStep(turn, next, denial);
                 return;
             }
 
             if (!session.Placement.Ready)
             {
-                if (session.Placement.Kind is PlacementKind.None or PlacementKind.Held) Seek(turn);
+                if (session.Placement.Kind is PlacementKind.None or PlacementKind.Held) QueueForWorker(turn);
                 return;
             }
 
-            if (!dueNow && session.Steps[next - 1].RetryAt > turn.Now) return;
-            if (!CheckChangeRecord(turn, next) || !TargetsReady(turn, next)) return;
-            Dispatch(turn, next);
+            if (!ignoreRetryDelay && session.Steps[next - 1].RetryAt > turn.Now) return;
+            if (!TryPassChangeRecordCheck(turn, next) || !TryPassTargetChecks(turn, next)) return;
+            DispatchStep(turn, next);
             return;
         }
     }
 
     /// <summary>Describes the failed or rolled-back steps that the session continued without, or returns null if there are none.</summary>
-    private static string? PassedOver(Session session)
+    private static string? DescribeBypassedSteps(Session session)
     {
         var failed = session.Steps.Where(s => s.State == StepState.Failed).ToArray();
-        var undone = session.Steps.Where(s => s.State == StepState.RolledBack).Select(s => s.Number).ToArray();
-        var words = failed.Select(s => $"step {s.Number} {(s.Reason == StepReason.Rejected ? "was rejected" : "failed")}"
-            + (s.Dispatched && StepHostFold.NotBegun(session.Plan.Steps[s.Number - 1], s.Hosts) is { } hosts ? $" and was {hosts}" : "")).ToList();
-        if (undone.Length > 0) words.Add($"{StepWords.Of(undone)} {(undone.Length == 1 ? "was" : "were")} rolled back and not rerun");
-        if (words.Count == 0) return null;
-        return $"{string.Join(", ", words)}; the run continued without {(failed.Length + undone.Length == 1 ? "it" : "them")}";
+        var rolledBack = session.Steps.Where(s => s.State == StepState.RolledBack).Select(s => s.Number).ToArray();
+        var parts = failed.Select(s => $"step {s.Number} {(s.Reason == StepReason.Rejected ? "was rejected" : "failed")}"
+            + (s.Dispatched && StepHostFold.DescribeUnstartedHosts(session.Plan.Steps[s.Number - 1], s.Hosts) is { } hosts
+                ? $" and was {hosts}"
+                : "")).ToList();
+        if (rolledBack.Length > 0)
+            parts.Add($"{StepNumberFormatter.FormatStepNumbers(rolledBack)} {(rolledBack.Length == 1 ? "was" : "were")} rolled back and not rerun");
+        if (parts.Count == 0) return null;
+        return $"{string.Join(", ", parts)}; the run continued without {(failed.Length + rolledBack.Length == 1 ? "it" : "them")}";
     }
 
     /// <summary>Returns the first pending step at or after the cursor, or the last step number plus one if none remains.</summary>
-    private static int NextStep(Session session)
+    private static int GetNextStepNumber(Session session)
     {
         for (var number = session.Cursor; number <= session.Steps.Length; number++)
             if (session.Steps[number - 1].IsAhead) return number;
@@ -108,13 +118,13 @@ internal static partial class SessionMachine
     }
 
     /// <summary>Emits the event that records the step's command. The grain sends the command after the event is committed.</summary>
-    private static void Dispatch(SessionTurn turn, int number)
+    private static void DispatchStep(SessionTurn turn, int number)
     {
         var session = turn.Session;
         var step = session.Plan.Steps[number - 1];
         var attempt = session.Steps[number - 1].Attempt;
-        var approvals = Gates.Behind(session, number, attempt);
-        turn.Emit(new PolicyDecided
+        var approvals = ApprovalGateEvaluator.GetCoveringApprovals(session, number, attempt);
+        turn.EmitEvent(new PolicyDecided
         {
             Step = number,
             To = SessionState.Executing,
@@ -125,7 +135,7 @@ internal static partial class SessionMachine
             Attempt = attempt,
             Approvals = approvals.IsEmpty ? null : approvals,
             AssignmentId = session.Placement.Assignment,
-            ResultBy = turn.Now + RunTimes.Longest(step, step.TimeoutSeconds) + turn.Options.ResultSlack,
+            ResultBy = turn.Now + StepTimeoutCalculator.GetMaxDuration(step, step.TimeoutSeconds) + turn.Options.ResultGracePeriod,
             Targets = step.Targets.IsDefaultOrEmpty ? null : step.Targets,
         });
     }
@@ -134,7 +144,7 @@ internal static partial class SessionMachine
     {
         var step = turn.Session.Plan.Steps[number - 1];
         var attempt = turn.Session.Steps[number - 1].Attempt;
-        turn.Emit(
+        turn.EmitEvent(
             new PolicyDecided
             {
                 Step = number,
@@ -146,7 +156,7 @@ internal static partial class SessionMachine
                 Attempt = attempt,
             }
         );
-        turn.Emit(
+        turn.EmitEvent(
             new StepFailed
             {
                 Step = number,
@@ -156,45 +166,46 @@ internal static partial class SessionMachine
                 Detail = decision.Reason,
             }
         );
-        AfterFailure(turn, number, SessionReason.PolicyDenied);
+        HandleStepFailure(turn, number, SessionReason.PolicyDenied);
     }
 
     /// <summary>Retries the step if the runbook allows it; otherwise applies the step's <c>on_failure</c> setting.</summary>
-    private static void AfterFailure(SessionTurn turn, int number, SessionReason reason)
+    private static void HandleStepFailure(SessionTurn turn, int number, SessionReason reason)
     {
         var session = turn.Session;
         var step = session.Plan.Steps[number - 1];
         var progress = session.Steps[number - 1];
-        if (progress.AutomaticRetries < step.MaxRetries && MayRetry(progress.Reason))
+        if (progress.AutomaticRetries < step.MaxRetries && IsRetryable(progress.Reason))
         {
-            turn.Emit(new StepRetrying
+            turn.EmitEvent(new StepRetrying
             {
                 Step = number,
                 Attempt = progress.Attempt + 1,
                 Reason = progress.Reason,
-                Approval = Gates.NeedsHuman(step) ? RetryGate.Human : RetryGate.None,
+                Approval = ApprovalGateEvaluator.RequiresApprovalOnRetry(step) ? RetryGate.Human : RetryGate.None,
                 Automatic = true,
                 NextTryAt = turn.Now + TimeSpan.FromSeconds(step.RetryBackoffSeconds),
             });
-            GoOn(turn);
+            AdvanceSession(turn);
             return;
         }
 
-        if (step.OnFailure == OnFailure.Continue || (reason == SessionReason.StepFailed && Waves.GoOn(session, step))) GoOn(turn);
-        else Fail(turn, step, reason);
+        if (step.OnFailure == OnFailure.Continue || (reason == SessionReason.StepFailed && WaveRules.CanContinueAfterFailure(session, step)))
+            AdvanceSession(turn);
+        else ApplyFailurePolicy(turn, step, reason);
     }
 
     /// <summary>Rolls back, fails or pauses the session according to the step's <c>on_failure</c> setting.</summary>
-    private static void Fail(SessionTurn turn, PlannedStep step, SessionReason reason)
+    private static void ApplyFailurePolicy(SessionTurn turn, PlannedStep step, SessionReason reason)
     {
         var (session, number) = (turn.Session, step.Number);
-        var targets = step.OnFailure == OnFailure.Rollback ? Rollbacks.OfFailure(session, number) : [];
-        if (!targets.IsEmpty) StartRollback(turn, targets, AfterRollback.Fail, reason);
+        var rollbackSteps = step.OnFailure == OnFailure.Rollback ? RollbackStepSelector.SelectStepsAfterFailure(session, number) : [];
+        if (!rollbackSteps.IsEmpty) StartRollback(turn, rollbackSteps, AfterRollback.Fail, reason);
         else if (step.OnFailure == OnFailure.Fail || (step.OnFailure == OnFailure.Rollback && session.Plan.Environment == TargetEnvironment.Dev))
-            turn.Emit(new SessionFailed { To = SessionState.Failed, Reason = reason, Detail = $"step {number} ({step.Name}) failed" });
-        else turn.Emit(new SessionPaused { To = SessionState.Paused, Reason = reason, Detail = $"step {number} ({step.Name}) failed" });
+            turn.EmitEvent(new SessionFailed { To = SessionState.Failed, Reason = reason, Detail = $"step {number} ({step.Name}) failed" });
+        else turn.EmitEvent(new SessionPaused { To = SessionState.Paused, Reason = reason, Detail = $"step {number} ({step.Name}) failed" });
     }
 
-    private static bool MayRetry(StepReason? reason) => reason is StepReason.ExitCode or StepReason.Timeout or StepReason.ExpectationFailed
+    private static bool IsRetryable(StepReason? reason) => reason is StepReason.ExitCode or StepReason.Timeout or StepReason.ExpectationFailed
         or StepReason.CredentialError or StepReason.SandboxError or StepReason.Unreachable;
 }

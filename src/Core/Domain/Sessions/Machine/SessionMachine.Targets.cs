@@ -10,7 +10,7 @@ internal static partial class SessionMachine
     /// Returns true if the session holds all target locks of its plan and the step is within its action budget or approved to exceed it.
     /// Otherwise the session waits for the locks or requests approval.
     /// </summary>
-    private static bool TargetsReady(SessionTurn turn, int number)
+    private static bool TryPassTargetChecks(SessionTurn turn, int number)
     {
         var session = turn.Session;
         var step = session.Plan.Steps[number - 1];
@@ -22,8 +22,9 @@ internal static partial class SessionMachine
         }
 
         var attempt = session.Steps[number - 1].Attempt;
-        if (ActionBudgets.UsedUp(step, targets.Actions, turn.Now) is not { } rule || session.Approved(number, attempt, Gates.Budget)) return true;
-        OpenGate(turn, (Gates.Budget, Gates.Over(step, [rule])));
+        if (ActionBudgetEvaluator.FindExhaustedBudget(step, targets.Actions, turn.Now) is not { } rule
+            || session.IsStepApproved(number, attempt, ApprovalGateEvaluator.BudgetGateIndex)) return true;
+        TryPassGate(turn, (ApprovalGateEvaluator.BudgetGateIndex, ApprovalGateEvaluator.CreateSingleStepGate(step, [rule])));
         return false;
     }
 
@@ -37,7 +38,7 @@ internal static partial class SessionMachine
         ImmutableArray<RuleHit> rules = locks.IsEmpty
             ? [new("target.locked", $"waiting for {string.Join(", ", step.Targets)}")]
             : [.. locks.Select(l => new RuleHit("target.locked", $"{l.Target} is locked by run {l.HeldBySession}"))];
-        turn.Emit(new PolicyDecided
+        turn.EmitEvent(new PolicyDecided
         {
             Step = number,
             To = SessionState.Executing,
@@ -46,25 +47,25 @@ internal static partial class SessionMachine
             Revision = step.Decision.Revision,
             Digest = step.Digest,
             Attempt = session.Steps[number - 1].Attempt,
-            Targets = SessionTargets.Of(session.Plan),
+            Targets = SessionTargetRules.GetPlanTargets(session.Plan),
             WaitUntil = turn.Now + turn.Options.TargetWaitTimeout,
             Detail = rules[0].Reason,
         });
     }
 
-    private static Decision SeeTargets(SessionTurn turn)
+    private static SessionDecision HandleTargetLocksChecked(SessionTurn turn)
     {
-        if (turn.Session.TargetsWaitSince is null || !turn.Session.Placement.Ready) return SessionTurn.NoOp("not_waiting");
-        if (turn.DecisionContext.Targets is not { Taken: true }) return SessionTurn.NoOp("targets_held");
-        GoOn(turn, dueNow: true);
-        return turn.Done();
+        if (turn.Session.TargetsWaitSince is null || !turn.Session.Placement.Ready) return SessionTurn.CreateNoOp("not_waiting");
+        if (turn.DecisionContext.Targets is not { Taken: true }) return SessionTurn.CreateNoOp("targets_held");
+        AdvanceSession(turn, ignoreRetryDelay: true);
+        return turn.ToAcceptedDecision();
     }
 
     /// <summary>Releases the worker slot after a long wait for target locks. Otherwise the lock holders might never get a worker.</summary>
-    private static Decision TargetsTime(SessionTurn turn)
+    private static SessionDecision CheckTargetWaitTimeout(SessionTurn turn)
     {
-        if (turn.Session.TargetsWaitUntil > turn.Now) return SessionTurn.NoOp("not_due");
-        Seek(turn, $"waiting for locked targets: {turn.Session.TargetsWaitFor}");
-        return turn.Done();
+        if (turn.Session.TargetsWaitUntil > turn.Now) return SessionTurn.CreateNoOp("not_due");
+        QueueForWorker(turn, $"waiting for locked targets: {turn.Session.TargetsWaitFor}");
+        return turn.ToAcceptedDecision();
     }
 }

@@ -11,118 +11,128 @@ using static Cavra.Actors.Sessions.SessionState;
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>
-/// The session state machine. It is pure: no clock, ID generation or I/O. <see cref="Route"/> lists every combination of state and input,
+/// The session state machine. It is pure: no clock, ID generation or I/O. <see cref="RouteInput"/> lists every combination of state and input,
 /// and a test enumerates them to generate tests/Grains.Tests/Snapshots/session-states.md.
 /// </summary>
 internal static partial class SessionMachine
 {
     /// <summary>Applies an input to the session and returns the resulting events, a no-op or a refusal.</summary>
-    public static Decision Decide(Session? session, SessionInput input, DecisionContext decisionContext)
+    public static SessionDecision HandleInput(Session? session, SessionInput input, DecisionContext decisionContext)
     {
-        if (session is not null) return Route(new(session, decisionContext), session, input);
-        return input is Asked(CreateSession create)
-            ? Create(create, decisionContext)
-            : SessionTurn.Refuse(ApiError.NotFound, $"run {decisionContext.Session} not found");
+        if (session is not null) return RouteInput(new(session, decisionContext), session, input);
+        return input is CommandReceived(CreateSession create)
+            ? HandleCreateSession(create, decisionContext)
+            : SessionTurn.CreateRefusal(ApiError.NotFound, $"run {decisionContext.Session} not found");
     }
 
-    private static Decision Route(SessionTurn turn, Session session, SessionInput input) => (session.State, input) switch
+    private static SessionDecision RouteInput(SessionTurn turn, Session session, SessionInput input) => (session.State, input) switch
     {
-        (_, Asked(CreateSession)) => SessionTurn.Refuse(ApiError.AlreadyExists, $"run {session.Id} already exists"),
+        (_, CommandReceived(CreateSession)) => SessionTurn.CreateRefusal(ApiError.AlreadyExists, $"run {session.Id} already exists"),
 
         // The server reports leases after its ledger has verified ownership. A revocation is recorded even if it arrives late.
-        (Completed or Failed or Cancelled, Told(_, LeaseFrame)) => SessionTurn.NoOp("already_ended"),
-        (_, Told(var worker, LeaseFrame lease)) => NoteLease(turn, worker, lease),
+        (Completed or Failed or Cancelled, FrameReceived(_, LeaseFrame)) => SessionTurn.CreateNoOp("already_ended"),
+        (_, FrameReceived(var worker, LeaseFrame lease)) => HandleLeaseFrame(turn, worker, lease),
 
         // Accept frames only from the current assignment (invariant I6).
-        (_, Told told) when !session.IsCurrent(told.Worker, told.Frame.AssignmentId) => Late(turn, told),
-        (_, Told(_, CertificateFrame certificate)) => NoteCertificate(turn, certificate),
+        (_, FrameReceived report) when !session.IsCurrentAssignment(report.Worker, report.Frame.AssignmentId) => HandleStaleFrame(turn, report),
+        (_, FrameReceived(_, CertificateFrame certificate)) => HandleCertificateFrame(turn, certificate),
 
         // A terminal state never changes (invariant I4).
-        (Completed or Failed or Cancelled, Asked(DecideStep vote)) => NotOpen(session, vote),
-        (Completed or Failed or Cancelled, Asked(GiveDirective)) =>
-            SessionTurn.Refuse(ApiError.NotPaused, $"the run is not paused (state: {session.State.WireName()})"),
-        (Completed or Failed or Cancelled, Asked) =>
-            SessionTurn.Refuse(ApiError.AlreadyEnded, $"the run has already ended (state: {session.State.WireName()})"),
-        (Completed or Failed or Cancelled, Offered or TaskSeen or TargetsSeen or OpinionSeen or TimePassed) => SessionTurn.NoOp("already_ended"),
-        (Completed or Failed or Cancelled, WorkerGone or WorkerBack or WorkerWanted) => SessionTurn.NoOp("already_ended"),
+        (Completed or Failed or Cancelled, CommandReceived(DecideStep vote)) => RefuseUnmatchedVote(session, vote),
+        (Completed or Failed or Cancelled, CommandReceived(GiveDirective)) =>
+            SessionTurn.CreateRefusal(ApiError.NotPaused, $"the run is not paused (state: {session.State.ToWireName()})"),
+        (Completed or Failed or Cancelled, CommandReceived) =>
+            SessionTurn.CreateRefusal(ApiError.AlreadyEnded, $"the run has already ended (state: {session.State.ToWireName()})"),
+        (Completed or Failed or Cancelled, WorkerOffered or ApprovalUpdated or TargetLocksChecked or ExternalPolicyEvaluated or TimePassed) =>
+            SessionTurn.CreateNoOp("already_ended"),
+        (Completed or Failed or Cancelled, WorkerDisconnected or WorkerReconnected or WorkerReleaseRequested) =>
+            SessionTurn.CreateNoOp("already_ended"),
 
-        (Queued or AssigningWorker or WaitingForApproval or Executing, Asked(PauseSession pause)) => Pause(turn, pause),
-        (Paused, Asked(PauseSession)) => SessionTurn.NoOp("already_paused"),
-        (SessionState.Rollback, Asked(PauseSession)) =>
-            SessionTurn.Refuse(ApiError.RollbackRunning, "a rollback in progress cannot be paused; cancel the run to stop it"),
+        (Queued or AssigningWorker or WaitingForApproval or Executing, CommandReceived(PauseSession pause)) => HandlePause(turn, pause),
+        (Paused, CommandReceived(PauseSession)) => SessionTurn.CreateNoOp("already_paused"),
+        (SessionState.Rollback, CommandReceived(PauseSession)) =>
+            SessionTurn.CreateRefusal(ApiError.RollbackRunning, "a rollback in progress cannot be paused; cancel the run to stop it"),
 
-        (Queued or AssigningWorker or WaitingForApproval or Executing or Paused or SessionState.Rollback, Asked(CancelSession cancel)) =>
-            Cancel(turn, cancel),
+        (Queued or AssigningWorker or WaitingForApproval or Executing or Paused or SessionState.Rollback, CommandReceived(CancelSession cancel)) =>
+            HandleCancel(turn, cancel),
 
-        (Paused, Asked(AnswerStep answer)) => Answer(turn, answer),
-        (Queued or AssigningWorker or WaitingForApproval or Executing or SessionState.Rollback, Asked(AnswerStep answer)) =>
+        (Paused, CommandReceived(AnswerStep answer)) => HandleAnswer(turn, answer),
+        (Queued or AssigningWorker or WaitingForApproval or Executing or SessionState.Rollback, CommandReceived(AnswerStep answer)) =>
             RefuseStaleAnswer(session, answer),
 
-        (Paused, Asked(GiveDirective directive)) => Direct(turn, directive),
-        (Queued or AssigningWorker or WaitingForApproval or Executing or SessionState.Rollback, Asked(GiveDirective)) =>
-            SessionTurn.Refuse(ApiError.NotPaused, $"this action requires a paused run (current state: {session.State.WireName()})"),
+        (Paused, CommandReceived(GiveDirective directive)) => HandleDirective(turn, directive),
+        (Queued or AssigningWorker or WaitingForApproval or Executing or SessionState.Rollback, CommandReceived(GiveDirective)) =>
+            SessionTurn.CreateRefusal(ApiError.NotPaused, $"this action requires a paused run (current state: {session.State.ToWireName()})"),
 
-        (Executing or WaitingForApproval or Paused, Asked(RollBackSession rollback)) => RollBackByHand(turn, rollback),
-        (Queued or AssigningWorker, Asked(RollBackSession)) => SessionTurn.Refuse(ApiError.NothingToRollBack, "no step has run yet"),
-        (SessionState.Rollback, Asked(RollBackSession)) => SessionTurn.Refuse(ApiError.RollbackRunning, "a rollback is already in progress"),
+        (Executing or WaitingForApproval or Paused, CommandReceived(RollBackSession rollback)) => HandleRollbackRequest(turn, rollback),
+        (Queued or AssigningWorker, CommandReceived(RollBackSession)) => SessionTurn.CreateRefusal(ApiError.NothingToRollBack, "no step has run yet"),
+        (SessionState.Rollback, CommandReceived(RollBackSession)) =>
+            SessionTurn.CreateRefusal(ApiError.RollbackRunning, "a rollback is already in progress"),
 
-        (WaitingForApproval, Asked(DecideStep vote)) => FindGate(session, vote),
-        (Queued or AssigningWorker or Executing or Paused or SessionState.Rollback, Asked(DecideStep vote)) => NotOpen(session, vote),
+        (WaitingForApproval, CommandReceived(DecideStep vote)) => RouteVoteToApproval(session, vote),
+        (Queued or AssigningWorker or Executing or Paused or SessionState.Rollback, CommandReceived(DecideStep vote)) =>
+            RefuseUnmatchedVote(session, vote),
 
-        (Queued or SessionState.Rollback, Offered offer) when session.Placement.Kind == PlacementKind.Seeking => Assign(turn, offer),
-        (_, Offered) => SessionTurn.NoOp("not_seeking"),
+        (Queued or SessionState.Rollback, WorkerOffered offer) when session.Placement.Kind == PlacementKind.Seeking => HandleWorkerOffer(turn, offer),
+        (_, WorkerOffered) => SessionTurn.CreateNoOp("not_seeking"),
 
-        (AssigningWorker or SessionState.Rollback, Told(_, AssignmentAckFrame ack)) when session.Placement.Kind == PlacementKind.Offered =>
-            Acked(turn, ack),
-        (AssigningWorker or SessionState.Rollback, Told(_, PreflightFrame preflight)) when session.Placement.Kind == PlacementKind.Offered =>
-            Preflight(turn, preflight),
-        (_, Told(_, AssignmentAckFrame or PreflightFrame)) => SessionTurn.NoOp("duplicate"),
+        (AssigningWorker or SessionState.Rollback, FrameReceived(_, AssignmentAckFrame ack)) when session.Placement.Kind == PlacementKind.Offered =>
+            HandleAssignmentAck(turn, ack),
+        (AssigningWorker or SessionState.Rollback, FrameReceived(_, PreflightFrame preflight)) when session.Placement.Kind == PlacementKind.Offered =>
+            HandlePreflightResult(turn, preflight),
+        (_, FrameReceived(_, AssignmentAckFrame or PreflightFrame)) => SessionTurn.CreateNoOp("duplicate"),
 
-        (Executing or SessionState.Rollback, Told(_, StepStartedFrame f)) when Runs(session, f.StepNumber, f.Attempt, f.IsRollback) => Started(turn),
-        (Executing or SessionState.Rollback, Told(_, StepOutputFrame f)) when Runs(session, f.StepNumber, f.Attempt, f.IsRollback) => Output(turn, f),
-        (Executing or SessionState.Rollback, Told(_, StepResultFrame f)) when Runs(session, f.StepNumber, f.Attempt, f.IsRollback) => Result(turn, f),
-        (_, Told told) => Late(turn, told),
+        (Executing or SessionState.Rollback, FrameReceived(_, StepStartedFrame f))
+            when IsAttemptRunning(session, f.StepNumber, f.Attempt, f.IsRollback) => HandleStepStarted(turn),
+        (Executing or SessionState.Rollback, FrameReceived(_, StepOutputFrame f))
+            when IsAttemptRunning(session, f.StepNumber, f.Attempt, f.IsRollback) => HandleStepOutput(turn, f),
+        (Executing or SessionState.Rollback, FrameReceived(_, StepResultFrame f))
+            when IsAttemptRunning(session, f.StepNumber, f.Attempt, f.IsRollback) => HandleResultFrame(turn, f),
+        (_, FrameReceived report) => HandleStaleFrame(turn, report),
 
-        (WaitingForApproval, TaskSeen seen) => SeeTask(turn, seen.Task),
-        (Queued or AssigningWorker or Executing or Paused or SessionState.Rollback, TaskSeen) => SessionTurn.NoOp("not_awaiting_approval"),
+        (WaitingForApproval, ApprovalUpdated update) => HandleApprovalUpdate(turn, update.Snapshot),
+        (Queued or AssigningWorker or Executing or Paused or SessionState.Rollback, ApprovalUpdated) =>
+            SessionTurn.CreateNoOp("not_awaiting_approval"),
 
-        (AssigningWorker or Executing, TargetsSeen) => SeeTargets(turn),
-        (_, TargetsSeen) => SessionTurn.NoOp("not_waiting"),
+        (AssigningWorker or Executing, TargetLocksChecked) => HandleTargetLocksChecked(turn),
+        (_, TargetLocksChecked) => SessionTurn.CreateNoOp("not_waiting"),
 
-        (Executing, OpinionSeen seen) => SeeOpinion(turn, seen),
-        (_, OpinionSeen) => SessionTurn.NoOp("not_waiting"),
+        (Executing, ExternalPolicyEvaluated evaluation) => HandleExternalPolicyDecision(turn, evaluation),
+        (_, ExternalPolicyEvaluated) => SessionTurn.CreateNoOp("not_waiting"),
 
-        (_, WorkerGone gone) when !session.IsCurrent(gone.Worker, gone.Assignment) => SessionTurn.NoOp("stale_assignment"),
-        (_, WorkerBack back) when !session.IsCurrent(back.Worker, back.Assignment) => SessionTurn.NoOp("stale_assignment"),
-        (AssigningWorker or WaitingForApproval or Executing or Paused or SessionState.Rollback, WorkerGone gone) => LoseWorker(turn, gone),
-        (AssigningWorker or WaitingForApproval or Executing or Paused or SessionState.Rollback, WorkerBack back) =>
+        (_, WorkerDisconnected gone) when !session.IsCurrentAssignment(gone.Worker, gone.Assignment) => SessionTurn.CreateNoOp("stale_assignment"),
+        (_, WorkerReconnected back) when !session.IsCurrentAssignment(back.Worker, back.Assignment) => SessionTurn.CreateNoOp("stale_assignment"),
+        (AssigningWorker or WaitingForApproval or Executing or Paused or SessionState.Rollback, WorkerDisconnected gone) =>
+            HandleWorkerDisconnected(turn, gone),
+        (AssigningWorker or WaitingForApproval or Executing or Paused or SessionState.Rollback, WorkerReconnected back) =>
             HandleWorkerReconnected(turn, back),
-        (WaitingForApproval or Paused, WorkerWanted wanted) when session.IsCurrent(wanted.Worker, wanted.Assignment) => LetWorkerGo(turn, wanted),
-        (_, WorkerWanted) => SessionTurn.NoOp("not_waiting"),
+        (WaitingForApproval or Paused, WorkerReleaseRequested request) when session.IsCurrentAssignment(request.Worker, request.Assignment) =>
+            HandleWorkerReleaseRequest(turn, request),
+        (_, WorkerReleaseRequested) => SessionTurn.CreateNoOp("not_waiting"),
 
-        (Queued, TimePassed) => QueueTime(turn),
-        (AssigningWorker, TimePassed passed) => AckTime(turn, passed.AckedAt),
-        (Executing, TimePassed) => RunTime(turn),
-        (SessionState.Rollback, TimePassed passed) => RollbackTime(turn, passed.AckedAt),
-        (Paused, TimePassed) => QuestionTime(turn),
-        (WaitingForApproval, TimePassed) => SessionTurn.NoOp("not_due"),
+        (Queued, TimePassed) => CheckQueueTimeout(turn),
+        (AssigningWorker, TimePassed passed) => CheckAssignmentTimeout(turn, passed.AckedAt),
+        (Executing, TimePassed) => CheckStepDeadlines(turn),
+        (SessionState.Rollback, TimePassed passed) => CheckRollbackDeadlines(turn, passed.AckedAt),
+        (Paused, TimePassed) => CheckQuestionTimeout(turn),
+        (WaitingForApproval, TimePassed) => SessionTurn.CreateNoOp("not_due"),
 
         _ => throw new UnreachableException($"The input {input.GetType().Name} is not supported while the run is in the {session.State} state."),
     };
 
-    private static Decision Create(CreateSession create, DecisionContext decisionContext)
+    private static SessionDecision HandleCreateSession(CreateSession create, DecisionContext decisionContext)
     {
         var plan = create.Plan;
         if (plan.Steps.FirstOrDefault(s => s.Omitted is null && s.Decision.Verdict == Cavra.Actors.Policy.Verdict.Deny) is { } denied)
         {
-            var refusal = Refusal.Of(ApiError.PolicyDenied, $"step {denied.Number} ({denied.Name}): {denied.Decision.Reason}");
-            return new Decision.Refused(refusal with { Rules = denied.Decision.Rules });
+            var refusal = Refusal.Create(ApiError.PolicyDenied, $"step {denied.Number} ({denied.Name}): {denied.Decision.Reason}");
+            return new SessionDecision.Refused(refusal with { Rules = denied.Decision.Rules });
         }
 
         var created = new SessionCreated
         {
-            At = decisionContext.Now,
-            By = decisionContext.By,
+            OccurredAt = decisionContext.Now,
+            CausedBy = decisionContext.ActorSubject,
             TicketId = create.TicketId,
             RequestedBy = create.Actor.Subject,
             RequestedByOwner = create.Actor.Owner,
@@ -145,8 +155,8 @@ internal static partial class SessionMachine
             UseWorkers = create.UseWorkers,
             Traceparent = create.Traceparent,
         };
-        var turn = new SessionTurn(SessionFold.Begin(decisionContext.Session, create.Actor.Tenant, plan, created), decisionContext);
-        GoOnAfterPeople(turn);
-        return new Decision.Accepted(turn.Session, [created, .. turn.Events]);
+        var turn = new SessionTurn(SessionFold.CreateInitialState(decisionContext.Session, create.Actor.Tenant, plan, created), decisionContext);
+        AdvanceOrQueueForWorker(turn);
+        return new SessionDecision.Accepted(turn.Session, [created, .. turn.Events]);
     }
 }

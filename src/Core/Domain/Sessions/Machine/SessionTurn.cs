@@ -22,32 +22,38 @@ internal sealed class SessionTurn(Session session, DecisionContext decisionConte
     /// Appends an event and applies it to the session. Sets the event's time, actor and worker, and the previous state if the state
     /// changes.
     /// </summary>
-    public void Emit(SessionEvent happened, string? by = null)
+    public void EmitEvent(SessionEvent sessionEvent, string? actor = null)
     {
-        var stamped = happened with
+        var stamped = sessionEvent with
         {
-            At = Now,
-            By = by ?? DecisionContext.By,
-            Holder = happened is SessionAssigned assigned ? assigned.WorkerId.Value : Session.Placement.Worker?.Value ?? happened.Holder,
+            OccurredAt = Now,
+            CausedBy = actor ?? DecisionContext.ActorSubject,
+            AssignedWorker = sessionEvent is SessionAssigned assigned
+                ? assigned.WorkerId.Value
+                : Session.Placement.Worker?.Value ?? sessionEvent.AssignedWorker,
         };
-        if (stamped is MovingEvent { To: { } to } moving)
+        if (stamped is MovingEvent { To: { } newState } transition)
         {
-            var first = Session.LastSeq == 1;
-            stamped = to == Session.State && !first ? moving with { To = null } : moving with { From = first ? null : Session.State };
+            var isFirst = Session.LastSeq == 1;
+            stamped = newState == Session.State && !isFirst
+                ? transition with { To = null }
+                : transition with { From = isFirst ? null : Session.State };
         }
 
         if (stamped is EndingEvent ending && !Session.OpenLeases.IsEmpty) stamped = ending with { OpenLeases = Session.OpenLeases };
-        Session = SessionFold.Apply(Session, stamped);
+        Session = SessionFold.ApplyEvent(Session, stamped);
         (_events ??= new(4)).Add(stamped);
     }
 
     /// <summary>Marks the worker as ready after its pre-flight check. The next event makes this durable.</summary>
-    public void WorkerReady() => Session = SessionFold.Hold(Session, Now);
+    public void MarkWorkerReady() => Session = SessionFold.MarkPlacementHeld(Session, Now);
 
-    public Decision Done(long acked = 0) => new Decision.Accepted(Session, Events) { AckedStreamSeq = acked };
+    public SessionDecision ToAcceptedDecision(long ackedStreamSeq = 0) =>
+        new SessionDecision.Accepted(Session, Events) { AckedStreamSeq = ackedStreamSeq };
 
-    public static Decision NoOp(string code, long acked = 0) => new Decision.NoOp(code) { AckedStreamSeq = acked };
+    public static SessionDecision CreateNoOp(string code, long ackedStreamSeq = 0) =>
+        new SessionDecision.NoOp(code) { AckedStreamSeq = ackedStreamSeq };
 
-    public static Decision Refuse(ApiError code, string detail, long acked = 0) =>
-        new Decision.Refused(Refusal.Of(code, detail)) { AckedStreamSeq = acked };
+    public static SessionDecision CreateRefusal(ApiError code, string detail, long ackedStreamSeq = 0) =>
+        new SessionDecision.Refused(Refusal.Create(code, detail)) { AckedStreamSeq = ackedStreamSeq };
 }

@@ -11,14 +11,14 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 internal static class StepDataFold
 {
     /// <summary>Substitutes the event's values into the planned step, which is then exactly what will run.</summary>
-    public static Session Filled(Session session, StepFilled e)
+    public static Session ApplyStepFilled(Session session, StepFilled e)
     {
         var number = e.Step!.Value;
-        var filled = StepTemplates.Fill(
+        var filled = StepOutputSubstitution.SubstituteOutputs(
             session.Plan.Steps[number - 1],
             e.Values,
-            StepOrigin.Of(session.Plan),
-            HostValues(session, session.Plan.Steps[number - 1], out _)
+            StepOrigin.FromPlan(session.Plan),
+            ResolveHostValues(session, session.Plan.Steps[number - 1], out _)
         );
         return session.WithStep(number, s =>
             s with
@@ -36,39 +36,41 @@ internal static class StepDataFold
     }
 
     /// <summary>Substitutes the step's own outputs into its rollback command. The approved step itself is unchanged.</summary>
-    public static Session WithOwn(Session session, int number)
+    public static Session FillRollbackWithOwnOutputs(Session session, int number)
     {
         var step = session.Plan.Steps[number - 1];
-        if (!OwnNeeds(step).Any())
+        if (!GetOwnOutputReferences(step).Any())
             return session;
-        var filled = StepTemplates.Fill(step, RollbackValues(session, step), StepOrigin.Of(session.Plan));
-        var undone = step with { Rollback = filled.Rollback, RollbackDigest = filled.RollbackDigest };
-        return session with { Plan = session.Plan with { Steps = session.Plan.Steps.SetItem(number - 1, undone) } };
+        var filled = StepOutputSubstitution.SubstituteOutputs(step, GetRollbackValues(session, step), StepOrigin.FromPlan(session.Plan));
+        var updatedStep = step with { Rollback = filled.Rollback, RollbackDigest = filled.RollbackDigest };
+        return session with { Plan = session.Plan with { Steps = session.Plan.Steps.SetItem(number - 1, updatedStep) } };
     }
 
     /// <summary>Returns the values for a step's rollback: outputs of earlier steps and of the step itself.</summary>
-    public static ImmutableArray<NamedValue> RollbackValues(Session session, PlannedStep step)
+    public static ImmutableArray<NamedValue> GetRollbackValues(Session session, PlannedStep step)
     {
         var progress = session.Steps[step.Number - 1];
-        var own = OwnNeeds(step).Join(progress.Outputs, n => n.Split('.')[2], o => o.Name, (name, o) => new NamedValue(name, o.Value));
-        return progress.Values.AddRange(own);
+        var ownValues = GetOwnOutputReferences(step)
+            .Join(progress.Outputs, n => n.Split('.')[2], o => o.Name, (name, o) => new NamedValue(name, o.Value));
+        return progress.Values.AddRange(ownValues);
     }
 
     /// <summary>Returns the name of an output that the step's rollback requires but the step did not produce, or null.</summary>
-    public static string? Unfound(Session session, PlannedStep step) =>
-        OwnNeeds(step).FirstOrDefault(n => session.Steps[step.Number - 1].Outputs.All(o => o.Name != n.Split('.')[2]));
+    public static string? FindMissingRollbackOutput(Session session, PlannedStep step) =>
+        GetOwnOutputReferences(step).FirstOrDefault(n => session.Steps[step.Number - 1].Outputs.All(o => o.Name != n.Split('.')[2]));
 
-    private static IEnumerable<string> OwnNeeds(PlannedStep step) =>
-        step.Template?.Rollback is { } rollback ? StepTemplates.OwnNeeds(step.StepId, rollback) : [];
+    private static IEnumerable<string> GetOwnOutputReferences(PlannedStep step) =>
+        step.Template?.Rollback is { } rollback ? StepOutputSubstitution.GetOwnOutputReferences(step.StepId, rollback) : [];
 
     /// <summary>Marks the step as skipped. For display, its command gets the known values, and the names of the unknown ones.</summary>
-    public static Session Skipped(Session session, StepSkipped e)
+    public static Session ApplyStepSkipped(Session session, StepSkipped e)
     {
         var number = e.Step!.Value;
         var step = session.Plan.Steps[number - 1];
-        ImmutableArray<NamedValue> known = step.Template is { } template ? Values(session, template) : [];
-        var shown = known.IsEmpty ? step : StepTemplates.Fill(
-            step, [.. step.Template!.Needs.Select(n => known.FirstOrDefault(k => k.Name == n) ?? new NamedValue(n, n))], StepOrigin.Of(session.Plan));
+        ImmutableArray<NamedValue> known = step.Template is { } template ? ResolveValues(session, template) : [];
+        var shown = known.IsEmpty ? step : StepOutputSubstitution.SubstituteOutputs(
+            step, [.. step.Template!.Needs.Select(n => known.FirstOrDefault(k => k.Name == n) ?? new NamedValue(n, n))],
+            StepOrigin.FromPlan(session.Plan));
         return session.WithStep(number, s => s with { State = StepState.Skipped, Detail = e.Detail, Values = known, IsFilled = false }) with
         {
             Cursor = number + 1,
@@ -77,30 +79,30 @@ internal static class StepDataFold
     }
 
     /// <summary>Resets skipped steps after a retried step to pending, because their conditions may now evaluate differently.</summary>
-    public static Session Reopen(Session session, int from) =>
+    public static Session ResetSkippedSteps(Session session, int retriedStep) =>
         session with
         {
             Steps =
             [
                 .. session.Steps.Select(s =>
-                    s.Number > from && s.State == StepState.Skipped ? s with { State = StepState.Pending, Detail = null } : s
+                    s.Number > retriedStep && s.State == StepState.Skipped ? s with { State = StepState.Pending, Detail = null } : s
                 ),
             ],
         };
 
     /// <summary>Returns the outputs of earlier steps that the template references, omitting those that are not available.</summary>
-    public static ImmutableArray<NamedValue> Values(Session session, StepTemplate template) => Values(session, template.Needs);
+    public static ImmutableArray<NamedValue> ResolveValues(Session session, StepTemplate template) => ResolveValues(session, template.Needs);
 
-    private static ImmutableArray<NamedValue> Values(Session session, IEnumerable<string> needs)
+    private static ImmutableArray<NamedValue> ResolveValues(Session session, IEnumerable<string> references)
     {
         var found = ImmutableArray.CreateBuilder<NamedValue>();
-        foreach (var name in needs)
+        foreach (var name in references)
         {
-            var words = name.Split('.');
+            var segments = name.Split('.');
             var value = session
-                .Plan.Steps.Where(s => s.StepId == words[1] && s.Hosts.IsDefaultOrEmpty)
+                .Plan.Steps.Where(s => s.StepId == segments[1] && s.Hosts.IsDefaultOrEmpty)
                 .SelectMany(s => session.Steps[s.Number - 1].Outputs)
-                .FirstOrDefault(o => o.Name == words[2]);
+                .FirstOrDefault(o => o.Name == segments[2]);
             if (value is not null)
                 found.Add(new(name, value.Value));
         }
@@ -110,39 +112,39 @@ internal static class StepDataFold
 
     /// <summary>
     /// Returns the per-host outputs that the step's template references. Returns a default array if there are none, or if one is missing;
-    /// <paramref name="lack"/> then describes it.
+    /// <paramref name="error"/> then describes it.
     /// </summary>
-    public static ImmutableArray<HostValues> HostValues(Session session, PlannedStep step, out string? lack)
+    public static ImmutableArray<HostValues> ResolveHostValues(Session session, PlannedStep step, out string? error)
     {
-        lack = null;
+        error = null;
         if (step.Template is not { } template || step.Hosts.IsDefaultOrEmpty)
             return default;
-        var needs = template
+        var references = template
             .Needs.Select(n => (Name: n, Words: n.Split('.')))
             .Select(n => (n.Name, Output: n.Words[2], Finder: session.Plan.Steps.First(s => s.StepId == n.Words[1])))
             .Where(n => !n.Finder.Hosts.IsDefaultOrEmpty)
             .ToList();
-        if (needs.Count == 0)
+        if (references.Count == 0)
             return default;
         var found = ImmutableArray.CreateBuilder<HostValues>(step.Hosts.Length);
-        var lost = Waves.Lost(session, step);
-        foreach (var host in step.Hosts.Where(h => !lost.Contains(h.Name)))
+        var failedHosts = WaveRules.GetFailedHosts(session, step);
+        foreach (var host in step.Hosts.Where(h => !failedHosts.Contains(h.Name)))
         {
-            var values = ImmutableArray.CreateBuilder<NamedValue>(needs.Count);
-            foreach (var (name, output, finder) in needs)
+            var values = ImmutableArray.CreateBuilder<NamedValue>(references.Count);
+            foreach (var (name, output, producer) in references)
             {
-                var there = session.Steps[finder.Number - 1].Hosts.GetValueOrDefault(host.Name);
+                var hostProgress = session.Steps[producer.Number - 1].Hosts.GetValueOrDefault(host.Name);
                 if (
-                    there is { State: StepState.Succeeded, Outputs.IsDefault: false }
-                    && there.Outputs.FirstOrDefault(o => o.Name == output) is { } value
-                    && StepOutputReader.Problem(value.Value) is null
+                    hostProgress is { State: StepState.Succeeded, Outputs.IsDefault: false }
+                    && hostProgress.Outputs.FirstOrDefault(o => o.Name == output) is { } value
+                    && StepOutputReader.ValidateValue(value.Value) is null
                 )
                 {
                     values.Add(new(name, value.Value));
                     continue;
                 }
 
-                lack = $"{name} is not available for {host.Name}: the step that provides it did not run or did not succeed on that host";
+                error = $"{name} is not available for {host.Name}: the step that provides it did not run or did not succeed on that host";
                 return default;
             }
 
@@ -156,41 +158,43 @@ internal static class StepDataFold
     /// Returns whether the substituted host values still match the current ones. Hosts that have failed since then have no current values
     /// and are ignored, because the step skips them.
     /// </summary>
-    public static bool Covers(ImmutableArray<HostValues> inPlace, ImmutableArray<HostValues> now)
+    public static bool AreHostValuesCurrent(ImmutableArray<HostValues> substituted, ImmutableArray<HostValues> current)
     {
-        if (inPlace.IsDefault || now.IsDefault) return inPlace.IsDefault == now.IsDefault;
-        var known = inPlace.ToDictionary(v => v.Host, v => v.Values, StringComparer.Ordinal);
-        return now.All(v => known.TryGetValue(v.Host, out var values) && values.SequenceEqual(v.Values));
+        if (substituted.IsDefault || current.IsDefault) return substituted.IsDefault == current.IsDefault;
+        var known = substituted.ToDictionary(v => v.Host, v => v.Values, StringComparer.Ordinal);
+        return current.All(v => known.TryGetValue(v.Host, out var values) && values.SequenceEqual(v.Values));
     }
 
     /// <summary>
-    /// Returns whether the step's condition is true. If it cannot be evaluated, returns null and sets <paramref name="problem"/>.
+    /// Returns whether the step's condition is true. If it cannot be evaluated, returns null and sets <paramref name="error"/>.
     /// </summary>
-    public static bool? Holds(Session session, StepTemplate template, EvaluationBudget budget, out string? problem)
+    public static bool? EvaluateCondition(Session session, StepTemplate template, EvaluationBudget budget, out string? error)
     {
-        problem = null;
+        error = null;
         if (template.When is not { } when) return true;
-        var inputs = (template.WhenInputs.IsDefault ? [] : template.WhenInputs).Select(i => KeyValuePair.Create(i.Name, Typed(i.Value)));
-        var found = FoundArguments.OfCondition(template, Values(session, FoundArguments.Needs(template)), out var refused);
+        var inputs = (template.WhenInputs.IsDefault ? [] : template.WhenInputs).Select(i => KeyValuePair.Create(i.Name, ParseTypedValue(i.Value)));
+        var arguments = DeferredArgumentResolver.GetConditionInputs(
+            template, ResolveValues(session, DeferredArgumentResolver.GetRequiredOutputs(template)), out var argumentError);
         var steps = session
             .Plan.Steps.Where(s => s.StepId is not null)
-            .ToDictionary(s => s.StepId!, s => (IReadOnlyDictionary<string, object>)Facts(session.Steps[s.Number - 1]), StringComparer.Ordinal);
-        var known = inputs.Concat(found).ToDictionary(StringComparer.Ordinal);
-        var holds = StepCondition.Parse(when, out problem, out _)?.Holds(known, steps, out problem, budget);
-        problem = refused ?? problem;
+            .ToDictionary(
+                s => s.StepId!, s => (IReadOnlyDictionary<string, object>)GetConditionVariables(session.Steps[s.Number - 1]), StringComparer.Ordinal);
+        var variables = inputs.Concat(arguments).ToDictionary(StringComparer.Ordinal);
+        var result = StepCondition.Parse(when, out error, out _)?.Evaluate(variables, steps, out error, budget);
+        error = argumentError ?? error;
         // An invalid input value prevents a true result, even if the condition did not need that value.
-        return refused is not null && holds == true ? null : holds;
+        return argumentError is not null && result == true ? null : result;
     }
 
-    private static Dictionary<string, object> Facts(StepProgress step)
+    private static Dictionary<string, object> GetConditionVariables(StepProgress step)
     {
         var facts = step.Outputs.ToDictionary(o => o.Name, o => (object)o.Value, StringComparer.Ordinal);
-        facts["state"] = step.State.WireName();
+        facts["state"] = step.State.ToWireName();
         if (step.ExitCode is { } code) facts["exit_code"] = (long)code;
         return facts;
     }
 
-    private static object Typed(string json)
+    private static object ParseTypedValue(string json)
     {
         using var document = JsonDocument.Parse(json);
         var value = document.RootElement;
@@ -198,7 +202,7 @@ internal static class StepDataFold
         {
             JsonValueKind.True => true,
             JsonValueKind.False => false,
-            JsonValueKind.Number when value.TryGetInt64(out var whole) => whole,
+            JsonValueKind.Number when value.TryGetInt64(out var integer) => integer,
             JsonValueKind.Number => value.GetDouble(),
             JsonValueKind.Array => value.EnumerateArray().Select(v => v.GetString()!).ToArray(),
             _ => value.GetString()!,

@@ -7,16 +7,17 @@ namespace Cavra.Actors.Domain.Sessions.Machine;
 /// <summary>Tracks a step's per-host progress from its events and selects the hosts for its next command.</summary>
 internal static class StepHostFold
 {
-    private const string RollbackFailed = "its rollback failed:";
+    private const string RollbackFailedPrefix = "its rollback failed:";
 
     /// <summary>The progress of a step that has not started on any host.</summary>
-    public static ImmutableSortedDictionary<string, HostProgress> None { get; } =
+    public static ImmutableSortedDictionary<string, HostProgress> EmptyProgress { get; } =
         ImmutableSortedDictionary.Create<string, HostProgress>(StringComparer.Ordinal);
 
     /// <summary>Applies the host progress that a worker reported.</summary>
-    public static Session Told(Session session, StepHosts e) => session.WithStep(e.Step!.Value, s => s with
+    public static Session ApplyHostProgress(Session session, StepHosts e) => session.WithStep(e.Step!.Value, s => s with
     {
-        Hosts = s.Hosts.SetItems(e.Hosts.Select(told => KeyValuePair.Create(told.Host, e.IsRollback ? Undone(s.Hosts, told) : told))),
+        Hosts = s.Hosts.SetItems(
+            e.Hosts.Select(reported => KeyValuePair.Create(reported.Host, e.IsRollback ? MergeRollbackProgress(s.Hosts, reported) : reported))),
     }) with
     { Run = session.Run! with { LastStreamSeq = e.StreamSeq } };
 
@@ -24,15 +25,16 @@ internal static class StepHostFold
     /// Returns the host progress for a retry, which skips the hosts that succeeded. If all hosts succeeded, as for a repeated preview or a
     /// late result, the step runs on all of them again.
     /// </summary>
-    public static ImmutableSortedDictionary<string, HostProgress> Again(PlannedStep step, StepProgress progress)
+    public static ImmutableSortedDictionary<string, HostProgress> ResetHostsForRetry(PlannedStep step, StepProgress progress)
     {
-        var done = progress.Hosts.Values.Where(h => h.State == StepState.Succeeded).Select(h => h.Host).ToHashSet(StringComparer.Ordinal);
-        var isWhole = !step.Hosts.IsDefault && step.Hosts.All(h => done.Contains(h.Name));
-        return isWhole ? None : progress.Hosts.RemoveRange(progress.Hosts.Keys.Where(name => !done.Contains(name)));
+        var succeeded = progress.Hosts.Values.Where(h => h.State == StepState.Succeeded).Select(h => h.Host).ToHashSet(StringComparer.Ordinal);
+        var allSucceeded = !step.Hosts.IsDefault && step.Hosts.All(h => succeeded.Contains(h.Name));
+        return allSucceeded ? EmptyProgress : progress.Hosts.RemoveRange(progress.Hosts.Keys.Where(name => !succeeded.Contains(name)));
     }
 
     /// <summary>Marks hosts that were still running when the step ended as failed with an unknown outcome.</summary>
-    public static ImmutableSortedDictionary<string, HostProgress> Over(ImmutableSortedDictionary<string, HostProgress> hosts, StepReason? reason) =>
+    public static ImmutableSortedDictionary<string, HostProgress> FailRunningHosts(
+        ImmutableSortedDictionary<string, HostProgress> hosts, StepReason? reason) =>
         hosts.SetItems(hosts.Values.Where(h => h.State == StepState.Running).Select(h =>
             KeyValuePair.Create(h.Host, h with { State = StepState.Failed, Outcome = StepOutcome.Unknown, Reason = reason })));
 
@@ -40,96 +42,97 @@ internal static class StepHostFold
     /// Marks unfinished hosts as unknown after a worker loss. Hosts that were running or next in line also become failed. The rest stay
     /// pending but are included in a rollback, because a disconnected worker may have reached them.
     /// </summary>
-    public static ImmutableSortedDictionary<string, HostProgress> Lost(
+    public static ImmutableSortedDictionary<string, HostProgress> MarkHostsUnknown(
         ImmutableSortedDictionary<string, HostProgress> hosts, PlannedStep step, StepReason? reason)
     {
         if (step.Hosts.IsDefaultOrEmpty) return hosts;
-        var room = Room(hosts, step.Rollout ?? new(1, 1, 0));
+        var mayHaveStarted = GetMaxUnreportedStarts(hosts, step.Rollout ?? new(1, 1, 0));
         return hosts.SetItems(step.Hosts.Select(h => hosts.GetValueOrDefault(h.Name) ?? new HostProgress { Host = h.Name })
             .Where(h => h.State == StepState.Running || h is { State: StepState.Pending, Outcome: null })
             .Select(h => h with { Outcome = StepOutcome.Unknown })
-            .Select(h => KeyValuePair.Create(h.Host, h.State == StepState.Running || room-- > 0
-                ? h with { State = StepState.Failed, Reason = reason, Detail = LossWords.Host }
+            .Select(h => KeyValuePair.Create(h.Host, h.State == StepState.Running || mayHaveStarted-- > 0
+                ? h with { State = StepState.Failed, Reason = reason, Detail = WorkerLossMessages.HostOutcomeUnknown }
                 : h)));
     }
 
     /// <summary>Applies a reconnected worker's results to the hosts whose outcome was unknown.</summary>
-    public static ImmutableSortedDictionary<string, HostProgress> Recovered(
-        ImmutableSortedDictionary<string, HostProgress> hosts, ImmutableArray<HostProgress> told) => told.IsDefaultOrEmpty
+    public static ImmutableSortedDictionary<string, HostProgress> ApplyRecoveredHosts(
+        ImmutableSortedDictionary<string, HostProgress> hosts, ImmutableArray<HostProgress> reported) => reported.IsDefaultOrEmpty
         ? hosts
-        : hosts.SetItems(told
+        : hosts.SetItems(reported
             .Where(h => hosts.GetValueOrDefault(h.Host) is { State: StepState.Pending or StepState.Failed, Outcome: StepOutcome.Unknown })
             .Select(h => KeyValuePair.Create(h.Host, h)));
 
     /// <summary>
     /// A stopped worker reports unstarted hosts as failed. Converts them to pending, like the hosts that a pause leaves unstarted.
     /// </summary>
-    public static HostProgress AsTold(HostProgress told) =>
-        told is { State: StepState.Failed, Outcome: StepOutcome.NotRun, Reason: StepReason.WorkerLost }
-            ? told with { State = StepState.Pending, Reason = null }
-            : told;
+    public static HostProgress NormalizeReportedProgress(HostProgress reported) =>
+        reported is { State: StepState.Failed, Outcome: StepOutcome.NotRun, Reason: StepReason.WorkerLost }
+            ? reported with { State = StepState.Pending, Reason = null }
+            : reported;
 
-    public static List<string> Ahead(PlannedStep step, ImmutableSortedDictionary<string, HostProgress> hosts) => step.Hosts.IsDefaultOrEmpty
+    public static List<string> GetUnstartedHosts(PlannedStep step, ImmutableSortedDictionary<string, HostProgress> hosts) =>
+        step.Hosts.IsDefaultOrEmpty
         ? []
         : [.. step.Hosts.Select(h => h.Name).Where(name => hosts.GetValueOrDefault(name) is null or { State: StepState.Pending })];
 
     /// <summary>Lists the hosts on which the step has not started, or returns null if there are none.</summary>
-    public static string? NotBegun(PlannedStep step, ImmutableSortedDictionary<string, HostProgress> hosts) =>
-        Ahead(step, hosts) is { Count: > 0 } left ? $"not started on {PauseWords.Named(left)}" : null;
+    public static string? DescribeUnstartedHosts(PlannedStep step, ImmutableSortedDictionary<string, HostProgress> hosts) =>
+        GetUnstartedHosts(step, hosts) is { Count: > 0 } unstarted ? $"not started on {PauseMessages.FormatNameList(unstarted)}" : null;
 
     /// <summary>
     /// Returns the hosts for the next command, in order. For a rollback, these are the hosts that the step may have changed, in reverse
     /// order. Returns a default array if the step has no hosts.
     /// </summary>
-    public static ImmutableArray<string> Of(Session session, PlannedStep step, bool isRollback)
+    public static ImmutableArray<string> SelectHostsForCommand(Session session, PlannedStep step, bool isRollback)
     {
         if (step.Hosts.IsDefaultOrEmpty) return default;
         var hosts = session.Steps[step.Number - 1].Hosts;
-        var lost = Waves.Lost(session, step);
+        var failedHosts = WaveRules.GetFailedHosts(session, step);
         return isRollback
             ? [.. step.Hosts.Select(h => h.Name).Where(name => hosts.GetValueOrDefault(name) is { MayHaveActed: true }).Reverse()]
             : [.. step.Hosts.Select(h => h.Name)
-                .Where(name => hosts.GetValueOrDefault(name) is not { State: StepState.Succeeded } && !lost.Contains(name))];
+                .Where(name => hosts.GetValueOrDefault(name) is not { State: StepState.Succeeded } && !failedHosts.Contains(name))];
     }
 
     /// <summary>Returns the progress of every host of the step, or a default array if it has no hosts.</summary>
-    public static ImmutableArray<HostProgress> View(PlannedStep step, ImmutableSortedDictionary<string, HostProgress> hosts) =>
+    public static ImmutableArray<HostProgress> GetAllHostProgress(PlannedStep step, ImmutableSortedDictionary<string, HostProgress> hosts) =>
         step.Hosts.IsDefaultOrEmpty ? default : [.. step.Hosts.Select(h => hosts.GetValueOrDefault(h.Name) ?? new HostProgress { Host = h.Name })];
 
     /// <summary>Returns a host that the worker reported but that does not belong to the step, or null if there is none.</summary>
-    public static string? Stranger(PlannedStep step, StepOutputFrame frame)
+    public static string? FindUnknownHost(PlannedStep step, StepOutputFrame frame)
     {
         var isKnown = frame.Host is null || (!step.Hosts.IsDefaultOrEmpty && step.Hosts.Any(h => h.Name == frame.Host));
-        return isKnown ? Stranger(step, frame.Hosts) : frame.Host;
+        return isKnown ? FindUnknownHost(step, frame.Hosts) : frame.Host;
     }
 
-    /// <inheritdoc cref="Stranger(PlannedStep, StepOutputFrame)"/>
-    public static string? Stranger(PlannedStep step, ImmutableArray<HostProgress> told)
+    /// <inheritdoc cref="FindUnknownHost(PlannedStep, StepOutputFrame)"/>
+    public static string? FindUnknownHost(PlannedStep step, ImmutableArray<HostProgress> reported)
     {
-        if (told.IsDefaultOrEmpty) return null;
+        if (reported.IsDefaultOrEmpty) return null;
         var known = step.Hosts.IsDefaultOrEmpty ? [] : step.Hosts.Select(h => h.Name).ToHashSet(StringComparer.Ordinal);
-        return told.FirstOrDefault(h => !known.Contains(h.Host))?.Host;
+        return reported.FirstOrDefault(h => !known.Contains(h.Host))?.Host;
     }
 
     /// <summary>Returns how many more hosts the worker may have started without reporting them.</summary>
-    private static int Room(ImmutableSortedDictionary<string, HostProgress> hosts, Rollout rollout)
+    private static int GetMaxUnreportedStarts(ImmutableSortedDictionary<string, HostProgress> hosts, Rollout rollout)
     {
-        var room = rollout.AtOnce - hosts.Values.Count(h => h.State == StepState.Running);
-        var areCanariesWell = hosts.Values.Count(h => h.State == StepState.Succeeded) >= rollout.Canary;
-        return areCanariesWell ? room : Math.Min(room, rollout.Canary - hosts.Count);
+        var freeSlots = rollout.AtOnce - hosts.Values.Count(h => h.State == StepState.Running);
+        var canariesPassed = hosts.Values.Count(h => h.State == StepState.Succeeded) >= rollout.Canary;
+        return canariesPassed ? freeSlots : Math.Min(freeSlots, rollout.Canary - hosts.Count);
     }
 
     /// <summary>
     /// Merges a host's rollback result. Only a successful rollback changes the state; otherwise the step's original state is preserved.
     /// </summary>
-    private static HostProgress Undone(ImmutableSortedDictionary<string, HostProgress> hosts, HostProgress told)
+    private static HostProgress MergeRollbackProgress(ImmutableSortedDictionary<string, HostProgress> hosts, HostProgress reported)
     {
-        var before = hosts.GetValueOrDefault(told.Host) ?? told;
-        var explainsFailure = before.State == StepState.Failed && before.Detail?.StartsWith(RollbackFailed, StringComparison.Ordinal) == false;
-        return told.State switch
+        var before = hosts.GetValueOrDefault(reported.Host) ?? reported;
+        var explainsFailure = before.State == StepState.Failed && before.Detail?.StartsWith(RollbackFailedPrefix, StringComparison.Ordinal) == false;
+        return reported.State switch
         {
             StepState.Succeeded => before with { State = StepState.RolledBack, Detail = explainsFailure ? before.Detail : null },
-            StepState.Failed => before with { Detail = $"{RollbackFailed} {told.Detail ?? "see its output"}" },
+            StepState.Failed => before with { Detail = $"{RollbackFailedPrefix} {reported.Detail ?? "see its output"}" },
             _ => before,
         };
     }

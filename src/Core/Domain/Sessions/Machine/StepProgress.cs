@@ -50,7 +50,7 @@ internal sealed record StepProgress
     public ImmutableArray<RunKey> Settled { get; init; } = [];
 
     /// <summary>The progress by host name. The step has not started on hosts that are missing.</summary>
-    public ImmutableSortedDictionary<string, HostProgress> Hosts { get; init; } = StepHostFold.None;
+    public ImmutableSortedDictionary<string, HostProgress> Hosts { get; init; } = StepHostFold.EmptyProgress;
 
     /// <summary>The output values for later steps. Empty until the step succeeds.</summary>
     public ImmutableArray<NamedValue> Outputs { get; init; } = [];

@@ -10,30 +10,32 @@ namespace Cavra.Actors.Domain.Sessions.Views;
 public static class SessionHistoryFold
 {
     /// <summary>
-    /// Returns the view of the session after event <paramref name="at"/>, or after the last event if that is null. The history needs only
+    /// Returns the view of the session after event <paramref name="throughSeq"/>, or after the last event if that is null. The history needs only
     /// the last output event of each execution up to that point. Returns null if there are no events up to that point.
     /// </summary>
-    public static SessionView? View(SessionHistory history, long? at = null) =>
-        Fold(history, at) is { } session ? SessionViews.Of(at is { } seq && seq > session.LastSeq ? session with { LastSeq = seq } : session) : null;
+    public static SessionView? BuildView(SessionHistory history, long? throughSeq = null) =>
+        ReplayEvents(history, throughSeq) is { } session
+            ? SessionViewBuilder.BuildSessionView(throughSeq is { } seq && seq > session.LastSeq ? session with { LastSeq = seq } : session)
+            : null;
 
-    /// <summary>Returns the session state after event <paramref name="at"/>, or after the last event if that is null.</summary>
-    internal static Session? Fold(SessionHistory history, long? at = null)
+    /// <summary>Returns the session state after event <paramref name="throughSeq"/>, or after the last event if that is null.</summary>
+    internal static Session? ReplayEvents(SessionHistory history, long? throughSeq = null)
     {
         Session? session = null;
         foreach (var stored in history.Events)
         {
-            if (stored.EventId > at) break;
-            var happened = SessionEventJson.Decode(stored);
+            if (stored.EventId > throughSeq) break;
+            var sessionEvent = SessionEventSerializer.Deserialize(stored);
             session = session is null
-                ? SessionFold.Begin(stored.SessionId, history.Tenant, history.Plan, First(stored, happened))
-                : SessionFold.Apply(session with { LastSeq = stored.EventId - 1 }, happened);
+                ? SessionFold.CreateInitialState(stored.SessionId, history.Tenant, history.Plan, RequireCreatedEvent(stored, sessionEvent))
+                : SessionFold.ApplyEvent(session with { LastSeq = stored.EventId - 1 }, sessionEvent);
         }
 
         return session;
     }
 
-    private static SessionCreated First(StoredEvent stored, SessionEvent happened) =>
-        happened as SessionCreated
+    private static SessionCreated RequireCreatedEvent(StoredEvent stored, SessionEvent sessionEvent) =>
+        sessionEvent as SessionCreated
         ?? throw new InvalidOperationException(
             $"The first event of run {stored.SessionId} is {stored.EventType}; expected {EventTypes.SessionCreated}.");
 }

@@ -20,107 +20,114 @@ public sealed class AnsibleConnector : StepConnector
     /// <summary>
     /// The maximum timeout of a step that logs in with certificates, because each certificate allows any command until the step ends.
     /// </summary>
-    public static readonly TimeSpan MostByCertificate = TimeSpan.FromHours(1);
+    public static readonly TimeSpan MaxCertificateStepTimeout = TimeSpan.FromHours(1);
 
     /// <summary>The maximum number of hosts that Ansible handles in parallel. Each fork is a process of about 40 MB.</summary>
-    private const int MostForks = 20;
+    private const int MaxForks = 20;
 
     /// <summary>
     /// The maximum number of hosts for which SSH connections are kept open. Each one counts toward the sandbox's connection limit.
     /// </summary>
-    private const int MostKept = 100;
+    private const int MaxPersistentConnections = 100;
 
     /// <summary>The embedded helper scripts that run with Ansible in the sandbox.</summary>
-    private static readonly string[] MachineFiles =
+    private static readonly string[] HelperFiles =
         ["start", "ssh", "cavra.py", "cavra_diff.py", "cavra_progress.py", "cavra_setup.py", "cavra_vault.py"];
 
     /// <inheritdoc/>
     public override string Name => "ansible";
 
     /// <inheritdoc/>
-    public override bool NeedsHosts => true;
+    public override bool RequiresHosts => true;
 
     /// <inheritdoc/>
-    public override bool TakesAllHosts => true;
+    public override bool HandlesMultipleHosts => true;
 
     /// <inheritdoc/>
-    public override bool NeedsFolder => true;
+    public override bool RequiresFolder => true;
 
     /// <inheritdoc/>
-    internal override bool LeavesFiles => false;
+    internal override bool SupportsArtifacts => false;
 
     /// <inheritdoc/>
-    internal override bool TakesLists => false;
+    internal override bool SupportsListInputs => false;
 
     /// <summary>
     /// Allows a list input as a value in a JSON object, as in <c>{"packages": {{inputs.packages}}}</c>. It is not allowed inside quotes,
     /// where the list's own quotes would end the string.
     /// </summary>
-    internal override bool HoldsLists(string word, Func<string, bool> isList) => word.StartsWith('{')
-        && InputTemplate.Parse(word).OfType<TemplatePart.Input>().Where(input => isList(input.Name))
-            .All(input => input.Index > 0 && word[input.Index - 1] != '"');
+    internal override bool AllowsListsInArgument(string argument, Func<string, bool> isList) => argument.StartsWith('{')
+        && InputTemplateParser.Parse(argument).OfType<TemplatePart.InputReference>().Where(input => isList(input.Name))
+            .All(input => input.Index > 0 && argument[input.Index - 1] != '"');
 
     /// <inheritdoc/>
-    public override ImmutableArray<OwnCapability> Offers =>
+    public override ImmutableArray<BuiltInCapability> BuiltInCapabilities =>
     [
         new(Capability, "install Ansible on a worker (Debian package ansible-core) and restart the worker")
         {
-            Program = "ansible-playbook",
+            RequiredProgram = "ansible-playbook",
             IsOptional = true,
         },
-        new(CertificateCapability) { Program = "ansible-playbook", IsOptional = true },
+        new(CertificateCapability) { RequiredProgram = "ansible-playbook", IsOptional = true },
     ];
 
     /// <inheritdoc/>
-    public override ImmutableArray<string> Capabilities(PlannedStep step) =>
-        TakesCertificates(step) ? [Capability, CertificateCapability] : [Capability];
+    public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step) =>
+        UsesCertificates(step) ? [Capability, CertificateCapability] : [Capability];
 
     /// <summary>
     /// Warns approvers that the step's certificates allow any command. With other connectors, a certificate allows only the approved
     /// script.
     /// </summary>
-    public override NamedValue? Note(PlannedStep step)
+    public override NamedValue? GetDisplayNotice(PlannedStep step)
     {
         // Ignore jump hosts, whose certificates allow no commands.
         if (step.Hosts.IsDefault || !step.Hosts.Any(h => h.Certificate))
             return null;
-        var (accounts, time) = (step.Hosts.Where(h => h.Certificate).Select(h => h.User).Distinct(StringComparer.Ordinal),
+        var (accounts, duration) = (step.Hosts.Where(h => h.Certificate).Select(h => h.User).Distinct(StringComparer.Ordinal),
             TimeSpan.FromSeconds(Math.Max(step.TimeoutSeconds, step.Rollback?.TimeoutSeconds ?? 0)));
         return new("login", $"with certificates that allow any command as {string.Join(", ", accounts)} on these hosts for the duration of the step "
-            + $"(at most {DurationText.Format(time)}), because Ansible's scripts are not known in advance");
+            + $"(at most {DurationFormat.Format(duration)}), because Ansible's scripts are not known in advance");
     }
 
-    private static bool TakesCertificates(PlannedStep step) => !step.Hosts.IsDefault && step.Hosts.Any(h => h.Way.Any(way => way.Certificate));
+    private static bool UsesCertificates(PlannedStep step) =>
+        !step.Hosts.IsDefault && step.Hosts.Any(h => h.ConnectionChain.Any(hop => hop.Certificate));
 
     /// <summary>Defaults to root for policy evaluation, because a playbook can switch users on its own.</summary>
-    public override string? AccountOf(string? become) => become ?? "root";
+    public override string? GetEffectiveUser(string? become) => become ?? "root";
 
     /// <inheritdoc/>
-    public override StepCommand Judged(StepCommand command) => new() { Argv = [ProgramName, .. command.Argv] };
+    public override StepCommand ToPolicyCommand(StepCommand command) => new() { Argv = [ProgramName, .. command.Argv] };
 
     private const string ProgramName = "ansible-playbook";
 
     /// <inheritdoc/>
-    public override string? CommandProblem(StepCommand command) => PlaybookCall.Read(command.Argv, out var problem) is null ? problem : null;
+    public override string? ValidateCommand(StepCommand command) => PlaybookCommandLine.Parse(command.Argv, out var problem) is null ? problem : null;
 
     /// <summary>
     /// Substitutes inputs into the command. Values are JSON-escaped inside a JSON object. Elsewhere a value is a whole argument or the end
     /// of one.
     /// </summary>
-    public override StepCommand Fill(StepCommand command, IReadOnlyDictionary<string, string> inputs)
+    public override StepCommand SubstituteInputs(StepCommand command, IReadOnlyDictionary<string, string> inputs)
     {
-        var inJson = inputs.ToDictionary(
+        var jsonValues = inputs.ToDictionary(
             i => i.Key,
-            i => ListInputs.IsList(i.Key, inputs) ? ListInputs.Write(ListInputs.Read(i.Value)!) : PlaybookVariables.Quoted(i.Value)[1..^1],
+            i => ListInputExpander.IsList(i.Key, inputs)
+                ? ListInputExpander.SerializeItems(ListInputExpander.ParseItems(i.Value)!)
+                : AnsibleVariableFormatter.QuoteString(i.Value)[1..^1],
             StringComparer.Ordinal);
-        return command with { Argv = [.. command.Argv.Select(word => InputSubstitution.Fill(word, word.StartsWith('{') ? inJson : inputs))] };
+        return command with
+        {
+            Argv =
+            [.. command.Argv.Select(word => InputSubstitution.SubstituteInputs(word, word.StartsWith('{') ? jsonValues : inputs))]
+        };
     }
 
     /// <summary>
     /// Returns the arguments that must be the same for all hosts. Inline <c>--extra-vars</c> values are excluded, because they can differ
     /// per host.
     /// </summary>
-    internal override IEnumerable<string> SharedWords(StepCommand command)
+    internal override IEnumerable<string> GetHostIndependentArguments(StepCommand command)
     {
         const string Option = "--extra-vars";
         for (var i = 0; i < command.Argv.Length; i++)
@@ -135,7 +142,7 @@ public sealed class AnsibleConnector : StepConnector
     }
 
     /// <inheritdoc/>
-    internal override IEnumerable<(string Field, string Message)> Problems(RunbookStep step)
+    internal override IEnumerable<(string Field, string Message)> ValidateStep(RunbookStep step)
     {
         if (step.Command.Shell)
         {
@@ -145,69 +152,75 @@ public sealed class AnsibleConnector : StepConnector
 
         var words = step.Command.Argv;
         // A command that contains templates is validated during planning, after inputs are substituted.
-        if (!words.Any(InputTemplate.HasTemplate) && CommandProblem(step.Command) is { } problem)
+        if (!words.Any(InputTemplateParser.HasTemplate) && ValidateCommand(step.Command) is { } problem)
             yield return ("command", problem);
-        else if (words.Where((_, i) => i > 0 && words[i - 1] is "-e" or "--extra-vars").Where(w => !InputTemplate.HasTemplate(w))
-            .Select(PlaybookCall.WrittenProblem).FirstOrDefault(p => p is not null) is { } variable)
-            yield return ("command", variable);
+        else if (words.Where((_, i) => i > 0 && words[i - 1] is "-e" or "--extra-vars").Where(w => !InputTemplateParser.HasTemplate(w))
+            .Select(PlaybookCommandLine.CheckForMultipleAssignments).FirstOrDefault(p => p is not null) is { } variableError)
+            yield return ("command", variableError);
         if (step.Expect != new StepExpectation(0, null))
             yield return ("expect", "'expect' is not supported for playbooks. Ansible reports success or failure for each host.");
     }
 
     /// <inheritdoc/>
-    public override ConnectorLaunch Launch(ConnectorCall call)
+    public override ConnectorLaunch CreateLaunch(ConnectorCall call)
     {
-        var playbook = PlaybookCall.Read(call.Command.Argv, out var problem) ?? throw new ArgumentException(problem, nameof(call));
-        var folder = call.Step.Files.Single(f => f.Input == InputFile.OfStep);
+        var playbook = PlaybookCommandLine.Parse(call.Command.Argv, out var problem) ?? throw new ArgumentException(problem, nameof(call));
+        var folder = call.Step.Files.Single(f => f.Input == InputFile.StepFolderInputName);
         var variables = playbook.Variables.Select((text, i) => (Name: $"variables-{i}.yml", Text: text)).ToList();
-        ImmutableArray<KnownHost> others = call.Step.Inventory.IsDefault ? [] : call.Step.Inventory;
-        var ofHosts = call.OfHosts.IsDefault ? [] : call.OfHosts.Select(c => PlaybookCall.Read(c.Argv, out _)!.Variables).ToList();
+        ImmutableArray<KnownHost> knownHosts = call.Step.Inventory.IsDefault ? [] : call.Step.Inventory;
+        var hostVariables = call.PerHostCommands.IsDefault
+            ? []
+            : call.PerHostCommands.Select(c => PlaybookCommandLine.Parse(c.Argv, out _)!.Variables).ToList();
         var become = call.Become is { } account ? new[] { "--become", $"--become-user={account}" } : [];
-        var forks = Math.Clamp(call.Hosts.Length, 1, MostForks).ToString(CultureInfo.InvariantCulture);
-        var reach = new PlaybookReach(call);
-        var routes = reach.Routes;
+        var forks = Math.Clamp(call.Hosts.Length, 1, MaxForks).ToString(CultureInfo.InvariantCulture);
+        var access = new PlaybookNetworkAccess(call);
+        var routes = access.Routes;
         return new ConnectorLaunch
         {
             Argv =
             [
-                "/bin/sh", $"{ConnectorLaunch.Folder}/start", call.Nonce, folder.Path, "--forks", forks, .. become, .. playbook.Options,
-                .. variables.SelectMany(v => new[] { "-e", v.Text[0] == '@' ? v.Text : $"@{ConnectorLaunch.Folder}/{v.Name}" }),
+                "/bin/sh", $"{ConnectorLaunch.FilesDirectory}/start", call.Nonce, folder.Path, "--forks", forks, .. become, .. playbook.Options,
+                .. variables.SelectMany(v => new[] { "-e", v.Text[0] == '@' ? v.Text : $"@{ConnectorLaunch.FilesDirectory}/{v.Name}" }),
                 .. playbook.Playbooks,
             ],
             Files =
             [
-                .. MachineFiles.Select(name => new ConnectorFile(name, Machine(name))),
-                new("inventory.yml", PlaybookInventory.Write(call.Step.Hosts, others)),
-                new("others", string.Concat(reach.ForeignNames.Select(name => $" {name} "))),
+                .. HelperFiles.Select(name => new ConnectorFile(name, ReadHelperFile(name))),
+                new("inventory.yml", AnsibleInventoryWriter.BuildInventoryYaml(call.Step.Hosts, knownHosts)),
+                new("others", string.Concat(access.BlockedNames.Select(name => $" {name} "))),
                 new("limit", string.Concat(call.Hosts.Select(h => h.Name + "\n"))),
-                .. SshConfiguration.OfMany(call.Step.Hosts, routes, keeps: call.Hosts.Length <= MostKept),
-                .. variables.Index().Where(v => v.Item.Text[0] != '@').Select(v => new ConnectorFile(v.Item.Name, ofHosts.Count == 0
-                    ? PlaybookVariables.File(v.Item.Text)
-                    : PlaybookVariables.FileOfHosts(v.Index, [.. call.Hosts.Zip(ofHosts, (host, own) => (host.Name, own[v.Index]))]))),
+                .. SshClientConfigBuilder.BuildMultiHostFiles(
+                    call.Step.Hosts, routes, persistConnections: call.Hosts.Length <= MaxPersistentConnections),
+                .. variables.Index().Where(v => v.Item.Text[0] != '@').Select(v => new ConnectorFile(v.Item.Name, hostVariables.Count == 0
+                    ? AnsibleVariableFormatter.BuildExtraVarsFile(v.Item.Text)
+                    : AnsibleVariableFormatter.BuildPerHostExtraVarsFile(
+                        v.Index, [.. call.Hosts.Zip(hostVariables, (host, hostValues) => (host.Name, hostValues[v.Index]))]))),
             ],
-            Input = "",
-            Network = reach.Network,
+            InputScript = "",
+            Network = access.Network,
             Routes = routes,
-            WithheldCredentials = reach.JumpHostKeys,
-            TellsOfHosts = true,
+            WithheldCredentials = access.JumpHostKeys,
+            ReportsPerHostStatus = true,
         };
     }
 
     /// <inheritdoc/>
-    public override ImmutableArray<string> NetworkOf(ImmutableArray<PlannedHost> hosts) =>
-        hosts.IsDefaultOrEmpty ? [] : [.. hosts.Select(h => SshConfiguration.FirstStop(h)).Distinct(StringComparer.Ordinal)];
+    public override ImmutableArray<string> GetHostEndpoints(ImmutableArray<PlannedHost> hosts) =>
+        hosts.IsDefaultOrEmpty ? [] : [.. hosts.Select(h => SshClientConfigBuilder.GetFirstHopEndpoint(h)).Distinct(StringComparer.Ordinal)];
 
     /// <inheritdoc/>
-    public override ConnectorFailure? Failure(ConnectorCall call, ConnectorEnd end)
+    public override ConnectorFailure? ClassifyFailure(ConnectorCall call, ConnectorExitResult exit)
     {
         if (call.Host is { } host)
-            return end.Told ? PlaybookFailure.Unreachable(host, end) : PlaybookFailure.NotNamed(call, host);
-        if (end.ExitCode == 0 || end.EndedBy != StepStop.None)
+            return exit.HasHostStatus
+                ? PlaybookFailureAnalyzer.CreateUnreachableFailure(host, exit)
+                : PlaybookFailureAnalyzer.CreateNoMatchingPlayFailure(call, host);
+        if (exit.ExitCode == 0 || exit.StopCause != StepStopCause.None)
             return null;
-        return end.Told ? PlaybookFailure.FindFatalError(end) : PlaybookFailure.OfAll(end);
+        return exit.HasHostStatus ? PlaybookFailureAnalyzer.FindFatalError(exit) : PlaybookFailureAnalyzer.CreateStartupFailure(exit);
     }
 
-    private static string Machine(string name)
+    private static string ReadHelperFile(string name)
     {
         using var resource = typeof(AnsibleConnector).Assembly.GetManifestResourceStream("ansible/" + name)!;
         using var reader = new StreamReader(resource);

@@ -19,18 +19,18 @@ public sealed class HostConnector : StepConnector
     public override string Name => "host";
 
     /// <inheritdoc/>
-    public override ImmutableArray<OwnCapability> Offers =>
+    public override ImmutableArray<BuiltInCapability> BuiltInCapabilities =>
     [
-        new(ReadCapability, "start a worker with --host-access read") { Access = HostAccess.Read },
-        new(ServicesCapability, "start a worker with --host-access services") { Access = HostAccess.Services },
+        new(ReadCapability, "start a worker with --host-access read") { RequiredAccess = HostAccess.Read },
+        new(ServicesCapability, "start a worker with --host-access services") { RequiredAccess = HostAccess.Services },
     ];
 
     /// <inheritdoc/>
-    public override ImmutableArray<string> Capabilities(PlannedStep step) =>
+    public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step) =>
         step.Services.IsDefaultOrEmpty ? [ReadCapability] : [ReadCapability, ServicesCapability];
 
     /// <inheritdoc/>
-    public override ConnectorLaunch Launch(ConnectorCall call) => ScriptLaunch.Of(call.Command) with
+    public override ConnectorLaunch CreateLaunch(ConnectorCall call) => CommandLaunchFactory.CreateLaunch(call.Command) with
     {
         View = MachineView.Host,
         Services = call.Step.Services.IsDefault || call.Step.EnforceReadOnly ? [] : call.Step.Services,
@@ -39,14 +39,15 @@ public sealed class HostConnector : StepConnector
     /// <summary>
     /// Reports an unknown outcome if a systemd job is still running, because the job continues after the step that started it ends.
     /// </summary>
-    public override ConnectorFailure? Failure(ConnectorCall call, ConnectorEnd end) => end.GoesOn is { } job && end.ExitCode != 0
-        ? new(StepOutcome.Unknown, end.ReasonWhenUnknown, $"{job} did not finish; the service manager is still running it")
+    public override ConnectorFailure? ClassifyFailure(ConnectorCall call, ConnectorExitResult exit) =>
+        exit.UnfinishedWork is { } job && exit.ExitCode != 0
+        ? new(StepOutcome.Unknown, exit.ReasonWhenUnknown, $"{job} did not finish; the service manager is still running it")
         : null;
 
     /// <inheritdoc/>
-    internal override IEnumerable<(string Field, string Message)> Problems(RunbookStep step)
+    internal override IEnumerable<(string Field, string Message)> ValidateStep(RunbookStep step)
     {
-        foreach (var unit in step.Services.Where(unit => !ServiceUnits.IsName(unit)))
+        foreach (var unit in step.Services.Where(unit => !SystemdUnitName.IsValid(unit)))
             yield return ("services", $"{unit} is not a valid unit name. Use a name such as nginx or nginx.service.");
     }
 }

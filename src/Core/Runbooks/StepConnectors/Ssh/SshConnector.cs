@@ -19,153 +19,162 @@ public sealed class SshConnector : StepConnector
     /// <summary>The capability of a worker that can log in with an SSH certificate.</summary>
     public const string CertificateCapability = "ssh-certificates";
 
-    private const string CertificateAdvice = " The host did not accept the certificate. Compare its sshd_config with the output of 'cavra host ca', check its "
+    private const string CertificateAdvice =
+        " The host did not accept the certificate. Compare its sshd_config with the output of 'cavra host ca', check its "
         + "clock, and check that login_from matches the address in its log";
 
     /// <inheritdoc/>
     public override string Name => "ssh";
 
     /// <inheritdoc/>
-    public override bool NeedsHosts => true;
+    public override bool RequiresHosts => true;
 
     /// <inheritdoc/>
-    public override ImmutableArray<OwnCapability> Offers =>
+    public override ImmutableArray<BuiltInCapability> BuiltInCapabilities =>
     [
-        new(Capability, "install the OpenSSH client on a worker and restart the worker") { Program = "ssh" },
-        new(BecomeCapability) { Program = "ssh" },
-        new(CertificateCapability) { Program = "ssh" },
+        new(Capability, "install the OpenSSH client on a worker and restart the worker") { RequiredProgram = "ssh" },
+        new(BecomeCapability) { RequiredProgram = "ssh" },
+        new(CertificateCapability) { RequiredProgram = "ssh" },
     ];
 
     /// <inheritdoc/>
-    public override ImmutableArray<string> Capabilities(PlannedStep step)
+    public override ImmutableArray<string> GetRequiredCapabilities(PlannedStep step)
     {
-        var needs = ImmutableArray.Create(Capability);
+        var capabilities = ImmutableArray.Create(Capability);
         if ((step.Become ?? step.Rollback?.Become) is not null)
-            needs = needs.Add(BecomeCapability);
-        return !step.Hosts.IsDefault && step.Hosts.Any(host => host.Way.Any(h => h.Certificate)) ? needs.Add(CertificateCapability) : needs;
+            capabilities = capabilities.Add(BecomeCapability);
+        return !step.Hosts.IsDefault && step.Hosts.Any(host => host.ConnectionChain.Any(h => h.Certificate))
+            ? capabilities.Add(CertificateCapability)
+            : capabilities;
     }
 
     /// <inheritdoc/>
-    public override ConnectorLaunch Launch(ConnectorCall call)
+    public override ConnectorLaunch CreateLaunch(ConnectorCall call)
     {
-        var host = HostOf(call);
-        var become = Become.Of(call);
-        var marks = new OutputMarks($"cavra-{call.Nonce}-begin\n", $"cavra-{call.Nonce}-end ");
-        ImmutableArray<ConnectorLogin> way = [.. host.Way.Reverse().Select(Login)];
+        var host = GetRequiredHost(call);
+        var become = PrivilegeEscalation.FromCall(call);
+        var marks = new CommandOutputMarkers($"cavra-{call.Nonce}-begin\n", $"cavra-{call.Nonce}-end ");
+        ImmutableArray<ConnectorLogin> hops = [.. host.ConnectionChain.Reverse().Select(CreateLogin)];
         // Apply the read-only restriction here, so that the worker and the server that signs the certificate build the same script.
-        var command = call.Step.EnforceReadOnly ? ReadOnlyClientCalls.Restrict(call.Command) : call.Command;
-        var input = CreateInput(call with { Command = command }, become, marks);
-        var earlierBecome = become is null ? null : become with { IsLevel6 = true, InputFolder = null };
-        var earlier = host.Certificate ? CreateInput(call, earlierBecome, marks) : input;
+        var command = call.Step.EnforceReadOnly ? ReadOnlySqlClientRewriter.RestrictToReadOnly(call.Command) : call.Command;
+        var input = BuildInputScript(call with { Command = command }, become, marks);
+        var legacyBecome = become is null ? null : become with { UsesFormatLevel6 = true, InputFolder = null };
+        var legacyInput = host.Certificate ? BuildInputScript(call, legacyBecome, marks) : input;
         return new ConnectorLaunch
         {
-            Argv = way[^1].Argv,
-            Connection = new ConnectorConnection(host.Certificate ? "/bin/sh" : become?.Shell ?? "/bin/sh", way),
-            Input = input,
-            EarlierInput = earlier == input ? null : earlier,
-            SendsData = host.Certificate,
-            Password = become is null ? null : host.BecomeCredential,
-            Network = [SshConfiguration.FirstStop(host)],
-            Files = way[^1].Files,
+            Argv = hops[^1].Argv,
+            Connection = new ConnectorConnection(host.Certificate ? "/bin/sh" : become?.ShellCommand ?? "/bin/sh", hops),
+            InputScript = input,
+            LegacyInputScript = legacyInput == input ? null : legacyInput,
+            UsesRemoteLauncher = host.Certificate,
+            PasswordCredentialId = become is null ? null : host.BecomeCredential,
+            Network = [SshClientConfigBuilder.GetFirstHopEndpoint(host)],
+            Files = hops[^1].Files,
             Marks = marks,
         };
     }
 
-    private static string CreateInput(ConnectorCall call, Become? become, OutputMarks marks)
+    private static string BuildInputScript(ConnectorCall call, PrivilegeEscalation? become, CommandOutputMarkers marks)
     {
-        var script = (become is { UsesSudoScript: true } ? SudoScript.CreatePrelude(become) : "") + RemoteScript.Of(
+        var script = (become is { UsesSudoScript: true } ? SudoScriptBuilder.CreatePrelude(become) : "") + RemoteScriptBuilder.BuildScript(
             call.Command,
             call.Step.WorkingDirectory,
             marks,
             hasFiles: !call.Step.Files.IsDefaultOrEmpty,
             become: become is { UsesShell: false } ? become : null);
         var variables = call.Step.Credentials.Select(c => c.Env).OfType<string>();
-        return HostOf(call).Certificate
-            ? ApprovedScript.Of(become?.Shell ?? "/bin/sh", script, become is { HasPassword: true }, call.Step.Files, variables)
+        return GetRequiredHost(call).Certificate
+            ? CertificateScriptBuilder.BuildScript(
+                become?.ShellCommand ?? "/bin/sh", script, become is { HasPassword: true }, call.Step.Files, variables)
             : script;
     }
 
     /// <inheritdoc/>
-    public override ConnectorFailure? Failure(ConnectorCall call, ConnectorEnd end)
+    public override ConnectorFailure? ClassifyFailure(ConnectorCall call, ConnectorExitResult exit)
     {
-        var host = HostOf(call);
-        var become = Become.Of(call);
-        if (become is not null && Refusal(become, call, end) is { } refusal)
+        var host = GetRequiredHost(call);
+        var become = PrivilegeEscalation.FromCall(call);
+        if (become is not null && DetectEscalationDenial(become, call, exit) is { } refusal)
             return refusal;
-        if (end.Ended is not null || (end.EndedBy != StepStop.None && IsEnded(call, become, end)))
+        if (exit.CommandExitCode is not null || (exit.StopCause != StepStopCause.None && IsStopConfirmed(call, become, exit)))
             return null;
-        if (end.EndedBy != StepStop.None)
+        if (exit.StopCause != StepStopCause.None)
             return new ConnectorFailure(
                 StepOutcome.Unknown,
-                end.ReasonWhenUnknown,
-                become is null && end.WasPolite
+                exit.ReasonWhenUnknown,
+                become is null && exit.StoppedGracefully
                     ? $"the command was stopped on {host.Name}, but processes that it started as another user (sudo) may still be running"
                     : $"{host.Name} did not confirm in time that the command stopped; it may still be "
                         + $"running{(become is null ? "" : $" as {become.Account}")}");
-        if (end.Began || (end.WasSent && end.ExitCode is null))
+        if (exit.CommandStarted || (exit.WasSent && exit.ExitCode is null))
         {
             return new ConnectorFailure(StepOutcome.Unknown, StepReason.ConnectionLost,
                 $"the connection to {host.Name} was lost while the command was running; the outcome is unknown");
         }
 
-        if (end is { ExitCode: ApprovedScript.RefusalCode } && end.Said.Contains(ApprovedScript.Refusal, StringComparison.Ordinal))
+        if (exit is { ExitCode: CertificateScriptBuilder.RejectionExitCode }
+            && exit.ConnectorOutput.Contains(CertificateScriptBuilder.RejectionMessage, StringComparison.Ordinal))
             return new ConnectorFailure(StepOutcome.NotRun, StepReason.DigestMismatch,
                 $"{host.Name} rejected the script because the certificate allows only the approved script. Nothing was run on the host");
-        var failed = host.Way.FirstOrDefault(next => next.Name == end.At) ?? host;
-        if (HostKeys.Changed(failed, end.Said) is { } changed)
-            return new ConnectorFailure(StepOutcome.NotRun, StepReason.HostKeyChanged, changed);
-        var where = failed == host ? "" : $"its jump host {failed.Name}: ";
-        var silence = end.WasSent
-            ? $"the login shell of {host.User} exited with code {end.ExitCode} without reading the command"
+        var failedHost = host.ConnectionChain.FirstOrDefault(next => next.Name == exit.FailedJumpHost) ?? host;
+        if (HostKeyMismatchDetector.DescribeMismatch(failedHost, exit.ConnectorOutput) is { } mismatch)
+            return new ConnectorFailure(StepOutcome.NotRun, StepReason.HostKeyChanged, mismatch);
+        var jumpHostPrefix = failedHost == host ? "" : $"its jump host {failedHost.Name}: ";
+        var fallbackReason = exit.WasSent
+            ? $"the login shell of {host.User} exited with code {exit.ExitCode} without reading the command"
             : "the SSH client exited without an error message";
-        var advice = failed.Certificate && end.Said.Contains("Permission denied", StringComparison.Ordinal) ? CertificateAdvice : "";
+        var advice = failedHost.Certificate && exit.ConnectorOutput.Contains("Permission denied", StringComparison.Ordinal) ? CertificateAdvice : "";
         return new ConnectorFailure(
-            StepOutcome.NotRun, StepReason.Unreachable, $"{host.Name} cannot be reached: {where}{ServerWords.Of(end.Said) ?? silence}{advice}");
+            StepOutcome.NotRun, StepReason.Unreachable,
+            $"{host.Name} cannot be reached: {jumpHostPrefix}{SshLoginErrorParser.SummarizeError(exit.ConnectorOutput) ?? fallbackReason}{advice}");
     }
 
     /// <summary>Returns whether the host confirmed that none of the command's processes are still running.</summary>
-    private static bool IsEnded(ConnectorCall call, Become? become, ConnectorEnd end) => become switch
+    private static bool IsStopConfirmed(ConnectorCall call, PrivilegeEscalation? become, ConnectorExitResult end) => become switch
     {
-        { UsesShell: false } => end.Note == BecomeScript.Stopped,
+        { UsesShell: false } => end.ScriptStatus == EscalationScriptBuilder.StatusStopped,
         // The shell that kills the processes runs as the step's user, so it cannot kill processes that the command started with sudo.
-        _ => end.WasPolite && !CommandAnalyzer.Analyze(call.Command, isOnHosts: true).Commands.Any(c => c.As is not null),
+        _ => end.StoppedGracefully && !CommandAnalyzer.Analyze(call.Command, isOnHosts: true).Commands.Any(c => c.BecomeUser is not null),
     };
 
     /// <summary>
     /// Returns the failure for a command that never ran because the host denied the switch to another user. Returns null if the command may
     /// have run.
     /// </summary>
-    private static ConnectorFailure? Refusal(Become become, ConnectorCall call, ConnectorEnd end)
+    private static ConnectorFailure? DetectEscalationDenial(PrivilegeEscalation become, ConnectorCall call, ConnectorExitResult end)
     {
-        if (!end.Began)
-            return end is { WasSent: true, ExitCode: not null } && BecomeRefusal.IsMeant(become, end.Said)
-                ? BecomeRefusal.Failure(become, call, end.Said, null)
+        if (!end.CommandStarted)
+            return end is { WasSent: true, ExitCode: not null } && SudoDenialDetector.IsEscalationError(become, end.ConnectorOutput)
+                ? SudoDenialDetector.CreateDenialFailure(become, call, end.ConnectorOutput, null)
                 : null;
-        var isRefused = end.Note == BecomeScript.Refused
-            || (end.Ended == 1 && !become.UsesShell && BecomeRefusal.IsProven(become, call.Host!.User, end));
-        var isSudoRs = end.Report.StartsWith(SudoScript.CheckedSudoRs, StringComparison.Ordinal);
-        return isRefused ? BecomeRefusal.Failure(become, call, end.Printed, end.LastWords is ['/', ..] path ? path : null, isSudoRs) : null;
+        var isRefused = end.ScriptStatus == EscalationScriptBuilder.StatusDenied
+            || (end.CommandExitCode == 1 && !become.UsesShell && SudoDenialDetector.IsConfirmedDenial(become, call.Host!.User, end));
+        var isSudoRs = end.ScriptReport.StartsWith(SudoScriptBuilder.SudoRsReportPrefix, StringComparison.Ordinal);
+        return isRefused
+            ? SudoDenialDetector.CreateDenialFailure(become, call, end.CommandErrorTail, end.LastOutputLine is ['/', ..] path ? path : null, isSudoRs)
+            : null;
     }
 
-    private static PlannedHost HostOf(ConnectorCall call) =>
+    private static PlannedHost GetRequiredHost(ConnectorCall call) =>
         call.Host ?? throw new ArgumentException("an SSH step requires a host", nameof(call));
 
     /// <summary>
     /// Returns the forced command for a login certificate: the launcher for this call on the target host, or <c>/bin/false</c> on a jump
     /// host.
     /// </summary>
-    /// <param name="login">The host that the certificate is for.</param>
-    public static string ForcedCommand(ConnectorCall call, PlannedHost login) =>
-        login.Name == call.Host!.Name && new SshConnector().Launch(call) is var launch
-            ? ApprovedScript.Launcher(launch.Input!, launch.EarlierInput)
+    /// <param name="loginHost">The host that the certificate is for.</param>
+    public static string GetForcedCommand(ConnectorCall call, PlannedHost loginHost) =>
+        loginHost.Name == call.Host!.Name && new SshConnector().CreateLaunch(call) is var launch
+            ? CertificateScriptBuilder.BuildForcedCommand(launch.InputScript!, launch.LegacyInputScript)
             : "/bin/false";
 
-    internal static ConnectorLogin Login(PlannedHost host) => new(host.Name, host.Address, host.Port, SshConfiguration.KeyOf(host))
-    {
-        NeedsCertificate = host.Certificate,
-        Argv = ["ssh", "-F", $"{ConnectorLaunch.Folder}/{SshConfiguration.ConfigFile}", "-N", host.Name],
-        Files = SshConfiguration.Files(host),
-        MostTries = ServerWords.MostTries,
-        Greeting = "SSH-",
-    };
+    internal static ConnectorLogin CreateLogin(PlannedHost host) =>
+        new(host.Name, host.Address, host.Port, SshClientConfigBuilder.GetKeyCredentialId(host))
+        {
+            NeedsCertificate = host.Certificate,
+            Argv = ["ssh", "-F", $"{ConnectorLaunch.FilesDirectory}/{SshClientConfigBuilder.ConfigFile}", "-N", host.Name],
+            Files = SshClientConfigBuilder.BuildSingleHostFiles(host),
+            GetMaxAttempts = SshLoginErrorParser.GetMaxLoginAttempts,
+            BannerPrefix = "SSH-",
+        };
 }

@@ -19,7 +19,7 @@ internal sealed class FileBatchSink(string path, Action<string> reportFailure, A
     {
         try
         {
-            await using var fileLock = await LockAsync();
+            await using var fileLock = await AcquireFileLockAsync();
             var sink = LoggerSinkConfiguration.CreateSink(openFile);
             using var closing = sink as IDisposable;
             (sink as ISetLoggingFailureListener)?.SetFailureListener(this);
@@ -37,13 +37,13 @@ internal sealed class FileBatchSink(string path, Action<string> reportFailure, A
         reportFailure(exception?.Message ?? message);
 
     /// <summary>Creates the directory, and throws if this process cannot create files in it.</summary>
-    internal void CheckDirectory()
+    internal void EnsureDirectoryIsWritable()
     {
         Directory.CreateDirectory(_directory);
         File.Create(Path.Combine(_directory, "." + Path.GetRandomFileName()), 1, FileOptions.DeleteOnClose).Dispose();
     }
 
-    private async Task<FileStream> LockAsync()
+    private async Task<FileStream> AcquireFileLockAsync()
     {
         Directory.CreateDirectory(_directory);
         for (var attempt = 1; ; attempt++)

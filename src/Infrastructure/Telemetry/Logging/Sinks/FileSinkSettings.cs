@@ -7,7 +7,7 @@ using Serilog.Formatting.Display;
 namespace Cavra.Actors.Telemetry.Logging.Sinks;
 
 /// <summary>Settings for a sink that writes records to a rolling file.</summary>
-internal sealed class FileSinkSettings : SinkSettings
+internal sealed class FileSinkSettings : LogSinkSettings
 {
     private const long DefaultFileSize = 64L << 20;
     private const int DefaultFileCount = 31;
@@ -22,29 +22,29 @@ internal sealed class FileSinkSettings : SinkSettings
     internal FileSinkSettings(IConfigurationSection entry)
         : base(entry, "path", "outputTemplate", "rollingInterval", "fileSizeLimitBytes", "rollOnFileSizeLimit", "retainedFileCountLimit")
     {
-        _path = Arguments.GetSection("path").RequireText();
+        _path = Arguments.GetSection("path").ReadRequiredText();
         _formatter = Arguments.GetSection("outputTemplate").ReadText() is { } template
             ? new MessageTemplateTextFormatter(template, CultureInfo.InvariantCulture)
-            : new JsonLines();
-        _interval = Arguments.GetSection("rollingInterval").ReadChoice<RollingInterval>() ?? RollingInterval.Infinite;
+            : new JsonLinesFormatter();
+        _interval = Arguments.GetSection("rollingInterval").ReadEnum<RollingInterval>() ?? RollingInterval.Infinite;
         _maxFileSize = Arguments.GetSection("fileSizeLimitBytes").ReadNumber(1024, 1L << 40) ?? DefaultFileSize;
         _rollsAtMaxSize = Arguments.GetSection("rollOnFileSizeLimit").ReadBoolean() ?? true;
         _maxFileCount = (int?)Arguments.GetSection("retainedFileCountLimit").ReadNumber(1, 10_000) ?? DefaultFileCount;
     }
 
-    internal override IDisposable? Configure(LoggerSinkConfiguration writeTo, ServerLogOptions options, Action<string> reportFailure)
+    internal override IDisposable? ConfigureSink(LoggerSinkConfiguration writeTo, ServerLogOptions options, Action<string> reportFailure)
     {
         var path = Path.GetFullPath(_path.Replace("{process}", options.ProcessName, StringComparison.Ordinal));
         var setting = Arguments.GetSection("path");
         if (Path.EndsInDirectorySeparator(path) || Directory.Exists(path)) throw setting.CreateError(
             $"refers to the directory {path}. Add a file name.");
-        if (path == options.File) throw setting.CreateError($"refers to {path}, which is already the default log file. Choose another file.");
+        if (path == options.FilePath) throw setting.CreateError($"refers to {path}, which is already the default log file. Choose another file.");
         var sink = new FileBatchSink(path, reportFailure, file => file.File(
             _formatter, path, fileSizeLimitBytes: _maxFileSize, buffered: true, rollingInterval: _interval,
             rollOnFileSizeLimit: _rollsAtMaxSize, retainedFileCountLimit: _maxFileCount));
         try
         {
-            sink.CheckDirectory();
+            sink.EnsureDirectoryIsWritable();
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {

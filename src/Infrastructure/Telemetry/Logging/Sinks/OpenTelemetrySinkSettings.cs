@@ -6,7 +6,7 @@ using Serilog.Sinks.OpenTelemetry;
 namespace Cavra.Actors.Telemetry.Logging.Sinks;
 
 /// <summary>Settings for a sink that sends records to an OpenTelemetry collector over OTLP.</summary>
-internal sealed class OpenTelemetrySinkSettings : SinkSettings
+internal sealed class OpenTelemetrySinkSettings : LogSinkSettings
 {
     private readonly string _endpoint;
     private readonly OtlpProtocol _protocol;
@@ -16,9 +16,9 @@ internal sealed class OpenTelemetrySinkSettings : SinkSettings
     internal OpenTelemetrySinkSettings(IConfigurationSection entry)
         : base(entry, "endpoint", "protocol", "headers", "resourceAttributes")
     {
-        _endpoint = Arguments.GetSection("endpoint").RequireUrl();
-        _protocol = Arguments.GetSection("protocol").ReadChoice<OtlpProtocol>() ?? OtlpProtocol.Grpc;
-        _resourceAttributes = Arguments.GetSection("resourceAttributes").ReadPairs();
+        _endpoint = Arguments.GetSection("endpoint").ReadRequiredUrl();
+        _protocol = Arguments.GetSection("protocol").ReadEnum<OtlpProtocol>() ?? OtlpProtocol.Grpc;
+        _resourceAttributes = Arguments.GetSection("resourceAttributes").ReadKeyValuePairs();
         using var request = new HttpRequestMessage();
         foreach (var header in Arguments.GetSection("headers").ReadChildren())
         {
@@ -30,7 +30,7 @@ internal sealed class OpenTelemetrySinkSettings : SinkSettings
     // For a value such as "Bearer TOKEN", the secret is the last word.
     internal override IEnumerable<string> Secrets => _headers.Values.Select(value => value.Split(' ')[^1]);
 
-    internal override IDisposable Configure(LoggerSinkConfiguration writeTo, ServerLogOptions options, Action<string> reportFailure)
+    internal override IDisposable ConfigureSink(LoggerSinkConfiguration writeTo, ServerLogOptions options, Action<string> reportFailure)
     {
         var handler = new SinkHttpHandler(reportFailure);
         // Ignore the `OTEL_` variables, which configure traces. They would override the endpoint and send this sink's headers to another

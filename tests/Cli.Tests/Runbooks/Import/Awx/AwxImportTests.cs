@@ -61,6 +61,6 @@ public sealed class AwxImportTests
         var made = AwxSample.Import($"{{\"job_templates\": [{string.Join(',', Enumerable.Repeat(template, 300))}]}}");
 
         made.Files.Select(f => f.Name).Distinct().Count().ShouldBe(300);
-        made.Next.Count(n => n.StartsWith("copy them to ", StringComparison.Ordinal)).ShouldBe(1);
+        made.NextCommands.Count(n => n.StartsWith("copy them to ", StringComparison.Ordinal)).ShouldBe(1);
     }
 }

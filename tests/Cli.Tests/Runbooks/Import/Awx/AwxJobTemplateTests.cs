@@ -13,8 +13,8 @@ public sealed class AwxJobTemplateTests
 
         made.Files.Select(f => f.Name).ShouldBe(["rb-deploy-shop.yaml", "hosts-production.json", "schedules.sh"]);
         made.Files[0].Text.ShouldBe(AwxSample.File("rb-deploy-shop.yaml"));
-        made.Missing.ShouldAllBe(m => !m.IsOpen);
-        made.Next[0].ShouldStartWith("git clone --recurse-submodules https://git.example.org/ops/shop.git shop-playbooks && git -C ");
+        made.MissingParts.ShouldAllBe(m => !m.IsOpenPoint);
+        made.NextCommands[0].ShouldStartWith("git clone --recurse-submodules https://git.example.org/ops/shop.git shop-playbooks && git -C ");
         made.Files[2].Text.ShouldContain("cavra schedule add deploy-shop-nightly --runbook rb-deploy-shop --cron '0 3 * * *' --zone Europe/Berlin "
             + "--input release=latest --input workers=8 \"$@\"\n");
     }
@@ -26,9 +26,9 @@ public sealed class AwxJobTemplateTests
         var (connector, runbook) = (new AnsibleConnector(), Imported.Of(AwxSample.Import(AwxSample.Shop), "rb-deploy-shop").Runbook);
         var inputs = new Dictionary<string, string> { ["release"] = "1.2 {{ x }} a=\"b\"", ["workers"] = "8", ["colour"] = "green" };
 
-        var filled = connector.Fill(runbook.Steps[0].Command, inputs);
+        var filled = connector.SubstituteInputs(runbook.Steps[0].Command, inputs);
 
-        connector.CommandProblem(filled).ShouldBeNull();
+        connector.ValidateCommand(filled).ShouldBeNull();
         filled.Argv.ShouldContain("{\"workers\": 8}");
         filled.Argv.ShouldContain("release=1.2 {{ x }} a=\"b\"");
     }
@@ -45,7 +45,7 @@ public sealed class AwxJobTemplateTests
         hosts.Hosts.Select(h => (h.Name, h.Address, h.Port, h.User))
             .ShouldBe([("web-1", "192.0.2.11", 2222, "deploy"), ("web-2", "192.0.2.12", null, "deploy")]);
         hosts.Hosts[0].Labels.Select(l => $"{l.Key}={l.Value}").ShouldBe(["group=inventory_production web", "role=web", "site=fra"]);
-        var missing = string.Join('\n', made.Missing.Select(m => m.What));
+        var missing = string.Join('\n', made.MissingParts.Select(m => m.Description));
         missing.ShouldContain("the host db-1 of Production (disabled in AWX)");
         missing.ShouldContain("secrets in the variables of Production: ansible_password, vault_token");
         missing.ShouldContain("variables of Production that are not plain text: ports, use_tls");
@@ -60,7 +60,8 @@ public sealed class AwxJobTemplateTests
             .Replace("\"host_config_key\": \"\"", "\"host_config_key\": \"hunter2\"", StringComparison.Ordinal)
             .Replace("\"default\": \"blue\"", "\"default\": \"$encrypted$\"", StringComparison.Ordinal));
 
-        var all = string.Join('\n', [.. made.Files.Select(f => f.Text), .. made.Missing.Select(m => m.What + m.Instead), .. made.Next]);
+        var all = string.Join(
+            '\n', [.. made.Files.Select(f => f.Text), .. made.MissingParts.Select(m => m.Description + m.Workaround), .. made.NextCommands]);
         foreach (var secret in new[] { "hunter2", "ghp_", "s.0123456789", "$encrypted$" }) all.ShouldNotContain(secret);
         foreach (var name in new[] { "the secret proxy", "the secret db_password", "the secret nested", "the secret colour", "host_config_key" })
             all.ShouldContain(name);
@@ -130,7 +131,7 @@ public sealed class AwxJobTemplateTests
         made.Files.Select(f => f.Name).ShouldBe(["rb-t.yaml", "hosts-test.json", "hosts-prod.json"]);
         var hosts = made.Files.Skip(1).SelectMany(f => HostFileReader.Read(Encoding.UTF8.GetBytes(f.Text), null).Hosts);
         hosts.Select(h => $"{h.Name}: {h.Labels["group"]}").ShouldBe(["old: inventory_prod inventory_test", "web-1: inventory_prod web"]);
-        made.Missing.Count(m => m.IsOpen).ShouldBe(open);
+        made.MissingParts.Count(m => m.IsOpenPoint).ShouldBe(open);
     }
 
     [Fact]
@@ -190,7 +191,7 @@ public sealed class AwxJobTemplateTests
 
         var made = AwxSample.Import(shop);
 
-        made.Missing.Single(m => m.IsOpen).What.ShouldBe("rb-deploy-shop: the become user of the credential Deploy key");
+        made.MissingParts.Single(m => m.IsOpenPoint).Description.ShouldBe("rb-deploy-shop: the become user of the credential Deploy key");
         made.Files.ShouldAllBe(f => !f.Text.Contains("postgres"));
     }
 
@@ -213,7 +214,7 @@ public sealed class AwxJobTemplateTests
                 a: b
             """;
 
-        var imported = Imported.Of(AwxExport.Of("awx.yml", yaml, AwxSample.Now)!, "rb-t");
+        var imported = Imported.Of(AwxExportImporter.ImportIfExport("awx.yml", yaml, AwxSample.Now)!, "rb-t");
 
         imported.Command().ShouldBe("site.yml -e a=b");
         imported.Runbook.Steps[0].Hosts.ShouldBe(["group=inventory_prod"]);

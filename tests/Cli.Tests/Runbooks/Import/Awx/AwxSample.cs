@@ -42,7 +42,7 @@ internal static class AwxSample
         }
         """;
 
-    internal static ImportedFolder Import(string export) => AwxExport.Of("awx.json", export, Now).ShouldNotBeNull();
+    internal static ImportedFolder Import(string export) => AwxExportImporter.ImportIfExport("awx.json", export, Now).ShouldNotBeNull();
 
     /// <summary>The runbook of the template <c>T</c>.</summary>
     internal static Imported Template(string template = "", string related = "") => Imported.Of(Import(Export(template, related)), "rb-t");

@@ -15,7 +15,7 @@ public sealed class AwxScheduleTests
 
         var made = AwxSample.Import(AwxSample.Export("\"survey_enabled\": true", $"{Survey}, {schedules}", schedules));
 
-        made.Missing.ShouldBeEmpty();
+        made.MissingParts.ShouldBeEmpty();
         made.Files[^1].Text.Split('\n')[3..].ShouldBe(
             ["cavra schedule add t-at-night --runbook rb-t --cron '0 3 * * *' --zone UTC --input 'v=it'\\''s $(x)' \"$@\"", ""]);
     }
@@ -43,7 +43,7 @@ public sealed class AwxScheduleTests
 
         var made = AwxSample.Import(AwxSample.Export("", $"\"schedules\": [{{\"name\": \"S\", {field}{rule}}}]"));
 
-        made.Missing.Single().What.ShouldBe(missing);
+        made.MissingParts.Single().Description.ShouldBe(missing);
         made.Files.ShouldNotContain(f => f.Name == "schedules.sh");
     }
 
@@ -52,6 +52,6 @@ public sealed class AwxScheduleTests
     {
         var schedule = $"{{\"name\": \"Sync\", {Daily}, \"unified_job_template\": {{\"name\": \"P\", \"type\": \"project\"}}}}";
 
-        AwxSample.Import(AwxSample.Export("", "", $"\"schedules\": [{schedule}]")).Missing.Single().What.ShouldBe("the schedule Sync");
+        AwxSample.Import(AwxSample.Export("", "", $"\"schedules\": [{schedule}]")).MissingParts.Single().Description.ShouldBe("the schedule Sync");
     }
 }

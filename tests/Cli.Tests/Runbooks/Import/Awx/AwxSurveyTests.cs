@@ -50,8 +50,8 @@ public sealed class AwxSurveyTests
         (input.Type, input.Default).ShouldBe((InputType.List, "[\"a.b\",\"c\"]"));
         input.Enum.ShouldBe(["a.b", "c"]);
         imported.Missing.ShouldBeEmpty();
-        var values = InputValues.Check(imported.Runbook.Inputs, new Dictionary<string, string> { ["v"] = "[\"c\"]" }).Values;
-        new AnsibleConnector().Fill(imported.Runbook.Steps[0].Command, values).Argv.ShouldBe(["site.yml", "-e", "{\"v\": [\"c\"]}"]);
+        var values = InputValueValidator.ValidateInputs(imported.Runbook.Inputs, new Dictionary<string, string> { ["v"] = "[\"c\"]" }).Values;
+        new AnsibleConnector().SubstituteInputs(imported.Runbook.Steps[0].Command, values).Argv.ShouldBe(["site.yml", "-e", "{\"v\": [\"c\"]}"]);
     }
 
     /// <summary>AWX does not hand over the variable then; an empty text would be something else.</summary>
@@ -80,7 +80,7 @@ public sealed class AwxSurveyTests
         {
             var (from, to) = (Math.Min(t.From, t.To), Math.Max(t.From, t.To));
             bool Fits(string text, bool isWhole) =>
-                Regex.IsMatch(text, $@"\A(?:{NumberPattern.Of(from, to, isWhole)})\z", RegexOptions.NonBacktracking);
+                Regex.IsMatch(text, $@"\A(?:{NumberRangePatternBuilder.BuildPattern(from, to, isWhole)})\z", RegexOptions.NonBacktracking);
             foreach (var number in new[] { t.Tried, from - 1, from, to, to + 1, 0 })
             {
                 var isBetween = number >= from && number <= to;

@@ -41,7 +41,7 @@ public sealed class AwxWorkflowTests
                   v: b
 
             """);
-        made.Missing.Single().What.ShouldBe("rb-w: the workflow node that syncs P");
+        made.MissingParts.Single().Description.ShouldBe("rb-w: the workflow node that syncs P");
     }
 
     [Fact]
@@ -53,7 +53,7 @@ public sealed class AwxWorkflowTests
             var made = AwxSample.Import(AwxSample.Export("", "", Workflow(first, Node("b", Template), Node("c", Template))));
 
             made.Files.ShouldNotContain(f => f.Name == "rb-w.yaml");
-            made.Missing.Single().What.ShouldBe("the workflow W, because it contains branches or is empty");
+            made.MissingParts.Single().Description.ShouldBe("the workflow W, because it contains branches or is empty");
         }
     }
 
@@ -66,7 +66,7 @@ public sealed class AwxWorkflowTests
 
         var made = AwxSample.Import(AwxSample.Export("", "", $"{outer}, {inner}"));
 
-        made.Missing.ShouldBeEmpty();
+        made.MissingParts.ShouldBeEmpty();
         made.Files.Single(f => f.Name == "rb-t-2.yaml").Text.ShouldContain("use: rb-t\n");
         made.Files.Single(f => f.Name == "rb-w.yaml").Text.ShouldContain("use: rb-t-2\n");
     }
@@ -76,7 +76,7 @@ public sealed class AwxWorkflowTests
     {
         var made = Import(Node("a", Template + ", \"limit\": \"web\", \"extra_data\": {\"v\": \"x\"}"));
 
-        made.Missing.Single(m => m.IsOpen).What.ShouldBe("rb-w: limit of the node T");
+        made.MissingParts.Single(m => m.IsOpenPoint).Description.ShouldBe("rb-w: limit of the node T");
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class AwxWorkflowTests
 
         var made = AwxSample.Import(AwxSample.Export("", "", workflow));
 
-        made.Missing.Select(m => (m.What, m.IsOpen)).ShouldBe([("rb-w: limit of the workflow W", true), ("rb-w: allow_simultaneous", false)]);
+        made.MissingParts.Select(m => (m.Description, m.IsOpenPoint)).ShouldBe([("rb-w: limit of the workflow W", true), ("rb-w: allow_simultaneous", false)]);
     }
 
     /// <summary>The loader finds the used runbooks beside the one that uses them.</summary>

@@ -85,20 +85,21 @@ public sealed class RecurrenceRuleTests
     [MemberData(nameof(Rules))]
     public void Rule_AsCronLine_HasTheSameDates(string text, string line, string dates)
     {
-        var rule = RecurrenceRule.Read(text, Now, out var problem).ShouldNotBeNull(problem);
+        var rule = RecurrenceRule.Parse(text, Now, out var problem).ShouldNotBeNull(problem);
 
-        $"{rule.Cron}{(rule.IsBoth ? " both" : "")}".ShouldBe(line);
+        $"{rule.Cron}{(rule.RequiresBothDayFields ? " both" : "")}".ShouldBe(line);
         var schedule = new Schedule
         {
             Name = "x",
             RunbookId = "rb-x",
             TicketId = "X-1",
             Cron = rule.Cron,
-            CronDays = rule.IsBoth ? CronDays.Both : null,
+            CronDays = rule.RequiresBothDayFields ? CronDays.Both : null,
             TimeZone = rule.Zone,
         };
         var zone = TimeZoneInfo.FindSystemTimeZoneById(rule.Zone);
-        var next = ScheduleTimes.Of(new TenantId("demo"), schedule)!.Upcoming(Now, 10).Select(d => TimeZoneInfo.ConvertTime(d.At, zone));
+        var next = ScheduleCalculator.ForSchedule(new TenantId("demo"), schedule)!.GetUpcomingStarts(Now, 10)
+            .Select(d => TimeZoneInfo.ConvertTime(d.At, zone));
         string.Join(' ', next.Select(d => d.ToString("yyMMdd'T'HHmm", CultureInfo.InvariantCulture))).ShouldBe(dates);
     }
 
@@ -125,7 +126,7 @@ public sealed class RecurrenceRuleTests
     [InlineData("", "the schedule has multiple recurrence rules or exceptions")]
     public void Rule_ThatNoLineSays_IsNamed(string text, string problem)
     {
-        RecurrenceRule.Read(text, Now, out var named).ShouldBeNull();
+        RecurrenceRule.Parse(text, Now, out var named).ShouldBeNull();
 
         named.ShouldStartWith(problem);
     }

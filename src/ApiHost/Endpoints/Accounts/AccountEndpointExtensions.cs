@@ -1,0 +1,13 @@
+using Cavra.Actors.ApiHost.Http;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
+
+/// <summary>Registers and maps the endpoints for service accounts.</summary>
+internal static class AccountEndpointExtensions
+{
+    public static IServiceCollection AddAccountEndpoints(this IServiceCollection services) => services
+        .AddSingleton<AccountTokenEndpoints>()
+        .AddSingleton<EnvironmentAuthorizer>();
+
+    public static void MapAccountEndpoints(this IEndpointRouteBuilder routes) => routes.GetOrCreateEndpoints<ServiceAccountEndpoints>().Map(routes);
+}

@@ -1,9 +1,0 @@
-using Cavra.Actors.ApiHost.Http;
-
-namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
-
-/// <summary>Maps the endpoints for the request log of service accounts and AI agents.</summary>
-internal static class AccountRequestEndpoints
-{
-    public static void MapAccountRequestEndpoints(this IEndpointRouteBuilder routes) => routes.Activate<AccountRequestRoute>().Map(routes);
-}

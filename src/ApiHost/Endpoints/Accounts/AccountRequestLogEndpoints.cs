@@ -1,0 +1,36 @@
+using Cavra.Actors.Accounts;
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Queries;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Accounts;
+
+/// <summary>
+/// Handles <c>GET /api/v1/account-requests</c>, which lists the requests of service accounts and AI agents, including denied requests.
+/// </summary>
+internal sealed class AccountRequestLogEndpoints(IAccountRequestReader requests)
+{
+    public void Map(IEndpointRouteBuilder routes) => routes.MapGet("/api/v1/account-requests", ListAccountRequestsAsync, new RouteDoc(
+        "List requests made by service accounts and AI agents, newest first. A page can be short or empty even when more pages follow")
+    {
+        ResponseType = typeof(Page<AccountCall>),
+        QueryParameters =
+        [
+            new("account", "Filter by account name"), new("outcome",
+                "Filter by outcome: 'ok', or 'refused' for all other outcomes", Schema: QueryParameterDoc.CreateEnumSchema("ok, refused")),
+                .. QueryParameterDoc.PagingParameters,
+        ],
+    }).RequireAuthorization(AccessPolicies.ViewAccountRequests);
+
+    private async Task ListAccountRequestsAsync(HttpContext context)
+    {
+        var query = new QueryParameterReader(context);
+        var (account, outcome, limit, cursor) = (query.ReadText("account"), query.ReadText("outcome"), query.Limit, query.Cursor);
+        if (outcome is not (null or "ok" or "refused")) query.Fail<string>("outcome", "must be ok or refused");
+        if (!await query.ValidateOrWriteProblemAsync()) return;
+        bool? refused = outcome is null ? null : outcome == "refused";
+        await PaginationHelper.WritePageAsync(context, () => requests.ListRequestsAsync(
+            AuthenticatedCaller.FromContext(context).Actor.Tenant, account, refused, limit, cursor, context.RequestAborted));
+    }
+}

@@ -1,0 +1,170 @@
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Assurance;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
+
+/// <summary>Endpoints that export and deliver audit packages, plan retries of failed deliveries and run the retry worker.</summary>
+internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceReader reader, AssuranceRequestHandler handler, TimeProvider time)
+{
+    public const string BasePath = DrillEndpoints.BasePath + "/acknowledgements/audit-delivery";
+
+    private const string DryRunDescription = "Report the planned actions without performing them (default: true, unless execute is true)";
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        handler.MapPost(routes, DrillEndpoints.BasePath + "/acknowledgements/audit-package", "AuditPackageRequest", BindExportAudit, new(
+            "Export an audit package of notifications and acknowledgements")
+        {
+            ResponseExample = AssuranceExamples.ExportedAuditPackage,
+            ErrorCodes = [ApiError.NotFound],
+            BodyExample = """{"owner":"payments"}""",
+        }).RequireAuthorization(AccessPolicies.Operator);
+        var group = routes.MapGroup(BasePath).RequireAuthorization(AccessPolicies.Read);
+        handler.MapPost(group, "", "AuditDeliveryRequest", BindDeliverAudit, new("Export an audit package and deliver it to connectors")
+        {
+            ResponseExample = AssuranceExamples.DeliveredAuditPackage,
+            ErrorCodes = [ApiError.NotFound],
+            BodyExample = """{"delivery_provider":"splunk","cadence":"hourly"}""",
+        }).RequireAuthorization(AccessPolicies.Operator);
+        handler.MapPost(group, "/retry-plan", "RetryPlanRequest", BindPlanRetries, new("Create a retry plan for failed deliveries")
+        {
+            ResponseExample = AssuranceExamples.RetryPlan,
+            BodyExample = """{"retry_policy":{"max_retry_attempts":3}}""",
+        }).RequireAuthorization(AccessPolicies.Operator);
+        handler.MapPost(group, "/retry-plans/{id}/acknowledgements", "RetryAcknowledgementRequest", BindAcknowledgeRetry, new(
+            "Record a decision about planned retries. No retries are sent")
+        {
+            ResponseExample = AssuranceExamples.Acknowledgement,
+            ErrorCodes = [ApiError.NotFound, ApiError.RetryPlanOutdated],
+            BodyExample = """{"provider":"splunk","acknowledged_by":"release-manager","acknowledgement_state":"accepted"}""",
+        }).RequireAuthorization(AccessPolicies.HumanOperator);
+        handler.MapPost(group, "/worker-run", "RetryWorkerRequest", BindRunRetryWorker, new(
+            "Run the retry worker. By default, this is a dry run. A live run sends only the retries that were accepted")
+        {
+            ResponseExample = AssuranceExamples.RetryWorkerRun,
+            BodyExample = """{"dry_run":true,"schedule":{"interval_minutes":30}}""",
+        }).RequireAuthorization(AccessPolicies.Operator);
+        group.MapGet(
+            "/worker-runs",
+            ListRetryWorkerRunsAsync,
+            new RouteDoc("List retry worker runs, newest first")
+            {
+                ResponseExample = AssuranceExamples.EvidenceList,
+                UsesPlainErrors = true,
+                QueryParameters = [new("dry_run", "Set to true for dry runs only, or false for live runs only",
+                    Schema: QueryParameterDoc.BooleanSchema), .. DrillEndpoints.PagingParameters],
+            }
+        );
+        group.MapGet(
+            "/worker-dashboard",
+            GetRetryWorkerDashboardAsync,
+            new RouteDoc("Get statistics for retry worker runs")
+            {
+                ResponseExample = AssuranceExamples.WorkerDashboard,
+                UsesPlainErrors = true,
+                QueryParameters = [new("dry_run", "Set to true for dry runs only, or false for live runs only",
+                    Schema: QueryParameterDoc.BooleanSchema), .. DrillEndpoints.PagingParameters],
+            }
+        );
+    }
+
+    private Func<Task<AssuranceReply>> BindExportAudit(AssuranceRequestContext input)
+    {
+        var (request, filter) = (input.ToAssuranceRequest(), AssuranceFieldParser.ReadAuditFilter(input.Fields));
+        return () => GetAuditWorker(input.Actor).ExportAuditAsync(request, input.DeriveResourceId("gordackaudit-"), filter);
+    }
+
+    private Func<Task<AssuranceReply>> BindDeliverAudit(AssuranceRequestContext request)
+    {
+        var command = new DeliverAudit(
+            request.ToAssuranceRequest(),
+            request.DeriveResourceId("gordackaudit-"),
+            AssuranceFieldParser.ReadAuditFilter(request.Fields),
+            AssuranceFieldParser.ReadDeliveryOptions(request.Fields, "delivery_provider"),
+            request.Fields.ReadLabel("cadence", "How often the retry worker runs (default: on_demand)", "on_demand"),
+            request.Fields.ReadOptionalLabel("schedule_ref", "A reference that identifies the schedule") ?? ""
+        );
+        return () => grains.GetGrain<IAuditDelivery>(AssuranceGrainKey.Create(request.Actor.Tenant, request.DeriveResourceId("gordackdelivery-")))
+            .DeliverPackageAsync(command);
+    }
+
+    private Func<Task<AssuranceReply>> BindPlanRetries(AssuranceRequestContext input)
+    {
+        var (request, policy) = (input.ToAssuranceRequest(), AssuranceFieldParser.ReadRetryPolicy(input.Fields));
+        return () => GetAuditWorker(input.Actor).PlanRetriesAsync(request, policy);
+    }
+
+    private Func<Task<AssuranceReply>> BindAcknowledgeRetry(AssuranceRequestContext request)
+    {
+        var acknowledgement = AssuranceFieldParser.ReadAcknowledgement(
+            request.Fields,
+            request.DeriveResourceId("gordackretryack-"),
+            request.Id,
+            AssuranceNames.RetryStates,
+            "accepted"
+        );
+        return () => GetAuditWorker(request.Actor).AcknowledgeRetryAsync(request.Actor, acknowledgement, request.TraceId);
+    }
+
+    private Func<Task<AssuranceReply>> BindRunRetryWorker(AssuranceRequestContext request)
+    {
+        var (fields, schedule) = (request.Fields, request.Fields.ReadObject("schedule", "The worker's schedule"));
+        var (dryRun, execute) = (fields.Flag("dry_run", DryRunDescription), fields.Flag("execute", "Send the accepted retries") ?? false);
+        if (dryRun == true && execute)
+            throw new ContractViolationException("dry_run and execute cannot both be true");
+        var intervalMinutes = schedule.Integer(
+            "interval_minutes", "Interval between runs, in minutes (default: 60)", 60, 1, RetryWorkerPlanner.MaxIntervalMinutes);
+        var command = new RunAuditWorker(
+            request.ToAssuranceRequest(),
+            dryRun ?? !execute,
+            fields.Integer("max_retry_deliveries", "Maximum number of retries per run (default: 5)", 5, 1, 25),
+            AssuranceFieldParser.ReadRetryPolicy(fields),
+            intervalMinutes,
+            schedule.Flag("enabled", "Whether the schedule is enabled (default: true)") ?? true,
+            schedule.ReadOptionalLabel("cadence", "The schedule's cadence (default: derived from the interval)")
+                ?? $"every_{intervalMinutes}_minutes",
+            AssuranceFieldParser.ReadDeliveryOptions(fields)
+        );
+        return () => GetAuditWorker(request.Actor).RunOnceAsync(command);
+    }
+
+    private Task ListRetryWorkerRunsAsync(HttpContext context) => AssuranceRequestHandler.HandleQueryAsync(context, async (query, tenant) =>
+        {
+            var (limit, offset) = (query.Limit, query.Offset);
+            return AssuranceJsonSerializer.Serialize(
+                AssuranceDashboardBuilder.BuildListResponse(
+                    "acknowledgement-audit-delivery-worker-history",
+                    await QueryRetryWorkerRunsAsync(tenant, query.GetBoolean("dry_run"), limit, offset, context.RequestAborted),
+                    limit,
+                    offset
+                )
+            );
+        });
+
+    private Task GetRetryWorkerDashboardAsync(HttpContext context) => AssuranceRequestHandler.HandleQueryAsync(context, async (query, tenant) =>
+    {
+        var (dryRun, limit, offset) = (query.GetBoolean("dry_run"), Math.Min(query.Limit, AssuranceDashboardBuilder.MaxLatestRows), query.Offset);
+        var newest = await QueryRetryWorkerRunsAsync(tenant, dryRun, 1, 0, context.RequestAborted);
+        var latest = await QueryRetryWorkerRunsAsync(tenant, dryRun, limit, offset, context.RequestAborted);
+        var dryRunCount = dryRun == false ? 0 : (await QueryRetryWorkerRunsAsync(tenant, true, 1, 0, context.RequestAborted)).Total;
+        return AssuranceJsonSerializer.Serialize(
+            AssuranceDashboardBuilder.BuildRetryWorkerDashboard(newest, dryRunCount, latest.Rows, time.GetUtcNow()));
+    });
+
+    private Task<EvidencePage> QueryRetryWorkerRunsAsync(TenantId tenant, bool? dryRun, int limit, int offset, CancellationToken cancellationToken)
+    {
+        var fields = AssuranceQueryReader.BuildFieldFilters(("dry_run", dryRun is { } isDryRun ? (isDryRun ? "true" : "false") : null));
+        return reader.ListEvidenceAsync(
+            tenant,
+            new() { Kinds = [AssuranceNames.GetMetadataKind(AssuranceNames.WorkerRun)], Fields = fields },
+            limit,
+            offset,
+            cancellationToken
+        );
+    }
+
+    private IAuditWorker GetAuditWorker(Actor actor) => grains.GetGrain<IAuditWorker>(actor.Tenant.Value);
+}

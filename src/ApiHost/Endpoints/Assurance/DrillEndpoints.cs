@@ -1,0 +1,242 @@
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Assurance;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Assurance;
+
+/// <summary>
+/// Endpoints for rollback drill schedules, notifications and acknowledgements, and for the list and dashboard of all assurance evidence.
+/// </summary>
+internal sealed class DrillEndpoints(IGrainFactory grains, IAssuranceReader reader, AssuranceRequestHandler handler, TimeProvider time)
+{
+    /// <summary>The path prefix of the rollback drill endpoints (part B of the assurance contract).</summary>
+    public const string BasePath = "/runtime/go-pilot/rollback-drill-notifications";
+
+    private const int DefaultAcknowledgementMinutes = 60;
+    private const string ScheduleExample =
+        """{"title":"Payments rollback","owner":"payments","environment":"production","cadence":"monthly","next_drill_at":"2026-01-31T12:00:00Z","providers":["slack","pagerduty"]}""";
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        var group = routes.MapGroup(BasePath).RequireAuthorization(AccessPolicies.Read);
+        group.MapGet(
+            "",
+            ListEvidenceAsync,
+            new RouteDoc("List release assurance evidence, newest first")
+            {
+                ResponseExample = AssuranceExamples.EvidenceList,
+                UsesPlainErrors = true,
+                QueryParameters =
+                [
+                    new("schedule_id", "Filter by drill schedule"),
+                    new("provider", "Filter by provider"),
+                    new("metadata_kind", "Filter by kind"),
+                    new("acknowledgement_state", "Filter by state"),
+                    new("connector_delivery_source", "Filter deliveries by source"),
+                    new("delivery_success", "Filter deliveries by whether they succeeded", Schema: QueryParameterDoc.BooleanSchema),
+                    new("alert_level", "Filter by alert level"),
+                    new("audit_id", "Filter by audit package"),
+                    new("delivery_id", "Filter by audit delivery"),
+                    new("cadence", "Filter by cadence"),
+                    .. PagingParameters,
+                ],
+            }
+        );
+        group.MapGet(
+            "/dashboard",
+            GetDashboardAsync,
+            new RouteDoc("Get release assurance statistics") { ResponseExample = AssuranceExamples.Dashboard, UsesPlainErrors = true }
+        );
+        group.MapGet(
+            "/schedules/{id}",
+            GetScheduleAsync,
+            new RouteDoc("Get a drill schedule and its status")
+            {
+                ResponseExample = AssuranceExamples.DrillSchedule,
+                UsesPlainErrors = true,
+                ErrorCodes = [ApiError.NotFound],
+            }
+        );
+        group
+            .MapPut(
+                "/schedules/{id}",
+                context => handler.HandleCommandAsync(context, BindPutSchedule),
+                new RouteDoc("Create or update a drill schedule")
+                {
+                    ResponseExample = AssuranceExamples.DrillSchedule,
+                    UsesPlainErrors = true,
+                    Body = AssuranceRequestHandler.CreateBodyDoc("DrillScheduleRequest", BindPutSchedule),
+                    BodyExample = ScheduleExample,
+                }
+            )
+            .RequireAuthorization(AccessPolicies.Operator);
+        handler.MapPost(group, "/deliver", "DrillNotificationRequest", BindDeliverNotifications, new("Send notifications for a drill schedule")
+        {
+            ResponseExample = AssuranceExamples.DeliveredNotification,
+            ErrorCodes = [ApiError.NotFound],
+            BodyExample = """{"schedule_id":"payments","provider":"all","retries":2}""",
+        }).RequireAuthorization(AccessPolicies.Operator);
+        handler.MapPost(group, "/{id}/acknowledgements", "AcknowledgementRequest", BindAcknowledgeNotification,
+            new("Acknowledge a drill notification")
+            {
+                ResponseExample = AssuranceExamples.Acknowledgement,
+                ErrorCodes = [ApiError.NotFound],
+                BodyExample = """{"provider":"slack","acknowledged_by":"release-manager"}""",
+            }).RequireAuthorization(AccessPolicies.Operator);
+        handler.MapPost(group, "/acknowledgements/bulk", "AcknowledgementsRequest", BindBulkAcknowledge, new(
+            "Acknowledge multiple drill notifications atomically")
+        {
+            ResponseExample = AssuranceExamples.BulkAcknowledgement,
+            ErrorCodes = [ApiError.NotFound],
+            BodyExample = """{"acknowledged_by":"release-manager","routes":[{"schedule_id":"payments","provider":"slack"}]}""",
+        }).RequireAuthorization(AccessPolicies.Operator);
+    }
+
+    /// <summary>The paging parameters that all assurance list endpoints accept.</summary>
+    public static readonly ImmutableArray<QueryParameterDoc> PagingParameters =
+    [
+        new("limit", "Page size, from 1 to 500 (default: 50)", Schema: QueryParameterDoc.IntegerSchema),
+        new("offset", "Number of items to skip", Schema: QueryParameterDoc.IntegerSchema),
+    ];
+
+    private Task ListEvidenceAsync(HttpContext context) => AssuranceRequestHandler.HandleQueryAsync(context, async (query, tenant) =>
+        {
+            var filter = new EvidenceFilter
+            {
+                Kinds = query.ReadText("metadata_kind") is { } kind ? [kind] : null,
+                Provider = query.GetNormalizedName("provider"),
+                Fields = AssuranceQueryReader.BuildFieldFilters(
+                    ("schedule_id", query.ReadText("schedule_id")),
+                    ("acknowledgement_state", query.GetNormalizedName("acknowledgement_state")),
+                    ("connector_delivery_source", query.ReadText("connector_delivery_source")),
+                    ("delivery_success", FormatBoolean(query.GetBoolean("delivery_success"))),
+                    ("alert_level", query.GetNormalizedName("alert_level")),
+                    ("audit_id", query.ReadText("audit_id")),
+                    ("delivery_id", query.ReadText("delivery_id")),
+                    ("cadence", query.ReadText("cadence"))
+                ),
+            };
+            var (limit, offset) = (query.Limit, query.Offset);
+            return AssuranceJsonSerializer.Serialize(
+                AssuranceDashboardBuilder.BuildListResponse(
+                    "notification-history", await reader.ListEvidenceAsync(tenant, filter, limit, offset, context.RequestAborted), limit, offset)
+            );
+        });
+
+    private Task GetDashboardAsync(HttpContext context) => AssuranceRequestHandler.HandleQueryAsync(context, async (_, tenant) =>
+        {
+            var counts = await reader.CountEvidenceByKindAsync(tenant, context.RequestAborted);
+            var outstanding = await reader.GetOutstandingAcknowledgementsAsync(
+                tenant,
+                AssuranceNames.GetMetadataKind(AssuranceNames.NotificationPlan),
+                AssuranceNames.GetMetadataKind(AssuranceNames.NotificationAck),
+                context.RequestAborted
+            );
+            var latest = await reader.ListEvidenceAsync(tenant, new(), AssuranceDashboardBuilder.MaxLatestRows, 0, context.RequestAborted);
+            return AssuranceJsonSerializer.Serialize(
+                AssuranceDashboardBuilder.BuildNotificationDashboard(counts, outstanding, latest.Rows, time.GetUtcNow()));
+        });
+
+    private Task GetScheduleAsync(HttpContext context) => AssuranceRequestHandler.HandleQueryAsync(context, async (_, tenant) =>
+        {
+            var id = AssuranceRequestHandler.GetRouteId(context);
+            if (await reader.FindStateAsync(tenant, "drill-schedule", id, context.RequestAborted) is not { } stored)
+                return id == DrillPlanner.DefaultScheduleId
+                    ? AssuranceJsonSerializer.Serialize(DrillPlanner.ToView(DrillPlanner.CreateDefaultSchedule(id), time.GetUtcNow()))
+                    : null;
+            using var json = JsonDocument.Parse(stored);
+            return AssuranceJsonSerializer.Serialize(
+                DrillPlanner.ToView(AssuranceJsonSerializer.Deserialize<DrillSchedule>(json.RootElement), time.GetUtcNow()));
+        });
+
+    private Func<Task<AssuranceReply>> BindPutSchedule(AssuranceRequestContext request)
+    {
+        var (fields, id) = (request.Fields, request.Id);
+        if (id.Length == 0)
+            throw new ContractViolationException("schedule_id must be 1 to 200 characters long and contain no control characters");
+        var schedule = new DrillSchedule
+        {
+            ScheduleId = id,
+            Title = fields.ReadOptionalLabel("title", "The display name") ?? id,
+            Owner = fields.ReadLabel("owner", "The team responsible for the drill", "release-governance"),
+            Environment = fields.ReadLabel("environment", "The environment that the drill covers", "production"),
+            Cadence = fields.ReadChoice("cadence", "How often the drill is due", "quarterly", DrillPlanner.Cadences.AsSpan()),
+            NextDrillAt = fields.ReadTimestamp("next_drill_at", "When the next drill is due (default: one cadence period after the last drill)"),
+            LastDrillAt = fields.ReadTimestamp("last_drill_at", "When the last drill took place"),
+            Providers = ReadProviders(fields, "providers", "Providers to notify (default: all)"),
+            MaintenanceWindows = ReadTimeWindows(fields, "maintenance_windows", "Maintenance windows, during which no notifications are sent"),
+            OwnerCalendar = ReadTimeWindows(fields, "owner_calendar", "Periods when the owner is unavailable"),
+        };
+        return () => GetScheduleGrain(request.Actor, id).SaveScheduleAsync(request.Actor, schedule, request.TraceId);
+    }
+
+    private Func<Task<AssuranceReply>> BindDeliverNotifications(AssuranceRequestContext request)
+    {
+        var fields = request.Fields;
+        var routes = fields.ReadObject("routing_policy", "Rules for routing notifications").ReadDictionary("owner_routes",
+            "Notification routes, keyed by owner", route => new OwnerRoute(
+            ReadProviders(route, "providers", "Providers to notify (default: all)"),
+            route.Integer("acknowledgement_minutes",
+                "Time allowed for acknowledgement, in minutes (default: 60)", DefaultAcknowledgementMinutes, 1, 525_600),
+            route.ReadOptionalLabel("escalation_owner", "The owner to escalate to if no one acknowledges")));
+        var isForced = fields.Flag("force", "Send notifications even if no drill is due") ?? false;
+        var command = new NotifyDrill(
+            request.ToAssuranceRequest(), request.DeriveResourceId("gordn-"), AssuranceFieldParser.ReadDeliveryOptions(fields), isForced, routes);
+        var scheduleId = fields.ReadOptionalLabel("schedule_id",
+            "The drill schedule ID (default: the tenant's rollback-drill schedule)") ?? DrillPlanner.DefaultScheduleId;
+        return () => GetScheduleGrain(request.Actor, scheduleId).SendNotificationAsync(command);
+    }
+
+    private Func<Task<AssuranceReply>> BindAcknowledgeNotification(AssuranceRequestContext request)
+    {
+        var acknowledgement = AssuranceFieldParser.ReadAcknowledgement(
+            request.Fields,
+            request.DeriveResourceId("gordack-"),
+            request.Id,
+            AssuranceNames.AcknowledgementStates,
+            "acknowledged"
+        );
+        return () => GetAuditWorker(request.Actor).AcknowledgeRoutesAsync(request.Actor, [acknowledgement], bulk: false, request.TraceId);
+    }
+
+    private Func<Task<AssuranceReply>> BindBulkAcknowledge(AssuranceRequestContext request)
+    {
+        var id = request.DeriveResourceId("gordack-");
+        var acknowledgements = request.Fields.ReadObjectList("routes", "The notifications to acknowledge",
+            (route, index) => AssuranceFieldParser.ReadAcknowledgement(
+            route,
+            index == 0 ? id : AssuranceNames.CreateDeterministicId("gordack-", id, $"{index}"),
+            null,
+            AssuranceNames.AcknowledgementStates,
+            "acknowledged",
+            request.Fields), minItems: 1);
+        return () => GetAuditWorker(request.Actor).AcknowledgeRoutesAsync(request.Actor, acknowledgements, bulk: true, request.TraceId);
+    }
+
+    private static ImmutableArray<string> ReadProviders(PublicFieldReader fields, string name, string description)
+    {
+        ImmutableArray<string> providers = [.. fields.ReadLabels(name, description).Select(PublicFieldReader.NormalizeChoice)
+            .Distinct(StringComparer.Ordinal)];
+        return providers.All(p => AssuranceNames.Providers.Contains(p))
+            ? providers
+            : throw fields.CreateViolation(
+                name, "must be one or more of: " + string.Join(", ", AssuranceNames.Providers.Order(StringComparer.Ordinal)));
+    }
+
+    private static ImmutableArray<TimeWindow> ReadTimeWindows(PublicFieldReader fields, string name, string description) =>
+        fields.ReadObjectList(name, description, (window, _) =>
+        {
+            var (from, to) = (window.ReadTimestamp("start", "The start time"), window.ReadTimestamp("end", "The end time"));
+            return from is { } start && to is { } end && start < end
+                ? new TimeWindow(start, end)
+                : throw fields.CreateViolation(name, "must contain {start, end} objects with start before end");
+        });
+
+    private static string? FormatBoolean(bool? flag) => flag is { } value ? (value ? "true" : "false") : null;
+
+    private IDrillSchedule GetScheduleGrain(Actor actor, string id) => grains.GetGrain<IDrillSchedule>(AssuranceGrainKey.Create(actor.Tenant, id));
+
+    private IAuditWorker GetAuditWorker(Actor actor) => grains.GetGrain<IAuditWorker>(actor.Tenant.Value);
+}

@@ -1,0 +1,78 @@
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Queries;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Audit;
+
+/// <summary>Handles <c>GET /api/v1/audit</c>. Lets auditors search the audit log, newest first, and export it as CSV.</summary>
+internal sealed class AuditLogEndpoints(IAuditSearch auditSearch)
+{
+    private static readonly ImmutableArray<QueryParameterDoc> FilterParameters =
+    [
+        new("text", "Search all fields for this text (case-insensitive)"),
+        new("actor", "Filter by actor. The actor, action and target filters accept a trailing * as a wildcard"),
+        new("action", "Filter by action, such as session.create or session.*"),
+        new("object", "Filter by the object of the action, such as session:12"),
+        new("outcome", "Filter by outcome: 'ok', or 'refused' for all other outcomes", Schema: QueryParameterDoc.CreateEnumSchema("ok, refused")),
+        new("since", "Include only entries at or after this time"),
+        new("until", "Include only entries before this time"),
+    ];
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        var group = routes.MapGroup("/api/v1/audit").RequireAuthorization(AccessPolicies.Auditor);
+        group.MapGet(
+            "",
+            ListAuditEntriesAsync,
+            new RouteDoc("List audit log entries, newest first. A page can be short or empty even when more pages follow")
+            {
+                ResponseType = typeof(Page<AuditEntry>),
+                QueryParameters = [.. FilterParameters, .. QueryParameterDoc.PagingParameters],
+            }
+        );
+        group.MapGet(
+            "/csv",
+            ExportCsvAsync,
+            new RouteDoc($"Export up to {AuditCsvExporter.MaxRows:N0} audit log entries as CSV")
+            {
+                ResponseMediaType = "text/csv",
+                QueryParameters =
+                FilterParameters
+            }
+        );
+    }
+
+    private async Task ListAuditEntriesAsync(HttpContext context)
+    {
+        var query = new QueryParameterReader(context);
+        var filter = ReadFilter(query);
+        var (limit, cursor) = (query.Limit, query.Cursor);
+        if (!await query.ValidateOrWriteProblemAsync()) return;
+        await PaginationHelper.WritePageAsync(context,
+            () => auditSearch.SearchAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, filter, limit, cursor, context.RequestAborted));
+    }
+
+    private async Task ExportCsvAsync(HttpContext context)
+    {
+        var query = new QueryParameterReader(context);
+        var filter = ReadFilter(query);
+        if (await query.ValidateOrWriteProblemAsync()) await AuditCsvExporter.WriteCsvAsync(context, auditSearch, filter);
+    }
+
+    private static AuditFilter ReadFilter(QueryParameterReader query)
+    {
+        var outcome = query.ReadText("outcome");
+        if (outcome is not (null or "ok" or "refused")) query.Fail<string>("outcome", "must be ok or refused");
+        return new()
+        {
+            Text = query.ReadText("text"),
+            Actor = query.ReadText("actor"),
+            Action = query.ReadText("action"),
+            Object = query.ReadText("object"),
+            Refused = outcome is null ? null : outcome == "refused",
+            Since = query.GetTimestamp("since"),
+            Until = query.GetTimestamp("until"),
+        };
+    }
+}

@@ -1,0 +1,19 @@
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Evidence.Bundles;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Evidence;
+
+internal static class EvidenceEndpointExtensions
+{
+    public static IServiceCollection AddEvidenceEndpoints(this IServiceCollection services) => services
+        .AddSingleton<EvidenceBundleWriter>()
+        .AddSingleton<EvidenceReportEndpoints>();
+
+    public static void MapEvidenceEndpoints(this IEndpointRouteBuilder routes)
+    {
+        routes.GetOrCreateEndpoints<EvidenceBundleEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<HashChainEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<EvidenceReportEndpoints>().Map(routes);
+        routes.GetOrCreateEndpoints<EvidenceKeyEndpoints>().Map(routes);
+    }
+}

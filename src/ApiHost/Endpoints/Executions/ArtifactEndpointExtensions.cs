@@ -1,0 +1,8 @@
+using Cavra.Actors.ApiHost.Http;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Executions;
+
+internal static class ArtifactEndpointExtensions
+{
+    public static void MapArtifactEndpoints(this IEndpointRouteBuilder routes) => routes.GetOrCreateEndpoints<ArtifactEndpoints>().Map(routes);
+}

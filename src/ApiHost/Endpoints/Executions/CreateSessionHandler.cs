@@ -1,0 +1,124 @@
+using Cavra.Actors.ApiHost.Hosting.Health;
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Idempotency;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Sessions;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Executions;
+
+/// <summary>
+/// Handles <c>POST /api/v1/executions</c>. Builds the plan, allocates a session ID, and then creates the session. The session exists only
+/// after its first commit.
+/// </summary>
+internal sealed class CreateSessionHandler(
+    IGrainFactory grains,
+    SessionStarter starter,
+    IdempotentRequestExecutor idempotentRequests,
+    ApiServerMetrics metrics,
+    DeniedRequestAuditor audit,
+    TimeProvider time,
+    IHostApplicationLifetime lifetime
+)
+{
+    /// <summary>Long waits are split into grain calls of at most this duration, so that they do not delay server shutdown.</summary>
+    private static readonly TimeSpan MaxWaitPerCall = TimeSpan.FromSeconds(3);
+
+    private const string Route = "POST /api/v1/executions";
+
+    /// <summary>Reads the plan request and the optional idempotency key from the body.</summary>
+    public static (PlanRequest Request, string? Key) ReadRequest(JsonBody body, Actor actor)
+    {
+        var request = PlanRequestReader.Read(body, actor);
+        return (request with { Origin = ReadOrigin(body, request) }, IdempotencyKeyReader.ReadFromBody(body));
+    }
+
+    /// <summary>Responds with 201 and the new session, or with an error if the request is refused. A refused request creates nothing.</summary>
+    public async Task CreateSessionAsync(HttpContext context)
+    {
+        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
+        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
+        if (body is null) return;
+        var (request, bodyKey) = ReadRequest(body, actor);
+        var key = IdempotencyKeyReader.ReadFromRequest(context, body, bodyKey);
+        if (!await body.ValidateOrWriteProblemAsync(context)) return;
+        await StartSessionAsync(context, new(request) { Origin = request.Origin }, key is null ? null : new(key, body.ComputeDigest(), Route));
+    }
+
+    /// <summary>Starts a session from a parsed request and writes the response. Honors the idempotency key, if there is one.</summary>
+    public async Task StartSessionAsync(HttpContext context, SessionStartRequest startRequest, IdempotencyMark? idempotency)
+    {
+        if (idempotency is null) await TryStartAndWriteResponseAsync(context, startRequest, writeRefusal: true);
+        else
+            await idempotentRequests.ExecuteOrReplayAsync(
+                context, startRequest.Request.Actor.Tenant, idempotency, checkStoreFirst: false,
+                writeRefusal => TryStartAndWriteResponseAsync(context, startRequest with { Idempotency = idempotency }, writeRefusal));
+    }
+
+    // Returns false without writing a response if the start is refused and writeRefusal is false. The idempotency key may have been used
+    // before, in which case the original response must be replayed.
+    private async Task<bool> TryStartAndWriteResponseAsync(HttpContext context, SessionStartRequest startRequest, bool writeRefusal)
+    {
+        var trace = RequestTrace.GetOrCreate(context);
+        var result = await starter.StartSessionAsync(
+            startRequest with { TraceId = trace.TraceId, Traceparent = trace.Traceparent }, context.RequestAborted);
+        if (result.View is { } view)
+        {
+            context.Response.Headers.Location = $"/api/v1/executions/{view.SessionId}";
+            if (PreferWaitHeader.ReadAndAcknowledgeWait(context) is { } wait) view = await WaitForSessionEndAsync(view, wait);
+            await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status201Created, view);
+            return true;
+        }
+
+        if (!writeRefusal) return false;
+        var refusal = result.Refusal
+            ?? throw new InvalidOperationException($"the idempotency key of run {result.ExistingSessionId} has no stored response");
+        // Audit only planning refusals. The session grain has already audited any refusal that it issued.
+        if (!result.IsPlanned)
+        {
+            metrics.RecordPolicyViolations(refusal.Rules);
+            await audit.RecordRejectedSessionStartAsync(context, startRequest.Request, startRequest.Origin?.Reason, refusal);
+        }
+
+        await ProblemResponseWriter.WriteAsync(context, refusal);
+        return true;
+    }
+
+    /// <summary>
+    /// Builds the session's origin from the actor and the stated reason, expected outcome and security effect. Returns null for a human
+    /// caller who provided none of them.
+    /// </summary>
+    public static SessionOrigin? CreateOrigin(Actor actor, string? reason, string? expectedOutcome = null, string? securityEffect = null) =>
+        actor.Source == SessionSource.Person && (reason ?? expectedOutcome ?? securityEffect) is null ? null
+            : new(actor.Source, actor.Agent ?? actor.Subject, reason) { ExpectedOutcome = expectedOutcome, SecurityEffect = securityEffect };
+
+    private static SessionOrigin? ReadOrigin(JsonBody body, PlanRequest request)
+    {
+        return CreateOrigin(
+            request.Actor, ReadOriginField("reason",
+                "The reason for the run") ?? request.Emergency, ReadOriginField("expected_outcome", "The expected benefit of the run"),
+            ReadOriginField("security_effect", "The security impact of the run"));
+
+        string? ReadOriginField(string name, string description) =>
+            body.ReadMaskedString(name, description + " (shown to approvers)", SessionOrigin.MaxReasonLength);
+    }
+
+    private async Task<SessionView> WaitForSessionEndAsync(SessionView view, TimeSpan timeout)
+    {
+        var session = grains.GetGrain<IExecutionSession>(view.SessionId.Value);
+        var startTimestamp = time.GetTimestamp();
+        while (
+            view.State is not (SessionState.Completed or SessionState.Failed or SessionState.Cancelled)
+            && !lifetime.ApplicationStopping.IsCancellationRequested
+        )
+        {
+            var remaining = timeout - time.GetElapsedTime(startTimestamp);
+            if (remaining <= TimeSpan.Zero) break;
+            view = await session.WaitForCompletionAsync(remaining < MaxWaitPerCall ? remaining : MaxWaitPerCall) ?? view;
+        }
+
+        return view;
+    }
+}

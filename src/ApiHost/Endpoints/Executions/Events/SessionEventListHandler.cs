@@ -1,0 +1,78 @@
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Journal;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Executions.Events;
+
+/// <summary>Handles <c>GET /api/v1/executions/{id}/events</c>. Returns a page of stored events and supports long polling.</summary>
+internal sealed class SessionEventListHandler(
+    ISessionReader reader, RequestSessionResolver sessionResolver, SessionFeedService feeds, TimeProvider time)
+{
+    private const int DefaultLimit = 200;
+    private const int MaxLimit = 1000;
+    private const int MaxWaitSeconds = 25;
+
+    /// <summary>Responds with <c>{events, next, last_event_seq, end}</c>.</summary>
+    public async Task ListSessionEventsAsync(HttpContext context)
+    {
+        var query = new QueryParameterReader(context);
+        var since = query.GetInteger("since", 0, 0, long.MaxValue)!.Value;
+        var limit = (int)query.GetInteger("limit", DefaultLimit, 1, MaxLimit)!.Value;
+        var waitSeconds = (int)query.GetInteger("wait", 0, 0, MaxWaitSeconds)!.Value;
+        if (!await query.ValidateOrWriteProblemAsync()) return;
+        if (await sessionResolver.GetHeadOrWriteNotFoundAsync(context) is not { } head) return;
+        var events = await reader.ReadEventsAsync(head.TenantId, head.SessionId, since, limit, context.RequestAborted);
+        if (events.Length == 0 && waitSeconds > 0 && !head.Ended && since <= head.LastEventSeq)
+        {
+            if (await WaitForNewEventsAsync(head, since, TimeSpan.FromSeconds(waitSeconds), context.RequestAborted))
+                events = await reader.ReadEventsAsync(head.TenantId, head.SessionId, since, limit, context.RequestAborted);
+        }
+
+        var next = events.Length > 0 ? events[^1].EventId : since;
+        var lastEventId = Math.Max(head.LastEventSeq, events.Length > 0 ? next : 0);
+        var isEnd = events.Length > 0 ? EventTypes.IsTerminalEvent(events[^1].EventType) : head.Ended && since >= head.LastEventSeq;
+        await ApiResponseWriter.WriteJsonAsync(
+            context, StatusCodes.Status200OK, json => WriteEventPage(json, head, events, next, lastEventId, isEnd));
+    }
+
+    private static void WriteEventPage(
+        Utf8JsonWriter json,
+        SessionHead head,
+        System.Collections.Immutable.ImmutableArray<StoredEvent> events,
+        long next,
+        long lastEventId,
+        bool isEnd
+    )
+    {
+        json.WriteStartObject();
+        json.WriteStartArray("events");
+        foreach (var stored in events) json.WriteRawValue(SerializedSessionEvent.FromStoredEvent(stored, head).Utf8, skipInputValidation: true);
+        json.WriteEndArray();
+        json.WriteNumber("next", next);
+        json.WriteNumber("last_event_seq", lastEventId);
+        json.WriteBoolean("end", isEnd);
+        json.WriteEndObject();
+    }
+
+    // Returns true when an event after since exists, or false on timeout.
+    private async Task<bool> WaitForNewEventsAsync(SessionHead head, long since, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        await using var lease = await feeds.AcquireFeedAsync(head);
+        try
+        {
+            while (true)
+            {
+                var (_, changed) = lease.Feed.GetEventsAfter(since);
+                if (changed is null) return true;
+                // The timeout restarts on each iteration, so the total wait can be slightly longer. This is acceptable because a signal
+                // means that the requested event is about to arrive.
+                await changed.WaitAsync(timeout, time, cancellationToken);
+            }
+        }
+        catch (TimeoutException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,65 @@
+using Cavra.Actors.ApiHost.Endpoints.Workers;
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.Sessions;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Targets;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Executions;
+
+/// <summary>Handles <c>POST /api/v1/executions/preview</c>. Returns the plan for review without creating a session.</summary>
+internal sealed class PreviewSessionHandler(IGrainFactory grains, ITargetActionReader targetActions, ServiceAccountAuthorizer accountLimits,
+    VaultPreflightChecker vaultPreflight, TimeProvider time)
+{
+    /// <summary>
+    /// Reads the same body as the create endpoint, plus an optional draft runbook. The idempotency key is ignored because a preview changes
+    /// nothing.
+    /// </summary>
+    public static PlanRequest ReadRequest(JsonBody body, Actor actor) => CreateSessionHandler.ReadRequest(body, actor).Request with
+    {
+        Draft = body.ReadString("draft", "The source of an unsaved runbook to preview instead of a saved one", RunbookProposal.MaxSourceLength),
+    };
+
+    /// <summary>
+    /// Responds with 200 and the plan, even if the plan is not allowed to start. Responds with an error if no plan can be built.
+    /// </summary>
+    public async Task PreviewSessionAsync(HttpContext context)
+    {
+        var actor = AuthenticatedCaller.FromContext(context).Actor;
+        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
+        if (body is null) return;
+        var request = ReadRequest(body, actor);
+        if (await body.ValidateOrWriteProblemAsync(context)) await WritePreviewAsync(context, request, requireReadOnly: false);
+    }
+
+    /// <summary>Builds the plan for a parsed request and writes the preview response.</summary>
+    public async Task WritePreviewAsync(HttpContext context, PlanRequest request, bool requireReadOnly)
+    {
+        var actor = request.Actor;
+        var reply = await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).PlanSessionAsync(request);
+        if (accountLimits.CheckScope(request, reply.Plan) is { } refusal)
+        {
+            await ProblemResponseWriter.WriteAsync(context, refusal);
+            return;
+        }
+
+        var breakGlassId = await SessionStarter.FindBreakGlassOverrideAsync(grains, request, reply);
+        if (breakGlassId is not null) reply = reply with { Problems = [] };
+        if (requireReadOnly && reply.Plan is { } requestedPlan && SessionStarter.RefuseIfMutating(requestedPlan) is { } mutationRefusal)
+            reply = reply with { Problems = [mutationRefusal, .. reply.Problems] };
+        if (reply.Plan is not { } plan)
+            await ProblemResponseWriter.WriteAsync(context, reply.Problems[0]);
+        else
+        {
+            var budgets = await ActionBudgetCalculator.LoadForPlanAsync(plan, actor.Tenant, targetActions, time.GetUtcNow(), context.RequestAborted);
+            var capabilityWarnings = await WorkerCapabilityChecker.GetMissingCapabilityWarningsAsync(
+                grains, actor.Tenant, plan.Requirements.Capabilities, plan.Environment);
+            var warnings = capabilityWarnings.AddRange(await vaultPreflight.GetWarningsAsync(actor.Tenant, plan, context.RequestAborted));
+            await ApiResponseWriter.WriteJsonAsync(
+                context, StatusCodes.Status200OK, PreviewSheet.FromPlan(plan, reply, budgets, breakGlassId, warnings));
+        }
+    }
+}

@@ -1,0 +1,68 @@
+using Cavra.Actors.ApiHost.Endpoints.Retention;
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Retention;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Executions;
+
+/// <summary>
+/// Resolves the session ID in the request path within the caller's tenant. Another tenant's session gets the same response as a session
+/// that does not exist.
+/// </summary>
+internal sealed class RequestSessionResolver(IGrainFactory grains, ISessionReader reader)
+{
+    private const string NotFoundMessage = "The run was not found.";
+
+    /// <summary>Returns the session ID in the request path. If the ID is invalid, writes a 404 response and returns null.</summary>
+    public static async ValueTask<SessionId?> ParseIdOrWriteNotFoundAsync(HttpContext context)
+    {
+        if (
+            context.Request.RouteValues["id"] is string text
+            && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number)
+            && number > 0
+        )
+            return new SessionId(number);
+        await WriteNotFoundOrArchivedAsync(context);
+        return null;
+    }
+
+    /// <summary>Returns the session's current state from its grain, or null after writing a not-found response.</summary>
+    public async ValueTask<SessionView?> GetViewOrWriteNotFoundAsync(HttpContext context)
+    {
+        if (await ParseIdOrWriteNotFoundAsync(context) is not { } id) return null;
+        var view = await grains.GetGrain<IExecutionSession>(id.Value).GetViewAsync();
+        if (view is not null && view.TenantId == AuthenticatedCaller.FromContext(context).Actor.Tenant) return view;
+        await WriteNotFoundOrArchivedAsync(context);
+        return null;
+    }
+
+    /// <summary>Returns the session's head record from the database, or null after writing a not-found response.</summary>
+    public async ValueTask<SessionHead?> GetHeadOrWriteNotFoundAsync(HttpContext context)
+    {
+        if (await ParseIdOrWriteNotFoundAsync(context) is not { } id) return null;
+        var head = await reader.GetSessionHeadAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, id, context.RequestAborted);
+        if (head is null) await WriteNotFoundOrArchivedAsync(context);
+        return head;
+    }
+
+    /// <summary>Adds the tail of each executed step's output to the view, as of the view's last event.</summary>
+    public ValueTask<SessionView> AddOutputTailsAsync(SessionView view, CancellationToken cancellationToken) =>
+        reader.AttachOutputTailsAsync(view, cancellationToken);
+
+    /// <summary>
+    /// Writes a 404 response. If retention has archived the session, the response gives the location of its evidence instead.
+    /// </summary>
+    public static async Task WriteNotFoundOrArchivedAsync(HttpContext context)
+    {
+        if (long.TryParse(context.Request.RouteValues["id"] as string, NumberStyles.None, CultureInfo.InvariantCulture, out var id) && id > 0
+            && await context.RequestServices.GetRequiredService<IRetentionStore>()
+                .FindArchiveAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, new(id), context.RequestAborted) is { } archive)
+            await ArchivedSessionResponseWriter.WriteGoneResponseAsync(context, archive, "The events");
+        else
+            await ProblemResponseWriter.WriteAsync(context, ApiError.NotFound, NotFoundMessage);
+    }
+}

@@ -1,0 +1,136 @@
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Idempotency;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.Application.Accounts;
+using Cavra.Actors.Application.Approvals;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Executions;
+
+/// <summary>
+/// Handles commands on a session: approve, directive, answer, pause, cancel and rollback. Each command responds with the updated session.
+/// </summary>
+internal sealed class SessionCommandRequestHandler(
+    IGrainFactory grains, RequestSessionResolver sessionResolver, IdempotentRequestExecutor idempotentRequests,
+    ServiceAccountAuthorizer accountLimits, VoteAuthorizer voteAuthorizer, DeniedRequestAuditor audit)
+{
+    private const int MaxReasonLength = 2000;
+    private const int MaxNameLength = 200;
+    private static readonly DictionaryShape ValueShape = new(
+        "Values for the fields that the step asks for, keyed by name", new CommandArgumentShape("", int.MaxValue), int.MaxValue);
+
+    public static DecideStep ReadVoteCommand(JsonBody body, Actor actor) => new()
+    {
+        Actor = actor,
+        StepNumber = body.ReadInt32("step_number",
+            "The step number. If the approval covers several steps, specify any one of them", int.MinValue, int.MaxValue, required: true) ?? 0,
+        Approved = body.Flag("approved", "Set to true to approve or false to reject", required: true) ?? false,
+        Notes = body.ReadMaskedString("notes", "A comment", MaxReasonLength),
+        ApproverRole = body.ReadName("approver_role", "The role in which you approve or reject the step. You must have this role", MaxNameLength),
+        ApprovalId = body.ReadName("approval_id", "The ID of the approval task that you reviewed", MaxNameLength) is { } id
+            ? new ApprovalId(id)
+            : null,
+        Digest = body.ReadName("digest", "The digest of the steps that you reviewed", MaxNameLength),
+    };
+
+    public static GiveDirective ReadDirectiveCommand(JsonBody body, Actor actor) =>
+        new(body.OneOf<DirectiveKind>("directive", "The action to take", required: true) ?? default, ReadReason(body)) { Actor = actor };
+
+    public static AnswerStep ReadAnswerCommand(JsonBody body, Actor actor) => new()
+    {
+        Actor = actor,
+        StepNumber = body.ReadInt32("step_number", "The number of the manual step", int.MinValue, int.MaxValue, required: true) ?? 0,
+        QuestionId = body.ReadInt32("question_id", "The ID of the question being answered (the run's 'question_id'). The answer is rejected if a different question is open", 1, int.MaxValue),
+        Answer = body.ReadString("answer", "One of the allowed answers. Optional if the step allows only one answer", 100),
+        Values = ReadAnswerValues(body),
+        CouldNot = body.ReadMaskedString("could_not", "The reason why the step could not be completed", MaxReasonLength),
+        Notes = body.ReadMaskedString("notes", "An optional comment", MaxReasonLength),
+    };
+
+    public static PauseSession ReadPauseCommand(JsonBody body, Actor actor) => new(ReadReason(body))
+    {
+        Actor = actor,
+        When = body.OneOf<PauseAt>("when",
+            "When to pause: after the current step (or the hosts it is running on), after the current hosts finish all their steps, "
+                + "or immediately (now)") ?? PauseAt.Step,
+    };
+
+    public static CancelSession ReadCancelCommand(JsonBody body, Actor actor) => new(ReadReason(body)) { Actor = actor };
+
+    public static RollBackSession ReadRollbackCommand(JsonBody body, Actor actor) =>
+        new(body.ReadInt32("step_number", "Roll back only this step", int.MinValue, int.MaxValue), ReadReason(body)) { Actor = actor };
+
+    /// <summary>Reads a command from the request body, authorizes it, executes it on the session and writes the response.</summary>
+    public async Task ExecuteCommandAsync(HttpContext context, int successStatus, Func<JsonBody, Actor, SessionCommand> readCommand)
+    {
+        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
+        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
+        if (body is null) return;
+        var key = IdempotencyKeyReader.ReadFromRequest(context, body);
+        var idempotency = key is null ? null : new IdempotencyMark(key, body.ComputeDigest(), $"POST {context.Request.Path}");
+        var trace = RequestTrace.GetOrCreate(context);
+        var command = readCommand(body, actor) with { Idempotency = idempotency, TraceId = trace.TraceId, Traceparent = trace.Traceparent };
+        if (!await body.ValidateOrWriteProblemAsync(context)) return;
+        // Enforce tenant isolation here as well, before the command reaches the session grain.
+        if (await sessionResolver.GetViewOrWriteNotFoundAsync(context) is not { } session) return;
+        if (accountLimits.CheckScope(actor, session.RunbookId, session.Environment) is { } outside)
+        {
+            await ProblemResponseWriter.WriteAsync(context, outside);
+            return;
+        }
+
+        if (command is DecideStep vote)
+        {
+            if (await AuthorizeOrWriteProblemAsync(context, vote, session) is not { } authorizedVote) return;
+            command = authorizedVote;
+        }
+
+        await idempotentRequests.ExecuteOrReplayAsync(context, actor.Tenant, idempotency, checkStoreFirst: true, async writeRefusal =>
+        {
+            var reply = await grains.GetGrain<IExecutionSession>(session.SessionId.Value).ExecuteCommandAsync(command);
+            RequestTrace.LinkToSessionTrace(reply.Traceparent);
+            if (reply.Refusal is null && !reply.Replayed && reply.View is { } view)
+            {
+                await ApiResponseWriter.WriteJsonAsync(
+                    context, successStatus, await sessionResolver.AddOutputTailsAsync(view, context.RequestAborted));
+                return true;
+            }
+
+            if (writeRefusal)
+                await (reply.Refusal is { } refusal
+                    ? ProblemResponseWriter.WriteAsync(context, refusal)
+                    : RequestSessionResolver.WriteNotFoundOrArchivedAsync(context));
+            return writeRefusal;
+        });
+    }
+
+    /// <summary>Returns the authorized vote, or null after writing an error response.</summary>
+    private async ValueTask<DecideStep?> AuthorizeOrWriteProblemAsync(HttpContext context, DecideStep vote, SessionView session)
+    {
+        var outcome = await voteAuthorizer.AuthorizeVoteAsync(vote, session);
+        if (outcome.Refusal is not { } refusal) return outcome.Item;
+        // Audit self-approval explicitly. DeniedRequestAuditor skips this error code because the session normally records it.
+        if (refusal.Code == ApiError.SelfApproval) await audit.RecordForbiddenAsync(context, vote.Actor, refusal.Code);
+        await ProblemResponseWriter.WriteAsync(context, refusal);
+        return null;
+    }
+
+    private static ImmutableSortedDictionary<string, string> ReadAnswerValues(JsonBody body)
+    {
+        var values = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
+        if (body.ReadElement("values", ValueShape) is not { } valuesObject) return values.ToImmutable();
+        foreach (var value in valuesObject.EnumerateObject())
+        {
+            if (value.Value.ValueKind is JsonValueKind.String or JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False)
+                values[value.Name] = value.Value.ValueKind == JsonValueKind.String ? value.Value.GetString()! : value.Value.GetRawText();
+            else body.Fail("values." + value.Name, "must be a string, number or boolean");
+        }
+
+        return values.ToImmutable();
+    }
+
+    private static string ReadReason(JsonBody body) => body.ReadMaskedString("reason", "The reason", MaxReasonLength, required: true) ?? "";
+}

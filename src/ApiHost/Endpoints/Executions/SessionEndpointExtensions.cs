@@ -1,0 +1,21 @@
+using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
+using Cavra.Actors.ApiHost.Http;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Executions;
+
+/// <summary>Registers and maps the endpoints for sessions and their events.</summary>
+internal static class SessionEndpointExtensions
+{
+    public static IServiceCollection AddSessionEndpoints(this IServiceCollection services) => services
+        .AddSingleton<RequestSessionResolver>()
+        .AddSingleton<CreateSessionHandler>()
+        .AddSingleton<PreviewSessionHandler>()
+        .AddSingleton<SessionCommandRequestHandler>()
+        .AddSingleton<SessionQueryHandler>()
+        .AddSingleton<SessionEventListHandler>()
+        .AddSingleton<EventSocketHandler>()
+        .AddSingleton<SessionFeedService>()
+        .AddHostedService(s => s.GetRequiredService<SessionFeedService>());
+
+    public static void MapSessionEndpoints(this IEndpointRouteBuilder routes) => routes.GetOrCreateEndpoints<SessionEndpoints>().Map(routes);
+}

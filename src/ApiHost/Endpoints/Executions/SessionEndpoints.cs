@@ -1,0 +1,244 @@
+using Cavra.Actors.ApiHost.Endpoints.Executions.Events;
+using Cavra.Actors.ApiHost.Endpoints.Inputs;
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Dispatch;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Executions;
+
+/// <summary>Maps the <c>/api/v1/executions</c> routes and the session event WebSocket to their handlers.</summary>
+internal sealed class SessionEndpoints(
+    CreateSessionHandler createHandler,
+    PreviewSessionHandler previewHandler,
+    SessionCommandRequestHandler commandHandler,
+    SessionQueryHandler queryHandler,
+    SessionEventListHandler eventListHandler,
+    EventSocketHandler socketHandler,
+    IInputFileStore inputFileStore
+)
+{
+    // Used only to generate OpenAPI body schemas, which do not depend on the caller.
+    private static readonly Actor PlaceholderActor = Actor.ForSystem(new("nobody"));
+    private static readonly QueryParameterDoc[] FilterParameters =
+    [
+        new("ticket_id", "Filter by ticket ID"),
+        new("environment", "Filter by environment", Schema: QueryParameterDoc.CreateEnumSchema(WireNames<TargetEnvironment>.All)),
+        new("worker_id", "Filter by worker"),
+        new("requested_by", "Filter by requester"),
+        new("source", "Filter by what triggered the run", Schema: QueryParameterDoc.CreateEnumSchema(WireNames<SessionSource>.All)),
+        new("since", "Include only runs created at or after this time"),
+        new("until", "Include only runs created before this time"),
+        new("runbook_id", "Filter by runbook ID"),
+        new("parent_id", "Filter by parent investigation or paused run", Schema: QueryParameterDoc.IntegerSchema),
+        new("host", "Include only runs that targeted this inventory host in the last 30 days"),
+        new("text", "Search the ticket, runbook ID, runbook title and requester for this text"),
+    ];
+    private static readonly ApiError[] CreateErrorCodes =
+    [
+        ApiError.RunbookNotFound, ApiError.TicketBusy, ApiError.ValidationModeNotAllowed, ApiError.InputsInvalid, ApiError.QuorumUnsatisfiable,
+        ApiError.RunbookNotDerivable,
+        ApiError.ConditionTooCostly, ApiError.EmergencyRefused, ApiError.EnvironmentProfileNotDerivable, ApiError.PolicyDenied,
+        ApiError.RollbackRequired,
+        ApiError.EnvironmentNotAllowed, ApiError.UnknownCredential, ApiError.CredentialScope, ApiError.HostsInvalid,
+        ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress,
+    ];
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        new InputFileEndpoints(inputFileStore).Map(routes);
+        var group = routes.MapGroup("/api/v1/executions").RequireAuthorization(AccessPolicies.Read);
+        MapStartEndpoints(group);
+        MapCommandEndpoints(group);
+        MapQueryEndpoints(group);
+        routes
+            .MapGroup("/ws/executions")
+            .WithMetadata(new DeferredAuthenticationMetadata())
+            .MapGet(
+                "/{id}",
+                socketHandler.StreamSessionEventsAsync,
+                new RouteDoc("Stream a run's events over WebSocket")
+                {
+                    Status = 101,
+                    QueryParameters = [new("last_event_id", "Resume after this event ID", Schema: QueryParameterDoc.IntegerSchema)],
+                    ErrorCodes = [ApiError.OriginNotAllowed],
+                }
+            );
+    }
+
+    private void MapStartEndpoints(IEndpointRouteBuilder group)
+    {
+        group
+            .MapPost(
+                "",
+                createHandler.CreateSessionAsync,
+                new RouteDoc("Start a run")
+                {
+                    Status = 201,
+                    ResponseType = typeof(SessionView),
+                    Body = new("ExecutionRequest", static body => CreateSessionHandler.ReadRequest(body, PlaceholderActor)),
+                    BodyExample = PlanRequestReader.BodyExample,
+                    ErrorCodes = [.. CreateErrorCodes],
+                    SupportsIdempotencyKey = true,
+                }
+            )
+            .RequireAuthorization(AccessPolicies.Operator);
+        group
+            .MapPost(
+                "/preview",
+                previewHandler.PreviewSessionAsync,
+                new RouteDoc("Preview a run's steps and required approvals without starting it")
+                {
+                    Body = new("PreviewRequest", static body => PreviewSessionHandler.ReadRequest(body, PlaceholderActor)),
+                    BodyExample = PlanRequestReader.BodyExample,
+                    ResponseType = typeof(PreviewSheet),
+                    ErrorCodes =
+                    [
+                        ApiError.RunbookNotFound, ApiError.RunbookNotDerivable, ApiError.EnvironmentProfileNotDerivable, ApiError.InputsInvalid,
+                    ],
+                }
+            )
+            .RequireAuthorization(AccessPolicies.PreviewPlans);
+    }
+
+    private void MapCommandEndpoints(IEndpointRouteBuilder group)
+    {
+        MapCommand("approve", SessionCommandRequestHandler.ReadVoteCommand, new("Approve or reject a step")
+        {
+            BodyExample = """{"step_number":2,"approved":true,"notes":"checked the volume"}""",
+            ErrorCodes =
+            [
+                ApiError.SelfApproval, ApiError.RoleNotHeld, ApiError.NotEligible, ApiError.NoSuchStep, ApiError.AlreadyDecided,
+                ApiError.NotAwaitingApproval, ApiError.DigestMismatch,
+                ApiError.AlreadyVoted, ApiError.ApprovalExpired, ApiError.AlreadyEnded,
+            ],
+        }).RequireAuthorization(AccessPolicies.Vote);
+        MapCommand("directive", SessionCommandRequestHandler.ReadDirectiveCommand, new("Resume, retry, roll back or cancel a paused run")
+        {
+            BodyExample = """{"directive":"retry","reason":"the volume is mounted again"}""",
+            ErrorCodes = [ApiError.NotPaused, ApiError.AlreadyEnded],
+        }).RequireAuthorization(AccessPolicies.Operator);
+        MapCommand("answer", SessionCommandRequestHandler.ReadAnswerCommand, new("Answer a manual step, or mark it as failed")
+        {
+            BodyExample = """{"step_number":3,"answer":"yes","values":{"host":"web-2"}}""",
+            ErrorCodes =
+            [
+                ApiError.NoQuestion, ApiError.NoSuchStep, ApiError.NotEligible, ApiError.AnswerInvalid, ApiError.SelfApproval,
+                ApiError.AlreadyEnded,
+            ],
+        }).RequireAuthorization(AccessPolicies.AnswerQuestions);
+        MapCommand("pause", SessionCommandRequestHandler.ReadPauseCommand, CreateRouteDocWithReason("Pause a run before its next step or host"))
+            .RequireAuthorization(AccessPolicies.Operator);
+        MapCommand(
+            "cancel", SessionCommandRequestHandler.ReadCancelCommand, CreateRouteDocWithReason("Cancel a run. Any running processes are killed"))
+            .RequireAuthorization(AccessPolicies.Operator);
+        // Responds with 202 because the rollback commands run after the response is sent.
+        MapCommand("rollback", SessionCommandRequestHandler.ReadRollbackCommand,
+            CreateRouteDocWithReason("Roll back one step, or all executed steps in reverse order") with { Status = 202 })
+            .RequireAuthorization(AccessPolicies.Operator);
+
+        IEndpointConventionBuilder MapCommand(string verb, Func<JsonBody, Actor, SessionCommand> readCommand, RouteDoc doc) =>
+            group.MapPost($"/{{id}}/{verb}", context => commandHandler.ExecuteCommandAsync(context, doc.Status, readCommand), doc with
+            {
+                ResponseType = typeof(SessionView),
+                Body = new($"{char.ToUpperInvariant(verb[0])}{verb[1..]}Request", body => readCommand(body, PlaceholderActor)),
+                SupportsIdempotencyKey = true,
+            });
+    }
+
+    private static RouteDoc CreateRouteDocWithReason(string summary) =>
+        new(summary) { BodyExample = """{"reason":"wrong volume"}""", ErrorCodes = [ApiError.AlreadyEnded] };
+
+    private void MapQueryEndpoints(IEndpointRouteBuilder group)
+    {
+        group.MapGet(
+            "",
+            queryHandler.ListSessionsAsync,
+            new RouteDoc(
+                "List runs, newest first. With a text search or several filters, a page can be short even when more pages follow"
+            )
+            {
+                ResponseType = typeof(Page<SessionView>),
+                QueryParameters =
+                [
+                    new("state", "Filter by state", Schema: QueryParameterDoc.CreateEnumSchema(WireNames<SessionState>.All)),
+                    .. FilterParameters,
+                    new("steps", "Set to false to omit steps and approvals. Progress and failure details are always included",
+                        Schema: QueryParameterDoc.BooleanSchema),
+                    .. QueryParameterDoc.PagingParameters,
+                ],
+            }
+        );
+        group.MapGet(
+            "/counts",
+            queryHandler.GetSessionCountsAsync,
+            new RouteDoc("Count runs by state. The counts cover all active runs and the 10,000 most recent finished runs")
+            {
+                ResponseType = typeof(SessionCounts),
+                QueryParameters = [.. FilterParameters],
+            }
+        );
+        group.MapGet(
+            "/histogram",
+            queryHandler.GetSessionHistogramAsync,
+            new RouteDoc("Count runs per time interval, grouped by outcome. Empty intervals are omitted")
+            {
+                ResponseType = typeof(SessionHistogram),
+                QueryParameters =
+                [
+                    new("state", "Filter by state", Schema: QueryParameterDoc.CreateEnumSchema(WireNames<SessionState>.All)),
+                    .. FilterParameters,
+                    new("interval", "Interval length in seconds, at least 60 (default: 3600). The time range can span at most 1,000 intervals",
+                        Schema: QueryParameterDoc.IntegerSchema),
+                ],
+            }
+        );
+        group.MapGet(
+            "/{id}",
+            queryHandler.GetSessionAsync,
+            new RouteDoc("Get a run")
+            {
+                ResponseType = typeof(SessionView),
+                QueryParameters = [new("at", "Return the state of the run as of this event", Schema: QueryParameterDoc.IntegerSchema)],
+                ErrorCodes = [ApiError.NoSuchEvent, ApiError.SessionArchived],
+            }
+        );
+        group.MapGet(
+            "/{id}/why", queryHandler.GetBlockedReasonAsync, new RouteDoc("Explain why a run is blocked") { ResponseType = typeof(WhyView) });
+        group.MapGet(
+            "/{id}/steps/{step}/output",
+            queryHandler.GetStepOutputAsync,
+            new RouteDoc("Get a step's redacted output")
+            {
+                ResponseMediaType = "text/plain",
+                QueryParameters =
+                [
+                    new("stream", "The output stream to return", Schema: QueryParameterDoc.CreateEnumSchema("stdout, stderr, all")),
+                    new("host", "Return only the output from this host"),
+                    new("offset", "The byte offset to start from", Schema: QueryParameterDoc.IntegerSchema),
+                    new("limit", "Maximum number of bytes to return", Schema: QueryParameterDoc.IntegerSchema),
+                ],
+                ErrorCodes = [ApiError.NoSuchStep, ApiError.NoSuchHost, ApiError.SessionArchived],
+            }
+        );
+        group.MapGet(
+            "/{id}/events",
+            eventListHandler.ListSessionEventsAsync,
+            new RouteDoc("List a run's events, oldest first. Set wait to use long polling")
+            {
+                QueryParameters =
+                [
+                    new("since", "Return events after this event ID", Schema: QueryParameterDoc.IntegerSchema),
+                    new("limit", "Maximum number of events, from 1 to 1000", Schema: QueryParameterDoc.IntegerSchema),
+                    new("wait", "Seconds to wait for the first event, from 0 to 25", Schema: QueryParameterDoc.IntegerSchema),
+                ],
+                ResponseExample =
+                    """{"events":[{"event":"session.created","event_id":1,"session_id":1,"step_number":null,"timestamp":"2026-01-31T12:00:00.000Z","payload":{},"meta":{}}],"next":1,"last_event_seq":1,"end":false}""",
+            }
+        );
+    }
+}

@@ -1,0 +1,50 @@
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Importers.Inventories;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Hosts;
+
+/// <summary>Reads the options for a host import from the query string.</summary>
+internal static class HostImportQueryReader
+{
+    /// <summary>The query parameters, as described in the OpenAPI document.</summary>
+    public static readonly ImmutableArray<QueryParameterDoc> QueryParameters =
+    [
+        new("source", "A name for the import source. Hosts from this source that are no longer in the file are marked as missing", true),
+        new("format", "The file format (default: detected from the content)",
+            Schema: QueryParameterDoc.CreateEnumSchema(WireNames<HostFileFormat>.All)),
+        new("environment", "The default environment for imported hosts whose entry does not specify an environment",
+            Schema: QueryParameterDoc.CreateEnumSchema(WireNames<TargetEnvironment>.All)),
+        new("environment_map", "Maps environment names in the file to Cavra environments, such as test=staging, qa=staging"),
+        new("user",
+            "The default SSH user for imported hosts whose entry does not specify a user"), new("key_credential",
+                "The SSH key credential for imported hosts that have no key credential yet"),
+        new("adopt", "Set to true to take over hosts that were added manually or imported from another source",
+            Schema: QueryParameterDoc.BooleanSchema),
+        new("allow_missing", "Set to true to allow more than half of the source's hosts to be marked as missing",
+            Schema: QueryParameterDoc.BooleanSchema),
+        new("dry_run", "Set to true to report the changes without applying them", Schema: QueryParameterDoc.BooleanSchema),
+    ];
+
+    /// <summary>Reads the import parameters. Validation errors are added to <paramref name="query"/>.</summary>
+    public static (HostImportOptions Options, HostFileFormat? Format, bool IsDryRun) Read(QueryParameterReader query)
+    {
+        var source = query.ReadText("source")?.Trim();
+        if (source is not { Length: > 0 and <= HostImportOptions.MaxSourceLength } || source.Any(char.IsControl))
+            query.Fail<string>("source", $"must be a name of 1 to {HostImportOptions.MaxSourceLength} characters");
+        var environments = EnvironmentAliasMap.Parse(query.ReadText("environment_map"));
+        if (environments is null) query.Fail<string>("environment_map", "must be a list of mappings such as test=staging, qa=staging");
+        var options = new HostImportOptions(source ?? "")
+        {
+            EnvironmentAliases = environments ?? EnvironmentAliasMap.Default,
+            Environment = query.GetEnum<TargetEnvironment>("environment"),
+            User = query.ReadText("user"),
+            KeyCredential = query.ReadText("key_credential"),
+            Adopt = query.GetBoolean("adopt"),
+            AllowMissing = query.GetBoolean("allow_missing"),
+        };
+        return (options, query.GetEnum<HostFileFormat>("format"), query.GetBoolean("dry_run"));
+    }
+}

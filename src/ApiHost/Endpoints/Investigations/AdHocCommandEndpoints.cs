@@ -1,0 +1,201 @@
+using Cavra.Actors.ApiHost.Endpoints.Executions;
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Idempotency;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Investigations;
+using Cavra.Actors.Application.Sessions;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Redaction;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
+
+/// <summary>
+/// The endpoints for ad hoc commands. Each command runs as its own session, whose parent is an investigation or a paused session. On a
+/// paused session, commands let an operator inspect the hosts before deciding how to continue.
+/// </summary>
+internal sealed class AdHocCommandEndpoints(
+    CreateSessionHandler createEndpoints, PreviewSessionHandler previewEndpoints, InvestigationRouteResolver investigations,
+    RequestSessionResolver sessions,
+    InvestigationService service, RedactionRules redaction)
+{
+    private const string ExampleBody = """{"command":"df -h /data","hosts":["role=web"]}""";
+    private const int MaxHosts = 100;
+    private const int MaxNameLength = 256;
+
+    private static readonly ApiError[] StartErrorCodes =
+    [
+        ApiError.InvestigationClosed, ApiError.NotPaused, ApiError.ChangesHeldTargets, ApiError.RunbookNotFound, ApiError.InputsInvalid,
+        ApiError.QuorumUnsatisfiable, ApiError.PolicyDenied,
+        ApiError.RollbackRequired, ApiError.HostsInvalid, ApiError.IdempotencyKeyReused, ApiError.IdempotencyInProgress,
+        ApiError.SecretInCommand,
+    ];
+
+    /// <summary>The investigation or paused session that an ad hoc command belongs to.</summary>
+    /// <param name="SessionHosts">The hosts that the paused session targets. A default array if the parent is an investigation.</param>
+    private sealed record CommandParent(SessionId Id, string TicketId, EnvironmentProfile Profile, ImmutableArray<string> SessionHosts)
+    {
+        public bool IsPausedSession => !SessionHosts.IsDefault;
+    }
+
+    private sealed record CommandRequestBody(
+        AdHocCommand? Command, string? RunbookId, ImmutableSortedDictionary<string, string> Inputs, string? Reason, string? IdempotencyKeyValue);
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        MapCommandGroup(routes.MapGroup("/api/v1/investigations/{id}/commands"), FindInvestigationParentAsync, "in an investigation");
+        MapCommandGroup(routes.MapGroup("/api/v1/executions/{id}/commands"), FindPausedSessionParentAsync, "on the hosts of a paused run");
+    }
+
+    private void MapCommandGroup(IEndpointRouteBuilder group, Func<HttpContext, bool, ValueTask<CommandParent?>> findParent, string summarySuffix)
+    {
+        group.MapPost("", context => StartCommandAsync(context, findParent), new RouteDoc($"Run a command or runbook {summarySuffix}")
+        {
+            Status = 201,
+            ResponseType = typeof(SessionView),
+            Body = new("CommandOfHandRequest", static body => ReadRequest(body)),
+            BodyExample = ExampleBody,
+            ErrorCodes = [.. StartErrorCodes],
+            SupportsIdempotencyKey = true,
+        }).RequireAuthorization(AccessPolicies.Operator);
+        group.MapPost("/preview", context => PreviewCommandAsync(context, findParent), new RouteDoc(
+            $"Preview a command {summarySuffix}. Returns the plan and required approvals without running anything")
+        {
+            ResponseType = typeof(PreviewSheet),
+            Body = new("CommandOfHandPreview", static body => ReadRequest(body)),
+            BodyExample = ExampleBody,
+            ErrorCodes =
+            [
+                ApiError.InvestigationClosed, ApiError.NotPaused, ApiError.RunbookNotFound, ApiError.InputsInvalid, ApiError.SecretInCommand,
+            ],
+        }).RequireAuthorization(AccessPolicies.Operator);
+    }
+
+    private static CommandRequestBody ReadRequest(JsonBody body)
+    {
+        var followUps = body.ReadObjectList(
+            "then", "Additional commands to run afterward in the same run. One approval covers all of them", ReadFollowUpCommand);
+        var command = ReadCommand(body) with { Then = followUps };
+        if (command.Then.Length >= AdHocCommand.MaxCommandsPerSession)
+            body.Fail("then", $"must have at most {AdHocCommand.MaxCommandsPerSession - 1} items");
+        var runbookId = body.ReadName("runbook_id", "The ID of a saved runbook to run instead of a command", MaxNameLength);
+        if (string.IsNullOrWhiteSpace(command.Text) == runbookId is null) body.Fail("command",
+            "is required unless 'runbook_id' is set; specify only one of the two");
+        return new(
+            runbookId is null ? command : null, runbookId, PlanRequestReader.ReadInputs(body),
+            body.ReadMaskedString("reason", "The reason for the command (shown to approvers)", SessionOrigin.MaxReasonLength),
+            IdempotencyKeyReader.ReadFromBody(body));
+    }
+
+    private static AdHocCommand ReadFollowUpCommand(JsonBody body)
+    {
+        var command = ReadCommand(body);
+        if (string.IsNullOrWhiteSpace(command.Text)) body.Fail("command", "is required");
+        return command;
+    }
+
+    private static AdHocCommand ReadCommand(JsonBody body)
+    {
+        var command = new AdHocCommand(body.ReadString("command", "The shell command to run", AdHocCommand.MaxTextLength) ?? "")
+        {
+            Hosts = [.. body.ReadNameList(
+                "hosts", "Inventory hosts or selectors (default: a private sandbox on a worker)", MaxHosts, MaxNameLength) ?? []],
+            Become = body.ReadName("become", "The user to run the command as", MaxNameLength),
+            Timeout = body.ReadName("timeout", "The command timeout (default: 5m)", MaxNameLength),
+            Rollback = body.ReadString("rollback", "The shell command that rolls back the change", AdHocCommand.MaxTextLength),
+            NoRollback = body.ReadMaskedString("no_rollback", "The reason why the change cannot be rolled back", SessionOrigin.MaxReasonLength),
+        };
+        if (command is { Rollback: not null, NoRollback: not null }) body.Fail("no_rollback", "cannot be combined with a rollback");
+        return command;
+    }
+
+    private async Task StartCommandAsync(HttpContext context, Func<HttpContext, bool, ValueTask<CommandParent?>> findParent)
+    {
+        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
+        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
+        if (body is null) return;
+        var request = ReadRequest(body);
+        var key = IdempotencyKeyReader.ReadFromRequest(context, body, request.IdempotencyKeyValue);
+        if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfContainsSecretAsync(context, request)
+            || await findParent(context, true) is not { } parent) return;
+        if (await BuildPlanRequestOrWriteProblemAsync(context, actor, parent, request) is not { } planRequest) return;
+        var startRequest = new SessionStartRequest(planRequest)
+        {
+            Origin = CreateSessionHandler.CreateOrigin(actor, request.Reason),
+            ParentId = parent.Id,
+            IsReadOnly = parent.IsPausedSession,
+        };
+        await createEndpoints.StartSessionAsync(context, startRequest, key is null
+            ? null
+            : new(key, body.ComputeDigest(), $"POST {context.Request.Path}"));
+    }
+
+    private async Task PreviewCommandAsync(HttpContext context, Func<HttpContext, bool, ValueTask<CommandParent?>> findParent)
+    {
+        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
+        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
+        if (body is null) return;
+        var request = ReadRequest(body);
+        if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfContainsSecretAsync(context, request)) return;
+        if (await findParent(context, false) is { } parent
+            && await BuildPlanRequestOrWriteProblemAsync(context, actor, parent, request) is { } planRequest)
+            await previewEndpoints.WritePreviewAsync(context, planRequest, parent.IsPausedSession);
+    }
+
+    private async ValueTask<bool> RejectIfContainsSecretAsync(HttpContext context, CommandRequestBody request)
+    {
+        if (request.Command is null || CommandSecretValidator.CheckForSecrets(request.Command, redaction) is not { } refusal) return false;
+        await ProblemResponseWriter.WriteAsync(context, refusal);
+        return true;
+    }
+
+    private static async ValueTask<PlanRequest?> BuildPlanRequestOrWriteProblemAsync(
+        HttpContext context, Actor actor, CommandParent parent, CommandRequestBody request)
+    {
+        var command = request.Command;
+        if (parent.IsPausedSession && command is not null)
+        {
+            var restricted = PausedSessionCommandRules.RestrictToHosts(command, parent.SessionHosts);
+            if (restricted.Refusal is { } refusal)
+            {
+                await ProblemResponseWriter.WriteAsync(context, refusal);
+                return null;
+            }
+
+            command = restricted.Item;
+        }
+
+        return new()
+        {
+            Actor = actor,
+            TicketId = parent.TicketId,
+            EnvironmentProfile = parent.Profile,
+            RunbookId = request.RunbookId,
+            InputsJson = request.Inputs,
+            Command = command,
+            // Request one approval for all commands, so that the approver sees them on one page.
+            ApproveOnce = command is { Then.IsEmpty: false },
+        };
+    }
+
+    private async ValueTask<CommandParent?> FindInvestigationParentAsync(HttpContext context, bool isStarting)
+    {
+        if (await investigations.FindOpenOrWriteProblemAsync(context) is not { } stored) return null;
+        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
+        if (isStarting) await service.AddParticipantAsync(actor, stored, context.RequestAborted);
+        var investigation = stored.Investigation;
+        return new(investigation.InvestigationId, investigation.TicketId, investigation.EnvironmentProfile, default);
+    }
+
+    private async ValueTask<CommandParent?> FindPausedSessionParentAsync(HttpContext context, bool isStarting)
+    {
+        if (await sessions.GetViewOrWriteNotFoundAsync(context) is not { } session) return null;
+        if (PausedSessionCommandRules.RefuseUnlessPaused(session) is not { } refusal)
+            return new(session.SessionId, session.TicketId, session.EnvironmentProfile, PausedSessionCommandRules.ListHosts(session));
+        await ProblemResponseWriter.WriteAsync(context, refusal);
+        return null;
+    }
+}

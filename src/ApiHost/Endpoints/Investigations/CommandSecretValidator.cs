@@ -1,0 +1,37 @@
+using Cavra.Actors.Redaction;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Investigations;
+
+/// <summary>Rejects ad hoc commands that contain a secret. The error gives the position of the secret, never its value.</summary>
+internal static class CommandSecretValidator
+{
+    private const string RemediationHint = "Commands are stored and shown to other users. Store the secret as a credential (cavra credential put) "
+        + "and use it in a runbook (cavra do --use), or read it from a file on the host. "
+        + "If the value is not a secret, end the line with '# gitleaks:allow'.";
+
+    /// <summary>Scans a command, its follow-up commands and their rollbacks for secrets. Returns null if none contains a secret.</summary>
+    public static Refusal? CheckForSecrets(AdHocCommand request, RedactionRules rules)
+    {
+        foreach (var (index, command) in request.GetAllCommands().Index())
+        {
+            var prefix = index == 0 ? "" : $"then[{index - 1}].";
+            var refusal = CheckFieldForSecret(prefix + "command", command.Text, rules)
+                ?? CheckFieldForSecret(prefix + "rollback", command.Rollback, rules);
+            if (refusal is not null) return refusal;
+        }
+
+        return null;
+    }
+
+    private static Refusal? CheckFieldForSecret(string field, string? text, RedactionRules rules)
+    {
+        if (text is null || CommandSecretFinding.FindFirstSecret(text, rules) is not { } secret) return null;
+        var problem = $"contains a secret at line {secret.Line}, column {secret.Column} (redaction rule '{secret.Rule}')";
+        return Refusal.Create(ApiError.SecretInCommand, $"{field} {problem}. {RemediationHint}") with
+        {
+            Errors = ImmutableSortedDictionary<string, ImmutableArray<string>>.Empty.Add(field, [problem]),
+        };
+    }
+}

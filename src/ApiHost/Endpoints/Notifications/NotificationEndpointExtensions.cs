@@ -1,0 +1,9 @@
+using Cavra.Actors.ApiHost.Http;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Notifications;
+
+internal static class NotificationEndpointExtensions
+{
+    public static void MapNotificationEndpoints(this IEndpointRouteBuilder routes) =>
+        routes.GetOrCreateEndpoints<NotificationEndpoints>().Map(routes);
+}

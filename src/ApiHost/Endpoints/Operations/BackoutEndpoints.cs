@@ -1,0 +1,60 @@
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Idempotency;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Operations;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Operations;
+
+/// <summary>
+/// Handles <c>POST /api/v1/admin/backout</c> for the caller's tenant. A backout turns off worker orchestration, empties the queue, cancels
+/// active sessions and drains the workers. With <c>mode: drain</c>, active sessions finish instead. The request is idempotent.
+/// </summary>
+internal sealed class BackoutEndpoints(BackoutService service, IdempotentRequestExecutor requests)
+{
+    public void Map(IEndpointRouteBuilder routes) =>
+        routes
+            .MapGroup("/api/v1/admin")
+            .RequireAuthorization(AccessPolicies.Admin)
+            .MapPost(
+                "/backout",
+                BackOutOrchestrationAsync,
+                new RouteDoc("Turn off worker orchestration and cancel or drain active runs")
+                {
+                    Body = new("BackoutRequest", static body => ReadBackoutRequest(body)),
+                    BodyExample = """{"reason":"faulty worker release"}""",
+                    ResponseExample = """{"cancelled":3,"draining_workers":2,"drained_queue":1}""",
+                    SupportsIdempotencyKey = true,
+                }
+            );
+
+    private async Task BackOutOrchestrationAsync(HttpContext context)
+    {
+        var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
+        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
+        if (body is null) return;
+        var key = IdempotencyKeyReader.ReadFromRequest(context, body);
+        var (reason, mode) = ReadBackoutRequest(body);
+        if (!await body.ValidateOrWriteProblemAsync(context)) return;
+        var mark = key is null ? null : new IdempotencyMark(key, body.ComputeDigest(), "POST /api/v1/admin/backout");
+        await requests.ExecuteOrReplayAsync(context, actor.Tenant, mark, checkStoreFirst: true, async _ =>
+        {
+            var outcome = await service.BackOutAsync(
+                NamedResourceHelper.GetAuthor(context), reason, cancelRunning: mode == "cancel", context.RequestAborted);
+            if (outcome.Item is not var (cancelled, workers, queued))
+            {
+                await ProblemResponseWriter.WriteAsync(context, outcome.Refusal!);
+                return true;
+            }
+
+            var responseJson = $$"""{"cancelled":{{cancelled}},"draining_workers":{{workers}},"drained_queue":{{queued}}}""";
+            await requests.StoreAndWriteResponseAsync(context, actor.Tenant, mark, StatusCodes.Status200OK, Encoding.UTF8.GetBytes(responseJson));
+            return true;
+        });
+    }
+
+    private static (string Reason, string Mode) ReadBackoutRequest(JsonBody body) => (
+        body.ReadMaskedString("reason", "The reason", 2000, required: true) ?? "",
+        body.ReadChoice("mode", "'cancel' stops active runs and 'drain' lets them finish (default: cancel)", "cancel", "drain") ?? "cancel");
+}

@@ -1,0 +1,33 @@
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Operations;
+
+namespace Cavra.Actors.ApiHost.Endpoints.Operations;
+
+/// <summary>
+/// Handles <c>GET /api/v1/cluster</c>, which lists the release of each server and worker and the format level that all of them support.
+/// </summary>
+internal sealed class ClusterEndpoints(IClusterFormat format)
+{
+    public void Map(IEndpointRouteBuilder routes) =>
+        routes
+            .MapGroup("/api/v1/cluster")
+            .RequireAuthorization(AccessPolicies.Admin)
+            .MapGet("", GetClusterStatusAsync,
+                new RouteDoc("List servers and workers with their releases. Also returns the data format version that all of them support")
+                {
+                    ResponseType = typeof(ClusterStatus),
+                });
+
+    private async Task GetClusterStatusAsync(HttpContext context)
+    {
+        if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()) return;
+        var tenant = AuthenticatedCaller.FromContext(context).Actor.Tenant;
+        var members = await format.GetMembersAsync(context.RequestAborted);
+        await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new ClusterStatus(
+            format.Level,
+            FormatLevel.Newest,
+            [.. members.Select(m => m.Tenants.IsEmpty || m.Tenants.Contains(tenant) ? m : m with { Name = "(another tenant)" })]));
+    }
+}

@@ -1,0 +1,76 @@
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Silo.Settings;
+using Cavra.Actors.Wire;
+using Orleans.Dashboard;
+
+namespace Cavra.Actors.ApiHost.Hosting;
+
+/// <summary>
+/// Serves the Orleans dashboard when <c>CAVRA_CLUSTER__DASHBOARD</c> is enabled (docs/reference/observability.md), and the endpoint that
+/// grants a browser access to it.
+/// </summary>
+internal sealed class OrleansDashboardEndpoints(SiloSettings settings, DashboardCookieManager cookie)
+{
+    /// <summary>
+    /// Allows only the dashboard's own files and data. Its charts need inline styles, and its style sheet embeds icons as <c>data:</c>
+    /// URLs.
+    /// </summary>
+    private const string ContentSecurityPolicy =
+        "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; font-src 'self' data:; connect-src 'self'; " +
+        "base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        routes
+            .MapGroup("/api/v1/admin")
+            .RequireAuthorization(AccessPolicies.Admin)
+            .MapPost(
+                "/dashboard",
+                GrantDashboardAccessAsync,
+                new RouteDoc("Grant this browser read access to the Orleans dashboard for up to one hour")
+                {
+                    ResponseExample = """{"address":"/orleans/","expires_at":"2026-01-01T13:00:00Z"}""",
+                    ErrorCodes = [ApiError.NotFound],
+                }
+            );
+        if (settings.Cluster.HasDashboard)
+            routes.MapOrleansDashboard(DashboardCookieManager.DashboardPath).RequireAuthorization(AccessPolicies.Admin)
+                .AddEndpointFilter(ApplySecurityRestrictionsAsync);
+    }
+
+    private Task GrantDashboardAccessAsync(HttpContext context)
+    {
+        if (!settings.Cluster.HasDashboard)
+            return ProblemResponseWriter.WriteAsync(
+                context,
+                ApiError.NotFound,
+                $"The Orleans dashboard is disabled. To enable it, set {SiloSettingTable.Dashboard.VariableName}=true on all servers."
+            );
+        var expiresAt = cookie.IssueCookie(
+            context, AuthenticatedCaller.FromContext(context), TokenAuthenticationHandler.ReadBearerToken(context.Request)!);
+        context.Response.Headers.CacheControl = "no-store";
+        return ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
+        {
+            json.WriteStartObject();
+            json.WriteString("address", context.Request.PathBase + DashboardCookieManager.DashboardPath + "/");
+            json.WriteString("expires_at", WireTimeFormatter.FormatTimestamp(expiresAt));
+            json.WriteEndObject();
+        });
+    }
+
+    private static async ValueTask<object?> ApplySecurityRestrictionsAsync(EndpointFilterInvocationContext invocation, EndpointFilterDelegate next)
+    {
+        var headers = invocation.HttpContext.Response.Headers;
+        headers.CacheControl = "no-store";
+        headers.ContentSecurityPolicy = ContentSecurityPolicy;
+        headers.XContentTypeOptions = "nosniff";
+        headers["Referrer-Policy"] = "no-referrer";
+        headers["Cross-Origin-Opener-Policy"] = "same-origin";
+        // Block the grain state viewer: it calls methods on any grain by key, including the grains of other tenants.
+        return invocation.HttpContext.Request.Path.Value!.EndsWith("/GrainState", StringComparison.OrdinalIgnoreCase)
+            ? Results.Problem("Viewing grain state is disabled.", statusCode: StatusCodes.Status403Forbidden)
+            : await next(invocation);
+    }
+}

@@ -1,0 +1,43 @@
+namespace Cavra.Actors.ApiHost.Http.Idempotency;
+
+/// <summary>
+/// Reads a request's idempotency key from the <c>Idempotency-Key</c> header or, for create requests, the <c>idempotency_key</c> body field.
+/// A key has 1 to 255 visible ASCII characters.
+/// </summary>
+internal static class IdempotencyKeyReader
+{
+    public const string HeaderName = "Idempotency-Key";
+
+    private const string BodyFieldName = "idempotency_key";
+    private const string InvalidKeyMessage = "must be 1 to 255 visible ASCII characters";
+    private const int MaxLength = 255;
+
+    /// <summary>Reads the key from the body field. Validation errors are added to <paramref name="body"/>.</summary>
+    public static string? ReadFromBody(JsonBody body)
+    {
+        var key = body.ReadString(BodyFieldName, $"An alternative to the {HeaderName} header", MaxLength);
+        if (key is not null && !IsValidKey(key)) body.Fail(BodyFieldName, InvalidKeyMessage);
+        return key;
+    }
+
+    /// <summary>
+    /// Reads the key from the header, falling back to <paramref name="bodyKey"/>. Validation errors are added to <paramref name="body"/>.
+    /// </summary>
+    /// <param name="bodyKey">The key from the request body, if the endpoint accepts one. It must match the header if both are present.</param>
+    public static string? ReadFromRequest(HttpContext context, JsonBody body, string? bodyKey = null)
+    {
+        var headers = context.Request.Headers[HeaderName];
+        if (headers.Count == 0) return bodyKey;
+        if (headers.Count > 1 || headers[0] is not { } header || !IsValidKey(header))
+        {
+            body.Fail(HeaderName, InvalidKeyMessage);
+            return null;
+        }
+
+        if (bodyKey is not null && bodyKey != header) body.Fail(BodyFieldName, $"does not match the {HeaderName} header");
+        return header;
+    }
+
+    /// <summary>Returns true if the key has 1 to 255 visible ASCII characters.</summary>
+    public static bool IsValidKey(string key) => key.Length is >= 1 and <= MaxLength && key.AsSpan().IndexOfAnyExceptInRange('!', '~') < 0;
+}

@@ -1,7 +1,0 @@
-namespace Cavra.Actors.ApiHost.Http.Identity;
-
-internal sealed partial class KeyRing
-{
-    [LoggerMessage(5101, LogLevel.Warning, "Failed to refresh the identity provider's keys from {Source}: {Reason}")]
-    private partial void ReloadFailed(string source, string reason);
-}

@@ -1,0 +1,54 @@
+using System.Buffers.Text;
+using Cavra.Actors.Queries;
+
+namespace Cavra.Actors.ApiHost.Http;
+
+/// <summary>Helpers for paged list responses, which have the form <c>{items, next_cursor}</c> with an opaque cursor.</summary>
+internal static class PaginationHelper
+{
+    /// <summary>
+    /// Writes the page that <paramref name="readPage"/> returns, or a 400 response if it rejects the cursor with
+    /// <see cref="BadCursorException"/>.
+    /// </summary>
+    public static async Task WritePageAsync<T>(HttpContext context, Func<Task<Page<T>>> readPage)
+    {
+        Page<T> page;
+        try
+        {
+            page = await readPage();
+        }
+        catch (Exception e) when (e is BadCursorException or FormatException)
+        {
+            await ProblemResponseWriter.WriteValidationErrorAsync(context, "cursor", "is not a valid cursor for this list");
+            return;
+        }
+
+        await Http.ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, page);
+    }
+
+    /// <summary>Writes one page of an in-memory collection, using the request's <c>limit</c> and <c>cursor</c> parameters.</summary>
+    public static async Task WritePageAsync<T>(HttpContext context, IEnumerable<T> items, Func<T, string> keySelector)
+    {
+        var query = new QueryParameterReader(context);
+        var (limit, cursor) = (query.Limit, query.Cursor);
+        if (await query.ValidateOrWriteProblemAsync())
+            await WritePageAsync(context, () => Task.FromResult(CreatePage(items, keySelector, limit, cursor)));
+    }
+
+    /// <summary>Returns the last key of the previous page, or null for the first page.</summary>
+    /// <exception cref="FormatException">The cursor is not valid.</exception>
+    public static string? DecodeCursor(string? cursor) => cursor is null ? null : Encoding.UTF8.GetString(Base64Url.DecodeFromChars(cursor));
+
+    /// <summary>Returns one page of an in-memory collection, ordered by key. The next cursor encodes the last key on the page.</summary>
+    public static Page<T> CreatePage<T>(IEnumerable<T> items, Func<T, string> keySelector, int limit, string? cursor)
+    {
+        var lastKey = DecodeCursor(cursor);
+        var remaining = items.OrderBy(keySelector, StringComparer.Ordinal)
+            .SkipWhile(i => lastKey is not null && string.CompareOrdinal(keySelector(i), lastKey) <= 0)
+            .Take(limit + 1)
+            .ToImmutableArray();
+        return remaining.Length <= limit
+            ? new Page<T>(remaining, null)
+            : new Page<T>(remaining[..limit], Base64Url.EncodeToString(Encoding.UTF8.GetBytes(keySelector(remaining[limit - 1]))));
+    }
+}

@@ -1,0 +1,209 @@
+using Cavra.Actors.ApiHost.Hosting;
+using Cavra.Actors.ApiHost.Http.Identity;
+using Cavra.Actors.ApiHost.Http.OpenApi;
+using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Installation.Keys;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.ApiHost.Http.SignIn;
+
+/// <summary>
+/// Endpoints for console sign-in and sign-out (docs/adr/0016). They require no token, and the session endpoints accept browser requests
+/// only from the console's own origin.
+/// </summary>
+internal sealed class SignInEndpoints(ApiSettings settings, BrowserSessionManager browserSessions, OidcSignInService oidcSignIn, WallClock clock)
+{
+    private const string SignedInExample =
+        """
+        {"session":{"token":"eyJ...","expires_at":"2026-01-31T12:00:00.000Z","expires_in":300,"subject":"operator","tenant":"demo",
+        "roles":["operator"]},"ways":{"issuer":null,"development":[],"why_not":null},"issuer_away":false,"issuer_sign_out":null}
+        """;
+
+    private const string SignedOutExample =
+        """{"session":null,"ways":{"issuer":null,"development":[],"why_not":null},"issuer_away":false,"issuer_sign_out":null}""";
+
+    public void Map(IEndpointRouteBuilder routes)
+    {
+        var anonymous = routes.MapGroup("/auth").AllowAnonymous();
+        anonymous.MapGet(
+            "/session",
+            GetBrowserSessionAsync,
+            new RouteDoc(
+                "Get the signed-in user and the available sign-in methods")
+            { ResponseExample = SignedInExample, ErrorCodes = [ApiError.Forbidden] }
+        );
+        anonymous.MapPost(
+            "/session",
+            SignInAsync,
+            new RouteDoc("Sign in to the console with a token or a development identity")
+            {
+                Body = new("SignInRequest", static body => ReadSignInRequest(body)),
+                BodyExample = """{"subject":"operator"}""",
+                ResponseExample = SignedInExample,
+                ErrorCodes = [ApiError.Unauthorized, ApiError.Forbidden],
+            }
+        );
+        anonymous.MapDelete("/session", SignOutAsync,
+            new RouteDoc("Sign out of the console") { ResponseExample = SignedOutExample, ErrorCodes = [ApiError.Forbidden] });
+        anonymous.MapGet(
+            "/issuer",
+            oidcSignIn.StartSignInAsync,
+            new RouteDoc("Redirect to the identity provider to sign in")
+            {
+                Status = 302,
+                ResponseMediaType = "text/html",
+                QueryParameters = [new("return", "The console page to return to after sign-in")],
+                ErrorCodes = [ApiError.NotFound],
+            }
+        );
+        anonymous.MapGet(
+            "/callback",
+            oidcSignIn.HandleCallbackAsync,
+            new RouteDoc("Complete sign-in after the identity provider redirects back")
+            {
+                Status = 302,
+                ResponseMediaType = "text/html",
+                QueryParameters = [new("code",
+                    "The authorization code from the identity provider"), new("state", "The state value that was sent to the identity provider")],
+            }
+        );
+    }
+
+    private async Task GetBrowserSessionAsync(HttpContext context)
+    {
+        if (!await ValidateOriginOrWriteProblemAsync(context)) return;
+        await WriteSignInStatusAsync(context, await browserSessions.GetOrRefreshTokenAsync(context));
+    }
+
+    private async Task SignInAsync(HttpContext context)
+    {
+        if (!await ValidateOriginOrWriteProblemAsync(context)) return;
+        using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
+        if (body is null) return;
+        var (suppliedToken, subject) = ReadSignInRequest(body);
+        if (!await body.ValidateOrWriteProblemAsync(context)) return;
+        if (subject is not null && GetDevSignInDenialReason(context) is { } denialReason)
+        {
+            await ProblemResponseWriter.WriteAsync(context, ApiError.Forbidden, denialReason);
+            return;
+        }
+
+        var token = suppliedToken?.Trim() ?? CreateDevelopmentToken(subject!);
+        if (token is null || await browserSessions.SignInWithTokenAsync(context, token) is not { } caller)
+        {
+            await ProblemResponseWriter.WriteAsync(context, ApiError.Unauthorized,
+                subject is null ? "The token is not valid for this server." : "No development identity has this name.");
+            return;
+        }
+
+        await WriteSignInStatusAsync(context, new BrowserToken(caller, token));
+    }
+
+    private static (string? Token, string? Subject) ReadSignInRequest(JsonBody body)
+    {
+        var token = body.ReadString("token", "A token from the identity provider", JwtVerifier.MaxTokenLength);
+        var subject = body.ReadName("subject", "The name of an identity in dev.json (development only)", 200);
+        if ((token is null) == (subject is null)) body.Fail("token", "specify either token or subject");
+        return (token, subject);
+    }
+
+    private async Task SignOutAsync(HttpContext context)
+    {
+        if (!await ValidateOriginOrWriteProblemAsync(context)) return;
+        var signOutUrl = await oidcSignIn.GetSignOutUrlAsync(context);
+        await BrowserSessionManager.SignOutAsync(context);
+        await WriteSignInStatusAsync(context, default, signOutUrl);
+    }
+
+    private async ValueTask<bool> ValidateOriginOrWriteProblemAsync(HttpContext context)
+    {
+        context.Response.Headers.CacheControl = "no-store";
+        ConsoleOriginChecker.RestoreForwardedScheme(context);
+        if (ConsoleOriginChecker.IsSameOrigin(context.Request, settings)) return true;
+        await ProblemResponseWriter.WriteAsync(context, ApiError.Forbidden, "This request is allowed only from the console.");
+        return false;
+    }
+
+    private string? CreateDevelopmentToken(string subject)
+    {
+        var person = DevelopmentFileWriter.Users.FirstOrDefault(p => p.Name == subject);
+        if (person.Name is null) return null;
+        using var devIssuer = DevelopmentTokenIssuer.LoadOrCreate(settings.Data);
+        return devIssuer.CreateToken(
+            new DevelopmentTokenRequest
+            {
+                Subject = person.Name,
+                Tenant = person.Tenant,
+                Roles = person.Roles,
+                Issuer = settings.Issuer,
+                Audience = settings.PrimaryAudience,
+            },
+            clock.Time
+        );
+    }
+
+    // Development sign-in requires no credentials, so allow it only for users who can already read `dev.json`.
+    private string? GetDevSignInDenialReason(HttpContext context)
+    {
+        if (!settings.IsDevelopment)
+            return "Development identities are unavailable because this instance uses an identity provider.";
+        if (!ConsoleOriginChecker.HasLoopbackHostName(context.Request))
+            return "Development identities are available only at http://127.0.0.1 and http://localhost. Sign in with a token.";
+        return settings.AllowRemoteDevelopmentTokens || LoopbackPeerResolver.IsSameUserOrRoot(context.Connection)
+            ? null
+            : "The browser and the server are running as different operating system users. Sign in with a token from dev.json.";
+    }
+
+    private Task WriteSignInStatusAsync(HttpContext context, BrowserToken browserToken, string? signOutUrl = null)
+    {
+        var denialReason = GetDevSignInDenialReason(context);
+        context.Response.Headers.CacheControl = "no-store";
+        return ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
+        {
+            json.WriteStartObject();
+            json.WritePropertyName("session");
+            if (browserToken.Caller is { } caller) WriteBrowserSession(json, caller, browserToken.Token);
+            else json.WriteNullValue();
+            json.WriteStartObject("ways");
+            json.WriteString("issuer", settings.ConsoleClientId is null ? null : settings.Issuer);
+            json.WriteStartArray("development");
+            foreach (var person in denialReason is null ? DevelopmentFileWriter.Users : [])
+                WriteDevelopmentIdentity(json, person.Name, person.Tenant, person.Roles);
+            json.WriteEndArray();
+            json.WriteString("why_not", settings.IsDevelopment ? denialReason : null);
+            json.WriteEndObject();
+            json.WriteBoolean("issuer_away", browserToken.IsIssuerUnavailable);
+            json.WriteString("issuer_sign_out", signOutUrl);
+            json.WriteEndObject();
+        });
+    }
+
+    private void WriteBrowserSession(Utf8JsonWriter json, AuthenticatedCaller caller, string token)
+    {
+        json.WriteStartObject();
+        json.WriteString("token", token);
+        json.WriteString("expires_at", caller.TokenExpiresAt);
+        // Include a relative lifetime, because the browser's clock might be wrong.
+        json.WriteNumber("expires_in", Math.Max(0, (int)(caller.TokenExpiresAt - clock.Time.GetUtcNow()).TotalSeconds));
+        json.WriteString("subject", caller.Actor.Subject);
+        json.WriteString("tenant", caller.Actor.Tenant.Value);
+        WriteRoles(json, caller.Actor.Roles);
+        json.WriteEndObject();
+    }
+
+    private static void WriteDevelopmentIdentity(Utf8JsonWriter json, string name, string tenant, IEnumerable<string> roles)
+    {
+        json.WriteStartObject();
+        json.WriteString("name", name);
+        json.WriteString("tenant", tenant);
+        WriteRoles(json, roles);
+        json.WriteEndObject();
+    }
+
+    private static void WriteRoles(Utf8JsonWriter json, IEnumerable<string> roles)
+    {
+        json.WriteStartArray("roles");
+        foreach (var role in roles) json.WriteStringValue(role);
+        json.WriteEndArray();
+    }
+}

@@ -1,0 +1,79 @@
+using System.Text.Json.Nodes;
+
+namespace Cavra.Actors.ApiHost.Mcp;
+
+/// <summary>Summarizes sessions for AI agents: the results so far and the pending approvals, without machine-only fields.</summary>
+internal static class McpSessionSummarizer
+{
+    /// <summary>Summarizes a session as returned by the API.</summary>
+    public static JsonObject SummarizeSession(JsonObject session)
+    {
+        var summary = CopyProperties(
+            session,
+            "session_id",
+            "ticket_id",
+            "runbook_id",
+            "title",
+            "environment",
+            "state",
+            "reason",
+            "detail",
+            "requested_by",
+            "created_at",
+            "completed_at"
+        );
+        // Put the ID first, under the argument name that the tools use.
+        summary.Insert(0, "run", ToolResultFactory.CloneProperty(session, "session_id"));
+        summary["steps"] = new JsonArray([.. session["steps"]!.AsArray().Select(s => SummarizeStep(s!.AsObject()))]);
+        var pending = GetPendingApprovals(session).ToList();
+        if (pending.Count == 0) return summary;
+        summary["waits_for"] = new JsonArray([.. pending.Select(a => CopyProperties(a, "step_numbers", "quorum", "expires_at"))]);
+        summary["next"] =
+            "A person must approve this in the console or with `cavra approve`. You cannot approve it. Call get_run with wait_seconds to wait.";
+        return summary;
+    }
+
+    /// <summary>Summarizes a session for a list. Each step has only its number, name and state.</summary>
+    public static JsonObject SummarizeForList(JsonObject session)
+    {
+        var summary = SummarizeSession(session);
+        summary["steps"] = new JsonArray([.. session["steps"]!.AsArray().Select(s => CopyProperties(s!.AsObject(), "step_number", "name", "state"))]);
+        return summary;
+    }
+
+    /// <summary>Summarizes the preview of a session, without the details that only workers need.</summary>
+    public static JsonObject SummarizePreview(JsonObject preview)
+    {
+        var plan = CopyProperties(preview, "startable", "runbook_id", "environment_profile", "problems", "point_of_no_return");
+        plan["steps"] = new JsonArray([.. preview["steps"]!.AsArray().Select(s => SummarizePlannedStep(s!.AsObject()))]);
+        return plan;
+    }
+
+    private static JsonObject SummarizePlannedStep(JsonObject step)
+    {
+        var planned = CopyProperties(step, "step_number", "name", "command", "when", "verdict", "reason", "blast_radius", "irreversible");
+        if (step["hosts"] is JsonArray { Count: > 0 } hosts)
+            planned["hosts"] = new JsonArray([.. hosts.Select(h => (h as JsonObject)?["name"]?.DeepClone() ?? h?.DeepClone())]);
+        if (step["gate"] is JsonObject gate) planned["gate"] = CopyProperties(gate, "quorum", "automatic");
+        if (step["rollback"] is JsonObject rollback) planned["rollback"] = CopyProperties(rollback, "command");
+        return planned;
+    }
+
+    public static IEnumerable<JsonObject> GetPendingApprovals(JsonObject session) =>
+        session["approvals"]!.AsArray().Select(a => a!.AsObject()).Where(a => a["state"]!.ToString() is "pending" or "notified");
+
+    private static JsonObject SummarizeStep(JsonObject step) =>
+        CopyProperties(
+            step, "step_number", "name", "state", "reason", "outcome", "detail", "exit_code", "execution_ms", "hosts", "outputs", "fields");
+
+    private static JsonObject CopyProperties(JsonObject source, params ReadOnlySpan<string> names)
+    {
+        var result = new JsonObject();
+        foreach (var name in names)
+        {
+            if (ToolResultFactory.CloneProperty(source, name) is { } value) result[name] = value;
+        }
+
+        return result;
+    }
+}

@@ -1,0 +1,136 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.Sessions;
+using ModelContextProtocol;
+using ModelContextProtocol.Protocol;
+using ModelContextProtocol.Server;
+
+namespace Cavra.Actors.ApiHost.Mcp;
+
+/// <summary>Waits until a session finishes or needs a person, and reports its status to an MCP client.</summary>
+internal sealed class McpSessionWaiter(InProcessApiClient api, IGrainFactory grains, TimeProvider time)
+{
+    /// <summary>The maximum wait for a client that receives no progress notifications. Most clients time out after one minute.</summary>
+    public const int MaxWaitSeconds = 50;
+
+    /// <summary>The maximum wait for a client that receives progress notifications.</summary>
+    public const int MaxWaitSecondsWithProgress = 600;
+
+    // Each host's output requires a separate request.
+    private const int MaxPrefixedHosts = 20;
+    private const int MaxPrefixedBytes = 64 * 1024;
+
+    private const string SessionsPath = "/api/v1/executions";
+    private const string EndedKey = "ended";
+
+    // Wait in short intervals, because each wait is a grain call with its own timeout.
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(10);
+
+    /// <summary>Waits until the session finishes, newly requires a person or the wait times out, and returns the session's status.</summary>
+    /// <param name="waitSeconds">The maximum time to wait.</param>
+    /// <param name="waitThroughApprovals">Whether to keep waiting when the session newly requires an approval or is paused.</param>
+    public async Task<CallToolResult> WaitForStatusAsync(
+        long sessionId, long waitSeconds, bool waitThroughApprovals, RequestContext<CallToolRequestParams> call)
+    {
+        var (startedAt, lastProgressAt) = (time.GetTimestamp(), time.GetTimestamp());
+        var progressToken = call.Params?.ProgressToken;
+        var timeout = TimeSpan.FromSeconds(Math.Clamp(waitSeconds, 0, progressToken is null ? MaxWaitSeconds : MaxWaitSecondsWithProgress));
+        string? previousKey = null;
+        while (true)
+        {
+            var response = await api.GetAsync(SessionsPath + "/{id}", ("id", FormatInvariant(sessionId)));
+            if (!response.IsSuccess) return ToolResultFactory.FromErrorResponse(response);
+            var remaining = timeout - time.GetElapsedTime(startedAt);
+            var pendingKey = GetPendingActionKey(response.Json);
+            var hasNewRequest = previousKey is not null && pendingKey.Length > 0 && pendingKey != previousKey && !waitThroughApprovals;
+            if (remaining <= TimeSpan.Zero || pendingKey == EndedKey || hasNewRequest)
+                return ToolResultFactory.FromJson(
+                    McpSessionSummarizer.SummarizeSession(response.Json), await GetStepOutputAsync(sessionId, response.Json));
+            previousKey = pendingKey;
+            if (progressToken is { } token && time.GetElapsedTime(lastProgressAt) >= ProgressInterval)
+            {
+                lastProgressAt = time.GetTimestamp();
+                await ReportProgressAsync(call, token, time.GetElapsedTime(startedAt), response.Json);
+            }
+
+            await grains.GetGrain<IExecutionSession>(sessionId).WaitForCompletionAsync(remaining < PollInterval ? remaining : PollInterval);
+        }
+    }
+
+    private static Task ReportProgressAsync(
+        RequestContext<CallToolRequestParams> call, ProgressToken progressToken, TimeSpan elapsed, JsonObject session)
+    {
+        var quorum = McpSessionSummarizer.GetPendingApprovals(session).Select(a => a["quorum"]!.ToString()).FirstOrDefault();
+        return call.Server.NotifyProgressAsync(progressToken, new ProgressNotificationValue
+        {
+            Progress = (float)elapsed.TotalSeconds,
+            Message = quorum is null ? $"The run is {session["state"]}." : $"The run is waiting for {quorum}.",
+        });
+    }
+
+    /// <summary>
+    /// Returns a key that identifies the human action that the session is waiting for. The key is empty while the session proceeds
+    /// automatically, and <see cref="EndedKey"/> once it has finished.
+    /// </summary>
+    private static string GetPendingActionKey(JsonObject session) => session["state"]!.ToString() switch
+    {
+        "queued" or "assigning_worker" or "executing" or "rollback" => "",
+        "paused" => "paused",
+        "waiting_for_approval" => string.Join(' ', McpSessionSummarizer.GetPendingApprovals(session).Select(a => a["approval_id"])),
+        _ => EndedKey,
+    };
+
+    /// <summary>
+    /// Returns the step output to include in the result: the last lines for a finished session, or the output that approvers see for a
+    /// session that awaits approval.
+    /// </summary>
+    private async Task<IEnumerable<CallToolResult>> GetStepOutputAsync(long sessionId, JsonObject session)
+    {
+        if (GetPendingActionKey(session) == EndedKey)
+        {
+            await PrefixOutputWithHostNamesAsync(sessionId, session);
+            return OutputTailFormatter.FormatStepTails(sessionId, session);
+        }
+
+        if (session["state"]!.ToString() != "waiting_for_approval") return [];
+        var inbox = await api.GetAsync("/api/v1/approvals", ("session_id", FormatInvariant(sessionId)));
+        if (!inbox.IsSuccess) return [];
+        return
+            from item in inbox.Json["items"]!.AsArray()
+            where item!["findings"] is not null
+            from step in item["findings"]!["steps"]!.AsArray()
+            select ToolResultFactory.FromProgramOutput(
+                $"Step {step["step_number"]} of run {sessionId} {step["state"]} at {step["ended_at"]}, exit code {step["exit_code"] ?? "none"}. "
+                    + "The last lines of its output follow. "
+                    + (step["is_preview"] is null
+                        ? "Approvers see these lines, but the approval does not cover them."
+                        : "These lines show what would change. The approval becomes invalid if the preview changes."),
+                step["output"]!.ToString());
+    }
+
+    /// <summary>
+    /// Prefixes each output line of a multi-host step with its host name, so that interleaved lines are not attributed to the wrong host.
+    /// </summary>
+    private async Task PrefixOutputWithHostNamesAsync(long sessionId, JsonObject session)
+    {
+        foreach (var step in session["steps"]!.AsArray())
+        {
+            var stepNumber = step!["step_number"]!.ToString();
+            if (step["hosts"] is not JsonArray { Count: > 1 and <= MaxPrefixedHosts } hosts) continue;
+            if (session["outputs"]?[stepNumber] is not JsonObject stepOutput || stepOutput["bytes"]!.GetValue<long>() > MaxPrefixedBytes) continue;
+            var lines = new StringBuilder();
+            foreach (var host in hosts.Select(h => h!["host"]!.ToString()))
+            {
+                var output = await api.GetAsync(
+                    SessionsPath + "/{id}/steps/{step}/output", ("id", FormatInvariant(sessionId)), ("step", stepNumber), ("host", host));
+                if (!output.IsSuccess) return;
+                foreach (var line in output.Body.Split('\n', StringSplitOptions.RemoveEmptyEntries))
+                    lines.Append(host).Append(": ").Append(line).Append('\n');
+            }
+
+            (stepOutput["stdout_tail"], stepOutput["stderr_tail"]) = (lines.ToString(), "");
+        }
+    }
+
+    private static string FormatInvariant(long number) => number.ToString(CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,37 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.ApiHost.Hosting;
+using Cavra.Actors.Redaction;
+using ModelContextProtocol.Protocol;
+using ModelContextProtocol.Server;
+
+namespace Cavra.Actors.ApiHost.Mcp;
+
+/// <summary>
+/// Masks secrets in tool results by the same rules as in step output. An AI agent's model runs elsewhere and might retain what it reads.
+/// </summary>
+internal sealed class ToolResultRedactor(ApiSettings settings) : IDisposable
+{
+    private readonly Redactor _redactor = new(settings.Redaction);
+
+    /// <summary>Creates a filter that masks secrets in the result of every tool call.</summary>
+    public static McpRequestHandler<CallToolRequestParams, CallToolResult> CreateToolCallFilter(
+        McpRequestHandler<CallToolRequestParams, CallToolResult> next) =>
+        async (context, cancellationToken) =>
+            context.Services!.GetRequiredService<ToolResultRedactor>().RedactResult(await next(context, cancellationToken));
+
+    /// <inheritdoc/>
+    public void Dispose() => _redactor.Dispose();
+
+    private CallToolResult RedactResult(CallToolResult result)
+    {
+        if (result.StructuredContent is { } structured) result.StructuredContent = _redactor.MaskJson(structured);
+        // Only JSON blocks need masking. The other text blocks contain step output, which was masked before it was stored.
+        foreach (var block in result.Content.OfType<TextContentBlock>().Where(b => b.Text is ['{' or '[', ..]))
+        {
+            if (JsonNode.Parse(block.Text) is { } json && _redactor.MaskJsonInPlace(json))
+                block.Text = json.ToJsonString(ToolResultFactory.ReadableJsonOptions);
+        }
+
+        return result;
+    }
+}

@@ -1,0 +1,161 @@
+using System.Collections.Concurrent;
+using Cavra.Actors.ApiHost.Hosting;
+using Cavra.Actors.ApiHost.Hosting.Health;
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.Application.Workers;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Wire;
+using Cavra.Actors.Workers.Channel;
+
+namespace Cavra.Actors.ApiHost.Workers.Polling;
+
+/// <summary>
+/// Serves <c>POST /api/v1/agent/{worker_id}/frames</c>, a long-polling channel for networks that block WebSockets. Each request delivers
+/// the worker's frames and waits for frames from the server. Like any channel, it is replaced by a newer channel on either transport, and
+/// is lost if the worker goes silent.
+/// </summary>
+internal sealed class LongPollEndpoints : IHostedService
+{
+    /// <summary>
+    /// The maximum wait that a request can specify. The server still responds within two ping intervals, so that it detects a silent worker
+    /// as it does on a WebSocket.
+    /// </summary>
+    private const int MaxWaitSeconds = 60;
+
+    private static readonly TimeSpan AcceptTimeout = TimeSpan.FromSeconds(5);
+    private readonly WorkerGrainClientFactory _clients;
+    private readonly ApiSettings _settings;
+    private readonly ApiServerMetrics _metrics;
+    private readonly TimeProvider _time;
+    private readonly ILogger _logger;
+    private readonly CancellationToken _stopping;
+    private readonly ConcurrentDictionary<WorkerId, LongPollConnection> _connections = new();
+
+    public LongPollEndpoints(
+        WorkerGrainClientFactory clients,
+        ApiSettings settings,
+        ApiServerMetrics metrics,
+        TimeProvider time,
+        IHostApplicationLifetime lifetime,
+        ILogger<LongPollEndpoints> logger)
+    {
+        (_clients, _settings, _metrics, _time, _logger, _stopping) = (clients, settings, metrics, time, logger, lifetime.ApplicationStopping);
+        // Close the channels before the listeners stop. The listeners wait for pending requests, which would keep waiting for frames.
+        _stopping.Register(() =>
+        {
+            foreach (var poll in _connections.Values) _ = poll.Channel.Link.Close(ChannelCloseReasons.ServerShuttingDown);
+        });
+    }
+
+    /// <inheritdoc/>
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public Task StopAsync(CancellationToken cancellationToken) =>
+        Task.WhenAll(_connections.Values.Select(p => p.Completion)).WaitAsync(cancellationToken);
+
+    /// <summary>Accepts the worker's frames and responds with the frames that are queued for the worker.</summary>
+    public async Task ExchangeFramesAsync(HttpContext context)
+    {
+        var identity = WorkerConnectionIdentity.FromHttpContext(context);
+        if (!await identity.ValidateIdOrWriteProblemAsync(context, context.Request.RouteValues["worker_id"] as string)) return;
+        var query = new QueryParameterReader(context);
+        var channelId = query.ReadText("channel");
+        var since = query.GetInteger("since", 0, 0, long.MaxValue)!.Value;
+        var wait = TimeSpan.FromSeconds(query.GetInteger("wait", 0, 0, MaxWaitSeconds)!.Value);
+        if (!await query.ValidateOrWriteProblemAsync() || await FrameArrayReader.ReadFramesOrWriteProblemAsync(context) is not { } frames) return;
+        if (await FindOrOpenConnectionAsync(context, identity, channelId) is not { } connection) return;
+        var (channel, link) = (connection.Channel, connection.Channel.Link);
+        if (channelId is not null && since > channel.LastSequence)
+        {
+            await ProblemResponseWriter.WriteValidationErrorAsync(
+                context, "since", $"must be the 'next' value from the previous response (at most {channel.LastSequence})");
+            return;
+        }
+
+        await connection.RecordActivityAsync(context);
+        if (!await channel.TryAcceptFramesAsync(ParseSessionFrames(link, frames), AcceptTimeout))
+        {
+            await ProblemResponseWriter.WriteAsync(
+                context, ApiError.Overloaded, "Frames from earlier requests are still being processed. Resend these frames.");
+            return;
+        }
+
+        var maxWait = _settings.WorkerPingInterval * 2;
+        var (next, outgoing) = await channel.PollFramesAsync(channelId is null ? 0 : since, wait < maxWait ? wait : maxWait, context.RequestAborted);
+        if (link.ClosedToken.IsCancellationRequested) await WriteChannelClosedAsync(context, link.CloseReason);
+        else await WriteFramesResponseAsync(context, link.ChannelId, next, outgoing);
+    }
+
+    private static List<SessionFrame> ParseSessionFrames(WorkerChannelLink link, List<ReadOnlyMemory<byte>> frames)
+    {
+        var parsed = new List<SessionFrame>(frames.Count);
+        foreach (var bytes in frames)
+        {
+            var (frame, fault, messageId) = WorkerFrameParser.ParseFrame(bytes.Span);
+            if (frame is SessionFrame sessionFrame) parsed.Add(sessionFrame);
+            else if (fault is not null) link.RejectMalformedFrame(messageId, fault);
+        }
+
+        if (link.HasTooManyMalformedFrames) _ = link.Close(ChannelCloseReasons.TooManyMalformedFrames);
+        return parsed;
+    }
+
+    private static Task WriteFramesResponseAsync(HttpContext context, string channelId, long next, IReadOnlyList<byte[]> frames) =>
+        ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, json =>
+        {
+            json.WriteStartObject();
+            json.WriteString("channel", channelId);
+            json.WriteNumber("next", next);
+            json.WriteStartArray("frames");
+            foreach (var frame in frames) json.WriteRawValue(frame, skipInputValidation: true);
+            json.WriteEndArray();
+            json.WriteEndObject();
+        });
+
+    private static Task WriteChannelClosedAsync(HttpContext context, string reason) => ProblemResponseWriter.WriteAsync(
+        context, ApiError.ChannelClosed,
+        $"The channel is closed: {reason}. Register again, open a new channel and resend any unacknowledged frames.");
+
+    private async Task<LongPollConnection?> FindOrOpenConnectionAsync(HttpContext context, WorkerConnectionIdentity identity, string? channelId)
+    {
+        if (channelId is null) return await OpenConnectionAsync(context, identity);
+        if (_connections.TryGetValue(identity.Worker, out var connection) && connection.Channel.Link.ChannelId == channelId) return connection;
+        await WriteChannelClosedAsync(context, ChannelCloseReasons.UnknownChannel);
+        return null;
+    }
+
+    private async Task<LongPollConnection?> OpenConnectionAsync(HttpContext context, WorkerConnectionIdentity identity)
+    {
+        var client = _clients.CreateForWorker(identity);
+        if (await client.WorkerGrain.GetWorkerViewAsync() is null)
+        {
+            await WorkerRegistrationEndpoints.WriteNotRegisteredAsync(context);
+            return null;
+        }
+
+        var link = new WorkerChannelLink(client, Guid.NewGuid().ToString("N"), _time, _settings.Redaction, _logger);
+        var connection = new LongPollConnection(client, link, _settings.WorkerPingInterval, _time);
+        var refusal = await connection.OpenAsync();
+        if (refusal is not null)
+        {
+            await ProblemResponseWriter.WriteAsync(context, refusal);
+            return null;
+        }
+
+        _metrics.AdjustWorkerChannelCount(1);
+        // The grain also closes the previous channel, but only if it can reach that channel.
+        if (_connections.TryGetValue(identity.Worker, out var previous)) await previous.Channel.Link.Close(ChannelCloseReasons.Replaced);
+        _connections[identity.Worker] = connection;
+        _ = RemoveWhenClosedAsync(connection, identity.Worker);
+        if (_stopping.IsCancellationRequested) await connection.Channel.Link.Close(ChannelCloseReasons.ServerShuttingDown);
+        return connection;
+    }
+
+    private async Task RemoveWhenClosedAsync(LongPollConnection connection, WorkerId worker)
+    {
+        await connection.Completion;
+        _connections.TryRemove(KeyValuePair.Create(worker, connection));
+        _metrics.AdjustWorkerChannelCount(-1);
+    }
+}

@@ -1,0 +1,25 @@
+using Cavra.Actors.ApiHost.Http;
+using Cavra.Actors.ApiHost.Workers.Polling;
+using Cavra.Actors.Application.Workers;
+using Cavra.Actors.Silo.Workers;
+
+namespace Cavra.Actors.ApiHost.Workers;
+
+/// <summary>Registers and maps the endpoints for the worker protocol.</summary>
+internal static class WorkerPortExtensions
+{
+    public static IServiceCollection AddWorkerPortEndpoints(this IServiceCollection services) => services
+        .AddSingleton<IWorkerCertificateMonitor, CertificateExpiryMonitor>()
+        .AddSingleton<WorkerCredentialEndpoints>()
+        .AddSingleton<WorkerGrainClientFactory>()
+        .AddSingleton<WorkerRegistrationEndpoints>()
+        .AddSingleton<StepResultEndpoints>()
+        .AddSingleton<WorkerFileEndpoints>()
+        .AddSingleton<SessionFileTransferService>()
+        .AddSingleton<WorkerSocketEndpoints>()
+        .AddSingleton<LongPollEndpoints>()
+        .AddHostedService(s => s.GetRequiredService<LongPollEndpoints>());
+
+    public static void MapWorkerPortEndpoints(this IEndpointRouteBuilder routes) =>
+        routes.GetOrCreateEndpoints<WorkerProtocolEndpoints>().Map(routes);
+}

@@ -1,0 +1,34 @@
+using Cavra.Actors.Application.Approvals;
+using Cavra.Actors.Application.Comments;
+using Cavra.Actors.Application.Credentials;
+using Cavra.Actors.Application.Evidence;
+using Cavra.Actors.Application.Investigations;
+using Cavra.Actors.Application.Operations;
+using Cavra.Actors.Application.Policy;
+using Cavra.Actors.Application.Retention;
+using Cavra.Actors.Application.Runbooks;
+using Cavra.Actors.Application.SampleData;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cavra.Actors.Application;
+
+/// <summary>Registers the services that API endpoints call.</summary>
+public static class ApplicationServiceExtensions
+{
+    /// <summary>Registers the application services as singletons.</summary>
+    public static IServiceCollection AddApplicationServices(this IServiceCollection services) => services
+        .AddSingleton<BackoutService>()
+        .AddSingleton<StoredChainVerifier>()
+        .AddSingleton<CommentEditor>()
+        .AddSingleton<CredentialEditor>()
+        .AddSingleton<EvidenceExporter>()
+        .AddSingleton<EvidenceReportBuilder>()
+        .AddSingleton<InvestigationService>()
+        .AddSingleton<PolicyProposalService>()
+        .AddSingleton<PolicyTrialRunner>()
+        .AddSingleton<RetentionService>()
+        .AddSingleton<RunbookDraftWriter>()
+        .AddSingleton<RunbookProposalService>()
+        .AddSingleton<SampleRunbookLoader>()
+        .AddSingleton<VoteAuthorizer>();
+}

@@ -1,0 +1,19 @@
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cavra.Actors.Application.Credentials;
+
+/// <summary>Registers credential leasing, which every process that assigns work to workers needs.</summary>
+public static class CredentialLeaseExtensions
+{
+    public static IServiceCollection AddCredentialLeases(this IServiceCollection services) =>
+        services.AddSingleton<LeaseMetrics>().AddSingleton<CredentialLeaseService>();
+
+    /// <summary>Registers the cleanup of abandoned leases and the services that report lease gaps and Vault health.</summary>
+    public static IServiceCollection AddLeaseCleanup(this IServiceCollection services) => services
+        .AddServerVault()
+        .AddSingleton<VaultRevoker>()
+        .AddSingleton<SessionLeaseGapReader>()
+        .AddSingleton<VaultPreflightChecker>()
+        .AddSingleton<LeaseCleanupService>()
+        .AddHostedService(s => s.GetRequiredService<LeaseCleanupService>());
+}

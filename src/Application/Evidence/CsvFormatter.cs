@@ -1,0 +1,23 @@
+namespace Cavra.Actors.Application.Evidence;
+
+/// <summary>Writes CSV for spreadsheets (RFC 4180).</summary>
+public static class CsvFormatter
+{
+    /// <summary>The media type of CSV responses.</summary>
+    public const string ContentType = "text/csv; charset=utf-8";
+
+    /// <summary>The byte order mark that makes Excel read the file as UTF-8.</summary>
+    public const string ByteOrderMark = "\uFEFF";
+
+    public static void AppendRow(StringBuilder builder, params IEnumerable<string?> cells) =>
+        builder.AppendJoin(',', cells.Select(EscapeCell)).Append("\r\n");
+
+    // Prevent formula injection: spreadsheets evaluate a cell that starts like a formula, and a leading apostrophe makes it text.
+    private static string EscapeCell(string? value)
+    {
+        if (string.IsNullOrEmpty(value)) return "";
+        var trimmed = value.TrimStart();
+        var text = value[0] is '\t' or '\r' || trimmed is ['=' or '+' or '-' or '@', ..] ? "'" + value : value;
+        return text.AsSpan().IndexOfAny(",\"\r\n") < 0 ? text : $"\"{text.Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
+    }
+}

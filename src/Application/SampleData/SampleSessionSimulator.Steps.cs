@@ -1,0 +1,85 @@
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers.Channel;
+
+namespace Cavra.Actors.Application.SampleData;
+
+/// <summary>Simulates the frames that a worker would send for the steps of a sample session.</summary>
+internal sealed partial class SampleSessionSimulator
+{
+    private bool SimulateStep(Run attempt)
+    {
+        var (key, step) = (attempt.Key, Current.Plan.Steps[attempt.Key.Step - 1]);
+        var shouldFail = spec.FailingStep == key.Step && key is { Attempt: 1, IsRollback: false };
+        var hosts = StepHostFold.SelectHostsForCommand(Current, step, key.IsRollback);
+        var startedAt = _now;
+        var sequence = 0L;
+        AdvanceClock(30, 200);
+        ApplyFrame(new StepStartedFrame
+        {
+            SessionId = id,
+            AssignmentId = key.Assignment,
+            StepNumber = key.Step,
+            Attempt = key.Attempt,
+            IsRollback = key.IsRollback,
+        });
+        if (hosts.IsDefaultOrEmpty) EmitOutput(null, shouldFail);
+        else
+        {
+            // In a failing step, the last host that is started fails and the remaining hosts are skipped.
+            var startedHosts = shouldFail ? hosts[..((hosts.Length + 1) / 2)] : hosts;
+            foreach (var host in startedHosts)
+            {
+                var isFailing = shouldFail && host == startedHosts[^1];
+                EmitOutput(host, isFailing);
+                var progress = new HostProgress
+                {
+                    Host = host,
+                    State = isFailing ? StepState.Failed : StepState.Succeeded,
+                    Outcome = isFailing ? StepOutcome.Failed : StepOutcome.Succeeded,
+                    Reason = isFailing ? StepReason.ExitCode : null,
+                    ExitCode = isFailing ? 1 : 0,
+                    ExecutionMs = random.Next(200, 4000),
+                };
+                ApplyFrame(CreateOutputFrame("hosts", "") with { Hosts = [progress] });
+            }
+        }
+
+        return ApplyFrame(new StepResultFrame
+        {
+            SessionId = id,
+            AssignmentId = key.Assignment,
+            StepNumber = key.Step,
+            Attempt = key.Attempt,
+            IsRollback = key.IsRollback,
+            Status = shouldFail ? StepOutcome.Failed : StepOutcome.Succeeded,
+            Reason = shouldFail ? StepReason.ExitCode : null,
+            ExitCode = shouldFail ? 1 : key.IsRollback ? 0 : step.Expect.ExitCode,
+            ExecutionMs = (long)(_now - startedAt).TotalMilliseconds,
+            SandboxProfile = step.SandboxProfile,
+            LastStreamSeq = sequence,
+            Outputs = shouldFail || key.IsRollback || step.Outputs.IsDefaultOrEmpty || !hosts.IsDefaultOrEmpty ? default
+                : [.. step.Outputs.Select(o => new NamedValue(o.Name, SampleOutputGenerator.GetOutputValue(o.Name)))],
+        });
+
+        void EmitOutput(string? host, bool isFailing)
+        {
+            AdvanceClock(300, 9000);
+            var text = SampleOutputGenerator.GenerateOutput(key.IsRollback ? step.Rollback!.Command : step.Command, host, random);
+            if (text.Length > 0) ApplyFrame(CreateOutputFrame("stdout", text) with { Host = host });
+            if (isFailing) ApplyFrame(CreateOutputFrame("stderr", SampleOutputGenerator.GenerateError(random)) with { Host = host });
+        }
+
+        StepOutputFrame CreateOutputFrame(string type, string text) => new()
+        {
+            SessionId = id,
+            AssignmentId = key.Assignment,
+            StepNumber = key.Step,
+            Attempt = key.Attempt,
+            IsRollback = key.IsRollback,
+            StreamSeq = ++sequence,
+            ChunkType = type,
+            Data = text,
+        };
+    }
+}

@@ -1,0 +1,55 @@
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Sources;
+
+namespace Cavra.Actors.Application.Sources;
+
+/// <summary>Reads runbook repositories from this server.</summary>
+public interface ISourceRepositoryClient
+{
+    /// <summary>Returns the hash of the latest commit.</summary>
+    /// <exception cref="SourceException">The repository cannot be read.</exception>
+    Task<string> GetLatestCommitIdAsync(RunbookSource source, CancellationToken cancellationToken);
+
+    /// <summary>Reads the latest commit and its runbooks.</summary>
+    /// <exception cref="SourceException">The commit cannot be read or must not be imported.</exception>
+    Task<CommitContent> ReadLatestCommitAsync(RunbookSource source, CancellationToken cancellationToken);
+
+    /// <summary>Deletes the fetched data of every source that is not in the given list.</summary>
+    void DeleteUnusedClones(IReadOnlyCollection<RunbookSource> sources);
+}
+
+/// <summary>The content to import from a commit.</summary>
+/// <param name="Files">The commit's runbook files.</param>
+public sealed record CommitContent(RepositoryCommit Commit, ImmutableArray<RepositoryRunbook> Files)
+{
+    /// <summary>Archives of the folders that the runbooks reference, by digest.</summary>
+    public IReadOnlyDictionary<string, byte[]> Archives { get; init; } = ImmutableDictionary<string, byte[]>.Empty;
+
+    /// <summary>The inventory file's content, or null if the source has no inventory configured.</summary>
+    public byte[]? Inventory { get; init; }
+
+    /// <summary>The policy file's text, or null if the source has no policy configured.</summary>
+    public string? Policy { get; init; }
+
+    /// <summary>Problems that prevent the commit from being imported.</summary>
+    public ImmutableArray<FileProblem> Problems { get; init; } = [];
+
+    /// <summary>YAML files that were skipped because they are not runbooks.</summary>
+    public ImmutableArray<string> SkippedFiles { get; init; } = [];
+
+    /// <summary>Whether the last imported commit is no longer in the branch's history.</summary>
+    public bool IsHistoryRewritten { get; init; }
+}
+
+/// <summary>Thrown when a repository cannot be synced.</summary>
+/// <param name="code">A stable, machine-readable error code.</param>
+/// <param name="message">A human-readable description.</param>
+/// <param name="commit">The rejected commit, or null if no commit was read.</param>
+public sealed class SourceException(string code, string message, RepositoryCommit? commit = null) : Exception(message)
+{
+    /// <summary>A stable, machine-readable error code.</summary>
+    public string Code { get; } = code;
+
+    /// <summary>The rejected commit, or null if no commit was read.</summary>
+    public RepositoryCommit? Commit { get; } = commit;
+}

@@ -1,0 +1,84 @@
+using Cavra.Actors.Identity;
+using Cavra.Actors.Redaction;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers.Channel;
+
+namespace Cavra.Actors.Application.Workers;
+
+/// <summary>
+/// Redacts secrets from worker frames before they are stored. Workers already redact the values that they leased; this is a second line of
+/// defense against a worker that did not. Use one instance per channel. Not thread-safe.
+/// </summary>
+public sealed class FrameRedactor(RedactionRules rules) : IDisposable
+{
+    /// <summary>The maximum number of output streams that are tracked across frames. At the limit, all streams are reset.</summary>
+    private const int MaxStreams = 256;
+
+    private readonly Redactor _redactor = new(rules);
+    private readonly Dictionary<OutputStreamKey, RedactionStream> _streams = [];
+
+    /// <summary>Returns the frame with secrets redacted from all of its text fields.</summary>
+    public SessionFrame RedactFrame(SessionFrame frame) => frame switch
+    {
+        StepOutputFrame output => RedactOutputFrame(output),
+        StepResultFrame result => RedactResultFrame(result),
+        AssignmentAckFrame { Reason: not null } ack => ack with { Reason = _redactor.MaskText(ack.Reason) },
+        PreflightFrame preflight when preflight.Checks.Any(c => c.Detail is not null) =>
+            preflight with { Checks = [.. preflight.Checks.Select(c => c.Detail is null ? c : c with { Detail = _redactor.MaskText(c.Detail) })] },
+        _ => frame,
+    };
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        CloseAllStreams();
+        _redactor.Dispose();
+    }
+
+    private void CloseAllStreams()
+    {
+        foreach (var stream in _streams.Values) stream.Dispose();
+        _streams.Clear();
+    }
+
+    private StepOutputFrame RedactOutputFrame(StepOutputFrame frame)
+    {
+        var key = new OutputStreamKey(frame.SessionId, frame.StepNumber, frame.Attempt, frame.IsRollback, frame.ChunkType);
+        if (!_streams.TryGetValue(key, out var stream))
+        {
+            if (_streams.Count == MaxStreams) CloseAllStreams();
+            _streams[key] = stream = _redactor.OpenStream();
+        }
+
+        var redacted = Encoding.UTF8.GetString(stream.Append(Encoding.UTF8.GetBytes(frame.Data))) + Encoding.UTF8.GetString(stream.FlushAll());
+        if (!frame.Hosts.IsDefaultOrEmpty)
+            frame = frame with { Hosts = [.. frame.Hosts.Select(h => h with { Detail = RedactText(h.Detail), Outputs = RedactValues(h.Outputs) })] };
+        return string.Equals(redacted, frame.Data, StringComparison.Ordinal) || !stream.HasMasked ? frame : frame with { Data = redacted };
+    }
+
+    private StepResultFrame RedactResultFrame(StepResultFrame frame)
+    {
+        foreach (var type in (ReadOnlySpan<string>)["stdout", "stderr", "status"])
+            CloseStream(new OutputStreamKey(frame.SessionId, frame.StepNumber, frame.Attempt, frame.IsRollback, type));
+        return frame with
+        {
+            Stdout = RedactText(frame.Stdout),
+            Stderr = RedactText(frame.Stderr),
+            Detail = RedactText(
+            frame.Detail),
+            Outputs = RedactValues(frame.Outputs)
+        };
+    }
+
+    private ImmutableArray<NamedValue> RedactValues(ImmutableArray<NamedValue> values) =>
+        values.IsDefaultOrEmpty ? values : [.. values.Select(v => v with { Value = RedactText(v.Value)! })];
+
+    private string? RedactText(string? text) => string.IsNullOrEmpty(text) ? text : _redactor.MaskText(text);
+
+    private void CloseStream(OutputStreamKey key)
+    {
+        if (_streams.Remove(key, out var stream)) stream.Dispose();
+    }
+
+    private readonly record struct OutputStreamKey(SessionId Session, int Step, int Attempt, bool IsRollback, string Type);
+}

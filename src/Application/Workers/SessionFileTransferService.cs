@@ -1,0 +1,51 @@
+using Cavra.Actors.Identity;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Wire;
+using Cavra.Actors.Workers;
+
+namespace Cavra.Actors.Application.Workers;
+
+/// <summary>Transfers a session's input files and artifacts between the store and the session's worker.</summary>
+public sealed class SessionFileTransferService(IInputFileStore inputFiles, IArtifactStore artifacts, ArtifactLimitSettings settings)
+{
+    private const string NotAssignedMessage = "The run is not assigned to this worker, or none of its steps has artifacts.";
+
+    /// <summary>Returns an input file's content, or null if the session is not assigned to this worker or has no such file.</summary>
+    public async Task<byte[]?> LoadInputFileAsync(WorkerGrainClient client, SessionId session, string digest, CancellationToken cancellationToken) =>
+        await client.FindTenantForInputFileAsync(session, digest) is { } tenant
+            ? await inputFiles.LoadContentAsync(tenant, digest, cancellationToken)
+            : null;
+
+    /// <summary>Returns the maximum size of the next artifact in bytes, and the name of the setting that limits it.</summary>
+    public async Task<(long Bytes, string Limit, Refusal? Refusal)> GetAvailableArtifactSpaceAsync(
+        WorkerGrainClient client, SessionId session, CancellationToken cancellationToken)
+    {
+        if (await client.FindTenantForArtifactsAsync(session) is not { } tenant)
+            return (0, "", Refusal.Create(ApiError.NotFound, NotAssignedMessage));
+        var (sessionBytes, tenantBytes) = await artifacts.GetUsedBytesAsync(tenant, session, cancellationToken);
+        var (bytes, variable) = settings.GetAvailableSpace(sessionBytes, tenantBytes);
+        return (bytes, variable, null);
+    }
+
+    /// <summary>
+    /// Stores a chunk of an artifact. An empty chunk starts the upload or, once all bytes are stored, completes it and verifies the digest.
+    /// The result contains the next offset, so a worker that lost its connection can resume on any server.
+    /// </summary>
+    public async Task<(ArtifactUploadStatus? Stand, Refusal? Refusal)> StoreArtifactChunkAsync(
+        WorkerGrainClient client, SessionId session, KeptFileChunk chunk, CancellationToken cancellationToken)
+    {
+        if (!chunk.Content.IsEmpty)
+            return await artifacts.AppendChunkAsync(session, chunk.Sha256, client.Worker, chunk.Offset, chunk.Content, cancellationToken) is { } added
+                ? (added, null)
+                : (null, Refusal.Create(ApiError.NotFound, "The worker has not started an upload for this file."));
+        if (await client.FindTenantForArtifactsAsync(session) is not { } tenant) return (null, Refusal.Create(ApiError.NotFound, NotAssignedMessage));
+        var file = new ArtifactId(tenant, session, chunk.Sha256);
+        if (await artifacts.StartUploadAsync(file, chunk.Size, client.Worker, settings.Limits, cancellationToken) is not { } status)
+            return (null, Refusal.Create(ApiError.FilesFull, $"There is not enough storage for an artifact of {chunk.Size} bytes."));
+        if (status.IsComplete || status.StoredBytes < chunk.Size) return (status, null);
+        return await artifacts.CompleteUploadAsync(file, cancellationToken)
+            ? (status with { IsComplete = true }, null)
+            : (null, Refusal.Create(ApiError.DigestMismatch,
+                "The uploaded content does not match the declared file and was discarded. Upload it again."));
+    }
+}

@@ -1,0 +1,41 @@
+using Cavra.Actors.Cli.Terminal;
+
+namespace Cavra.Actors.Cli.Approvals;
+
+/// <summary>Explains why a step requires approval and what would change that, based on the rules of its gate.</summary>
+internal static class ApprovalReasonFormatter
+{
+    private const int MaxReasonsShown = 3;
+
+    // These rules only determine where a run waits for approval. They do not explain why it is required.
+    private static readonly string[] PlacementRuleIds = ["gate.per-phase", "gate.per-step", "gate.per-group", "gate.once", "gate.final-only",
+        "scope.allowed"];
+
+    private static readonly Dictionary<string, string> RemediesByRuleId = new(StringComparer.Ordinal)
+    {
+        ["gate.below-confidence"] = "set `confidence_score: 0.95` if you are confident that the step is safe",
+        ["two-key.high-blast"] = "target fewer hosts, or lower `blast_radius` if it is overstated, so that only one approval is required",
+        ["gate.high-blast"] = "target fewer hosts, or lower `blast_radius` if it is overstated",
+        ["two-key.irreversible"] = "replace `irreversible` with a `rollback` so that only one approval is required",
+        ["gate.prod"] = "set `reading_asks_nobody` in the policy to auto-approve read-only steps, or use `--mode once` to approve all steps together",
+    };
+
+    /// <summary>Joins the rules' reasons into one string. Returns an empty string if there are none.</summary>
+    internal static string FormatReasons(IEnumerable<JsonElement> rules)
+    {
+        var reasons = SelectExplanatoryRules(rules).Select(r => r.GetText("reason")).Distinct().ToList();
+        return string.Join(' ', reasons.Take(MaxReasonsShown))
+            + (reasons.Count > MaxReasonsShown ? $" And {reasons.Count - MaxReasonsShown} more." : "");
+    }
+
+    /// <summary>Returns suggestions for reducing the approval requirement, for the rules that have one.</summary>
+    internal static IEnumerable<string> GetRemedies(IEnumerable<JsonElement> rules) =>
+        SelectExplanatoryRules(rules).Select(r => RemediesByRuleId.GetValueOrDefault(r.GetText("id"))).OfType<string>().Distinct();
+
+    private static List<JsonElement> SelectExplanatoryRules(IEnumerable<JsonElement> rules)
+    {
+        var all = rules.ToList();
+        var reasons = all.FindAll(r => !PlacementRuleIds.Contains(r.GetText("id")));
+        return reasons.Count > 0 ? reasons : all;
+    }
+}

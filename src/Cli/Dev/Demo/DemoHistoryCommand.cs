@@ -1,0 +1,59 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+
+namespace Cavra.Actors.Cli.Dev.Demo;
+
+/// <summary>Implements <c>cavra demo history</c>, which generates or removes sample runs.</summary>
+internal static class DemoHistoryCommand
+{
+    internal static Command Create(CliContext context)
+    {
+        var days = CreatePositiveIntOption("--days", "Number of days of history", 90, 365);
+        var runs = CreatePositiveIntOption("--runs", "Number of runs to generate", 1200, 20_000);
+        var seed = CreatePositiveIntOption("--seed", "Random seed; the same seed generates the same runs", 1, int.MaxValue);
+        var remove = new Option<bool>("--remove") { Description = "Remove all sample data" };
+        var command = new Command("history", "Seed a development instance with sample data")
+        {
+            days, runs, seed, remove,
+        };
+        command.SetAction(async (parsed, cancellationToken) =>
+        {
+            using var api = DemoInventoryClient.CreateApiClient(ApiConnectionSettings.FindDataDirectory(context))
+                ?? throw new CliFailureException($"api_unreachable: No development instance is running. Run {context.CommandName} up first.");
+            var printer = new CliOutputPrinter(context, isJson: false);
+            var shop = new SampleShopSeeder(api);
+            if (parsed.GetValue(remove))
+            {
+                var removed = (await api.DeleteAsync(SampleShopSeeder.HistoryPath, cancellationToken)).GetProperty("runs").GetInt32();
+                await shop.RemoveResourcesAsync(cancellationToken);
+                printer.PrintLine($"cavra: removed {removed} sample runs and the sample hosts, service account, schedule and webhook");
+                return ExitCodes.Ok;
+            }
+
+            await shop.SeedAsync(cancellationToken);
+            var response = await api.PostAsync(SampleShopSeeder.HistoryPath, json =>
+            {
+                json.WriteNumber("days", parsed.GetValue(days));
+                json.WriteNumber("runs", parsed.GetValue(runs));
+                json.WriteNumber("seed", parsed.GetValue(seed));
+            }, idempotencyKey: null, cancellationToken);
+            printer.PrintLine(
+                $"cavra: generated {response.GetProperty("runs").GetInt32()} sample runs over {parsed.GetValue(days)} days (tickets DEMO-*)");
+            foreach (var skipped in response.GetItems("left")) printer.PrintStatus($"Skipped {skipped.GetString()}");
+            printer.PrintLine($"No commands were executed. To remove the sample data, run {context.CommandName} demo history --remove");
+            return ExitCodes.Ok;
+        });
+        return command;
+    }
+
+    private static Option<int> CreatePositiveIntOption(string name, string description, int defaultValue, int max)
+    {
+        var option = new Option<int>(name) { Description = description, DefaultValueFactory = _ => defaultValue, HelpName = "N" };
+        option.Validators.Add(result =>
+        {
+            if (result.GetValueOrDefault<int>() is var value && (value < 1 || value > max)) result.AddError($"{name} must be between 1 and {max}.");
+        });
+        return option;
+    }
+}

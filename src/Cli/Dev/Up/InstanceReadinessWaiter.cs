@@ -1,0 +1,112 @@
+using System.Net;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Installation.Files;
+
+namespace Cavra.Actors.Cli.Dev.Up;
+
+/// <summary>Waits for the servers and workers of a local instance to become ready.</summary>
+internal static class InstanceReadinessWaiter
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>Waits until the API server has written <c>dev.json</c> and <c>/readyz</c> succeeds.</summary>
+    /// <exception cref="CliFailureException">The server exited or did not become ready in time.</exception>
+    internal static Task<DevFile> WaitForApiAsync(
+        CliContext context,
+        LocalInstallation installation,
+        LocalChildProcess api,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    ) => WaitForServerAsync(context, installation.Data, DataDirectory.DefaultServerName, api, timeout, cancellationToken);
+
+    /// <summary>Waits until the named server has written its connection file and, if it has an API address, <c>/readyz</c> succeeds.</summary>
+    /// <exception cref="CliFailureException">The server exited or did not become ready in time.</exception>
+    internal static async Task<DevFile> WaitForServerAsync(
+        CliContext context,
+        DataDirectory data,
+        string serverName,
+        LocalChildProcess process,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
+    {
+        var started = context.Time.GetTimestamp();
+        var lastProgress = TimeSpan.Zero;
+        using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
+        while (true)
+        {
+            if (process.HasExited)
+                throw CreateStartupException(data, serverName, $"{process.Program.Name} exited with code {process.ExitCode}", process);
+            if (DevFile.Read(data.GetDevFilePath(serverName)) is { } devFile
+                && (devFile.Api.Length == 0 || await IsReadyAsync(http, devFile, cancellationToken)))
+                return devFile;
+            var waited = context.Time.GetElapsedTime(started);
+            if (waited > timeout)
+                throw CreateStartupException(data, serverName, $"{process.Program.Name} is not ready after {timeout.TotalSeconds:0} s", process);
+            if (waited - lastProgress >= ProgressInterval)
+            {
+                lastProgress = waited;
+                await context.Out.WriteLineAsync($"cavra: still starting ({waited.TotalSeconds:0} s)");
+            }
+            await context.Delay(PollInterval, cancellationToken);
+        }
+    }
+
+    /// <summary>
+    /// Waits until the local workers have connected, and returns false on timeout. Returns true immediately with an external identity
+    /// provider, because there is no token to query the API with.
+    /// </summary>
+    internal static async Task<bool> WaitForWorkersAsync(
+        CliContext context,
+        DevFile devFile,
+        int workers,
+        TimeSpan timeout,
+        CancellationToken cancellationToken
+    )
+    {
+        if (workers == 0 || !devFile.Tokens.TryGetValue("viewer", out var viewerToken)) return true;
+        var started = context.Time.GetTimestamp();
+        using var api = new ApiClient(new ApiConnectionSettings(new Uri(devFile.Api), viewerToken));
+        while (context.Time.GetElapsedTime(started) < timeout)
+        {
+            try
+            {
+                var page = await api.GetAsync("/api/v1/workers?limit=200", cancellationToken);
+                if (
+                    page.GetItems("items")
+                        .Count(w => w.GetText("worker_id").StartsWith("local-", StringComparison.Ordinal)
+                            && w.GetText("state") is not "offline") >= workers
+                )
+                    return true;
+            }
+            catch (CliFailureException)
+            {
+                // The API is not available yet. Keep polling until the timeout.
+            }
+            await context.Delay(PollInterval, cancellationToken);
+        }
+        return false;
+    }
+
+    private static async Task<bool> IsReadyAsync(HttpClient http, DevFile devFile, CancellationToken cancellationToken)
+    {
+        try
+        {
+            using var response = await http.GetAsync(new Uri(new Uri(devFile.Api), "/readyz"), cancellationToken);
+            return response.StatusCode == HttpStatusCode.OK;
+        }
+        catch (Exception e) when (e is HttpRequestException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+        {
+            return false;
+        }
+    }
+
+    private static CliFailureException CreateStartupException(DataDirectory data, string serverName, string message, LocalChildProcess process)
+    {
+        var stderrLines = process.ReadStderrTail();
+        var text = stderrLines.Count > 0 ? ":\n  " + string.Join("\n  ", stderrLines) : ".";
+        return new CliFailureException($"{message}{text}\n  log file: {Path.Combine(data.LogsDirectory, serverName + ".log")}");
+    }
+}

@@ -1,0 +1,43 @@
+using Cavra.Actors.Installation.Files;
+
+namespace Cavra.Actors.Cli.Dev.Up;
+
+/// <summary>Starts and supervises the processes of <c>cavra up</c>: one API server with its own PostgreSQL, and the local workers.</summary>
+internal sealed class LocalInstanceSupervisor(CliContext context, LocalInstallation installation) : ProcessSupervisor(context, installation)
+{
+    private static readonly TimeSpan ServerStartTimeout = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan WorkerJoinTimeout = TimeSpan.FromSeconds(20);
+    private readonly CliContext _context = context;
+    private readonly LocalInstallation _installation = installation;
+
+    /// <summary>Whether workers are restarted when they exit. Disabled for scenarios that test worker loss.</summary>
+    internal bool RestartsWorkers { get; init; } = true;
+
+    /// <inheritdoc/>
+    protected override async Task StartAsync(CancellationToken cancellationToken)
+    {
+        var started = _context.Time.GetTimestamp();
+        File.Delete(_installation.Data.DevFilePath);
+        PrivateFile.CreateFolder(_installation.Data.LogsDirectory);
+        PrintStatus("starting PostgreSQL and the API");
+        var api = StartProcess(ProgramRole.Api, _installation.CreateApiServerProgram);
+        var devFile = await InstanceReadinessWaiter.WaitForApiAsync(_context, _installation, api.Current, ServerStartTimeout, cancellationToken);
+        _installation.RecordPorts(devFile);
+        api.StartSupervising(cancellationToken);
+        PrintStatus($"API ready after {_context.Time.GetElapsedTime(started).TotalSeconds:0.0} s");
+        for (var number = 1; number <= _installation.Settings.WorkerCount; number++)
+        {
+            var workerNumber = number;
+            var worker = StartProcess(ProgramRole.Worker, () => _installation.CreateWebSocketWorkerProgram(workerNumber, devFile.Agent));
+            if (RestartsWorkers) worker.StartSupervising(cancellationToken);
+        }
+        if (_context.GetVariable("CAVRA_SANDBOX__MAC") is null)
+            PrintStatus("assuming that mandatory access control (AppArmor) is available for prod-critical: CAVRA_SANDBOX__MAC=available");
+        if (_context.GetVariable("CAVRA_SANDBOX__NETWORK_ALLOW") is null)
+            PrintStatus("steps may declare loopback addresses as targets: CAVRA_SANDBOX__NETWORK_ALLOW=127.0.0.0/8,::1");
+        if (!await InstanceReadinessWaiter.WaitForWorkersAsync(
+            _context, devFile, _installation.Settings.WorkerCount, WorkerJoinTimeout, cancellationToken))
+            PrintStatus($"not all workers have joined yet; see {_installation.Data.LogsDirectory}");
+        await StartupBannerPrinter.PrintAsync(_context, _installation, devFile, cancellationToken);
+    }
+}

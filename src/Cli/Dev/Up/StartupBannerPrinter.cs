@@ -1,0 +1,64 @@
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Installation.Files;
+
+namespace Cavra.Actors.Cli.Dev.Up;
+
+/// <summary>Prints the instance's URLs and some example commands after startup.</summary>
+internal static class StartupBannerPrinter
+{
+    internal static async Task PrintAsync(CliContext context, LocalInstallation installation, DevFile devFile, CancellationToken cancellationToken)
+    {
+        var cavra = context.CommandName;
+        // Only the development issuer provides tokens here. With an external identity provider, the CLI has no token for API calls.
+        var isDevelopment = devFile.Tokens.TryGetValue("admin", out var adminToken);
+        var runbooks = adminToken is null
+            ? $"add one with {cavra} runbook apply FILE"
+            : await DescribeLoadedRunbooksAsync(devFile, adminToken, cancellationToken);
+        await context.Out.WriteLineAsync(
+            $"""
+
+            Cavra Actors is running.
+              console    {await GetConsoleStatusAsync(devFile, cancellationToken)}
+              API        {devFile.Api}   (OpenAPI: {devFile.Api}/openapi/v1.json)
+              workers    {devFile.Agent}   (mTLS)
+              tokens     {(isDevelopment ? installation.Data.DevFilePath : "from your identity provider (CAVRA_JWKS); set CAVRA_TOKEN to use the CLI")}
+              logs       {devFile.Logs}
+              runbooks   {runbooks}
+
+            Try these commands in another terminal:
+              {cavra} run start rb-host-health --ticket HOST-1 --watch
+              {cavra} run start rb-disk-pressure --ticket INC-1 --watch
+              {cavra} run start rb-service-restart --ticket CHG-1 --profile staging-standard --watch
+              {cavra} approvals
+              {cavra} approve RUN --step N
+            Ctrl-C stops everything.
+            """);
+    }
+
+    private static async Task<string> GetConsoleStatusAsync(DevFile devFile, CancellationToken cancellationToken)
+    {
+        try
+        {
+            using var http = new HttpClient { Timeout = TimeSpan.FromSeconds(5) };
+            using var response = await http.GetAsync(new Uri(devFile.Console), cancellationToken);
+            return response.IsSuccessStatusCode ? devFile.Console : "not built: install Node.js 20.19 or newer, then restart";
+        }
+        catch (HttpRequestException)
+        {
+            return devFile.Console;
+        }
+    }
+
+    /// <summary>
+    /// Describes how many runbooks are loaded. The count includes the samples, because the API server loads them before it publishes its
+    /// address.
+    /// </summary>
+    private static async Task<string> DescribeLoadedRunbooksAsync(DevFile devFile, string adminToken, CancellationToken cancellationToken)
+    {
+        using var api = new ApiClient(new ApiConnectionSettings(new Uri(devFile.Api), adminToken));
+        var runbooks = await api.GetAsync("/api/v1/runbooks?limit=200", cancellationToken);
+        var more = runbooks.GetText("next_cursor") is { Length: > 0 } ? " and more" : "";
+        return string.Create(CultureInfo.InvariantCulture, $"{runbooks.GetItems("items").Count()}{more} loaded for tenant demo");
+    }
+}

@@ -1,0 +1,69 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Evidence.Bundles;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Cli.Evidence;
+
+/// <summary>Implements <c>cavra evidence archive</c>, which exports the evidence for all runs in a time range as one signed file.</summary>
+internal static class EvidenceArchiveCommand
+{
+    internal static Command Create(CliContext context)
+    {
+        var since = TimeArgumentParser.CreateOption(context, "--since", "Include runs requested at or after this time");
+        since.Required = true;
+        var until = TimeArgumentParser.CreateOption(context, "--until", "Include runs requested before this time (default: now)");
+        var environment = CreateEnvironmentOption();
+        var output = new Option<FileInfo?>("--output", "-o")
+        {
+            Description = "Output file, which must not exist (default: a file in the current directory, named after the date range)",
+            HelpName = "FILE",
+        };
+        var command = new Command("archive", "Export signed evidence for a date range, with a signed manifest")
+        {
+            since,
+            until,
+            environment,
+            output,
+        };
+        return command.WithRawApiHandler(context, "auditor", async call =>
+        {
+            var range = ResolveTimeRange(context, call.GetValue(since)!.Value, call.GetValue(until));
+            var name = call.GetValue(output)?.ToString() ?? $"evidence-{FormatDate(range.Since)}-{FormatDate(range.Until)}.zip";
+            var path = await EvidenceDownloader.SaveToNewFileAsync(call, name, BuildArchiveRequestPath(range, call.GetValue(environment)));
+            await context.Out.WriteLineAsync(
+                TerminalTextEscaper.EscapeMultiline($"{path}\n{DescribeArchive(path)}\nverify it with: {CliExecutable.Name} evidence verify {path}"));
+            return ExitCodes.Ok;
+        });
+    }
+
+    /// <summary>Validates the <c>--since</c> and <c>--until</c> values. The end defaults to the current time.</summary>
+    internal static (DateTimeOffset Since, DateTimeOffset Until) ResolveTimeRange(CliContext context, DateTimeOffset since, DateTimeOffset? until)
+    {
+        var end = until ?? context.Time.GetUtcNow();
+        return end > since ? (since, end) : throw new CliFailureException("--until must be later than --since.", ExitCodes.Usage);
+    }
+
+    /// <summary>Returns the API path that downloads the archive for a time range.</summary>
+    internal static string BuildArchiveRequestPath((DateTimeOffset Since, DateTimeOffset Until) range, string? environment) =>
+        $"/api/v1/evidence/archive?since={FormatQueryTimestamp(range.Since)}&until={FormatQueryTimestamp(range.Until)}"
+            + (environment is null ? "" : $"&environment={environment}");
+
+    /// <summary>Creates the <c>--environment</c> filter option.</summary>
+    internal static Option<string?> CreateEnvironmentOption()
+    {
+        var option = new Option<string?>("--environment") { Description = "Include only runs in this environment", HelpName = "dev|staging|prod" };
+        option.AcceptOnlyFromAmong([.. Enum.GetValues<TargetEnvironment>().Select(WireNames<TargetEnvironment>.GetName)]);
+        return option;
+    }
+
+    private static string DescribeArchive(string path) =>
+        ArchiveManifest.ReadFromArchive(path) is { } manifest ? ArchiveManifestFormatter.FormatSummary(manifest) :
+            "The archive has no manifest because an earlier release created it.";
+
+    private static string FormatDate(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+
+    private static string FormatQueryTimestamp(DateTimeOffset time) => Uri.EscapeDataString(WireTimeFormatter.FormatTimestamp(time));
+}

@@ -1,0 +1,73 @@
+using System.CommandLine;
+using System.Security.Cryptography;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Evidence.Signing;
+using Cavra.Actors.Evidence.Verification;
+
+namespace Cavra.Actors.Cli.Evidence;
+
+/// <summary>
+/// Provides the <c>--key</c> and <c>--anchor</c> options and verifies an evidence file against them. Needs no network access or running
+/// instance.
+/// </summary>
+internal sealed class OfflineEvidenceVerifier(CliContext context)
+{
+    /// <summary>The exit code for evidence that was signed with an untrusted key.</summary>
+    internal const int UntrustedKeyExitCode = 3;
+
+    private readonly Option<string[]> _keys = new("--key")
+    {
+        Description = "Trusted public key in PEM format, from GET /api/v1/keys (repeatable; default: the keys in the data directory)",
+        HelpName = "PEM",
+    };
+
+    private readonly Option<string[]> _anchors = new("--anchor")
+    {
+        Description =
+            "File of signed checkpoints to verify against: anchors/anchor.log in the data directory, or a saved anchor.json (repeatable)",
+        HelpName = "FILE",
+    };
+
+    /// <summary>The options to add to any command that verifies evidence.</summary>
+    internal IEnumerable<Option> Options => [_keys, _anchors];
+
+    /// <summary>Verifies an evidence file with the keys and anchors given on the command line.</summary>
+    /// <param name="file">The path as the user typed it.</param>
+    /// <param name="sessionCallback">An optional callback that receives each run in the file.</param>
+    internal EvidenceVerificationResult VerifyFile(ParseResult parsed, string file, VerifiedSessionObserver? sessionCallback = null)
+    {
+        var bundle = ResolveExistingFile(file);
+        using var trusted = new TrustedEvidenceKeySet(LoadTrustedKeys(parsed.GetValue(_keys) ?? []));
+        return trusted.VerifyFile(bundle, [.. (parsed.GetValue(_anchors) ?? []).Select(ResolveExistingFile)], sessionCallback);
+    }
+
+    private string ResolveExistingFile(string path)
+    {
+        var fullPath = Path.GetFullPath(path, context.CurrentDirectory);
+        return File.Exists(fullPath) ? fullPath : throw new CliFailureException($"file not found: {fullPath}", ExitCodes.Usage);
+    }
+
+    private List<EvidencePublicKey> LoadTrustedKeys(string[] files)
+    {
+        List<EvidencePublicKey> keys = [];
+        try
+        {
+            foreach (var file in files) keys.AddRange(EvidencePublicKey.ParseAllFromPem(File.ReadAllText(ResolveExistingFile(file))));
+            if (files.Length > 0) return keys;
+            var data = ApiConnectionSettings.FindDataDirectory(context);
+            // Current servers write the public keys file. Earlier releases left only the signing key file.
+            if (new[] { data.EvidencePublicKeysFile, data.LegacyEvidenceKeyFile }.FirstOrDefault(File.Exists) is not { } keyFile)
+                throw new CliFailureException(
+                    $"no trusted key was found in {data.Root}. Pass --key PEM (from GET /api/v1/keys), or run this command on the machine where the instance's data "
+                        + "directory is located.",
+                    ExitCodes.Usage
+                );
+            keys.AddRange(EvidencePublicKey.ParseAllFromPem(File.ReadAllText(keyFile)));
+            return keys;
+        }
+        catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
+        {
+            throw new CliFailureException($"cannot read the key: {e.Message}", ExitCodes.Usage);
+        }
+    }
+}

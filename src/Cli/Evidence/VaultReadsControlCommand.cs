@@ -1,0 +1,41 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Evidence.Controls;
+
+namespace Cavra.Actors.Cli.Evidence;
+
+/// <summary>Implements <c>cavra evidence control vault-reads</c>, which compares Vault's audit log with an evidence archive.</summary>
+internal static class VaultReadsControlCommand
+{
+    internal static Command Create(CliContext context)
+    {
+        var file = new Argument<string>("ARCHIVE") { Description = "Archive from cavra evidence archive" };
+        var logs = new Argument<string[]>("LOG")
+        {
+            Description = "Vault audit log files (plain or gzip) or directories",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        var paths = new Option<string[]>("--path")
+        {
+            Description = "Filter by Vault API path prefix, such as secret/data/cavra/ or database/creds/ (repeatable)",
+            HelpName = "PREFIX",
+        };
+        var (proof, output, trust) = (EvidenceControlCommand.CreateProofOption(), ApiCommandExtensions.CreateOutputOption(),
+            new OfflineEvidenceVerifier(context));
+        var command = new Command("vault-reads", "Did every read of a Vault secret belong to a run?") { file, logs, paths, proof, output };
+        foreach (var option in trust.Options) command.Add(option);
+        if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
+        command.SetAction(parsed =>
+        {
+            var prefixes = (parsed.GetValue(paths) ?? []).Select(path => path.TrimStart('/')).ToList();
+            if (prefixes.Find(prefix => prefix.Contains('*', StringComparison.Ordinal)) is { } pattern)
+                throw new CliFailureException($"--path '{pattern}' is a prefix, not a pattern: remove the *.", ExitCodes.Usage);
+            var control = new VaultReadsControl(prefixes, consumer => AuditLogFileReader.ReadAll(context, parsed.GetValue(logs)!, consumer));
+            var result = trust.VerifyFile(parsed, parsed.GetValue(file)!, new(control.ProcessSession));
+            return EvidenceControlCommand.ReportControlResult(
+                new CliOutputPrinter(context, parsed.GetValue(output) == "json"), control, result, parsed.GetValue(proof));
+        });
+        return command;
+    }
+}

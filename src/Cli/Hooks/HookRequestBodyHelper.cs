@@ -1,0 +1,20 @@
+using System.Net.Http.Headers;
+using System.Text.Json.Nodes;
+
+namespace Cavra.Actors.Cli.Hooks;
+
+/// <summary>Builds webhook request bodies. Reads JSON and secrets from files so that they do not appear in command-line arguments.</summary>
+internal static class HookRequestBodyHelper
+{
+    // The API's maximum request body size.
+    private const int MaxBytes = 1 << 20;
+
+    internal static async Task<byte[]> ReadInputFileAsync(CliContext context, string path, CancellationToken cancellationToken) =>
+        UserTextFileReader.ConvertToUtf8(
+            path, await UserTextFileReader.ReadBytesAsync(context, path, MaxBytes, $"{MaxBytes} bytes", cancellationToken));
+
+    internal static ByteArrayContent CreateJsonContent(JsonObject document) => CreateJsonContent(Encoding.UTF8.GetBytes(document.ToJsonString()));
+
+    internal static ByteArrayContent CreateJsonContent(byte[] bytes) =>
+        new(bytes) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
+}

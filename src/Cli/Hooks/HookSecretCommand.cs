@@ -1,0 +1,42 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+
+namespace Cavra.Actors.Cli.Hooks;
+
+/// <summary>Implements <c>cavra hook secret</c>, which replaces a webhook's secret.</summary>
+internal static class HookSecretCommand
+{
+    internal static Command Create(CliContext context)
+    {
+        var name = HookCommands.Resource.CreateNameArgument();
+        var file = new Option<string?>("--from")
+        {
+            Description = "File with a secret issued by the provider, such as PagerDuty, or - for standard input (default: generate a secret)",
+            HelpName = "FILE",
+        };
+        var command = new Command("secret", "Replace a webhook's secret and invalidate the old one") { name, file };
+        return command.WithApiHandler(context, "admin", async call =>
+        {
+            var providedSecret = call.GetValue(file) is { } path
+                ? Encoding.UTF8.GetString(await HookRequestBodyHelper.ReadInputFileAsync(context, path, call.CancellationToken)).Trim()
+                : null;
+            using var body = HookRequestBodyHelper.CreateJsonContent(new JsonObject { ["secret"] = providedSecret });
+            var saved = await call.Api.SendAsync(
+                HttpMethod.Post, HookCommands.Resource.GetResourcePath(call.GetValue(name)) + "/secret", body, call.CancellationToken);
+            if (call.Printer.IsJson) call.Printer.PrintJson(saved);
+            else call.Printer.PrintLine($"replaced the secret for {saved.GetText("hook.name")}");
+            PrintNewSecret(call, saved);
+            return ExitCodes.Ok;
+        });
+    }
+
+    /// <summary>Prints the webhook's secret if the response includes one and the output format is not JSON.</summary>
+    internal static void PrintNewSecret(ApiCommandContext call, JsonElement saved)
+    {
+        if (call.Printer.IsJson || saved.GetText("secret") is not { Length: > 0 } secret) return;
+        call.Printer.PrintLine($"secret       {secret}");
+        call.Printer.PrintStatus("The secret will not be shown again. Add it to your alert provider as described in docs/guides/webhooks.md.");
+    }
+}

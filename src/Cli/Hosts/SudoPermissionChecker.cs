@@ -1,0 +1,101 @@
+using System.Diagnostics;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Runbooks.StepConnectors.Ssh;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Cli.Hosts;
+
+/// <summary>
+/// Checks which commands sudo allows on a host. Logs in as the host's inventory user with the local OpenSSH client and the current user's
+/// keys.
+/// </summary>
+/// <param name="sshOptions">Additional <c>ssh</c> arguments, such as a configuration file.</param>
+internal sealed class SudoPermissionChecker(CliContext context, JsonElement host, IReadOnlyList<string> sshOptions)
+{
+    private static readonly TimeSpan SshTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>Returns the rules updated with the results from the host, or null and an error message if the login failed.</summary>
+    internal async Task<(IReadOnlyList<RequiredSudoRule>? Rights, string Problem)> CheckRulesAsync(IReadOnlyList<RequiredSudoRule> rules)
+    {
+        var knownHostsFile = Path.GetTempFileName();
+        try
+        {
+            await File.WriteAllTextAsync(knownHostsFile,
+                string.Concat(host.GetItems("host_keys").Select(k => $"{host.GetText("name")} {ApiJsonExtensions.ToDisplayString(k)}\n")));
+            var (output, error) = await RunScriptOverSshAsync(knownHostsFile, BuildCheckScript(rules));
+            var results = output.Split('\n').Where(l => l.StartsWith("right ", StringComparison.Ordinal)).Select(l => l.Split(' ', 4)).ToList();
+            if (results.Count != rules.Count) return (null, error.Trim().Split('\n')[^1]);
+            return ([.. rules.Zip(results, (rule, result) => rule with
+            {
+                ProgramPath = result[3].StartsWith('/') ? result[3] : null,
+                IsSudoRs = output.Split('\n').Any(line => line.StartsWith("sudo-rs", StringComparison.Ordinal)),
+                IsAllowed = result[2] switch { "0" => true, "1" => false, _ => null },
+            })], "");
+        }
+        finally
+        {
+            File.Delete(knownHostsFile);
+        }
+    }
+
+    // The script only lists permissions with `sudo -l`. It does not run the commands.
+    private string BuildCheckScript(IReadOnlyList<RequiredSudoRule> rules)
+    {
+        var canQuerySudo = host.GetText("become_method") != "doas" && host.GetText("become_credential").Length == 0;
+        var script = new StringBuilder("PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin\nsudo -V </dev/null 2>&1 | grep '^sudo-rs'\n");
+        foreach (var (number, rule) in rules.Index())
+        {
+            var argv = rule.Command.Shell ? ["/bin/sh"] : rule.Command.Argv;
+            var folder = SudoRuleFormatter.GetInputFolder(host.GetText("user"), rule.RunAsUser, rule.Command);
+            var command = ShellQuoting.FormatCommand(argv.Select(w => w.Replace(InputFile.Folder, folder, StringComparison.Ordinal)));
+            var listCommand = $"sudo -n -l -u {ShellQuoting.Quote(rule.RunAsUser)} -- {command} </dev/null >/dev/null 2>&1; said=$?\n";
+            script.Append(canQuerySudo ? listCommand : "said=2\n");
+            script.Append(
+                CultureInfo.InvariantCulture, $"printf 'right {number} %s %s\\n' \"$said\" \"$(command -v {ShellQuoting.Quote(argv[0])})\"\n");
+        }
+
+        return script.ToString();
+    }
+
+    private async Task<(string Output, string Error)> RunScriptOverSshAsync(string knownHostsFile, string script)
+    {
+        string[] arguments =
+        [
+            .. sshOptions, "-o", "BatchMode=yes", "-o", "ConnectTimeout=10", "-o", "StrictHostKeyChecking=yes", "-o",
+            "UserKnownHostsFile=" + knownHostsFile,
+            "-o", "HostKeyAlias=" + host.GetText("name"), "-o", "HostName=" + host.GetText("address"), "-p", host.GetText("port"), "-l",
+            host.GetText("user"),
+            host.GetText("name"), "/bin/sh",
+        ];
+        var startInfo = new ProcessStartInfo("ssh", arguments)
+        {
+            UseShellExecute = false,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken);
+        timeout.CancelAfter(SshTimeout);
+        using var process = Process.Start(startInfo)!;
+        try
+        {
+            var (output, error) = (process.StandardOutput.ReadToEndAsync(timeout.Token), process.StandardError.ReadToEndAsync(timeout.Token));
+            await process.StandardInput.WriteAsync(script);
+            process.StandardInput.Close();
+            return (await output, await error);
+        }
+        catch (IOException)
+        {
+            return ("", await process.StandardError.ReadToEndAsync(timeout.Token));
+        }
+        catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
+        {
+            return ("", $"no response within {SshTimeout.TotalSeconds:0} s");
+        }
+        finally
+        {
+            if (!process.HasExited) process.Kill(entireProcessTree: true);
+        }
+    }
+}

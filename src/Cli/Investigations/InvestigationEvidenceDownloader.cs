@@ -1,0 +1,16 @@
+using Cavra.Actors.Cli.Connection;
+
+namespace Cavra.Actors.Cli.Investigations;
+
+/// <summary>Downloads an investigation's evidence as one signed file that contains the bundles of all its commands.</summary>
+internal static class InvestigationEvidenceDownloader
+{
+    internal static async Task<int> SaveEvidenceAsync(ApiCommandContext call, string ticket, string file)
+    {
+        var investigation = await InvestigationResolver.GetLatestForTicketAsync(call, ticket);
+        var path = Path.GetFullPath(file, call.Context.CurrentDirectory);
+        await call.Api.DownloadAsync(InvestigationResolver.GetApiPath(investigation, "/evidence"), () => File.Create(path), call.CancellationToken);
+        call.Printer.PrintLine($"saved the evidence for {ticket} to {file}; verify it with: {call.Context.CommandName} evidence verify {file}");
+        return ExitCodes.Ok;
+    }
+}

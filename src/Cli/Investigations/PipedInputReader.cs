@@ -1,0 +1,103 @@
+namespace Cavra.Actors.Cli.Investigations;
+
+/// <summary>
+/// Reads the standard input piped into <c>cavra do</c>. Cron jobs, CI runners and scripts often pass a pipe that is never written to, so
+/// the wait for the first byte is short. The caller watches <see cref="FirstRead"/> to detect late input.
+/// </summary>
+internal sealed class PipedInputReader
+{
+    /// <summary>The input is embedded in the command text, which has its own size limit.</summary>
+    internal const int MaxBytes = 24 * 1024;
+
+    private const int CloseOnExec = 0x80000;
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ProducerTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan EndTimeout = TimeSpan.FromSeconds(60);
+
+    private readonly CliContext _context;
+    private readonly Stream _stream;
+    private readonly byte[] _buffer = new byte[MaxBytes + 1];
+
+    private PipedInputReader(CliContext context)
+    {
+        (_context, _stream) = (context, context.OpenInput());
+        FirstRead = Task.Run(async () => await _stream.ReadAsync(_buffer));
+    }
+
+    /// <summary>Completes with the number of bytes in the first read, or 0 if the input is empty.</summary>
+    internal Task<int> FirstRead { get; }
+
+    /// <summary>Starts reading standard input. Returns null if standard input is a terminal or is closed.</summary>
+    internal static PipedInputReader? StartIfRedirected(CliContext context) => context.HasPipedInput() ? new(context) : null;
+
+    /// <summary>Returns whether this process inherited a standard input that is not a terminal.</summary>
+    internal static bool IsStdinRedirected()
+    {
+        if (!Console.IsInputRedirected) return false;
+        const string FdInfoPath = "/proc/self/fdinfo/0";
+        if (!OperatingSystem.IsLinux() || !File.Exists(FdInfoPath)) return !OperatingSystem.IsLinux();
+        // If standard input was closed, the runtime has reused descriptor 0 for an internal file, which has the close-on-exec flag set.
+        var flags = File.ReadLines(FdInfoPath).FirstOrDefault(line => line.StartsWith("flags:", StringComparison.Ordinal));
+        return flags is null || (Convert.ToInt32(flags["flags:".Length..].Trim(), 8) & CloseOnExec) == 0;
+    }
+
+    /// <summary>Reads all of the input. Returns null if no data arrived in time and the pipe is still open.</summary>
+    internal async Task<byte[]?> ReadToEndAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            var hasArrived = await WaitForFirstReadAsync(IdleTimeout, cancellationToken)
+                || (HasPipeWriter() && await WaitForFirstReadAsync(ProducerTimeout, cancellationToken));
+            if (!hasArrived) return null;
+            var length = await FirstRead;
+            if (length > 0)
+            {
+                var rest = _buffer.AsMemory(length);
+                length += await _stream.ReadAtLeastAsync(rest, rest.Length, throwOnEndOfStream: false, cancellationToken)
+                    .AsTask().WaitAsync(EndTimeout, _context.Time, cancellationToken);
+            }
+
+            return length <= MaxBytes
+                ? _buffer[..length]
+                : throw StdinEmbedder.CreateNotDeliveredError($"the data is larger than {MaxBytes / 1024} KiB");
+        }
+        catch (TimeoutException)
+        {
+            throw StdinEmbedder.CreateNotDeliveredError($"the stream did not end within {EndTimeout.TotalSeconds:0} s");
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // nohup replaces standard input with a descriptor that cannot be read.
+            if (FirstRead.IsFaulted) return [];
+            throw StdinEmbedder.CreateNotDeliveredError($"the stream cannot be read ({error.Message})");
+        }
+    }
+
+    /// <summary>Returns whether a running process has this pipe as its standard output, as the left side of a shell pipeline does.</summary>
+    private static bool HasPipeWriter()
+    {
+        if (!OperatingSystem.IsLinux()) return true;
+        var pipe = ReadLink("/proc/self/fd/0");
+        return pipe?.StartsWith("pipe:", StringComparison.Ordinal) == true
+            && Directory.EnumerateDirectories("/proc").Any(process => ReadLink(process + "/fd/1") == pipe);
+    }
+
+    private static string? ReadLink(string path)
+    {
+        try
+        {
+            return new FileInfo(path).LinkTarget;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    private async Task<bool> WaitForFirstReadAsync(TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        await Task.WhenAny(FirstRead, Task.Delay(timeout, _context.Time, cancellationToken));
+        cancellationToken.ThrowIfCancellationRequested();
+        return FirstRead.IsCompleted;
+    }
+}

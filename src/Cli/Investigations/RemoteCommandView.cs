@@ -1,0 +1,86 @@
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Runs.Watching;
+using Cavra.Actors.Cli.Terminal;
+
+namespace Cavra.Actors.Cli.Investigations;
+
+/// <summary>
+/// Shows a remote command as if it ran locally. Its output goes to the matching stream, and status messages appear only when it waits for
+/// approval or fails.
+/// </summary>
+internal sealed class RemoteCommandView(ApiCommandContext call, WatchedSession run) : SessionWatchView
+{
+    private readonly OutputLineAssembler _output = new();
+    private bool _hasBinaryOutput;
+    private bool _isTruncated;
+    private bool _isMasked;
+
+    internal override void PrintStatus(string text) => call.Printer.PrintStatus(text);
+
+    internal override void PrintEvent(JsonElement envelope)
+    {
+        var payload = envelope.GetByPath("payload");
+        var step = (int)(envelope.GetInt64OrNull("step_number") ?? 0);
+        _isTruncated |= payload.IsTrue("truncated");
+        _isMasked |= payload.GetItems("redactions").Any();
+        switch (envelope.GetText("event"))
+        {
+            case "execution.step.output":
+                PrintOutputChunk(step, payload.GetText("chunk_type"), payload.GetText("data"), payload.GetText("host"));
+                break;
+            case "approval.requested":
+                PrintStatus($"waiting for approval ({payload.GetText("quorum")}): {CliExecutable.Name} approve {run.Id}");
+                break;
+            case "execution.step.hosts":
+                foreach (var failed in payload.GetItems("hosts").Where(h => h.GetText("state") == "failed" && h.GetText("reason") != "exit_code"))
+                    PrintStatus($"{failed.GetText("host")}: {failed.GetText("reason")} {failed.GetText("detail")}".TrimEnd());
+                break;
+            case "execution.step.failed" when payload.GetText("exit_code").Length == 0:
+                PrintStatus($"{payload.GetText("reason")} {payload.GetText("detail")}".TrimEnd());
+                break;
+        }
+    }
+
+    internal override Task CloseAsync()
+    {
+        foreach (var step in run.Steps)
+            foreach (var (stream, line, host) in _output.Flush(step.Number)) WriteOutputLine(step.Number, stream, line, host);
+        return Task.CompletedTask;
+    }
+
+    /// <summary>Warns if redirected output differs from what the command wrote.</summary>
+    /// <returns>Whether any data was lost. Masking a secret is intentional and is not reported as data loss.</returns>
+    internal bool WarnIfOutputAltered()
+    {
+        if (call.Context.IsTerminal) return false;
+        if (_hasBinaryOutput)
+        {
+            PrintStatus("output_not_intact: the command wrote binary data, and only UTF-8 text is delivered unchanged. To get a file, run: "
+                + $"{CliExecutable.Name} do --hosts HOST -- base64 PATH | base64 -d > FILE");
+        }
+
+        if (_isTruncated)
+            PrintStatus($"output_not_intact: the output exceeded the limit. To get a large file, use a runbook step with 'keep', then: {CliExecutable.Name} run files ID");
+        if (_isMasked) PrintStatus("secrets in the output were masked");
+        return _hasBinaryOutput || _isTruncated;
+    }
+
+    private void PrintOutputChunk(int step, string stream, string data, string host)
+    {
+        // The worker replaces NUL and invalid UTF-8 with this character.
+        _hasBinaryOutput |= stream == "stdout" && data.Contains('\uFFFD', StringComparison.Ordinal);
+        if (stream == "stdout" && !call.Context.IsTerminal && run.GetOrAddStep(step).HostStates.Count <= 1 && !run.Steps.Skip(1).Any())
+            call.Context.Out.Write(data);
+        else foreach (var line in _output.AppendChunk(step, stream, data, host)) WriteOutputLine(step, stream, line, host);
+    }
+
+    private void WriteOutputLine(int step, string stream, string line, string host)
+    {
+        // Prefix lines with the host name only if the step has several hosts.
+        var hosts = run.GetOrAddStep(step).HostStates;
+        var text = hosts.Count > 1 ? $"{host.PadRight(run.GetOrAddStep(step).MaxHostNameLength)}  {line}" : line;
+        var writer = stream == "stdout" ? call.Context.Out : call.Context.Error;
+        // Write the text unchanged to a file or pipe, but escape control characters for a terminal.
+        writer.WriteLine(call.Context.IsTerminal ? TerminalTextEscaper.EscapeMultiline(text) : text);
+    }
+}

@@ -1,0 +1,65 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Cli.Tokens;
+
+namespace Cavra.Actors.Cli.Policy;
+
+/// <summary>Implements <c>cavra policy try</c>, which simulates a policy file against past runs.</summary>
+internal static class PolicyTryCommand
+{
+    internal static Command Create(CliContext context)
+    {
+        var file = new Argument<string>("FILE") { Description = "Policy file" };
+        var since = new Option<TimeSpan>("--since")
+        {
+            Description = "How far back to evaluate past runs, such as 90d",
+            HelpName = "DURATION",
+            DefaultValueFactory = _ => TimeSpan.FromDays(90),
+            CustomParser = result =>
+            {
+                if (CliDurationParser.TryParse(result.Tokens[0].Value, out var duration) && duration > TimeSpan.Zero) return duration;
+                result.AddError($"'{result.Tokens[0].Value}' is not a valid duration. Use a value such as 90d or 12h.");
+                return default;
+            },
+        };
+        return new Command("try", "Simulate a policy against past runs and compare it with the active policy") { file, since }
+            .WithApiHandler(context, "admin", async call =>
+            {
+                var text = await PolicyCommands.ReadTextFileAsync(context, call.GetValue(file)!, call.CancellationToken);
+                var startTime = context.Time.GetUtcNow() - call.GetValue(since);
+                var report = await call.Api.PostAsync("/api/v1/policy/trials", json =>
+                {
+                    json.WriteString("data", text);
+                    json.WriteString("since", startTime);
+                }, null, call.CancellationToken);
+                if (call.Printer.TryPrintJson(report)) return ExitCodes.Ok;
+                var check = await call.Api.PostAsync("/api/v1/policy/check", json => json.WriteString("data", text), null, call.CancellationToken);
+                var changes = report.GetItems("changes").ToList();
+                call.Printer.PrintLine($"{report.GetText("runs")} runs since {report.GetLocalTimeText("since")}"
+                    + (report.IsTrue("complete") ? "" : " (oldest runs only)")
+                    + (report.GetText("unknown") is "0" ? "" : $"; {report.GetText("unknown")} could not be evaluated because data is missing"));
+                call.Printer.PrintTable(
+                    changes, "no runs would be affected", new JsonTableColumn("RUNS", "runs"), new JsonTableColumn("WOULD", FormatEffect),
+                    new JsonTableColumn("RULE", "rule"),
+                    new JsonTableColumn("EXAMPLES",
+                        c => string.Join(", ", c.GetItems("examples").Select(e => $"{e.GetText("ticket_id")} (run {e.GetText("session_id")})"))));
+                foreach (var warning in check.GetItems("doubts"))
+                    call.Printer.PrintLine($"warning: line {warning.GetText("line")}: {warning.GetText("message")}");
+                foreach (var condition in report.GetItems("doubtful")) call.Printer.PrintLine(FormatConditionWarning(condition));
+                return ExitCodes.Ok;
+            });
+    }
+
+    private static string FormatConditionWarning(JsonElement condition) =>
+        $"warning: the condition of {condition.GetText("requirement")} matched {(condition.GetText("held") == "0" ? "none" : "all")} of "
+            + $"{condition.GetText("runs")} runs";
+
+    private static string FormatEffect(JsonElement change) => change.GetText("effect") switch
+    {
+        "denied" => "be denied",
+        "allowed" => "be allowed",
+        "nobody" => "no longer require approval",
+        _ => $"require approval from {change.GetText("people")} {(change.GetText("people") == "1" ? "person" : "people")}",
+    };
+}

@@ -1,0 +1,90 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Policy.Pages;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
+
+namespace Cavra.Actors.Cli.Runbooks;
+
+/// <summary>
+/// Implements <c>cavra runbook check</c>, which lists a Markdown runbook's commands, required values and manual steps offline.
+/// </summary>
+internal static class RunbookCheckCommand
+{
+    private static readonly Dictionary<PageFindingKind, string> FindingLabels = new()
+    {
+        [PageFindingKind.Reads] = "read-only",
+        [PageFindingKind.Changes] = "may make changes",
+        [PageFindingKind.Question] = "?",
+        [PageFindingKind.Instruction] = "manual",
+        [PageFindingKind.Text] = "text",
+    };
+
+    internal static Command Create(CliContext context)
+    {
+        var files = new Argument<string[]>("FILE")
+        {
+            Description = "Markdown files, or directories that contain a SKILL.md",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        var command = new Command("check", "List the commands, required values and manual steps in a Markdown runbook, offline")
+        {
+            files,
+        };
+        if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
+        command.SetAction(parsed =>
+        {
+            var printer = new CliOutputPrinter(context, isJson: false);
+            var allValid = true;
+            foreach (var path in parsed.GetValue(files)!) allValid &= CheckAndPrintFindings(printer, RunbookFile.Read(context, path));
+            return allValid ? ExitCodes.Ok : ExitCodes.Failed;
+        });
+        return command;
+    }
+
+    private static bool CheckAndPrintFindings(CliOutputPrinter printer, RunbookFile file)
+    {
+        if (!file.IsMarkdown)
+            throw new CliFailureException(
+                $"{file.Path} is not a Markdown file. For YAML and JSON, use `{CliExecutable.Name} runbook validate`.", ExitCodes.Usage);
+        var text = Encoding.UTF8.GetString(file.Bytes);
+        var findings = MarkdownCommandScanner.Scan(text);
+        printer.PrintTable(
+            findings.Select(f => new JsonObject
+            {
+                ["line"] = f.Line,
+                ["found"] = FindingLabels[f.Kind],
+                ["what"] = AdHocRunbookBuilder.FormatStepName(f.Text),
+                ["note"] = string.Join("; ", new[] { f.Needs.IsEmpty ? null : "needs " + string.Join(", ", f.Needs), f.Why }.OfType<string>()),
+            }.ToJsonElement()),
+            $"{file.Path}: no commands or numbered lists found",
+            new JsonTableColumn("LINE", "line"), new JsonTableColumn("TYPE", "found"), new JsonTableColumn("CONTENT", "what"),
+            new JsonTableColumn("NOTES", "note"));
+        foreach (var warning in file.GetSecretWarnings()) printer.PrintLine($"{file.Path}: warning: {warning}");
+        if (!MarkdownCommandScanner.IsRunbook(text))
+        {
+            printer.PrintLine(
+                $"{file.Path} is not a runbook. Use it with `{CliExecutable.Name} investigate TICKET --with {file.Path}`, or add `runbook:` "
+                + "with an `id` to its front matter.");
+            return true;
+        }
+
+        var loaded = file.LoadRunbook(new LocalRunbookResolver(null, [file], _ => []));
+        var problems = loaded.Problems;
+        foreach (var problem in problems)
+            printer.PrintLine($"{file.Path}:{problem.Line}:{problem.Column}: {problem.Message}");
+        var id = file.GetDeclaredId() ?? "it";
+        var onlyOpenPoints = problems.Count > 0 && problems.All(p => p.Code == ImportOpenPoints.ErrorCode);
+        printer.PrintLine($"{file.Path}: {(problems.Count == 0 ? $"valid, {id}" : onlyOpenPoints ? $"resolve the open points ({problems.Count}) before saving {id}" : "not a valid runbook")}");
+        // Warn about commands without a host. They run on the worker, but the author most likely meant a specific machine.
+        var stepsWithoutHost = loaded.Runbook?.Steps
+            .Count(s => s is { Ask: null, Hosts.IsDefaultOrEmpty: true } && s.Connector == StepConnectorRegistry.Default) ?? 0;
+        if (stepsWithoutHost > 0)
+            printer.PrintLine($"{file.Path}: {stepsWithoutHost} {(stepsWithoutHost == 1 ? "command specifies" : "commands specify")} no host and will run in a sandbox on "
+                + "the worker, without access to any host's files or services. To run on a host, add `hosts:` under `runbook:`, or `# hosts:` at the "
+                + "top of a code block.");
+        return problems.Count == 0 || onlyOpenPoints;
+    }
+}

@@ -1,0 +1,131 @@
+using System.CommandLine;
+using System.Text.RegularExpressions;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Importers;
+using Cavra.Actors.Importers.Awx;
+using Cavra.Actors.Runbooks.Model;
+
+namespace Cavra.Actors.Cli.Runbooks;
+
+/// <summary>Implements <c>cavra runbook import</c>, which converts a Rundeck, Ansible or AWX file to a runbook offline.</summary>
+internal static partial class RunbookImportCommand
+{
+    internal const int PartialImportExitCode = 3;
+
+    internal static Command Create(CliContext context)
+    {
+        var file = new Argument<string>("FILE")
+        {
+            Description = "Rundeck job (YAML or XML), Ansible playbook, list of ansible commands, or output of awx export",
+        };
+        var id = new Option<string?>("--id") { Description = "Runbook ID (default: generated from the title)", HelpName = "rb-..." };
+        var target = new Option<string?>("--out")
+        {
+            Description = "Output file, or output directory for an AWX export (default: standard output)",
+            HelpName = "FILE",
+        };
+        var command = new Command("import",
+            "Convert a Rundeck, Ansible or AWX file to a runbook, offline\nUnsupported parts are listed on standard error. Exit codes: 0 fully "
+                + "imported, 1 import failed, 2 usage error, 3 partially imported.") { file, id, target };
+        if (!ManagedCliLauncher.IsManagedProcess) return command.DelegateToManagedCli();
+        command.SetAction(parsed =>
+        {
+            var path = parsed.GetValue(file)!;
+            if (parsed.GetValue(id) is { } runbookId && !RunbookIdRegex().IsMatch(runbookId))
+                throw new CliFailureException(
+                    $"{runbookId} is not a valid runbook ID. Use rb- followed by letters, digits, dots, dashes or underscores.", ExitCodes.Usage);
+            var text = Encoding.UTF8.GetString(ReadSourceFile(context, path));
+            if (TranslateImportErrors(path, () => AwxExportImporter.ImportIfExport(path, text, context.Time.GetUtcNow())) is { } folder)
+                return ImportedFolderWriter.WriteFilesAndPrintNextSteps(context, path, folder, parsed.GetValue(target), parsed.GetValue(id));
+            var imported = TranslateImportErrors(path, () => ImportedRunbook.FromSourceFile(path, text, parsed.GetValue(id)));
+            if (parsed.GetValue(target) is { } name)
+                WriteNewFile(context, name, imported.Text);
+            else
+                context.Out.Write(context.IsTerminal ? TerminalTextEscaper.EscapeMultiline(imported.Text) : imported.Text);
+            PrintMissingParts(context, path, imported.MissingParts);
+            if (imported.MissingParts.Count(m => m.IsOpenPoint) is > 0 and var openCount)
+                context.Error.WriteLine(
+                    $"{path}: {openCount} of these items affect{(openCount == 1 ? "s" : "")} what runs. Resolve and delete the entries under "
+                        + $"{ImportOpenPoints.Field} before you save the runbook.");
+            foreach (var referencedJob in imported.UsedRunbookIds)
+                context.Error.WriteLine($"{path}: uses {referencedJob}, which was not checked. Import and save that job first.");
+            return imported.MissingParts.Count == 0 ? ExitCodes.Ok : PartialImportExitCode;
+        });
+        return command;
+    }
+
+    /// <summary>Prints the parts that could not be imported to standard error.</summary>
+    internal static void PrintMissingParts(CliContext context, string path, IEnumerable<MissingPart> missing)
+    {
+        foreach (var part in missing)
+            context.Error.WriteLine(TerminalTextEscaper.EscapeLine($"{path}:{part.Line}: not imported: {part.Description}; hint: {part.Workaround}"));
+    }
+
+    private static T TranslateImportErrors<T>(string path, Func<T> import)
+    {
+        try
+        {
+            return import();
+        }
+        catch (ImportException e)
+        {
+            throw new CliFailureException($"{e.Code}: {path}{(e.Line > 0 ? $":{e.Line}" : "")}: {e.Message}");
+        }
+    }
+
+    private static byte[] ReadSourceFile(CliContext context, string path)
+    {
+        try
+        {
+            using var input = File.OpenRead(Path.GetFullPath(path, context.CurrentDirectory));
+            // Read one byte past the limit to detect oversized input, even from a stream that has no length.
+            var bytes = new byte[ImportedRunbook.MaxBytes + 1];
+            var count = input.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
+            return count <= ImportedRunbook.MaxBytes ? ConvertToUtf8(path, bytes[..count])
+                : throw new CliFailureException($"{ImportException.TooLarge}: {path} is larger than {ImportedRunbook.MaxBytes >> 20} MiB");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CliFailureException($"cannot read {path}: {e.Message}", ExitCodes.Usage);
+        }
+    }
+
+    /// <summary>Converts a file to UTF-8. XML uses its declared encoding, and all other files follow the encoding rules for runbooks.</summary>
+    private static byte[] ConvertToUtf8(string path, byte[] bytes)
+    {
+        var name = XmlEncodingRegex().Match(Encoding.Latin1.GetString(bytes, 0, Math.Min(bytes.Length, 200))).Groups["name"].Value;
+        if (name.Length == 0 || name.StartsWith("utf-", StringComparison.OrdinalIgnoreCase)) return UserTextFileReader.ConvertToUtf8(path, bytes);
+        try
+        {
+            var (encoder, decoder) = (EncoderFallback.ExceptionFallback, DecoderFallback.ExceptionFallback);
+            var encoding = CodePagesEncodingProvider.Instance.GetEncoding(name, encoder, decoder) ?? Encoding.GetEncoding(name, encoder, decoder);
+            return Encoding.UTF8.GetBytes(encoding.GetString(bytes));
+        }
+        catch (ArgumentException)
+        {
+            throw new CliFailureException(
+                $"{path}:1: the file declares the encoding {name} but is not valid in that encoding. Save it as UTF-8 and try "
+                    + "again.", ExitCodes.Usage);
+        }
+    }
+
+    internal static void WriteNewFile(CliContext context, string name, string text)
+    {
+        try
+        {
+            // Never overwrite an existing runbook, which the user may have edited.
+            using var output = new FileStream(Path.GetFullPath(name, context.CurrentDirectory), FileMode.CreateNew);
+            output.Write(Encoding.UTF8.GetBytes(text));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CliFailureException($"cannot write {name}: {e.Message}", ExitCodes.Usage);
+        }
+    }
+
+    [GeneratedRegex("""\A<\?xml\s[^>]*encoding=["'](?<name>[A-Za-z0-9._-]+)["']""", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex XmlEncodingRegex();
+
+    [GeneratedRegex(@"\Arb-[A-Za-z0-9][A-Za-z0-9._-]{0,123}\z", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 30_000)]
+    private static partial Regex RunbookIdRegex();
+}

@@ -1,0 +1,56 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+
+namespace Cavra.Actors.Cli.Runbooks;
+
+/// <summary>Implements <c>cavra runbook retire</c>, <c>restore</c> and <c>remove</c>.</summary>
+internal static class RunbookLifecycleCommands
+{
+    internal static Command CreateRetireCommand(CliContext context) =>
+        CreateCommandWithReason(context, "retire", "Archive a runbook so that it is hidden and cannot be started (its runs are kept)");
+
+    internal static Command CreateRestoreCommand(CliContext context) => CreateCommandWithReason(context, "restore", "Restore an archived runbook");
+
+    internal static Command CreateRemoveCommand(CliContext context)
+    {
+        var id = CreateIdArgument();
+        return new Command("remove", "Delete all versions of a runbook that has never run") { id }.WithApiHandler(context, "admin", async call =>
+        {
+            PrintStateChange(call, await call.Api.DeleteAsync(GetRunbookPath(call.GetValue(id)), call.CancellationToken));
+            return ExitCodes.Ok;
+        });
+    }
+
+    private static Command CreateCommandWithReason(CliContext context, string verb, string description)
+    {
+        var id = CreateIdArgument();
+        var reason = new Option<string?>("--reason", "-r")
+        {
+            Description = "Reason, shown to anyone who tries to start the runbook",
+            HelpName = "TEXT",
+        };
+        return new Command(verb, description) { id, reason }.WithApiHandler(context, "admin", async call =>
+        {
+            PrintStateChange(call, await call.Api.PostAsync($"{GetRunbookPath(call.GetValue(id))}/{verb}", json =>
+            {
+                if (call.GetValue(reason) is { } text) json.WriteString("reason", text);
+            }, null, call.CancellationToken));
+            return ExitCodes.Ok;
+        });
+    }
+
+    private static void PrintStateChange(ApiCommandContext call, JsonElement response)
+    {
+        if (call.Printer.TryPrintJson(response)) return;
+        call.Printer.PrintLine($"{response.GetText("runbook_id")} {response.GetText("state")}");
+        foreach (var dependent in response.GetItems("used_by").Select(ApiJsonExtensions.ToDisplayString))
+            call.Printer.PrintStatus(dependent.StartsWith("runbook ", StringComparison.Ordinal)
+                ? $"still used by {dependent}, which keeps its own copy of the steps; remove the reference before you save that runbook again"
+                : $"still referenced by {dependent}, whose runs will be rejected");
+    }
+
+    private static Argument<string> CreateIdArgument() => new("RUNBOOK") { Description = "Runbook ID" };
+
+    private static string GetRunbookPath(string id) => $"/api/v1/runbooks/{Uri.EscapeDataString(id)}";
+}

@@ -1,0 +1,71 @@
+using Cavra.Actors.Cli.Approvals;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Cli.Runbooks;
+
+/// <summary>
+/// Prints, for each environment, whether a valid runbook would need approval or be denied, and why. The summary is informational and is
+/// omitted from JSON output.
+/// </summary>
+internal static class RunbookPolicySummaryPrinter
+{
+    private static readonly (string Environment, string Profile)[] Environments =
+        [("dev", "dev-flex"), ("staging", "staging-standard"), ("prod", "prod-standard")];
+
+    internal static async Task PrintPolicySummaryAsync(ApiCommandContext call, RunbookFile file)
+    {
+        if (call.Printer.IsJson || file.GetDeclaredId() is not { } id)
+            return;
+        foreach (var (environment, profile) in Environments)
+        {
+            void WritePreviewRequest(Utf8JsonWriter json)
+            {
+                json.WriteString("ticket_id", $"PLAN-{id}");
+                json.WriteString("environment_profile", profile);
+                json.WriteString("draft", file.Bytes);
+            }
+
+            if (await TryPreviewPlanAsync(call, WritePreviewRequest) is not { } plan)
+                return;
+            foreach (var (line, i) in SummarizePlan(plan).Select((line, i) => (line, i)))
+                call.Printer.PrintStatus($"  {(i == 0 ? environment : ""),-8} {line}");
+        }
+    }
+
+    /// <summary>
+    /// Returns the previewed plan, or null if the request fails. The summary is optional, so a failure must not fail the command.
+    /// </summary>
+    private static async Task<JsonElement?> TryPreviewPlanAsync(ApiCommandContext call, Action<Utf8JsonWriter> writeBody)
+    {
+        try
+        {
+            return await call.Api.PostAsync("/api/v1/executions/preview", writeBody, null, call.CancellationToken);
+        }
+        catch (CliFailureException)
+        {
+            return null;
+        }
+    }
+
+    private static IEnumerable<string> SummarizePlan(JsonElement plan)
+    {
+        var problems = plan.GetItems("problems").Where(p => p.ValueKind == JsonValueKind.Object).ToList();
+        if (problems.Exists(p => p.GetText("code") == ApiError.EnvironmentNotAllowed))
+            return [];
+        if (problems.Find(p => p.GetText("code") != ApiError.QuorumUnsatisfiable) is { ValueKind: JsonValueKind.Object } problem)
+            return [$"{(problem.GetText("code") == ApiError.InputsInvalid ? "depends on inputs" : "denied")}: {problem.GetText("detail")}"];
+        var gatedSteps = plan.GetItems("steps").Where(s => s.GetText("gate.quorum").Length > 0 && !s.IsTrue("gate.automatic")).ToList();
+        if (gatedSteps.Count == 0)
+            return ["no approval required"];
+        var rules = gatedSteps.SelectMany(s => s.GetItems("rules")).ToList();
+        // Report the highest quorum that any step requires.
+        var quorum = gatedSteps.Select(s => s.GetText("gate.quorum")).Max(StringComparer.Ordinal);
+        return
+        [
+            $"requires approval ({quorum}): {ApprovalReasonFormatter.FormatReasons(rules)}",
+            .. ApprovalReasonFormatter.GetRemedies(rules).Select(r => $"To change this: {r}."),
+        ];
+    }
+}

@@ -1,0 +1,86 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+
+namespace Cavra.Actors.Cli.Runs;
+
+/// <summary>Implements the commands that pause, cancel, resume or roll back an active run. Each prints the run's resulting state.</summary>
+internal static class RunControlCommands
+{
+    internal static Command CreatePauseCommand(CliContext context)
+    {
+        var afterHost = new Option<bool>("--after-host") { Description = "In a rolling update, finish all steps on the current host before pausing" };
+        var now = new Option<bool>("--now") { Description = "Also stop the running command, without rolling back" };
+        return CreateControlCommand(
+            context,
+            "pause",
+            "Pause a run\nA waiting run pauses immediately. Otherwise, the current step finishes on the hosts where it has already started. To continue, use "
+                + "cavra run directive ID resume.",
+            [afterHost, now],
+            call => json =>
+            {
+                if (call.GetValue(now)) json.WriteString("when", "now");
+                else if (call.GetValue(afterHost)) json.WriteString("when", "host");
+            });
+    }
+
+    internal static Command CreateCancelCommand(CliContext context) =>
+        CreateControlCommand(context, "cancel", "Cancel a run and stop its current step", [], _ => null);
+
+    internal static Command CreateDirectiveCommand(CliContext context)
+    {
+        var directive = new Argument<string>("DIRECTIVE")
+        {
+            Description = "Action to take: retry (rerun the failed or rejected step and any rolled-back steps, but never a rollback), resume "
+                + "(continue with the next step), rollback (roll back the steps that ran, even after a failed rollback) or cancel",
+        };
+        directive.AcceptOnlyFromAmong("retry", "resume", "rollback", "cancel");
+        return CreateControlCommand(context, "directive", "Resume, retry, roll back or cancel a paused run", [directive], call =>
+            json => json.WriteString("directive", call.GetValue(directive))
+        );
+    }
+
+    internal static Command CreateRollbackCommand(CliContext context)
+    {
+        var step = new Option<int?>("--step", "-s")
+        {
+            Description = "Roll back only this step (default: all steps that ran, in reverse order)",
+            HelpName = "N",
+        };
+        return CreateControlCommand(context, "rollback", "Roll back the changes made by an active run", [step], call => json =>
+        {
+            if (call.GetValue(step) is { } number) json.WriteNumber("step_number", number);
+        });
+    }
+
+    private static Command CreateControlCommand(
+        CliContext context, string verb, string description, Symbol[] extraSymbols, Func<ApiCommandContext, Action<Utf8JsonWriter>?> getBodyWriter)
+    {
+        var id = RunCommands.CreateIdArgument();
+        var reason = new Option<string>("--reason", "-r")
+        {
+            Description = "Reason, recorded in the run's history",
+            Required = true,
+            HelpName = "TEXT",
+        };
+        var command = new Command(verb, description) { id };
+        foreach (var symbol in extraSymbols)
+        {
+            if (symbol is Argument argument) command.Add(argument);
+            else command.Add((Option)symbol);
+        }
+        command.Add(reason);
+        return command.WithApiHandler(context, "operator", async call =>
+        {
+            var session = await call.Api.PostAsync(
+                RunCommands.GetSessionPath(call.GetValue(id), "/" + verb),
+                json =>
+                {
+                    getBodyWriter(call)?.Invoke(json);
+                    json.WriteString("reason", call.GetValue(reason));
+                },
+                RunStartCommand.CreateIdempotencyKey(),
+                call.CancellationToken);
+            return call.Printer.PrintResponse(session, () => RunShowCommand.PrintSession(call.Printer, session));
+        });
+    }
+}

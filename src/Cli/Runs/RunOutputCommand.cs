@@ -1,0 +1,111 @@
+using System.CommandLine;
+using System.Text.Json.Nodes;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+
+namespace Cavra.Actors.Cli.Runs;
+
+/// <summary>Implements <c>cavra run output</c>, which prints the full saved output of a step.</summary>
+internal static class RunOutputCommand
+{
+    private const int PageBytes = 1 << 20;
+
+    internal static Command Create(CliContext context)
+    {
+        var id = RunCommands.CreateIdArgument();
+        var step = new Option<int>("--step", "-s")
+        {
+            Description = "Step number",
+            Required = true,
+            HelpName = "N",
+        };
+        var stream = new Option<string>("--stream")
+        {
+            Description = "Output stream",
+            DefaultValueFactory = _ => "all",
+            HelpName = "stdout|stderr|all",
+        };
+        stream.AcceptOnlyFromAmong("stdout", "stderr", "all");
+        var host = new Option<string?>("--host") { Description = "Show only the output from this host", HelpName = "NAME" };
+        var command = new Command(
+            "output",
+            "Print a step's output, with secrets redacted\nControl characters are escaped on a terminal, but not in a file or pipe."
+        )
+        {
+            id,
+            step,
+            stream,
+            host,
+        };
+        return command.WithApiHandler(context, "viewer", async call =>
+        {
+            var jsonOutput = call.Printer.IsJson ? new StringBuilder() : null;
+            var path = RunCommands.GetSessionPath(call.GetValue(id), $"/steps/{call.GetValue(step)}/output?stream={call.GetValue(stream)}");
+            var hostFilter = call.GetValue(host);
+            await ReadOutputPagesAsync(call, hostFilter is null ? path : $"{path}&host={Uri.EscapeDataString(hostFilter)}", text =>
+            {
+                if (jsonOutput is null) WriteOutput(context, text);
+                else jsonOutput.Append(text);
+            });
+            var (isTruncated, hostCount) = await GetOutputMetadataAsync(call, call.GetValue(id), call.GetValue(step));
+            if (jsonOutput is not null)
+            {
+                using var document = JsonDocument.Parse(new JsonObject
+                {
+                    ["session_id"] = call.GetValue(id),
+                    ["step_number"] = call.GetValue(step),
+                    ["stream"] = call.GetValue(stream),
+                    ["host"] = hostFilter,
+                    ["output"] = jsonOutput.ToString(),
+                    ["truncated"] = isTruncated,
+                }.ToJsonString());
+                call.Printer.PrintJson(document.RootElement);
+                return ExitCodes.Ok;
+            }
+
+            await context.Out.FlushAsync(call.CancellationToken);
+            if (isTruncated) call.Printer.PrintStatus($"the output of step {call.GetValue(step)} exceeded the size limit and was truncated");
+            if (hostFilter is null && hostCount > 1)
+                call.Printer.PrintStatus($"showing interleaved output from {hostCount} hosts; to see one host, add --host NAME");
+            return ExitCodes.Ok;
+        });
+    }
+
+    private static async Task ReadOutputPagesAsync(ApiCommandContext call, string path, Action<string> write)
+    {
+        var decoder = new UTF8Encoding(false).GetDecoder();
+        var characters = new char[PageBytes + 1];
+        for (long offset = 0; ;)
+        {
+            var bytes = await call.Api.GetBytesAsync($"{path}&offset={offset}&limit={PageBytes}", call.CancellationToken);
+            for (var index = 0; index < bytes.Length; index += PageBytes)
+            {
+                var count = decoder.GetChars(bytes.AsSpan(index, Math.Min(PageBytes, bytes.Length - index)), characters, flush: false);
+                write(new string(characters, 0, count));
+            }
+            offset += bytes.Length;
+            if (bytes.Length < PageBytes) return;
+        }
+    }
+
+    /// <summary>
+    /// Returns whether the output was truncated and how many hosts the step has. Errors are ignored because the output itself has already
+    /// been fetched.
+    /// </summary>
+    private static async Task<(bool IsCut, int Hosts)> GetOutputMetadataAsync(ApiCommandContext call, long sessionId, int step)
+    {
+        try
+        {
+            var session = await call.Api.GetAsync(RunCommands.GetSessionPath(sessionId), call.CancellationToken);
+            var hosts = session.GetItems("steps").FirstOrDefault(s => s.GetInt64OrNull("step_number") == step).GetItems("hosts").Count();
+            return (session.IsTrue($"outputs.{step}.truncated"), hosts);
+        }
+        catch (CliFailureException)
+        {
+            return (false, 0);
+        }
+    }
+
+    private static void WriteOutput(CliContext context, string text) =>
+        context.Out.Write(context.IsTerminal ? TerminalTextEscaper.EscapeMultiline(text) : text);
+}

@@ -1,0 +1,55 @@
+using Cavra.Actors.Cli.Terminal;
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Runs.Watching;
+
+namespace Cavra.Actors.Cli.Runs;
+
+/// <summary>Implements <c>cavra run watch</c>, which streams a run's events until the run finishes.</summary>
+internal static class RunWatchCommand
+{
+    internal static Command Create(CliContext context)
+    {
+        var id = RunCommands.CreateIdArgument();
+        var exitStatus = CreateExitStatusOption();
+        var since = new Option<long>("--since") { Description = "Show only events after this event ID", HelpName = "EVENT" };
+        var command = new Command(
+            "watch",
+            "Watch a run until it finishes\nCtrl-C stops watching, not the run. With -o json, prints one event per line."
+        )
+        {
+            id,
+            exitStatus,
+            since,
+        };
+        return command.WithApiHandler(
+            context, "viewer", call => WatchSessionAsync(call, call.GetValue(id), call.GetValue(exitStatus), call.GetValue(since)));
+    }
+
+    internal static Option<bool> CreateExitStatusOption() =>
+        new("--exit-status") { Description = "Exit with the run's status, and stop watching if the run pauses. " + ExitCodes.HelpText };
+
+    internal static async Task<int> WatchSessionAsync(ApiCommandContext call, long sessionId, bool useExitStatus, long since = 0)
+    {
+        var session = await call.Api.GetAsync(RunCommands.GetSessionPath(sessionId), call.CancellationToken);
+        var watched = new WatchedSession(session, since);
+        await using var view = SessionWatchView.Create(call, watched);
+        var watcher = new SessionEventWatcher(call, watched, view, stopWhenPaused: useExitStatus);
+        try
+        {
+            await watcher.WatchAsync();
+        }
+        catch (OperationCanceledException) when (call.CancellationToken.IsCancellationRequested)
+        {
+            await view.CloseAsync();
+            call.Printer.PrintStatus(
+                $"stopped watching; run {sessionId} is still active. Watch again: {CliExecutable.Name} run watch {sessionId}   Cancel: {CliExecutable.Name} run cancel "
+                    + $"{sessionId} --reason ...");
+            return useExitStatus ? ExitCodes.StillRunning : ExitCodes.Ok;
+        }
+        await view.CloseAsync();
+        foreach (var warning in watched.LeaseWarnings) call.Printer.PrintStatus(warning);
+        if (!call.Printer.IsJson) call.Printer.PrintLine(watched.FormatSummary());
+        return useExitStatus ? ExitCodes.FromSessionState(watched.State) : ExitCodes.Ok;
+    }
+}

@@ -1,0 +1,134 @@
+using Cavra.Actors.Cli.Connection;
+using Cavra.Actors.Cli.Terminal;
+
+namespace Cavra.Actors.Cli.Runs.Watching;
+
+/// <summary>
+/// Watches a session over the event WebSocket until it ends. After a disconnect, it resumes from the last event received, so no event is
+/// duplicated or lost.
+/// </summary>
+internal sealed class SessionEventWatcher(ApiCommandContext call, WatchedSession run, SessionWatchView view, bool stopWhenPaused)
+{
+    // With delays of 0.5 s, 1 s, 2 s and then 5 s, the watcher gives up after about five minutes without a connection.
+    private const int MaxReconnectAttempts = 60;
+    private static readonly TimeSpan[] ReconnectDelays = [TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2),
+        TimeSpan.FromSeconds(5)];
+
+    // An eligible worker normally picks up a run within a second. After this delay, show how to find out why the run is still queued.
+    private static readonly TimeSpan QueuedHintDelay = TimeSpan.FromSeconds(10);
+    private int _reconnectAttempts;
+
+    internal async Task WatchAsync()
+    {
+        using var hintCancellation = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken);
+        var hint = PrintHintIfStillQueuedAsync(hintCancellation.Token);
+        try
+        {
+            await WatchWithReconnectAsync();
+        }
+        finally
+        {
+            await hintCancellation.CancelAsync();
+            await hint;
+        }
+    }
+
+    private async Task PrintHintIfStillQueuedAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            await Task.Delay(QueuedHintDelay, call.Context.Time, cancellationToken);
+            if (run.State == "queued") view.PrintStatus($"still queued; to see why: {CliExecutable.Name} run why {run.Id}");
+        }
+        catch (OperationCanceledException)
+        {
+            // Watching ended before the hint was due.
+        }
+    }
+
+    private async Task WatchWithReconnectAsync()
+    {
+        while (true)
+        {
+            var previousEventId = run.LastEventId;
+            var closeStatus = await ReadUntilDisconnectedAsync();
+            if (closeStatus is null) return;
+            var receivedEvents = run.LastEventId > previousEventId;
+            if (receivedEvents) _reconnectAttempts = 0;
+            await HandleDisconnectAsync(closeStatus.Value.Code, closeStatus.Value.Text, receivedEvents);
+            if (await TryRefreshSessionAsync() && (run.HasEnded || ShouldStopForPause())) return;
+        }
+    }
+
+    // Shows the events from one connection. Returns its close code and reason, or null if watching is finished.
+    private async Task<(int Code, string Text)?> ReadUntilDisconnectedAsync()
+    {
+        using var socket = new SessionEventSocketReader(call.Api.Target, run.Id, run.LastEventId);
+        await foreach (var envelope in socket.ReadEventsAsync(call.CancellationToken))
+        {
+            if (envelope.GetText("event") == "stream.gap") break;
+            // A gap in the IDs means that an event was lost. Reconnect to fetch it before showing any later events.
+            if (envelope.GetInt64OrNull("event_id") > run.LastEventId + 1) break;
+            if (!run.TryApplyEvent(envelope)) continue;
+            view.PrintEvent(envelope);
+            // No events follow a final event. Refresh once to get the details that only the saved session has.
+            if (run.HasEnded)
+            {
+                await TryRefreshSessionAsync();
+                return null;
+            }
+            // Ignore a past pause that later events have already superseded.
+            if (run.State != "paused" || run.NextActionHints.Count > 0 || !await TryRefreshSessionAsync() || run.State != "paused") continue;
+            if (stopWhenPaused) return null;
+            foreach (var line in run.NextActionHints) view.PrintGuidance(line);
+        }
+        return (socket.CloseCode, socket.CloseReason);
+    }
+
+    private bool ShouldStopForPause() => stopWhenPaused && run.State == "paused";
+
+    private async Task HandleDisconnectAsync(int code, string reason, bool receivedEvents)
+    {
+        switch (code)
+        {
+            case 4401 or 401:
+                throw new CliFailureException(
+                    "unauthorized: the token is invalid or has expired. The run is not affected. Watch it again with a new token."
+                );
+            case 4404 or 404:
+                throw new CliFailureException($"not_found: run {run.Id} does not exist in your tenant.");
+            case 4400 or 400 or 403:
+                throw new CliFailureException($"the server rejected the event stream request ({code} {reason}).");
+        }
+        // After a slow-reader close, a gap or a graceful server shutdown, reconnect immediately. Back off if no events arrived, to avoid a
+        // tight loop.
+        if (receivedEvents) return;
+        if (++_reconnectAttempts > MaxReconnectAttempts)
+            throw new CliFailureException(
+                $"could not connect to {call.Api.Target.BaseUrl} for several minutes. The run is not affected. To watch it again: {CliExecutable.Name} run "
+                    + $"watch {run.Id}"
+            );
+        if (_reconnectAttempts == 1)
+            view.PrintStatus("connection lost; reconnecting (the run is not affected)");
+        await call.Context.Delay(ReconnectDelays[Math.Min(_reconnectAttempts, ReconnectDelays.Length) - 1], call.CancellationToken);
+    }
+
+    // Reloads the session from the API. Returns false if the request fails or the response does not match the last event received.
+    private async Task<bool> TryRefreshSessionAsync()
+    {
+        try
+        {
+            var session = await call.Api.GetAsync(RunCommands.GetSessionPath(run.Id), call.CancellationToken);
+            var latestEventId = session.GetInt64OrNull("last_event_seq") ?? 0;
+            // Ignore a response that is newer than the last event received, because the remaining events must be shown in order. An older
+            // response is stale.
+            if (latestEventId != run.LastEventId) return false;
+            run.LoadSnapshot(session);
+            return true;
+        }
+        catch (CliFailureException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,248 @@
+using Cavra.Actors.Cli.Credentials;
+using Cavra.Actors.Cli.Terminal;
+
+namespace Cavra.Actors.Cli.Runs.Watching;
+
+/// <summary>The client-side state of a step in a watched session.</summary>
+internal sealed class WatchedStep
+{
+    internal required int Number { get; init; }
+
+    internal required string Name { get; init; }
+
+    internal required string Phase { get; init; }
+
+    /// <summary>Whether this is a manual step, which a person performs and confirms.</summary>
+    internal bool IsManual { get; init; }
+
+    internal string State { get; set; } = "pending";
+
+    internal string Reason { get; set; } = "";
+
+    internal long? DurationMs { get; set; }
+
+    internal int? ExitCode { get; set; }
+
+    internal DateTimeOffset? StartedAt { get; set; }
+
+    /// <summary>The step's state on each host. A host that failed stays failed after its rollback.</summary>
+    internal Dictionary<string, string> HostStates { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The length of the longest host name.</summary>
+    internal int MaxHostNameLength => HostStates.Keys.Select(h => h.Length).DefaultIfEmpty().Max();
+
+    /// <summary>Formats progress such as "3 of 5 hosts, 1 failed". Returns an empty string if the step has fewer than two hosts.</summary>
+    internal string FormatHostProgress()
+    {
+        if (HostStates.Count < 2) return "";
+        var failed = HostStates.Values.Count(s => s == "failed");
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{HostStates.Values.Count(s => s is "succeeded" or "rolled_back")} of {HostStates.Count} hosts{(failed > 0 ? $", {failed} failed" : "")}"
+        );
+    }
+}
+
+/// <summary>The client-side state of a watched session: the last snapshot from the API, updated by later events.</summary>
+internal sealed class WatchedSession
+{
+    private readonly SortedDictionary<int, WatchedStep> _steps = [];
+    private long _currentStep = 1;
+    private bool _awaitsManualRollback;
+
+    internal WatchedSession(JsonElement session, long since)
+    {
+        Id = session.GetInt64OrNull("session_id") ?? throw new CliFailureException("the server's response has no session_id.");
+        LastEventId = since;
+        LoadSnapshot(session);
+        if ((session.GetInt64OrNull("last_event_seq") ?? long.MaxValue) > since) ResetForReplay();
+    }
+
+    internal long Id { get; }
+
+    internal string State { get; private set; } = "";
+
+    internal string Reason { get; private set; } = "";
+
+    internal string Detail { get; private set; } = "";
+
+    /// <summary>The user who paused or canceled the session.</summary>
+    internal string StoppedBy { get; private set; } = "";
+
+    internal string WorkerId { get; private set; } = "";
+
+    /// <summary>The ID of the last event that was applied.</summary>
+    internal long LastEventId { get; private set; }
+
+    internal IEnumerable<WatchedStep> Steps => _steps.Values;
+
+    internal bool HasEnded => State is "completed" or "failed" or "cancelled";
+
+    /// <summary>Replaces the current state with a session snapshot from the API.</summary>
+    internal void LoadSnapshot(JsonElement session)
+    {
+        State = session.GetText("state");
+        Reason = session.GetText("reason");
+        Detail = session.GetText("detail");
+        StoppedBy = session.GetText("stopped_by");
+        WorkerId = session.GetText("worker_id");
+        LeaseWarnings = [.. CredentialLeasesCommand.FormatLeaseGapWarnings(session)];
+        NextActionHints = [.. Runs.NextActionFormatter.FormatNextActions(session)];
+        _currentStep = session.GetInt64OrNull("current_step") ?? 1;
+        _awaitsManualRollback = session.GetItems("steps").Any(s => s.GetText("rollback.state") == "pending");
+        foreach (var item in session.GetItems("steps"))
+        {
+            if (item.GetInt64OrNull("step_number") is not { } number) continue;
+            _steps[(int)number] = new WatchedStep
+            {
+                Number = (int)number,
+                Name = item.GetText("name"),
+                Phase = item.GetText("phase"),
+                IsManual = item.GetByPath("ask").ValueKind == JsonValueKind.Object,
+                State = item.GetText("state"),
+                Reason = item.GetText("reason"),
+                DurationMs = item.GetInt64OrNull("execution_ms"),
+                ExitCode = (int?)item.GetInt64OrNull("exit_code"),
+                StartedAt =
+                    item.GetByPath("started_at").ValueKind == JsonValueKind.String
+                        && item.GetByPath("started_at").TryGetDateTimeOffset(out var started)
+                        ? started
+                        : null,
+            };
+            foreach (var host in item.GetItems("hosts"))
+                _steps[(int)number].HostStates[host.GetText("host")] = HostResultFormatter.HasFailed(host) ? "failed" : host.GetText("state");
+        }
+    }
+
+    /// <summary>Applies an event. Returns false if the event was already applied.</summary>
+    internal bool TryApplyEvent(JsonElement envelope)
+    {
+        if (envelope.GetInt64OrNull("event_id") is not { } id || id <= LastEventId) return false;
+        LastEventId = id;
+        var kind = envelope.GetText("event");
+        var payload = envelope.GetByPath("payload");
+        ApplyToSession(kind, envelope, payload);
+        if (envelope.GetInt64OrNull("step_number") is { } number) ApplyToStep(GetOrAddStep((int)number), kind, envelope, payload);
+        foreach (var stepNumber in kind is "approval.requested" or "approval.resolved" ? payload.GetItems("step_numbers") : [])
+        {
+            if (!stepNumber.TryGetInt32(out var step)) continue;
+            GetOrAddStep(step).State = kind == "approval.requested" ? "awaiting_approval" : payload.IsTrue("approved") ? "approved" : "pending";
+        }
+        return true;
+    }
+
+    internal WatchedStep GetOrAddStep(int number)
+    {
+        if (!_steps.TryGetValue(number, out var step)) _steps[number] = step = new WatchedStep { Number = number, Name = "", Phase = "" };
+        return step;
+    }
+
+    /// <summary>Formats the session's outcome as one line, followed by the available actions if the session is paused.</summary>
+    internal string FormatSummary()
+    {
+        var succeededCount = _steps.Values.Count(s => s.State == "succeeded");
+        var skipped = _steps.Values.Count(s => s.State == "skipped") is > 0 and var number ? $", {number} skipped" : "";
+        var reason = Reason.Length > 0 ? $" ({Reason})" : "";
+        var stoppedBySuffix = StoppedBy.Length > 0 && State is "paused" or "cancelled" ? " by " + StoppedBy : "";
+        var nextActions = string.Concat(NextActionHints.Select(line => "\n" + line));
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"run {Id} {StateNameFormatter.FormatSessionState(State)}{reason}{stoppedBySuffix}, {succeededCount} of {_steps.Count} steps succeeded{skipped}{(Detail.Length > 0 ? ": " + Detail : "")}{nextActions}"
+        );
+    }
+
+    /// <summary>The commands that the user can run to continue the paused session, from the last snapshot.</summary>
+    internal IReadOnlyList<string> NextActionHints { get; private set; } = [];
+
+    /// <summary>Warnings about credentials that may still be valid, from the last snapshot.</summary>
+    internal IReadOnlyList<string> LeaseWarnings { get; private set; } = [];
+
+    /// <summary>Whether the session is paused until a person answers a manual step or manual rollback.</summary>
+    internal bool IsAwaitingAnswer => State == "paused" && (_awaitsManualRollback || (Reason.Length == 0 && NextPendingStep is { IsManual: true }));
+
+    private WatchedStep? NextPendingStep =>
+        _steps.Values.FirstOrDefault(s => s.Number >= _currentStep && s.State is "pending" or "approved" or "awaiting_approval");
+
+    // Resets the state before events are replayed, so that later results do not appear early.
+    private void ResetForReplay()
+    {
+        (State, Reason, Detail, StoppedBy, WorkerId, NextActionHints, _currentStep, _awaitsManualRollback) = ("", "", "", "", "", [], 1, false);
+        foreach (var step in _steps.Values)
+        {
+            foreach (var host in step.HostStates.Keys) step.HostStates[host] = "pending";
+        }
+        foreach (var step in _steps.Values)
+            (step.State, step.Reason, step.DurationMs, step.ExitCode, step.StartedAt) = ("pending", "", null, null, null);
+    }
+
+    private void ApplyToSession(string kind, JsonElement envelope, JsonElement payload)
+    {
+        var newState = kind switch
+        {
+            "session.completed" => "completed",
+            "session.failed" => "failed",
+            "session.cancelled" => "cancelled",
+            "session.paused" => "paused",
+            "session.queued" => "queued",
+            "session.assigned" => "assigning_worker",
+            "approval.requested" => "waiting_for_approval",
+            "execution.step.started" => "executing",
+            "execution.rollback.started" => "rollback",
+            _ => null,
+        };
+        // For session-level events, the state in the payload takes precedence.
+        if (kind.StartsWith("session.", StringComparison.Ordinal) && payload.GetText("to") is { Length: > 0 } targetState) newState = targetState;
+        if (payload.GetInt64OrNull("next_step") is { } next) _currentStep = next;
+        if (newState is null) return;
+        (State, StoppedBy, Detail, NextActionHints) = (newState, "", kind.StartsWith("session.", StringComparison.Ordinal)
+            ? payload.GetText("detail")
+            : "", []);
+        _awaitsManualRollback = kind == "session.paused" && payload.IsTrue("is_rollback");
+        Reason = kind is "session.failed" or "session.cancelled" or "session.paused" ? payload.GetText("reason") : "";
+        if (kind == "session.assigned")
+            WorkerId = payload.GetText("worker_id") is { Length: > 0 } worker ? worker : envelope.GetText("meta.worker_id");
+    }
+
+    private void ApplyToStep(WatchedStep step, string kind, JsonElement envelope, JsonElement payload)
+    {
+        if (kind is "execution.step.started" or "execution.step.failed" or "execution.step.retrying") _currentStep = step.Number;
+        switch (kind)
+        {
+            case "execution.step.started":
+                (step.State, step.Reason, step.DurationMs, step.ExitCode) = ("running", "", null, null);
+                step.StartedAt =
+                    envelope.GetByPath("timestamp") is { ValueKind: JsonValueKind.String } time && time.TryGetDateTimeOffset(out var started)
+                        ? started
+                        : null;
+                break;
+            case "execution.step.completed":
+                _currentStep = step.Number + 1;
+                (step.State, step.DurationMs, step.ExitCode) = ("succeeded", payload.GetInt64OrNull("execution_ms"),
+                    (int?)payload.GetInt64OrNull("exit_code"));
+                break;
+            case "execution.step.failed":
+                (step.State, step.DurationMs, step.ExitCode) = ("failed", payload.GetInt64OrNull("execution_ms"),
+                    (int?)payload.GetInt64OrNull("exit_code"));
+                step.Reason = payload.GetText("reason");
+                break;
+            case "execution.step.retrying":
+                (step.State, step.Reason) = ("pending", "");
+                break;
+            case "execution.step.skipped":
+                step.State = "skipped";
+                break;
+            case "execution.step.hosts":
+                foreach (var host in payload.GetItems("hosts"))
+                {
+                    var state = host.GetText("state");
+                    if (!payload.IsTrue("is_rollback")) step.HostStates[host.GetText("host")] = state;
+                    else if (state == "succeeded" && step.HostStates.GetValueOrDefault(host.GetText("host")) != "failed")
+                        step.HostStates[host.GetText("host")] = "rolled_back";
+                }
+                break;
+            case "execution.rollback.completed" when payload.GetText("outcome") is "" or "succeeded":
+                step.State = "rolled_back";
+                break;
+        }
+    }
+}

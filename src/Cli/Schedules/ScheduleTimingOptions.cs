@@ -1,0 +1,60 @@
+using System.CommandLine;
+using Cavra.Actors.Cli.Connection;
+
+namespace Cavra.Actors.Cli.Schedules;
+
+/// <summary>The command-line options that define when a schedule runs.</summary>
+internal sealed class ScheduleTimingOptions
+{
+    private readonly Option<string?> _cron = new("--cron")
+    {
+        Description = "Cron expression: minute, hour, day of month, month and day of week, with an optional leading seconds field",
+        HelpName = "'0 3 * * *'",
+    };
+
+    private readonly Option<string?> _days = new("--cron-days")
+    {
+        Description = "Whether a date must match both the day-of-month and day-of-week fields, or either one (as in crontab)",
+        HelpName = "either|both",
+    };
+
+    private readonly Option<string?> _every = new("--every") { Description = "Interval between runs, instead of --cron", HelpName = "15m" };
+    private readonly Option<string?> _zone = new("--zone")
+    {
+        Description = "Time zone for --cron and --quiet (default: UTC)",
+        HelpName = "Europe/Berlin",
+    };
+
+    private readonly Option<string[]> _quiet = new("--quiet")
+    {
+        Description = "Blackout period, such as sat-sun, 'mon-fri 09:00-17:00' or 2026-12-24..2027-01-02 (repeatable)",
+        HelpName = "PERIOD",
+    };
+
+    private readonly Option<string?> _jitter = new("--jitter") { Description = "Maximum random delay before each run", HelpName = "10m" };
+
+    internal void AddToCommand(Command command)
+    {
+        _days.AcceptOnlyFromAmong("either", "both");
+        foreach (var option in (Option[])[_cron, _days, _every, _zone, _quiet, _jitter]) command.Add(option);
+    }
+
+    /// <summary>Returns a callback that writes the timing options to a request body.</summary>
+    /// <exception cref="CliFailureException">Neither or both of <c>--cron</c> and <c>--every</c> were specified.</exception>
+    internal Action<Utf8JsonWriter> CreateBodyWriter(ApiCommandContext call)
+    {
+        if (call.GetValue(_cron) is null == call.GetValue(_every) is null)
+            throw new CliFailureException("specify either --cron or --every.", ExitCodes.Usage);
+        return json =>
+        {
+            json.WriteString("cron", call.GetValue(_cron));
+            if (call.GetValue(_days) is { } days) json.WriteString("cron_days", days);
+            json.WriteString("every", call.GetValue(_every));
+            json.WriteString("time_zone", call.GetValue(_zone));
+            json.WriteString("jitter", call.GetValue(_jitter));
+            json.WriteStartArray("quiet");
+            foreach (var period in call.GetValue(_quiet) ?? []) json.WriteStringValue(period);
+            json.WriteEndArray();
+        };
+    }
+}

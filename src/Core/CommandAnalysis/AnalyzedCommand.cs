@@ -1,0 +1,101 @@
+namespace Cavra.Actors.CommandAnalysis;
+
+/// <summary>Where a command was found.</summary>
+internal enum CommandOrigin
+{
+    /// <summary>The step's own argument list, or a command wrapped in it (<c>timeout 5 cmd</c>).</summary>
+    Argv,
+
+    /// <summary>The shell that runs a step with <c>shell: true</c>.</summary>
+    StepShell,
+
+    /// <summary>A command inside a script.</summary>
+    Script,
+}
+
+/// <summary>A program that a step may start, as determined by static analysis.</summary>
+internal sealed record AnalyzedCommand
+{
+    /// <summary>The program name without its directory. Rules match against this name.</summary>
+    public required string Program { get; init; }
+
+    /// <summary>The program name or path as written.</summary>
+    public required string Path { get; init; }
+
+    public required IReadOnlyList<ShellWord> Arguments { get; init; }
+
+    public required CommandOrigin Origin { get; init; }
+
+    /// <summary>
+    /// The user that the command runs as through sudo or doas on an inventory host. Null for the login user and on the worker.
+    /// </summary>
+    public string? BecomeUser { get; init; }
+
+    /// <summary>Whether the name definitely refers to a shell function at this point in the script.</summary>
+    public bool IsFunction { get; init; }
+
+    /// <summary>The types of SQL statement in the arguments. See <see cref="SqlStatementClassifier"/>.</summary>
+    public IReadOnlySet<string> Sql { get; init; } = EmptySql;
+
+    /// <summary>
+    /// Whether the command appears read-only as written, according to <see cref="Reading.ReadOnlyCommandCatalog"/>. For a proof, see
+    /// <see cref="Proof.ReadOnlyCommandVerifier"/>.
+    /// </summary>
+    public bool AppearsReadOnly { get; init; }
+
+    /// <summary>The <c>host:port</c> destinations that the arguments show the command connecting to.</summary>
+    public IReadOnlyList<string> Hosts { get; init; } = [];
+
+    /// <summary>The files that the command writes or removes, if it is known to touch no others. See <see cref="WrittenFileAnalyzer"/>.</summary>
+    public IReadOnlyList<string> Writes { get; init; } = [];
+
+    /// <summary>The subcommand and its operands.</summary>
+    public required Subcommand Subcommand { get; init; }
+
+    private static readonly HashSet<string> EmptySql = [];
+}
+
+/// <summary>The reasons why a command cannot be analyzed statically. <c>policies/data.yaml</c> refers to these names.</summary>
+internal static class OpaqueCommandKinds
+{
+    /// <summary>The program name is computed at run time.</summary>
+    public const string DynamicProgram = "dynamic-program";
+
+    /// <summary>The command runs a script that is not available for analysis (<c>eval</c>, a shell fed by a pipe, a sourced file).</summary>
+    public const string HiddenScript = "hidden-script";
+
+    /// <summary>The script could not be parsed.</summary>
+    public const string Unreadable = "unreadable-script";
+
+    /// <summary>The command sets a variable that changes which programs run, such as <c>PATH</c> or <c>LD_PRELOAD</c>.</summary>
+    public const string Environment = "environment-override";
+
+    /// <summary>The program name contains characters outside printable ASCII.</summary>
+    public const string LookAlike = "look-alike-name";
+
+    /// <summary>SQL comes from a file or a pipe.</summary>
+    public const string HiddenSql = "hidden-sql";
+
+    public static readonly IReadOnlySet<string> All = new HashSet<string>(StringComparer.Ordinal)
+    {
+        DynamicProgram,
+        HiddenScript,
+        Unreadable,
+        Environment,
+        LookAlike,
+        HiddenSql,
+    };
+}
+
+/// <summary>The result of analyzing a step's command.</summary>
+/// <param name="Commands">Every program that may start, including wrappers.</param>
+/// <param name="Opaque">The kind and a short description of each part that could not be analyzed.</param>
+/// <param name="Functions">
+/// The script functions that are defined everywhere their name is used as a command. The commands in their bodies are included in
+/// <paramref name="Commands"/>.
+/// </param>
+internal sealed record CommandAnalysisResult(
+    IReadOnlyList<AnalyzedCommand> Commands,
+    IReadOnlyList<(string Kind, string Detail)> Opaque,
+    IReadOnlySet<string> Functions
+);

@@ -1,0 +1,146 @@
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.CommandAnalysis.Proof;
+
+/// <summary>The result of trying to prove a command read-only.</summary>
+/// <param name="FailureReason">The reason why the proof failed, as a clause for use in messages, or null if it succeeded.</param>
+/// <param name="Programs">One entry per program invocation that is proven read-only. Empty if the script itself is unsupported.</param>
+internal sealed record ReadOnlyProofResult(string? FailureReason, IReadOnlyList<string> Programs);
+
+/// <summary>
+/// Proves that a command is read-only. Every shell construct, variable, program and option must be on an allow list, for every value that a
+/// word can expand to. In contrast, <see cref="CommandAnalyzer"/> lists the programs that an arbitrary script may start.
+/// </summary>
+internal sealed class ReadOnlyCommandVerifier
+{
+    private const int MaxWrappers = 12;
+    private const int MaxNameLength = 40;
+
+    private readonly DeclaredCredentials _credentials;
+    private readonly List<string> _provenPrograms = [];
+    private string? _failureReason;
+
+    private ReadOnlyCommandVerifier(DeclaredCredentials credentials) => _credentials = credentials;
+
+    public static ReadOnlyProofResult VerifyCommand(StepCommand command, DeclaredCredentials credentials)
+    {
+        var verifier = new ReadOnlyCommandVerifier(credentials);
+        try
+        {
+            if (credentials.Variables.FirstOrDefault(name => !ReadOnlyVariableRules.CanHoldCredential(name)) is { } variable)
+                throw new UnsupportedShellException($"the variable {SanitizeNameForDisplay(variable)}");
+            verifier.CheckScript(command.Shell ? ParseScript(command.Argv[0]) : CreateScript(command.Argv));
+            return new ReadOnlyProofResult(verifier._failureReason, verifier._provenPrograms);
+        }
+        catch (UnsupportedShellException error)
+        {
+            return new ReadOnlyProofResult($"it uses {error.Message}", []);
+        }
+    }
+
+    private static StrictShellParseResult CreateScript(ImmutableArray<string> argv) =>
+        new() { Commands = { new UnexpandedCommand([.. argv.Select(UnexpandedWord.FromText)]) } };
+
+    private static StrictShellParseResult ParseScript(string script)
+    {
+        var interpreter = ShebangInterpreter.FromScript(script);
+        var isSupported = interpreter is null || interpreter.Argv switch
+        {
+            ["/usr/bin/env" or "/bin/env", "sh" or "bash" or "dash"] => true,
+            ["/bin/sh" or "/bin/bash" or "/bin/dash" or "/usr/bin/sh" or "/usr/bin/bash" or "/usr/bin/dash", .. var options] =>
+                options.All(option => option is ['-', _, ..] && !option.AsSpan(1).ContainsAnyExcept("eux")),
+            _ => false,
+        };
+        return isSupported
+            ? StrictShellParser.Parse(script, interpreter?.Program == "bash")
+            : throw new UnsupportedShellException("an interpreter other than sh, dash or bash, or an interpreter option");
+    }
+
+    private void CheckScript(StrictShellParseResult script)
+    {
+        var expander = new ShellWordExpander(script, _credentials);
+        foreach (var name in script.Assignments.Select(a => a.Name).Distinct(StringComparer.Ordinal))
+            CheckVariable(name, script.Exported.Contains(name), expander.GetAssignedValues(name));
+        if (!script.ArithmeticOperands.TrueForAll(expander.IsNumber))
+            throw new UnsupportedShellException("arithmetic on a value that may not be an integer");
+        if (script.WritesFile)
+            _failureReason = "it redirects output to a file";
+        if (script.InputFiles.SelectMany(expander.ExpandValue).Any(MayBeSocket))
+            _failureReason ??= "it redirects input from a path that bash may open as a network connection";
+        foreach (var command in script.Commands)
+            CheckCommand(command, expander);
+    }
+
+    private static bool MayBeSocket(ShellWord path) => ((string[])["/dev/tcp/", "/dev/udp/"]).Any(folder =>
+        path.Text.StartsWith(folder, StringComparison.Ordinal) || (path.Dynamic && folder.StartsWith(path.Text, StringComparison.Ordinal)));
+
+    private void CheckVariable(string name, bool isExported, IEnumerable<ShellWord> values)
+    {
+        if (!ReadOnlyVariableRules.IsAssignmentAllowed(name, isExported, values, _credentials))
+            throw new UnsupportedShellException(name == "KUBECONFIG"
+                ? "a KUBECONFIG that is not a credential of the step"
+                : $"the variable {SanitizeNameForDisplay(name)}, which may change what a program does");
+    }
+
+    private void CheckCommand(UnexpandedCommand command, ShellWordExpander expander)
+    {
+        var path = command.Words is [var first, ..] ? first.Literal : null;
+        var variants = path is not null && ReadOnlyRuleCatalog.IsAlwaysReadOnly(NestedCommandFinder.GetProgramName(path))
+            ? [[]]
+            : expander.ExpandArguments(command.Words.Skip(1));
+        List<string>? proven = null;
+        foreach (var arguments in variants)
+        {
+            var programs = new List<string>();
+            CheckInvocation(path, arguments, command.Input == StdinSource.Data, programs);
+            proven = proven is null ? programs : [.. proven.Intersect(programs, StringComparer.Ordinal)];
+        }
+
+        _provenPrograms.AddRange(proven ?? []);
+    }
+
+    /// <summary>
+    /// Checks one invocation and adds it to <paramref name="proven"/> if it is read-only. Also checks a wrapper's inner command.
+    /// </summary>
+    private void CheckInvocation(string? path, IReadOnlyList<ShellWord> arguments, bool hasInput, List<string> proven)
+    {
+        if (path is not { Length: > 0 } || !path.All(c => char.IsAsciiLetterOrDigit(c) || "_-+./:[".Contains(c, StringComparison.Ordinal)))
+            throw new UnsupportedShellException("a computed or unusual program name");
+        var program = NestedCommandFinder.GetProgramName(path);
+        IReadOnlyList<ShellWord> inner = [];
+        if (_credentials.HasUndeclaredKubeconfig(program, arguments))
+        {
+            _failureReason ??= $"{program} uses a kubeconfig that is not a credential of the step";
+        }
+        else if (ReadOnlyBuiltinRules.IsReadOnlyCall(program, arguments)
+            ?? ReadOnlyRuleCatalog.IsReadOnlyCall(program, arguments, hasInput, out inner))
+        {
+            proven.Add(program);
+            CheckWrappedCommand(program, inner, hasInput, proven);
+        }
+        else if (ReadOnlyBuiltinRules.CanChangeShellState(program) || program == "time")
+        {
+            throw new UnsupportedShellException($"{program} in a form that may change the shell or start a program");
+        }
+        else
+        {
+            _failureReason ??= arguments.Any(a => a.Dynamic) && ReadOnlyRuleCatalog.HasRuleForProgram(program)
+                ? $"an argument of {program} is computed at run time and could become an option or an action"
+                : $"{SanitizeNameForDisplay(program)} is not known to be read-only with these arguments";
+        }
+    }
+
+    private void CheckWrappedCommand(string wrapper, IReadOnlyList<ShellWord> words, bool hasInput, List<string> proven)
+    {
+        var start = wrapper == "timeout" ? 1 : 0;
+        for (; wrapper == "env" && start < words.Count && !words[start].Splits && words[start].Text.Split('=', 2) is [var name, var value]; start++)
+            CheckVariable(name, isExported: true, [words[start] with { Text = value }]);
+        if (start >= words.Count)
+            return;
+        if (proven.Count > MaxWrappers)
+            throw new UnsupportedShellException("too many wrappers");
+        CheckInvocation(words[start].Dynamic ? null : words[start].Text, [.. words.Skip(start + 1)], hasInput, proven);
+    }
+
+    private static string SanitizeNameForDisplay(string name) => string.Concat(name.Take(MaxNameLength).Select(c => c is > ' ' and <= '~' ? c : '?'));
+}

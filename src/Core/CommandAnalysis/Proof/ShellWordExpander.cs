@@ -1,0 +1,159 @@
+namespace Cavra.Actors.CommandAnalysis.Proof;
+
+/// <summary>
+/// Computes every form that the words of a script can expand to. A variable may hold any value that the script assigns to it anywhere, or
+/// an arbitrary value if it is read before being assigned. For a partly unknown result, <see cref="ShellWord.Text"/> is the known prefix.
+/// </summary>
+internal sealed class ShellWordExpander(StrictShellParseResult script, DeclaredCredentials credentials)
+{
+    /// <summary>The <see cref="ShellWord.Dependencies"/> value that marks the unknown part of a word as a declared credential.</summary>
+    public const string CredentialMarker = "credential";
+
+    private const string NumberMarker = "number";
+    private const int MaxVariants = 256;
+    private const int MaxDepth = 16;
+    private const int MaxLength = 64 * 1024;
+    private const int MaxWork = 2_000_000;
+
+    private static readonly ShellWord Unknown = new("", Dynamic: true);
+    private static readonly ShellWord AnyWords = new("", Dynamic: true, Splits: true);
+
+    private readonly ILookup<string, ShellVariableAssignment> _assignments = script.Assignments.ToLookup(a => a.Name, StringComparer.Ordinal);
+    private readonly Dictionary<string, List<ShellWord>> _values = new(StringComparer.Ordinal);
+    private int _depth;
+    private long _work;
+
+    /// <summary>Returns every value that the script assigns to a variable.</summary>
+    public IReadOnlyList<ShellWord> GetAssignedValues(string name)
+    {
+        if (_values.TryGetValue(name, out var cached))
+            return cached;
+        // Store a placeholder first so that a self-referencing variable resolves to an unknown value.
+        _values[name] = [Unknown];
+        if (++_depth <= MaxDepth)
+        {
+            var values = _assignments[name]
+                .SelectMany(a => a.IsList ? ExpandFields(a.Value).SelectMany(fields => fields).Select(f => f.Word) : ExpandValue(a.Value))
+                .Select(value => value.Splits ? Unknown : value).Distinct().Take(MaxVariants + 1).ToList();
+            _values[name] = values.Count is 0 or > MaxVariants ? [Unknown] : values;
+        }
+
+        _depth--;
+        return _values[name];
+    }
+
+    /// <summary>Expands a word without field splitting, as in an assignment.</summary>
+    public IEnumerable<ShellWord> ExpandValue(UnexpandedWord word) =>
+        CombineValues(word)?.Select(parts => parts.Aggregate(new ShellWord(""), ConcatenateWords)) ?? [Unknown];
+
+    /// <summary>Whether the word always expands to an integer or to nothing.</summary>
+    public bool IsNumber(UnexpandedWord word) =>
+        ExpandValue(word)
+            .All(v => v.Dynamic ? v is { Dependencies: NumberMarker, Text: "" } : v.Text[(v.Text.StartsWith('-') ? 1 : 0)..].All(char.IsAsciiDigit));
+
+    /// <summary>Returns the possible argument lists. A file name pattern is expanded as if it matched one, two and three files.</summary>
+    public IEnumerable<IReadOnlyList<ShellWord>> ExpandArguments(IEnumerable<UnexpandedWord> words)
+    {
+        foreach (var variant in ComputeCartesianProduct(words.Select(ExpandFields)) ?? [[[new ExpandedField(AnyWords)]]])
+        {
+            var fields = variant.SelectMany(f => f).ToList();
+            ConsumeWorkBudget(fields.Sum(f => f.Word.Text.Length + 1L));
+            for (var files = 1; files <= (fields.Exists(f => f.IsPattern) ? 3 : 1); files++)
+                yield return [.. fields.SelectMany(f => Enumerable.Repeat(f.Word, f.IsPattern ? files : 1))];
+        }
+    }
+
+    /// <summary>Returns each combination of values for the pieces of a word, or null if there are too many.</summary>
+    private List<List<ShellWord>>? CombineValues(UnexpandedWord word)
+    {
+        var variants = ComputeCartesianProduct(word.Pieces.Select(GetPossibleValues));
+        ConsumeWorkBudget(variants?.Sum(parts => parts.Sum(part => part.Text.Length + 1L)) ?? (long)MaxVariants * word.Pieces.Count);
+        return variants;
+    }
+
+    private void ConsumeWorkBudget(long work)
+    {
+        if ((_work += work) > MaxWork)
+            throw new UnsupportedShellException("too many combinations of values");
+    }
+
+    private IReadOnlyList<ShellWord> GetPossibleValues(ShellWordPiece piece) => piece.Kind switch
+    {
+        ShellWordPieceKind.Literal => [new ShellWord(piece.Text)],
+        ShellWordPieceKind.Variable when piece.IsAssigned => GetAssignedValues(piece.Text),
+        ShellWordPieceKind.Variable when credentials.Variables.Contains(piece.Text) && !_assignments.Contains(piece.Text) =>
+            [Unknown with { Dependencies = CredentialMarker }],
+        ShellWordPieceKind.FileContent when credentials.Files.Contains(piece.Text) => [Unknown with { Dependencies = CredentialMarker }],
+        ShellWordPieceKind.Number => [Unknown with { Dependencies = NumberMarker }],
+        ShellWordPieceKind.Unknown => [Unknown with { Text = piece.Text }],
+        _ => [Unknown],
+    };
+
+    private static ShellWord ConcatenateWords(ShellWord word, ShellWord part) =>
+        // Limit the length, because values that are computed from each other can grow exponentially.
+        !word.Dynamic && word.Text.Length + part.Text.Length > MaxLength ? word with { Dynamic = true }
+        : !word.Dynamic ? part with { Text = word.Text + part.Text }
+        : part is { Dynamic: false, Text: "" } ? word
+        : word with { Dependencies = null };
+
+    private List<List<ExpandedField>> ExpandFields(UnexpandedWord word) =>
+        CombineValues(word)?.ConvertAll(values => SplitFields(word.Pieces, values)) ?? [[new ExpandedField(AnyWords)]];
+
+    private static List<ExpandedField> SplitFields(IReadOnlyList<ShellWordPiece> pieces, List<ShellWord> values)
+    {
+        var fields = new List<ExpandedField>();
+        ExpandedField? current = null;
+        foreach (var (piece, value) in pieces.Zip(values))
+        {
+            if (piece.IsQuoted || piece.Kind == ShellWordPieceKind.Pattern || value is { Dependencies: NumberMarker, Text: "" })
+            {
+                AppendToField(value, piece.Kind == ShellWordPieceKind.Pattern);
+                continue;
+            }
+
+            if (value.Dynamic || value.Text.Contains('\\', StringComparison.Ordinal))
+                return [new ExpandedField(AnyWords)];
+            foreach (var (index, part) in value.Text.Split(' ', '\t', '\n').Index())
+            {
+                if (index > 0)
+                    EndField();
+                if (part.AsSpan().IndexOfAny("*?[") is var pattern and >= 0)
+                    AppendToField(Unknown with { Text = part[..pattern] }, isPattern: true);
+                else if (part.Length > 0)
+                    AppendToField(new ShellWord(part), isPattern: false);
+            }
+        }
+
+        EndField();
+        return fields;
+
+        void AppendToField(ShellWord part, bool isPattern) =>
+            current = new ExpandedField(ConcatenateWords(current?.Word ?? new ShellWord(""), part), isPattern || current?.IsPattern == true);
+
+        void EndField()
+        {
+            if (current is not null)
+                fields.Add(current);
+            current = null;
+        }
+    }
+
+    /// <summary>Returns the Cartesian product, or null if it has too many elements.</summary>
+    private static List<List<T>>? ComputeCartesianProduct<T>(IEnumerable<IReadOnlyList<T>> choices)
+    {
+        List<List<T>> combinations = [[]];
+        foreach (var choice in choices)
+        {
+            if (combinations.Count * choice.Count > MaxVariants)
+                return null;
+            if (choice.Count == 1)
+                combinations.ForEach(items => items.Add(choice[0]));
+            else
+                combinations = [.. combinations.SelectMany(items => choice.Select(item => (List<T>)[.. items, item]))];
+        }
+
+        return combinations;
+    }
+
+    private sealed record ExpandedField(ShellWord Word, bool IsPattern = false);
+}

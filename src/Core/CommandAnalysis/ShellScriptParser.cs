@@ -1,0 +1,57 @@
+namespace Cavra.Actors.CommandAnalysis;
+
+/// <summary>
+/// Statically parses a POSIX shell script into simple commands to find the programs that it may start. Anything that cannot be determined
+/// is marked as dynamic or reported as an error, and policy fails closed in both cases.
+/// </summary>
+internal static class ShellScriptParser
+{
+    /// <summary>The prefix of the variables that Cavra reserves for inputs. Only the generated prologue may assign them.</summary>
+    public const string ReservedPrefix = "cavra_input_";
+
+    /// <summary>
+    /// The pseudo program name for <c>[[ ... ]]</c>. Its operands are not commands, but bash may evaluate them as arithmetic.
+    /// </summary>
+    public const string TestPseudoProgram = "[[ ]]";
+
+    /// <summary>The pseudo program name for <c>((...))</c>, whose operands bash evaluates as arithmetic.</summary>
+    public const string ArithmeticPseudoProgram = "(( ))";
+
+    /// <summary>Returns whether the named shell supports <c>[[</c> and <c>((</c>.</summary>
+    public static bool SupportsBashSyntax(string? program) => program is "bash" or "rbash" or "zsh" or "ksh" or "mksh";
+
+    public static ParsedScript Parse(string script, bool isBash = false)
+    {
+        var state = new ShellScriptParseState { IsBash = isBash };
+        var error = ReadScriptOrGetError(script, state);
+        // The reader treats a carriage return as whitespace but a shell does not, so the block structure is unreliable if the script has
+        // one.
+        var commands = state.Tracker.ResolveScopes(state.Commands, isParsed: error is null && !script.Contains('\r', StringComparison.Ordinal));
+        return new ParsedScript(commands, state.Functions, error) { AssignedValues = state.AssignedValues };
+    }
+
+    /// <summary>
+    /// Returns the quoting context at each position. Every position gets <see cref="ShellQuotingContext.Other"/> if the script cannot be parsed.
+    /// </summary>
+    public static IReadOnlyDictionary<int, ShellQuotingContext> GetQuotingContexts(string script, IEnumerable<int> positions, bool isBash = false)
+    {
+        var state = new ShellScriptParseState { IsBash = isBash };
+        foreach (var position in positions)
+            state.TemplateContexts[position] = ShellQuotingContext.Other;
+        var keys = state.TemplateContexts.Keys.ToList();
+        return ReadScriptOrGetError(script, state) is null ? state.TemplateContexts : keys.ToDictionary(k => k, _ => ShellQuotingContext.Other);
+    }
+
+    private static string? ReadScriptOrGetError(string script, ShellScriptParseState state)
+    {
+        try
+        {
+            new ShellScriptReader(script, state, isOutermost: true).ReadToEnd();
+            return null;
+        }
+        catch (ShellScriptSyntaxException error)
+        {
+            return error.Message;
+        }
+    }
+}

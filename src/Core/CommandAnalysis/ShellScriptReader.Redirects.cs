@@ -1,0 +1,113 @@
+namespace Cavra.Actors.CommandAnalysis;
+
+internal sealed partial class ShellScriptReader
+{
+    private bool IsAtRedirect()
+    {
+        var position = _position;
+        while (position < _text.Length && char.IsAsciiDigit(_text[position]))
+            position++;
+        return position < _text.Length && _text[position] is '<' or '>';
+    }
+
+    private void ReadRedirect(ScriptCommandBuilder command)
+    {
+        while (char.IsAsciiDigit(_text[_position]))
+            _position++;
+        var operation = ReadRedirectOperator();
+        if (operation is "<(" or ">(")
+        {
+            ReadCommands(CommandListTerminator.Parenthesis);
+            command.Words.Add(new ShellWord("", Dynamic: true));
+            return;
+        }
+
+        SkipBlanks();
+        if (operation is "<" or ">" or ">>" && _position + 1 < _text.Length && _text[_position] is '<' or '>' && _text[_position + 1] == '(')
+        {
+            // Handle process substitution as a redirection target, as in `done < <(find ...)`.
+            _position += 2;
+            ReadCommands(CommandListTerminator.Parenthesis);
+            return;
+        }
+
+        // Templates are unsafe in a here-document delimiter: a value could end the document early and turn the remaining lines into
+        // commands.
+        _state.UnsafeContextDepth += operation is "<<" or "<<-" ? 1 : 0;
+        var word = ReadWord(out var quotedFrom);
+        _state.UnsafeContextDepth -= operation is "<<" or "<<-" ? 1 : 0;
+        switch (operation)
+        {
+            case "<<" or "<<-":
+                command.Document = new HereDocument();
+                _hereDocuments.Enqueue((word.Text, operation == "<<-", quotedFrom < 0, command.Document));
+                break;
+            case "<":
+                break;
+            case "<<<":
+                command.Input = word;
+                break;
+            case ">&" or "<&" when word.Text is "-" || word.Text.All(char.IsAsciiDigit):
+                break;
+            default:
+                command.Writes.Add(word);
+                break;
+        }
+    }
+
+    private string ReadRedirectOperator()
+    {
+        ReadOnlySpan<string> operators = ["<<<", "<<-", "<<", "<&", "<>", "<(", ">>", ">&", ">|", ">(", "<", ">"];
+        foreach (var operation in operators)
+        {
+            if (!_text.AsSpan(_position).StartsWith(operation, StringComparison.Ordinal))
+                continue;
+            _position += operation.Length;
+            return operation;
+        }
+
+        throw new ShellScriptSyntaxException("a redirection cannot be parsed");
+    }
+
+    private void ReadHereDocuments()
+    {
+        while (_hereDocuments.TryDequeue(out var document))
+        {
+            var start = _position;
+            var bodyEnd = _text.Length;
+            while (_position < _text.Length)
+            {
+                var lineStart = _position;
+                var lineEnd = _text.IndexOf('\n', _position) is var end && end < 0 ? _text.Length : end;
+                var line = _text.AsSpan(lineStart, lineEnd - lineStart);
+                _position = Math.Min(_text.Length, lineEnd + 1);
+                if (!(document.StripTabs ? line.TrimStart('\t') : line).SequenceEqual(document.Delimiter))
+                    continue;
+                bodyEnd = lineStart;
+                break;
+            }
+
+            if (!document.Expands)
+                continue;
+            var logStart = _state.DependencyLog.Length;
+            new ShellScriptReader(_text[start..bodyEnd], _state).ReadExpansionsOnly();
+            document.Document.Dependencies = _state.GetDependenciesSince(logStart);
+        }
+    }
+
+    /// <summary>Reads text that expands as if it were double-quoted, to find the commands in its substitutions.</summary>
+    private void ReadExpansionsOnly()
+    {
+        while (_position < _text.Length)
+        {
+            if (_text[_position] == '\\')
+                _position += 2;
+            else if (_text[_position] == '$')
+                ReadExpansionWithDepthLimit(new ShellWordBuilder(), quoted: true);
+            else if (_text[_position] == '`')
+                ReadBackquotes(new ShellWordBuilder());
+            else
+                _position++;
+        }
+    }
+}

@@ -1,0 +1,345 @@
+using System.Buffers;
+
+namespace Cavra.Actors.CommandAnalysis;
+
+internal sealed partial class ShellScriptReader
+{
+    private static readonly SearchValues<char> BracketTerminators = SearchValues.Create(" \t\n;]");
+
+    private int _bracketEnd;
+
+    /// <summary>Reads one shell word.</summary>
+    /// <param name="quotedFrom">The offset of the first quote or backslash in the word, or -1 if there is none.</param>
+    private ShellWord ReadWord(out int quotedFrom)
+    {
+        var word = new ShellWordBuilder();
+        var start = _position;
+        var quoteOffset = -1;
+        while (_position < _text.Length)
+        {
+            var c = _text[_position];
+            if (c is ' ' or '\t' or '\r' or '\n' or ';' or '&' or '|' or '<' or '>' or '(' or ')')
+                break;
+            if (quoteOffset < 0 && c is '\\' or '\'' or '"')
+                quoteOffset = _position - start;
+            ReadWordPiece(word, c);
+        }
+
+        quotedFrom = quoteOffset;
+        var raw = _text.AsSpan(start, _position - start);
+        // Brace expansion is not POSIX, but shells that support it produce several words. A leading tilde produces one word, like
+        // `"$HOME"`.
+        if (raw.Contains('{') && raw.Contains('}') && (raw.Contains(',') || raw.IndexOf("..") >= 0))
+            word.MarkDynamic(splits: true);
+        else if (raw.StartsWith('~'))
+            word.MarkDynamic(splits: false);
+        var bare = raw is ['"', .. var quoted, '"'] ? quoted : raw;
+        var name = bare is ['$', '{', .. var braced, '}'] ? braced : bare is ['$', .. var rest] ? rest : [];
+        return word.Build() is { Dynamic: true } built && IsValidVariableName(name) ? built with { Variable = name.ToString() } : word.Build();
+    }
+
+    private void ReadWordPiece(ShellWordBuilder word, char c)
+    {
+        switch (c)
+        {
+            case '\\':
+                if (_position + 1 < _text.Length && _text[_position + 1] != '\n')
+                    word.Text.Append(_text[_position + 1]);
+                _position = Math.Min(_text.Length, _position + 2);
+                break;
+            case '\'':
+                ReadSingleQuotes(word);
+                break;
+            case '"':
+                ReadDoubleQuotes(word);
+                break;
+            case '$':
+                ReadExpansionWithDepthLimit(word, quoted: false);
+                break;
+            case '`':
+                ReadBackquotes(word);
+                word.MarkDynamic(splits: true);
+                break;
+            case '*' or '?':
+                // A glob pattern that starts with literal text cannot expand to an option.
+                word.MarkDynamic(splits: word.Text.Length == 0);
+                goto default;
+            case '[' when IsBracketClosedInWord():
+                word.MarkDynamic(splits: word.Text.Length == 0);
+                goto default;
+            default:
+                RecordTemplateContext(ShellQuotingContext.Unquoted);
+                word.Text.Append(c);
+                _position++;
+                break;
+        }
+    }
+
+    /// <summary>
+    /// Returns whether a bracket is closed within the same word, which makes it a glob pattern. Caches the position of the next terminator
+    /// so that a run of brackets is scanned only once.
+    /// </summary>
+    private bool IsBracketClosedInWord()
+    {
+        if (_bracketEnd <= _position)
+            _bracketEnd = _text.AsSpan(_position).IndexOfAny(BracketTerminators) is var end and >= 0 ? _position + end : _text.Length;
+        return _bracketEnd < _text.Length && _text[_bracketEnd] == ']';
+    }
+
+    private void RecordTemplateContext(ShellQuotingContext context)
+    {
+        if (_isOutermost && _state.UnsafeContextDepth == 0 && _state.TemplateContexts.ContainsKey(_position))
+            _state.TemplateContexts[_position] = context;
+    }
+
+    private void ReadSingleQuotes(ShellWordBuilder word)
+    {
+        var end = _text.IndexOf('\'', _position + 1);
+        if (end < 0)
+            throw new ShellScriptSyntaxException("a single quote is not closed");
+        if (_isOutermost && _state.UnsafeContextDepth == 0 && _state.TemplateContexts.Count > 0)
+            MarkTemplatesSingleQuoted(end);
+        word.Text.Append(_text, _position + 1, end - _position - 1);
+        _position = end + 1;
+    }
+
+    private void MarkTemplatesSingleQuoted(int end)
+    {
+        for (var position = _position + 1; position < end; position++)
+        {
+            if (_state.TemplateContexts.ContainsKey(position))
+                _state.TemplateContexts[position] = ShellQuotingContext.SingleQuoted;
+        }
+    }
+
+    private void ReadDoubleQuotes(ShellWordBuilder word)
+    {
+        _position++;
+        while (_position < _text.Length)
+        {
+            var c = _text[_position];
+            switch (c)
+            {
+                case '"':
+                    _position++;
+                    return;
+                case '\\' when _position + 1 < _text.Length && _text[_position + 1] is '$' or '`' or '"' or '\\' or '\n':
+                    if (_text[_position + 1] != '\n')
+                        word.Text.Append(_text[_position + 1]);
+                    _position += 2;
+                    break;
+                case '$':
+                    ReadExpansionWithDepthLimit(word, quoted: true);
+                    break;
+                case '`':
+                    ReadBackquotes(word);
+                    word.MarkDynamic(splits: false);
+                    break;
+                default:
+                    RecordTemplateContext(ShellQuotingContext.DoubleQuoted);
+                    word.Text.Append(c);
+                    _position++;
+                    break;
+            }
+        }
+
+        throw new ShellScriptSyntaxException("a double quote is not closed");
+    }
+
+    private void ReadExpansionWithDepthLimit(ShellWordBuilder word, bool quoted)
+    {
+        if (++_state.Depth > ShellScriptParseState.MaxDepth)
+            throw new ShellScriptSyntaxException("it is nested too deeply");
+        ReadExpansion(word, quoted);
+        _state.Depth--;
+    }
+
+    private void ReadExpansion(ShellWordBuilder word, bool quoted)
+    {
+        var next = _position + 1 < _text.Length ? _text[_position + 1] : '\0';
+        switch (next)
+        {
+            case '(' when IsArithmeticStart(_position + 2):
+                _position += 3;
+                ReadArithmetic();
+                word.MarkDynamic(!quoted);
+                break;
+            case '(':
+                _position += 2;
+                var logStart = _state.DependencyLog.Length;
+                ReadCommands(CommandListTerminator.Parenthesis);
+                word.MarkDynamic(!quoted, _state.GetDependenciesSince(logStart));
+                break;
+            case '{':
+                _position += 2;
+                ReadParameterExpansion(word, quoted);
+                break;
+            case '\'' when !quoted && _state.IsBash:
+                _position++;
+                ReadAnsiCQuotes(word);
+                break;
+            case '\'' when !quoted:
+                throw new ShellScriptSyntaxException("it uses $'...' quoting, which requires bash; start the script with #!/bin/bash");
+            case '"' when !quoted:
+                _position++;
+                ReadDoubleQuotes(word);
+                word.MarkDynamic(splits: false);
+                break;
+            case '_' or (>= 'A' and <= 'Z') or (>= 'a' and <= 'z'):
+                _position++;
+                var start = _position;
+                while (_position < _text.Length && (char.IsAsciiLetterOrDigit(_text[_position]) || _text[_position] == '_'))
+                    _position++;
+                AppendVariable(word, _text[start.._position], quoted);
+                break;
+            case '@' or '*' or '#' or '?' or '-' or '$' or '!' or (>= '0' and <= '9'):
+                _position += 2;
+                RecordVariableUse(word, next.ToString(), !quoted || next == '@');
+                break;
+            default:
+                word.Text.Append('$');
+                _position++;
+                break;
+        }
+    }
+
+    private void AppendVariable(ShellWordBuilder word, string name, bool quoted)
+    {
+        if (quoted && _state.ReservedVariables.TryGetValue(name, out var value))
+            word.Text.Append(value);
+        else
+            RecordVariableUse(word, name, !quoted);
+    }
+
+    private void RecordVariableUse(ShellWordBuilder word, string name, bool splits)
+    {
+        _state.DependencyLog.Append(name).Append(' ');
+        word.MarkDynamic(splits, name);
+    }
+
+    /// <summary>Reads <c>${...}</c> after the opening brace. Commands in a default value are recorded as commands of the script.</summary>
+    private void ReadParameterExpansion(ShellWordBuilder word, bool quoted)
+    {
+        var start = _position;
+        var inner = new ShellWordBuilder();
+        _state.UnsafeContextDepth++;
+        while (_position < _text.Length && _text[_position] != '}')
+        {
+            if (_text[_position] == '\\')
+                _position += 2;
+            else if (_text[_position] == '\'' && !quoted)
+                ReadSingleQuotes(inner);
+            else if (_text[_position] == '"')
+                ReadDoubleQuotes(inner);
+            else if (_text[_position] == '$')
+                ReadExpansionWithDepthLimit(inner, quoted);
+            else if (_text[_position] == '`')
+                ReadBackquotes(inner);
+            else
+                _position++;
+        }
+
+        _state.UnsafeContextDepth--;
+        if (_position >= _text.Length)
+            throw new ShellScriptSyntaxException("a brace is not closed");
+        var name = _text[start.._position];
+        if (IsValidVariableName(name))
+            AppendVariable(word, name, quoted);
+        else
+            RecordVariableUse(word, ExtractVariableName(name) + " " + inner.Build().Dependencies, !quoted);
+        _position++;
+    }
+
+    private void ReadBackquotes(ShellWordBuilder word)
+    {
+        var inner = new StringBuilder();
+        for (_position++; _position < _text.Length && _text[_position] != '`'; _position++)
+        {
+            if (_text[_position] == '\\' && _position + 1 < _text.Length && _text[_position + 1] is '`' or '\\' or '$')
+                _position++;
+            inner.Append(_text[_position]);
+        }
+
+        if (_position >= _text.Length)
+            throw new ShellScriptSyntaxException("a backquote is not closed");
+        _position++;
+        var logStart = _state.DependencyLog.Length;
+        new ShellScriptReader(inner.ToString(), _state).ReadToEnd();
+        word.MarkDynamic(splits: false, _state.GetDependenciesSince(logStart));
+    }
+
+    /// <summary>Records the word if it is a <c>NAME=value</c> assignment before a command.</summary>
+    private bool TryRecordAssignment(ScriptCommandBuilder command, int start, int quotedFrom, ShellWord word)
+    {
+        var raw = _text.AsSpan(start, _position - start);
+        var equalsIndex = raw.IndexOf('=');
+        if (equalsIndex <= 0)
+            return false;
+        var name = raw[..equalsIndex].TrimEnd('+');
+        var subscript = name.IndexOf('[');
+        if (subscript > 0 && name[^1] == ']')
+            name = name[..subscript];
+        if (!IsValidVariableName(name) || (quotedFrom >= 0 && quotedFrom < name.Length))
+            return false;
+        if (subscript > 0)
+            MarkTemplatesUnsafe(start + subscript, start + equalsIndex);
+        if (equalsIndex == raw.Length - 1 && _position < _text.Length && _text[_position] == '(')
+        {
+            _position++;
+            ReadArrayElements(name.ToString());
+        }
+
+        command.Assignments.Add(name.ToString());
+        _state.AssignedValues.Add((name.ToString(), word));
+        if (name.StartsWith(ShellScriptParser.ReservedPrefix, StringComparison.Ordinal))
+        {
+            if (word.Dynamic || !_isOutermost || raw[equalsIndex - 1] == '+' || _state.ReservedVariables.ContainsKey(name.ToString()))
+                throw new ShellScriptSyntaxException($"it sets {name}, which is reserved");
+            _state.ReservedVariables[name.ToString()] = word.Text[(name.Length + 1)..];
+        }
+
+        return true;
+    }
+
+    /// <summary>Returns the variable name in a parameter expansion such as <c>${name:-default}</c>.</summary>
+    private static string ExtractVariableName(string parameter)
+    {
+        var start = parameter.AsSpan().IndexOfAnyExcept('#', '!') is var index and >= 0 ? index : 0;
+        var end = start;
+        while (end < parameter.Length && (char.IsAsciiLetterOrDigit(parameter[end]) || parameter[end] is '_' or '@' or '*'))
+            end++;
+        return parameter[start..end];
+    }
+
+    private static bool IsValidVariableName(ReadOnlySpan<char> text)
+    {
+        if (text.IsEmpty || char.IsAsciiDigit(text[0]))
+            return false;
+        foreach (var c in text)
+        {
+            if (!char.IsAsciiLetterOrDigit(c) && c != '_')
+                return false;
+        }
+
+        return true;
+    }
+
+    private sealed class ShellWordBuilder
+    {
+        private bool _dynamic;
+        private bool _splits;
+        private StringBuilder? _uses;
+
+        public StringBuilder Text { get; } = new();
+
+        public void MarkDynamic(bool splits, string? uses = null)
+        {
+            _dynamic = true;
+            _splits |= splits;
+            if (!string.IsNullOrWhiteSpace(uses))
+                (_uses ??= new StringBuilder()).Append(uses).Append(' ');
+        }
+
+        public ShellWord Build() => new(Text.ToString(), _dynamic, _splits, _uses?.ToString());
+    }
+}

@@ -1,0 +1,90 @@
+using Cavra.Actors.Dispatch;
+using Cavra.Actors.Wire;
+using Cavra.Actors.Workers;
+
+namespace Cavra.Actors.Domain.Dispatch;
+
+/// <summary>A matching rule that a worker fails, with a human-readable explanation.</summary>
+internal readonly record struct UnmetRule(string Rule, string Detail);
+
+/// <summary>
+/// Determines whether a worker is eligible for a session, as a pure function of the worker, the request and the time. The <c>why</c>
+/// diagnostic reports the first failing rule. Capacity and load are considered last.
+/// </summary>
+internal static class WorkerMatcher
+{
+    /// <summary>How long a worker stays ineligible after it was errored or offline.</summary>
+    public static readonly TimeSpan UnhealthyCooldown = TimeSpan.FromSeconds(60);
+
+    /// <summary>Returns the first rule that the worker fails, or null if it is eligible. Ignores load.</summary>
+    public static UnmetRule? FindUnmetRule(WorkerView worker, DispatchRequest request, DateTimeOffset now) =>
+        CheckTenantAndEngine(worker, request) ?? CheckRequirements(worker, request) ?? CheckHealth(worker, now) ?? CheckAvailability(worker, request);
+
+    /// <summary>Like <see cref="FindUnmetRule"/>, but also checks capacity last. Used for explanations shown to users.</summary>
+    public static UnmetRule? FindUnmetRuleIncludingCapacity(WorkerView worker, DispatchRequest request, DateTimeOffset now) =>
+        FindUnmetRule(worker, request, now)
+        ?? (
+            worker.CurrentLoad - worker.Waiting < worker.MaxConcurrency
+                ? null
+                : new("full", FormatInvariant($"is at capacity ({worker.CurrentLoad - worker.Waiting} of {worker.MaxConcurrency} runs)"))
+        );
+
+    /// <summary>Returns when a recently unhealthy worker becomes eligible again, or null if it is not in its cooldown.</summary>
+    public static DateTimeOffset? GetCooldownEnd(WorkerView worker, DateTimeOffset now) =>
+        worker.LastBadAt + UnhealthyCooldown is { } cooldownEnd && cooldownEnd > now ? cooldownEnd : null;
+
+    private static UnmetRule? CheckTenantAndEngine(WorkerView worker, DispatchRequest request)
+    {
+        if (!worker.Tenants.IsEmpty && !worker.Tenants.Contains(request.Tenant))
+            return new("tenant", "does not serve this tenant");
+        if (request.InProcess && !worker.InProcess)
+            return new("engine", "cannot accept this run, which must use the server's built-in worker");
+        return !request.InProcess && worker.InProcess
+            ? new("engine", "is the server's built-in worker, which only accepts runs that were started with worker orchestration disabled")
+            : null;
+    }
+
+    private static UnmetRule? CheckRequirements(WorkerView worker, DispatchRequest request)
+    {
+        var requirements = request.Requirements;
+        foreach (var capability in requirements.Capabilities)
+        {
+            if (!HasCapability(worker, capability)) return new("capabilities", $"lacks the capability {capability}");
+        }
+
+        if (requirements.NetworkSegment != "any" && worker.NetworkSegment != "any" && requirements.NetworkSegment != worker.NetworkSegment)
+            return new("network_segment", $"is in network segment {worker.NetworkSegment}, but the run requires {requirements.NetworkSegment}");
+        if (!worker.Environments.Contains(request.Environment))
+            return new("environment", $"does not serve {request.Environment.ToWireName()}");
+
+        // A worker that declares no sandbox profiles validates the profile in its pre-flight check. Credential scope needs no rule here:
+        // the plan compiler encodes it in the environment and capabilities.
+        return worker.Sandbox.IsEmpty || worker.Sandbox.Contains(request.SandboxProfile, StringComparer.Ordinal)
+            ? null
+            : new("sandbox_profile", $"does not support the sandbox profile {request.SandboxProfile}");
+    }
+
+    private static UnmetRule? CheckHealth(WorkerView worker, DateTimeOffset now)
+    {
+        if (!worker.Registered) return new("offline", "not registered");
+        if (worker.State is WorkerState.Offline) return new("offline", worker.Reason ?? "no heartbeat");
+        if (worker.State is WorkerState.Errored) return new("errored", worker.Reason ?? "reported a fault");
+        return GetCooldownEnd(worker, now) is { } cooldownEnd
+            ? new("recently_unhealthy",
+                FormatInvariant($"was errored or offline until {worker.LastBadAt:HH:mm:ss}; eligible again at {cooldownEnd:HH:mm:ss} UTC"))
+            : null;
+    }
+
+    private static UnmetRule? CheckAvailability(WorkerView worker, DispatchRequest request)
+    {
+        if (worker.State is WorkerState.Draining) return new("draining", worker.Reason ?? "is not accepting new runs");
+        if (worker.Transport is null) return new("no_channel", "is not connected");
+        return request.Requirements.MaxLatencyMs is { } maxLatency && worker.RoundTripMs is { } roundTrip && roundTrip > maxLatency
+            ? new("latency", FormatInvariant($"has a round-trip time of {roundTrip} ms (limit: {maxLatency} ms)"))
+            : null;
+    }
+
+    private static bool HasCapability(WorkerView worker, string capability) => worker.Capabilities.Contains(capability, StringComparer.Ordinal);
+
+    private static string FormatInvariant(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,134 @@
+using System.Text.Json.Nodes;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Runbooks;
+using Cavra.Actors.Schedules;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Domain.Schedules;
+
+/// <summary>Creates a schedule's plan requests, history entries, audit entries and notifications.</summary>
+public static class ScheduleRecordFactory
+{
+    /// <summary>
+    /// The number of consecutive refused starts that triggers a notification. It is not sent again until a start has succeeded.
+    /// </summary>
+    public const int RefusalNotificationThreshold = 3;
+
+    private const int MaxDetailLength = 500;
+
+    /// <summary>
+    /// Creates the plan request for a scheduled session. The actor is an operator named after the schedule, and the schedule's owner cannot
+    /// approve the session.
+    /// </summary>
+    public static PlanRequest CreatePlanRequest(TenantId tenant, Schedule schedule) => CreatePlanRequest(schedule, new()
+    {
+        Subject = "schedule:" + schedule.Name,
+        Tenant = tenant,
+        Roles = ["operator"],
+        Owner = schedule.Owner,
+        Source = SessionSource.Schedule,
+    });
+
+    /// <summary>Creates the schedule's plan request on behalf of the given actor.</summary>
+    internal static PlanRequest CreatePlanRequest(Schedule schedule, Actor actor) => new()
+    {
+        Actor = actor,
+        TicketId = schedule.TicketId,
+        RunbookId = schedule.RunbookId,
+        EnvironmentProfile = schedule.EnvironmentProfile ?? default,
+        DerivesProfile = schedule.EnvironmentProfile is null,
+        ValidationMode = schedule.ValidationMode,
+        InputsJson = schedule.Inputs.Json,
+        OnlyReads = schedule.OnlyReads,
+    };
+
+    internal static IEnumerable<ScheduleRun> CreateSkippedEntries(ImmutableArray<SkippedOccurrences> skipped, DateTimeOffset now) =>
+        skipped.Select(d => new ScheduleRun
+        {
+            At = now,
+            Outcome = ScheduleOutcome.HeldBack,
+            DueAt = d.First,
+            LastDueAt = d.Count > 1 ? d.Last : null,
+            Count = d.Count,
+            Code = d.Reason,
+            Detail = d.Reason switch
+            {
+                ScheduleSkipReasons.QuietHours => "The run was scheduled during quiet hours.",
+                ScheduleSkipReasons.Paused => "The schedule was paused.",
+                _ => "The run could not start on time because the server or the database was unavailable.",
+            },
+        });
+
+    internal static ScheduleRun CreateOverlapEntry(DateTimeOffset due, SessionId running, DateTimeOffset now) => new()
+    {
+        At = now,
+        Outcome = ScheduleOutcome.HeldBack,
+        DueAt = due,
+        Code = ScheduleSkipReasons.Overlap,
+        Detail = $"Run {running} was still active.",
+        SessionId = running,
+    };
+
+    internal static ScheduleRun CreateRefusedEntry(DateTimeOffset due, Refusal refusal, DateTimeOffset now) => new()
+    {
+        At = now,
+        Outcome = ScheduleOutcome.Refused,
+        DueAt = due,
+        Code = refusal.Code,
+        Detail = refusal.Detail.Length <= MaxDetailLength ? refusal.Detail : refusal.Detail[..MaxDetailLength],
+    };
+
+    internal static AuditEntry CreateDueAuditEntry(TenantId tenant, string name, DateTimeOffset due, DateTimeOffset now) =>
+        new(now, "schedule:" + name, tenant, "schedule.due", "schedule:" + name, "ok", null, null, FormatTime(due));
+
+    internal static AuditEntry CreateOutcomeAuditEntry(TenantId tenant, string name, ScheduleRun entry)
+    {
+        var due = FormatTime(entry.DueAt);
+        var (action, detail) = entry.Outcome switch
+        {
+            ScheduleOutcome.Started => ("schedule.start", $"{due}: run {entry.SessionId}"),
+            ScheduleOutcome.Refused => ("schedule.start", $"{due}: {entry.Detail}"),
+            _ => ("schedule.hold", $"{due}: {entry.Detail}"),
+        };
+        return new(entry.At, "schedule:" + name, tenant, action, "schedule:" + name, entry.Code ?? "ok", null, null, detail);
+    }
+
+    internal static OutboxRow CreateRefusedNotification(TenantId tenant, Schedule schedule, ScheduleRun refused) => new(
+        NotificationEventTypes.ScheduleRefused,
+        $"{NotificationEventTypes.ScheduleRefused}:{tenant.Value}:{schedule.Name}:{refused.At.ToUnixTimeMilliseconds()}",
+        new JsonObject
+        {
+            ["event"] = NotificationEventTypes.ScheduleRefused,
+            ["tenant_id"] = tenant.Value,
+            ["schedule"] = schedule.Name,
+            ["runbook_id"] = schedule.RunbookId,
+            ["refused_in_a_row"] = schedule.RefusedInARow,
+            ["reason"] = refused.Code,
+            ["at"] = FormatTime(refused.At),
+            ["link"] = $"/schedules?name={schedule.Name}",
+        }.ToJsonString());
+
+    /// <summary>Formats the reason for an automatic pause, including how to resume the schedule.</summary>
+    internal static string FormatPauseReason(string denialReason) =>
+        $"{char.ToUpperInvariant(denialReason[0])}{denialReason[1..]}. The user who resumes the schedule becomes its owner.";
+
+    internal static OutboxRow CreatePausedNotification(TenantId tenant, Schedule schedule, string denialReason) => new(
+        NotificationEventTypes.SchedulePaused,
+        $"{NotificationEventTypes.SchedulePaused}:{tenant.Value}:{schedule.Name}:{schedule.Paused!.At.ToUnixTimeMilliseconds()}",
+        new JsonObject
+        {
+            ["event"] = NotificationEventTypes.SchedulePaused,
+            ["tenant_id"] = tenant.Value,
+            ["schedule"] = schedule.Name,
+            ["runbook_id"] = schedule.RunbookId,
+            ["owner"] = schedule.Owner,
+            ["reason"] = denialReason,
+            ["at"] = FormatTime(schedule.Paused.At),
+            ["link"] = $"/schedules?name={schedule.Name}",
+        }.ToJsonString());
+
+    private static string? FormatTime(DateTimeOffset? time) => time is { } value ? WireTimeFormatter.FormatTimestamp(value) : null;
+}

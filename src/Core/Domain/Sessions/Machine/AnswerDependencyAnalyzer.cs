@@ -1,0 +1,80 @@
+using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
+
+/// <summary>
+/// Traces answers to manual steps through a plan, so that the person who answered cannot also approve a command that depends on the answer.
+/// </summary>
+internal static class AnswerDependencyAnalyzer
+{
+    /// <summary>
+    /// Returns the first of <paramref name="steps"/> that depends on an answer from <paramref name="person"/>, and the manual step that was
+    /// answered.
+    /// </summary>
+    public static (int Step, int Question)? FindDependentStep(Session session, string person, IEnumerable<int> steps)
+    {
+        var answered = session.Steps.Where(s => s.AnsweredBy.Contains(person)).Select(s => s.Number).ToHashSet();
+        return answered.Count == 0 ? null : FindDependentStep(session.Plan, answered, steps);
+    }
+
+    /// <summary>Returns the people whose answers any of <paramref name="steps"/> depends on, or a default array if there are none.</summary>
+    public static ImmutableArray<string> FindRespondents(Session session, ImmutableArray<int> steps)
+    {
+        ImmutableArray<string> people =
+        [
+            .. session.Steps.SelectMany(s => s.AnsweredBy).Distinct(StringComparer.Ordinal)
+                .Where(person => person != "system" && FindDependentStep(session, person, steps) is not null),
+        ];
+        return people.IsEmpty ? default : people;
+    }
+
+    /// <summary>
+    /// Returns the first of <paramref name="steps"/> that depends on the answer to one of <paramref name="questions"/>, and that question's
+    /// step number.
+    /// </summary>
+    public static (int Step, int Question)? FindDependentStep(SessionPlan plan, IReadOnlySet<int> questions, IEnumerable<int> steps)
+    {
+        var candidates = steps.ToHashSet();
+        var last = candidates.DefaultIfEmpty().Max();
+        // Maps the ID of each step that depends on an answer to the number of the manual step.
+        var origins = new Dictionary<string, int>(StringComparer.Ordinal);
+        var files = new AnswerFileTracker();
+        foreach (var step in plan.Steps.Take(last).Where(s => s.Omitted is null))
+        {
+            files.TrackLinks(step);
+            var valueOrigin = questions.Contains(step.Number)
+                ? step.Number
+                : FindSourceQuestion(GetValueReferences(step), origins) ?? files.FindSourceQuestion(step);
+            if ((valueOrigin ?? FindSourceQuestion(GetConditionReferences(step), origins)) is not { } question) continue;
+            if (step.Ask is null && candidates.Contains(step.Number)) return (step.Number, question);
+            if (step.StepId is { } id) origins.TryAdd(id, question);
+            files.TrackNamedWrites(step, question);
+            // A condition only determines whether the step runs. The step's programs never see the value, so they cannot write it to a
+            // file.
+            if (valueOrigin is not null) files.TrackUnnamedWrites(step, question);
+        }
+
+        return null;
+    }
+
+    private static int? FindSourceQuestion(IEnumerable<string> names, Dictionary<string, int> origins)
+    {
+        if (origins.Count == 0) return null;
+        foreach (var segments in names.Select(name => name.Split('.')).Where(segments => segments[0] == "steps"))
+        {
+            // A condition without a static step name, such as `steps['a']` or `steps.exists(...)`, may read any step.
+            if (segments is [_] or [_, "all" or "exists" or "exists_one" or "filter" or "map", ..]) return origins.Values.Min();
+            if (origins.TryGetValue(segments[1], out var question)) return question;
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the names of the values that the step's command, rollback, preview or runbook arguments reference.</summary>
+    private static IEnumerable<string> GetValueReferences(PlannedStep step) =>
+        step.Template is { } template ? template.Needs.Concat(DeferredArgumentResolver.GetRequiredOutputs(template)) : [];
+
+    private static ImmutableArray<string> GetConditionReferences(PlannedStep step) =>
+        step.Template?.When is { } when ? StepCondition.Parse(when, out _, out _)?.ReferencedNames ?? ["steps"] : [];
+}

@@ -1,0 +1,55 @@
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
+
+/// <summary>The available evidence about a worker that was lost while running a step.</summary>
+internal enum WorkerLossEvidence
+{
+    /// <summary>The worker is not responding. It may be frozen or disconnected, and its processes may still be running.</summary>
+    Silent,
+
+    /// <summary>The worker closed its connection and did not return, or it no longer knows the step.</summary>
+    Gone,
+
+    /// <summary>The worker restarted and confirmed that no process of the step is left.</summary>
+    ProcessesStopped,
+}
+
+/// <summary>
+/// Determines whether an interrupted step can still have side effects. A rollback that starts earlier could race with the step.
+/// </summary>
+internal static class InterruptedStepAnalyzer
+{
+    /// <summary>Returns whether the step can no longer change anything.</summary>
+    public static bool HasStopped(PlannedStep step, WorkerLossEvidence evidence) => evidence switch
+    {
+        WorkerLossEvidence.ProcessesStopped => RunsOnlyOnWorker(step),
+        // Such a step can only change its sandbox, which was lost with the worker.
+        WorkerLossEvidence.Gone => RunsOnlyOnWorker(step) && step.Connector != "host" && step.Writable.IsDefaultOrEmpty,
+        _ => false,
+    };
+
+    /// <summary>Returns whether the step does all of its work in processes on the worker, so that the work ends when they exit.</summary>
+    public static bool RunsOnlyOnWorker(PlannedStep step) =>
+        step.Connector is null or "command" or "host" && step.Network.IsDefaultOrEmpty && step.Services.IsDefaultOrEmpty;
+
+    /// <summary>Describes what an operator must verify before it is safe to roll back.</summary>
+    public static string DescribeRollbackPrecheck(PlannedStep step, StepProgress progress, string worker)
+    {
+        if (!step.Hosts.IsDefaultOrEmpty)
+        {
+            var unknown = progress.Hosts.Values.Where(h => h.Outcome == StepOutcome.Unknown).Select(h => h.Host).ToList();
+            return $"it is no longer running on {(unknown.Count == 0 ? "its hosts" : PauseMessages.FormatNameList(unknown))}";
+        }
+
+        if (!step.Services.IsDefaultOrEmpty)
+            return $"'systemctl list-jobs' on worker {worker} shows no job for {PauseMessages.FormatNameList([.. step.Services])}";
+        var location = step.Network.IsDefaultOrEmpty ? "" : $" at {PauseMessages.FormatNameList([.. step.Network])}";
+        return step.Connector switch
+        {
+            "sql" => $"the database{location} has finished the statement",
+            "http" or "mcp" => $"the service{location} has finished the request",
+            _ => $"its processes on worker {worker} have ended" + (location.Length == 0 ? "" : $" and its requests{location} have finished"),
+        };
+    }
+}

@@ -1,0 +1,67 @@
+using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Workers.Channel;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
+
+/// <summary>The validated outcome of a step execution, with a reason if it did not succeed.</summary>
+internal sealed record StepExecutionVerdict(StepOutcome Outcome, StepReason? Reason)
+{
+    /// <summary>
+    /// Determines the outcome from a worker's result. A reported success is verified where possible, for example against the expected exit
+    /// code.
+    /// </summary>
+    /// <param name="progress">The step's progress. Its per-host states show whether the step acted on any host.</param>
+    public static StepExecutionVerdict FromResultFrame(StepResultFrame frame, PlannedStep step, bool isRollback, StepProgress progress)
+    {
+        var expected = isRollback ? 0 : step.Expect.ExitCode;
+        return frame.Status switch
+        {
+            StepOutcome.Succeeded when frame.ExitCode is { } code && code != expected => new(StepOutcome.Failed, StepReason.ExitCode),
+            StepOutcome.Succeeded when !isRollback && !HasExpectedOutputs(frame, step) => new(StepOutcome.Failed, StepReason.ExpectationFailed),
+            StepOutcome.Succeeded when !isRollback && !HasExpectedArtifacts(frame, step) => new(StepOutcome.Failed, StepReason.ExpectationFailed),
+            StepOutcome.Succeeded => new(StepOutcome.Succeeded, null),
+            StepOutcome.Unknown => new(StepOutcome.Unknown, IsCausedByWorkerLoss(frame.Reason) ? StepReason.WorkerLost : frame.Reason),
+            StepOutcome.NotRun => new(StepOutcome.NotRun, frame.Reason ?? StepReason.SandboxError),
+            _ when !step.Hosts.IsDefaultOrEmpty => new(
+                isRollback || progress.Hosts.Values.Any(h => h.MayHaveActed) ? StepOutcome.Failed : StepOutcome.NotRun,
+                frame.Reason ?? StepReason.ExitCode
+            ),
+            _ => new(IsFailureBeforeStart(frame.Reason) ? StepOutcome.NotRun : StepOutcome.Failed, frame.Reason ?? StepReason.ExitCode),
+        };
+    }
+
+    /// <summary>
+    /// Returns whether the result has exactly the step's declared outputs, and each value meets the length and character limits for inputs.
+    /// </summary>
+    private static bool HasExpectedOutputs(StepResultFrame frame, PlannedStep step)
+    {
+        var reported = frame.Outputs.IsDefault ? [] : frame.Outputs;
+        // Per-host outputs are reported with host progress and validated when a later step uses them.
+        var expected = step.Outputs.IsDefault || !step.Hosts.IsDefaultOrEmpty ? [] : step.Outputs.Select(o => o.Name);
+        return reported.Select(o => o.Name).SequenceEqual(expected, StringComparer.Ordinal)
+            && reported.All(o => StepOutputReader.ValidateValue(o.Value) is null);
+    }
+
+    /// <summary>
+    /// Returns whether every artifact that the step names was stored. Patterns may match nothing, and per-host artifacts are reported with
+    /// host progress, so neither is checked.
+    /// </summary>
+    private static bool HasExpectedArtifacts(StepResultFrame frame, PlannedStep step) =>
+        step.Keep.IsDefault || !step.Hosts.IsDefaultOrEmpty
+        || step.Keep.All(k => KeptFile.ContainsWildcard(k) || (!frame.KeptFiles.IsDefault && frame.KeptFiles.Any(f => f.Name == k)));
+
+    private static bool IsFailureBeforeStart(StepReason? reason) => reason
+        is StepReason.PolicyDenied
+            or StepReason.DigestMismatch
+            or StepReason.SandboxError
+            or StepReason.CredentialError
+            or StepReason.Unreachable;
+
+    /// <summary>
+    /// Returns whether the outcome is unknown because the worker lost track of its processes. Otherwise the worker saw them exit, but
+    /// remote work that they started may continue.
+    /// </summary>
+    private static bool IsCausedByWorkerLoss(StepReason? reason) =>
+        reason is not (StepReason.Timeout or StepReason.Cancelled or StepReason.ConnectionLost);
+}

@@ -1,0 +1,25 @@
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Machine;
+
+/// <summary>Calculates the total timeout of a step execution.</summary>
+internal static class StepTimeoutCalculator
+{
+    /// <summary>The number of parallel processes per step that every worker supports.</summary>
+    private const int MaxAssumedParallelism = 64;
+
+    /// <summary>Extra time per host for connecting and for terminating the command.</summary>
+    private const int HostOverheadSeconds = 20;
+
+    private static readonly TimeSpan MaxRolloutDuration = TimeSpan.FromHours(24);
+
+    /// <summary>Returns the command's timeout. For a rollout, returns the total for all batches of hosts, capped at 24 hours.</summary>
+    public static TimeSpan GetMaxDuration(PlannedStep step, int timeoutSeconds)
+    {
+        if (step.Rollout is not { } rollout || step.Hosts.IsDefaultOrEmpty) return TimeSpan.FromSeconds(timeoutSeconds);
+        var parallelism = Math.Clamp(rollout.AtOnce, 1, MaxAssumedParallelism);
+        var rounds = ((step.Hosts.Length + parallelism - 1) / parallelism) + ((rollout.Canary + parallelism - 1) / parallelism);
+        var total = TimeSpan.FromSeconds((double)rounds * (timeoutSeconds + HostOverheadSeconds));
+        return total < MaxRolloutDuration ? total : MaxRolloutDuration;
+    }
+}

@@ -1,7 +1,0 @@
-namespace Cavra.Actors.Domain.Sessions.Machine;
-
-internal static class StepWords
-{
-    /// <summary>Formats step numbers for messages, as in <c>step 2</c> or <c>steps 1, 2</c>.</summary>
-    internal static string Of(IReadOnlyList<int> numbers) => numbers.Count == 1 ? $"step {numbers[0]}" : "steps " + string.Join(", ", numbers);
-}

@@ -1,0 +1,119 @@
+using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Sessions.Machine;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Views;
+
+/// <summary>Builds the API representation of a session from its state.</summary>
+internal static class SessionViewBuilder
+{
+    /// <summary>
+    /// Builds the session view. Step output has only its size and truncation flag; callers add the head and tail of the text.
+    /// </summary>
+    public static SessionView BuildSessionView(Session session)
+    {
+        var plan = session.Plan;
+        var placement = session.Placement.HasWorker ? session.Placement : session.Former?.Placement;
+        return new()
+        {
+            SessionId = session.Id,
+            TenantId = session.Tenant,
+            TicketId = session.TicketId,
+            RunbookId = plan.RunbookId,
+            RunbookVersion = plan.RunbookVersion,
+            RunbookDigest = plan.RunbookDigest,
+            RunbookOrigin = plan.Origin,
+            State = session.State,
+            Reason = session.Reason,
+            ValidationMode = plan.ValidationMode,
+            Environment = plan.Environment,
+            EnvironmentProfile = plan.EnvironmentProfile,
+            SandboxProfile = plan.SandboxProfile,
+            TransportChannel = placement?.Transport,
+            WorkerId = GetDisplayedWorker(session),
+            CurrentStep = session.CurrentStep,
+            LastEventSeq = session.LastSeq,
+            AssignmentRetryCount = session.AssignmentRetries,
+            IdempotencyKey = session.IdempotencyKey,
+            RequestedBy = session.RequestedBy,
+            CreatedAt = session.CreatedAt,
+            StartedAt = session.StartedAt,
+            CompletedAt = session.CompletedAt,
+            Steps = BuildStepViews(session),
+            Approvals = BuildApprovalViews(session),
+            Outputs = BuildOutputViews(session),
+            Title = plan.Title,
+            Detail = session.Detail,
+            BreakGlass = session.BreakGlass,
+            Origin = session.Origin,
+            Inputs = session.Inputs,
+            Facts = session.Facts,
+            ParentId = session.ParentId,
+            Stopping = PauseMessages.DescribePendingStop(session),
+            StoppedBy = GetStoppedBy(session),
+            Directives = SessionMachine.GetAvailableDirectives(session),
+            QuestionId = SessionMachine.FindOpenQuestion(session) is null ? null : session.PausedSeq,
+        };
+    }
+
+    /// <summary>Returns the user who paused or cancelled the session or requested a pause, or null if no user did.</summary>
+    public static string? GetStoppedBy(Session session)
+    {
+        if (session.PauseRequested is not null) return session.PauseRequestedBy;
+        var isStopped = session.State == SessionState.Cancelled
+            || (session is { State: SessionState.Paused, Reason: null } && SessionMachine.FindOpenQuestion(session) is null);
+        return isStopped && session.MovedBy is { } actor && actor != "system" && !actor.StartsWith("worker:", StringComparison.Ordinal)
+            ? actor
+            : null;
+    }
+
+    /// <summary>Returns the assigned worker or, for a finished session, its last worker.</summary>
+    public static Cavra.Actors.Identity.WorkerId? GetDisplayedWorker(Session session) =>
+        session.Placement.HasWorker ? session.Placement.Worker : session.Ended ? session.Former?.Placement.Worker : null;
+
+    /// <summary>Returns the number of attempts started or requested, which is 0 for a step that was not reached.</summary>
+    public static int GetDisplayedAttempt(StepProgress step) => step is { Dispatched: false, Attempt: 1 } ? 0 : step.Attempt;
+
+    private static ImmutableArray<StepView> BuildStepViews(Session session)
+    {
+        var views = ImmutableArray.CreateBuilder<StepView>(session.Steps.Length);
+        for (var index = 0; index < session.Steps.Length; index++) views.Add(BuildStepView(session.Plan.Steps[index], session.Steps[index]));
+        return views.MoveToImmutable();
+    }
+
+    private static StepView BuildStepView(PlannedStep planned, StepProgress step)
+    {
+        var view = StepViewBuilder.BuildStepView(planned, SessionRowBuilder.BuildStepRow(step));
+        return view with
+        {
+            Detail = step.Detail,
+            Hosts = StepHostFold.GetAllHostProgress(planned, step.Hosts),
+            Outputs = step.Outputs.IsEmpty ? default : step.Outputs,
+            KeptFiles = step.KeptFiles.IsEmpty ? default : step.KeptFiles,
+            Rollback = view.Rollback is not { } rollback ? null : rollback with
+            {
+                State = step.RollbackState,
+                Outcome = step.RollbackOutcome,
+                ExitCode = step.RollbackExitCode,
+            },
+        };
+    }
+
+    // Automatic approvals appear only as `approval.resolved` events, not in lists or the inbox.
+    private static ImmutableArray<ApprovalView> BuildApprovalViews(Session session) =>
+        [.. session.Approvals.Where(a => !a.Request.Automatic).Select(a => new ApprovalView(a))];
+
+    private static ImmutableSortedDictionary<int, StepOutputView> BuildOutputViews(Session session)
+    {
+        var outputs = ImmutableSortedDictionary<int, StepOutputView>.Empty;
+        foreach (var step in session.Steps)
+        {
+            var bytes = session.Run is { } execution && execution.Key.Step == step.Number && !execution.Key.IsRollback
+                ? execution.Bytes
+                : step.OutputBytes;
+            if (bytes > 0) outputs = outputs.Add(step.Number, new("", "", bytes, step.OutputTruncated));
+        }
+
+        return outputs;
+    }
+}

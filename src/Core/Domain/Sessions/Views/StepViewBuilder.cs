@@ -1,0 +1,57 @@
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Domain.Sessions.Views;
+
+/// <summary>Builds the API representation of a step from its plan and its result.</summary>
+public static class StepViewBuilder
+{
+    /// <summary>
+    /// Builds a step view from the planned step and its row. Rows contain no hosts, outputs or failure details, so the view omits them.
+    /// </summary>
+    public static StepView BuildStepView(PlannedStep planned, StepRow row) => new()
+    {
+        StepNumber = planned.Number,
+        StepId = planned.StepId,
+        Name = planned.Name,
+        Phase = planned.Phase,
+        State = row.State,
+        Reason = row.Reason,
+        Outcome = row.Outcome,
+        Command = planned.DisplayCommand,
+        Ask = planned.Question,
+        When = planned.Template?.When,
+        Args = new(planned.TimeoutSeconds, planned.WorkingDirectory, planned.Command.Shell),
+        Attempt = row.Attempt,
+        BlastRadius = planned.BlastRadius,
+        Critical = planned.Critical,
+        Destructive = planned.Destructive,
+        Irreversible = planned.Irreversible,
+        ApprovalPolicy = planned.ApprovalPolicy,
+        SandboxProfile = planned.SandboxProfile,
+        CredentialsUsed = row.CredentialsUsed,
+        ExitCode = row.ExitCode,
+        ExecutionMs = row.ExecutionMs,
+        StartedAt = row.StartedAt,
+        CompletedAt = row.CompletedAt,
+        Rollback = planned.Rollback is not { } rollback ? null : new()
+        {
+            Command = rollback.ForDisplay.Command,
+            Ask = rollback.Question,
+            Conditions = rollback.Conditions.IsDefault ? [] : rollback.Conditions,
+            State = row.State == StepState.RolledBack ? StepState.Succeeded : null,
+            Outcome = row.State == StepState.RolledBack ? StepOutcome.Succeeded : null,
+            Digest = planned.RollbackDigest,
+            Become = rollback.Become,
+        },
+        Targets = planned.Targets,
+        ActionBudget = planned.ActionBudget,
+        Digest = planned.Digest,
+        Connector = planned.Connector,
+        Rollout = RepeatedStepMerger.GetDisplayedRollout(planned),
+        Files = planned.Files,
+        Fields = PlannedStepFields.GetDisplayValues(planned),
+    };
+}

@@ -1,0 +1,143 @@
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.Hosts;
+
+namespace Cavra.Actors.Importers.Inventories;
+
+/// <summary>Collects the hosts, groups and variables of an Ansible inventory, independent of its file format.</summary>
+internal sealed class AnsibleInventoryBuilder(HostFileBuilder builder)
+{
+    private const string AllGroup = "all", UngroupedGroup = "ungrouped";
+    private const int MaxGroups = 10_000, MaxMemberships = 200_000;
+
+    // Limits the total of inherited groups and variables. Hosts with the same set of groups count once.
+    private const int MaxInheritedItems = 10_000_000;
+    private readonly Dictionary<string, InventoryGroupEntry> _groups = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, InventoryHostEntry> _hosts = new(StringComparer.Ordinal);
+    private int _memberships;
+    private int _inheritedCount;
+
+    /// <summary>Adds hosts to a group. The pattern is a host name that may contain ranges.</summary>
+    public void AddHosts(string group, string pattern, IReadOnlyCollection<KeyValuePair<string, string?>> variables, int line)
+    {
+        var members = GetOrAddGroup(group, line).Hosts;
+        foreach (var name in HostRangeExpander.ExpandPattern(pattern, line))
+        {
+            if (!_hosts.TryGetValue(name, out var host))
+            {
+                if (_hosts.Count >= InventoryHost.MaxHostsPerTenant)
+                    throw new HostFileException(line, $"The file lists more than {InventoryHost.MaxHostsPerTenant} hosts.");
+                _hosts.Add(name, host = new InventoryHostEntry(line));
+            }
+
+            if (++_memberships > MaxMemberships) throw new HostFileException(line, "The file defines too many group memberships.");
+            members.Add(name);
+            foreach (var (key, value) in variables) host.Variables[key] = value;
+        }
+    }
+
+    public void SetGroupVariable(string group, string key, string? value, int line) => GetOrAddGroup(group, line).Variables[key] = value;
+
+    public void AddChildGroup(string group, string child, int line)
+    {
+        GetOrAddGroup(child, line);
+        GetOrAddGroup(group, line).Children.Add(child);
+    }
+
+    /// <summary>Declares a group, which may remain empty.</summary>
+    public void AddGroup(string group, int line) => GetOrAddGroup(group, line);
+
+    /// <summary>Resolves each host's inherited variables and adds the hosts to the host file builder.</summary>
+    public void ResolveAndAddHosts()
+    {
+        var depths = ComputeGroupDepths();
+        var parents = BuildMemberToGroupLookup(g => g.Children);
+        var directGroups = BuildMemberToGroupLookup(g => g.Hosts);
+        var order = new LabelRanker(_groups.Where(g => g.Key != AllGroup).Select(g => g.Value.Variables), _hosts.Values.Select(h => h.Variables));
+        var scopes = new Dictionary<string, AnsibleGroupScope>(StringComparer.Ordinal);
+        foreach (var (name, host) in _hosts)
+        {
+            var scopeKey = string.Join('\n', directGroups[name].Order(StringComparer.Ordinal));
+            if (!scopes.TryGetValue(scopeKey, out var scope)) scopes[scopeKey] = scope = BuildScope(directGroups[name], parents, depths, order, host);
+            AnsibleHostConverter.AddHost(builder, name, host.Line, host.Variables, scope, order);
+        }
+    }
+
+    private AnsibleGroupScope BuildScope(
+        IEnumerable<string> directGroups, ILookup<string, string> parents, Dictionary<string, int> depths, LabelRanker order, InventoryHostEntry host)
+    {
+        var groups = new HashSet<string>(StringComparer.Ordinal);
+        var pending = new Stack<string>(directGroups.Append(AllGroup));
+        while (pending.TryPop(out var group))
+        {
+            if (!_groups.TryGetValue(group, out var definition) || !groups.Add(group)) continue;
+            CountInheritedOrThrow(1 + definition.Variables.Count, host);
+            foreach (var parent in parents[group]) pending.Push(parent);
+        }
+
+        // Use Ansible's precedence: a child group overrides its parent, the later name wins at equal depth, and host variables override all
+        // groups.
+        var ordered = groups.OrderBy(g => depths[g]).ThenBy(g => g, StringComparer.Ordinal).Select(g => _groups[g].Variables).ToList();
+        return new AnsibleGroupScope(builder, groups.Except([AllGroup, UngroupedGroup]), ordered, order);
+    }
+
+    private void CountInheritedOrThrow(int count, InventoryHostEntry host)
+    {
+        _inheritedCount += count;
+        if (_inheritedCount <= MaxInheritedItems) return;
+        throw new HostFileException(
+            host.Line, $"The hosts inherit more than {MaxInheritedItems} groups and variables in total. Remove variables that you do not need for "
+                + "selecting hosts.");
+    }
+
+    private ILookup<string, string> BuildMemberToGroupLookup(Func<InventoryGroupEntry, IEnumerable<string>> members) =>
+        _groups.SelectMany(g => members(g.Value).Select(m => (Member: m, Group: g.Key)))
+            .ToLookup(p => p.Member, p => p.Group, StringComparer.Ordinal);
+
+    private InventoryGroupEntry GetOrAddGroup(string name, int line)
+    {
+        if (_groups.TryGetValue(name, out var group)) return group;
+        if (_groups.Count >= MaxGroups) throw new HostFileException(line, $"The file has more than {MaxGroups} groups.");
+        return _groups[name] = new InventoryGroupEntry(line);
+    }
+
+    /// <summary>Returns each group's depth, which is its longest path from the <c>all</c> group. Throws if the groups form a cycle.</summary>
+    private Dictionary<string, int> ComputeGroupDepths()
+    {
+        var depths = _groups.Keys.ToDictionary(g => g, g => g == AllGroup ? 0 : 1, StringComparer.Ordinal);
+        var pendingParents = _groups.Keys.ToDictionary(g => g, _ => 0, StringComparer.Ordinal);
+        foreach (var child in _groups.Values.SelectMany(g => g.Children)) pendingParents[child]++;
+        var ready = new Queue<string>(pendingParents.Where(w => w.Value == 0).Select(w => w.Key));
+        var visitedCount = 0;
+        while (ready.TryDequeue(out var group))
+        {
+            visitedCount++;
+            foreach (var child in _groups[group].Children)
+            {
+                depths[child] = Math.Max(depths[child], depths[group] + 1);
+                if (--pendingParents[child] == 0) ready.Enqueue(child);
+            }
+        }
+
+        if (visitedCount == _groups.Count) return depths;
+        var cyclic = pendingParents.First(w => w.Value > 0).Key;
+        throw new HostFileException(_groups[cyclic].Line, $"The group {HostSelector.SanitizeForMessage(cyclic)} contains itself.");
+    }
+
+    private sealed class InventoryGroupEntry(int line)
+    {
+        public int Line { get; } = line;
+
+        public HashSet<string> Hosts { get; } = new(StringComparer.Ordinal);
+
+        public HashSet<string> Children { get; } = new(StringComparer.Ordinal);
+
+        public Dictionary<string, string?> Variables { get; } = new(StringComparer.Ordinal);
+    }
+
+    private sealed class InventoryHostEntry(int line)
+    {
+        public int Line { get; } = line;
+
+        public Dictionary<string, string?> Variables { get; } = new(StringComparer.Ordinal);
+    }
+}

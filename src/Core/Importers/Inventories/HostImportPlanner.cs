@@ -1,0 +1,120 @@
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Importers.Inventories;
+
+/// <summary>
+/// Plans an import by comparing a host file with the inventory. The file determines address, port, user, environment and labels. Existing
+/// host keys, credentials and jump hosts are kept unless the file specifies them.
+/// </summary>
+public sealed class HostImportPlanner
+{
+    private const int MaxProblems = 20;
+
+    // Up to this many hosts may go missing without confirmation, because a small inventory often changes by a large fraction.
+    private const int MaxUnconfirmedMissing = 10;
+
+    private readonly IReadOnlyDictionary<string, InventoryHost> _before;
+    private readonly HostImportOptions _options;
+    private readonly Dictionary<string, InventoryHost> _after;
+    private readonly List<string> _problems = [];
+    private readonly List<InventoryHost> _added = [];
+    private readonly List<ChangedHost> _changed = [];
+    private int _unchangedCount;
+
+    private HostImportPlanner(IReadOnlyDictionary<string, InventoryHost> inventory, HostImportOptions options)
+        => (_before, _options, _after) = (inventory, options, inventory.ToDictionary(StringComparer.Ordinal));
+
+    /// <summary>Returns the inventory changes that importing the file would make.</summary>
+    public static HostImportPlan CreatePlan(
+        IReadOnlyDictionary<string, InventoryHost> inventory, HostFile file, HostImportOptions options, DateTimeOffset now)
+        => file.Problems.IsEmpty ? new HostImportPlanner(inventory, options).BuildPlan(file, now) : new() { Problems = file.Problems };
+
+    private HostImportPlan BuildPlan(HostFile file, DateTimeOffset now)
+    {
+        foreach (var listed in file.Hosts) PlanHostChange(listed);
+        var names = file.Hosts.Select(h => h.Name).ToHashSet(StringComparer.Ordinal);
+        var sourceHosts = _before.Values.Where(h => h.Source == _options.Source && h.MissingSince is null).ToList();
+        var missing = sourceHosts.Where(h => !names.Contains(h.Name)).Select(h => h with { MissingSince = now }).ToList();
+        foreach (var host in missing) _after[host.Name] = host;
+        // Do not count a host as missing if the file lists its name as an alias of another host.
+        var aliases = file.Hosts.SelectMany(h => h.Labels.GetValueOrDefault(LabelSelectorTerm.AliasKey, "").Split(' '))
+            .ToHashSet(StringComparer.Ordinal);
+        if (_problems.Count == 0) ValidateResultingInventory(missing.Count(h => !aliases.Contains(h.Name)), sourceHosts.Count);
+        if (_problems.Count > 0) return new() { Problems = [.. _problems.Take(MaxProblems)] };
+        return new()
+        {
+            Added = [.. _added.OrderBy(h => h.Name, NaturalStringComparer.Instance)],
+            Changed = [.. _changed.OrderBy(c => c.Host.Name, NaturalStringComparer.Instance)],
+            Missing = [.. missing.OrderBy(h => h.Name, NaturalStringComparer.Instance)],
+            UnchangedCount = _unchangedCount,
+        };
+    }
+
+    private void PlanHostChange(ListedHost listed)
+    {
+        var existing = _before.GetValueOrDefault(listed.Name);
+        if (listed.IsImplied && existing is not null && existing.Source != _options.Source) return;
+        if (existing is not null && existing.Source != _options.Source && !_options.Adopt)
+        {
+            var owner = existing.Source is { } source ? $"belongs to the source {source}" : "was added manually";
+            AddProblem(listed, $"{owner}. Allow the import to adopt it (--adopt), or remove it from the file.");
+            return;
+        }
+
+        if (MergeHost(existing, listed) is not { } host) return;
+        var problems = InventoryHostValidator.Validate(host).ToList();
+        foreach (var (field, message) in problems) AddProblem(listed, $"{field} {message}.");
+        if (problems.Count > 0) return;
+        _after[host.Name] = host;
+        if (existing is null) _added.Add(host);
+        else if (InventoryHostDiff.GetChangedFields(existing, host) is { IsEmpty: false } fields) _changed.Add(new(host, fields));
+        else _unchangedCount++;
+    }
+
+    private InventoryHost? MergeHost(InventoryHost? existing, ListedHost listed)
+    {
+        var environment = listed.Environment ?? _options.Environment ?? existing?.Environment;
+        var user = listed.User ?? _options.User ?? existing?.User ?? listed.FallbackUser;
+        if (environment is null) AddProblem(listed, "has no environment, and the import has no default environment.");
+        if (user is null) AddProblem(listed, "has no user, and the import has no default user.");
+        if (environment is null || user is null) return null;
+        return new()
+        {
+            Name = listed.Name,
+            Address = listed.Address ?? listed.Name,
+            Port = listed.Port ?? 22,
+            User = user,
+            Environment = environment.Value,
+            JumpHost = listed.JumpHost is null ? existing?.JumpHost : listed.JumpHost.Length > 0 ? listed.JumpHost : null,
+            KeyCredential = listed.KeyCredential ?? existing?.KeyCredential ?? _options.KeyCredential,
+            Certificate = listed.Certificate ?? existing?.Certificate ?? false,
+            LoginFrom = listed.Certificate == false ? null : listed.LoginFrom ?? existing?.LoginFrom,
+            BecomeMethod = listed.BecomeMethod ?? existing?.BecomeMethod ?? BecomeMethod.Sudo,
+            BecomeCredential = listed.BecomeCredential ?? existing?.BecomeCredential,
+            HostKeys = !listed.HostKeys.IsDefaultOrEmpty ? listed.HostKeys : existing?.HostKeys ?? [],
+            Labels = listed.Labels,
+            Source = _options.Source,
+        };
+    }
+
+    private void ValidateResultingInventory(int missingCount, int sourceCount)
+    {
+        if (_after.Count > InventoryHost.MaxHostsPerTenant)
+            _problems.Add($"The inventory would have {_after.Count} hosts; the limit is {InventoryHost.MaxHostsPerTenant}.");
+        if (!_options.AllowMissing && missingCount > MaxUnconfirmedMissing && missingCount * 2 > sourceCount)
+            _problems.Add(
+                $"{missingCount} of the {sourceCount} hosts from {_options.Source} are not in the file. If this is intended, allow missing hosts "
+                + "(--allow-missing).");
+        var touched = _added.Concat(_changed.Select(c => c.Host));
+        _problems.AddRange(
+            touched.Select(h => JumpHostValidator.ValidateChain(h, _after)).OfType<string>().Distinct(StringComparer.Ordinal).Take(MaxProblems));
+    }
+
+    private void AddProblem(ListedHost host, string message)
+    {
+        // Keep only as many problems as are displayed.
+        if (_problems.Count < MaxProblems) _problems.Add($"{(host.Line > 0 ? $"Line {host.Line}: " : "")}Host {host.Name} {message}");
+    }
+}

@@ -1,0 +1,138 @@
+using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Inputs.Places;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Pages;
+
+namespace Cavra.Actors.Policy.Pages;
+
+/// <summary>
+/// Replaces incident-specific values in an investigation's commands with placeholders. A value is incident-specific if it came from the
+/// alert, appeared in command output before anyone typed it, or was entered for a placeholder in the Markdown runbook.
+/// </summary>
+/// <param name="alertValues">The alert's values, by name.</param>
+internal sealed partial class DraftPlaceholderExtractor(IReadOnlyDictionary<string, string> alertValues)
+{
+    private const int MaxPrintedWords = 20_000;
+
+    private readonly Dictionary<string, string> _namesByValue = alertValues.Where(a => a.Value.Length > 2)
+        .GroupBy(a => a.Value, StringComparer.Ordinal)
+        .ToDictionary(a => a.Key, a => a.First().Key, StringComparer.Ordinal);
+    private readonly HashSet<string> _typedWords = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _printedWords = new(StringComparer.Ordinal);
+
+    /// <summary>Records the words in a command's text and output.</summary>
+    public void RecordCommand(DraftCommand command)
+    {
+        _typedWords.UnionWith(WordRegex().Matches(command.Text ?? "").Select(m => m.Value));
+        foreach (var word in WordRegex().Matches(command.Output).Select(m => m.Value))
+        {
+            if (_printedWords.Count < MaxPrintedWords && !_typedWords.Contains(word))
+                _printedWords.Add(word);
+        }
+    }
+
+    /// <summary>
+    /// Replaces the values in a command with placeholders. Returns the command unchanged if a value could be interpreted as code, such as
+    /// in a <c>sed</c> pattern.
+    /// </summary>
+    public string ParameterizeCommand(string text)
+    {
+        var savedNames = new Dictionary<string, string>(_namesByValue, StringComparer.Ordinal);
+        var parameterized = InsertPlaceholders(text);
+        if (parameterized == text || ArePlaceholdersSafe(parameterized))
+            return parameterized;
+        _namesByValue.Clear();
+        foreach (var (value, name) in savedNames)
+            _namesByValue[value] = name;
+        // Mark the words as typed so that the command's rollback, which is processed next, also keeps them literal.
+        _typedWords.UnionWith(WordRegex().Matches(text).Select(m => m.Value));
+        return text;
+    }
+
+    private static bool ArePlaceholdersSafe(string parameterized)
+    {
+        var text = parameterized;
+        foreach (var (index, length, name) in MarkdownValueResolver.GetPlaceholderSpans(parameterized).Reverse())
+            text = $"{text[..index]}{{{{inputs.{name}}}}}{text[(index + length)..]}";
+        var (words, script) = AdHocRunbookBuilder.ParseCommandText(text);
+        return words is { } argv
+            ? TemplateQuotingAnalyzer.AnalyzeArguments(argv, _ => false).TrueForAll(p => p.Problem is null)
+            : ShellInputBinder.ValidateTemplates(script) is null;
+    }
+
+    private string InsertPlaceholders(string text)
+    {
+        var isFirst = true;
+        return WordRegex().Replace(text, word =>
+        {
+            // Never replace the program name or quoted text.
+            var isProgram = isFirst || IsAfterCommandSeparator(text, word.Index);
+            isFirst = false;
+            if (isProgram || IsQuoted(text, word.Index))
+                return word.Value;
+            if (!_namesByValue.TryGetValue(word.Value, out var name) && IsIncidentSpecificValue(word.Value))
+                _namesByValue[word.Value] = name = CreatePlaceholderName(word.Value);
+            return name is null ? word.Value : $"<{name}>";
+        });
+    }
+
+    /// <summary>Returns whether a typed command equals a runbook command with its placeholders filled in.</summary>
+    public static bool MatchesTemplate(string template, string? typed) => ExtractPlaceholderValues(template, typed ?? "") is not null;
+
+    /// <summary>
+    /// Records the placeholder name for each value in the typed command, so that later commands reuse the names. Returns the template.
+    /// </summary>
+    public string ApplyTemplate(string template, string typed)
+    {
+        foreach (var (name, value) in ExtractPlaceholderValues(template, typed) ?? [])
+            _namesByValue[value] = name;
+        return template;
+    }
+
+    /// <summary>Returns the value entered for each placeholder, or null if the typed command does not match the template.</summary>
+    private static Dictionary<string, string>? ExtractPlaceholderValues(string template, string typed)
+    {
+        var (pattern, placeholders, position) = (new StringBuilder(@"\A"), MarkdownValueResolver.GetPlaceholderSpans(template), 0);
+        foreach (var (index, length, _) in placeholders)
+        {
+            pattern.Append(Regex.Escape(template[position..index])).Append(@"(\S+)");
+            position = index + length;
+        }
+
+        pattern.Append(Regex.Escape(template[position..].TrimEnd())).Append(@"\z");
+        var match = Regex.Match(typed.Trim(), pattern.ToString(), RegexOptions.NonBacktracking);
+        if (!match.Success)
+            return null;
+        var values = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (group, (_, _, name)) in match.Groups.Values.Skip(1).Zip(placeholders))
+        {
+            if (!values.TryAdd(name, group.Value) && values[name] != group.Value)
+                return null;
+        }
+
+        return values;
+    }
+
+    // Skip ordinary words and short numbers, which often appear in output by chance.
+    private bool IsIncidentSpecificValue(string word) =>
+        word.Length > 2 && word[0] != '-' && _printedWords.Contains(word) && !_typedWords.Contains(word)
+        && word.Any(c => char.IsAsciiDigit(c) || c is '/' or '-' or '.');
+
+    private string CreatePlaceholderName(string value)
+    {
+        var name = value.All(char.IsAsciiDigit) ? "number" : value.Contains('/', StringComparison.Ordinal) ? "path" : "name";
+        for (var number = 2; _namesByValue.ContainsValue(name); number++)
+            name = name.TrimEnd("0123456789".ToCharArray()) + number.ToString(CultureInfo.InvariantCulture);
+        return name;
+    }
+
+    private static bool IsAfterCommandSeparator(string text, int index) =>
+        text[..index].TrimEnd(' ', '\t') is { Length: > 0 } before && before[^1] is '|' or ';' or '&' or '(' or '\n';
+
+    private static bool IsQuoted(string text, int index) =>
+        text[..index].Count(c => c == '\'') % 2 == 1 || text[..index].Count(c => c == '"') % 2 == 1;
+
+    [GeneratedRegex(@"(?<![\w./:@%+=-])[\w./:@%+-]+(?![\w./:@%+=-])", RegexOptions.None, 1000)]
+    private static partial Regex WordRegex();
+}

@@ -1,0 +1,173 @@
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Policy.Plans;
+
+/// <summary>Finds the problems that prevent a plan from starting, in the order in which they are reported.</summary>
+internal static class PlanValidator
+{
+    /// <summary>The kernel's size limit for one argument: MAX_ARG_STRLEN minus the terminating NUL.</summary>
+    private const int MaxArgumentBytes = 131_071;
+
+    public static Refusal CreateEnvironmentRefusal(Runbook runbook, ProfileRules profile) =>
+        Refusal.Create(
+            ApiError.EnvironmentNotAllowed,
+            $"{runbook.RunbookId} can only run in {string.Join(", ", runbook.Environments.Select(e => e.ToWireName()))}, so it cannot use the profile "
+                + $"{profile.Name}."
+        );
+
+    public static Refusal CreateInvalidInputsRefusal(ImmutableSortedDictionary<string, ImmutableArray<string>> problems) =>
+        Refusal.Create(ApiError.InputsInvalid, string.Join(" ", problems.Select(p => $"The input {p.Key} {string.Join(" ", p.Value)}"))) with
+        {
+            Errors = problems.ToImmutableSortedDictionary(p => "inputs." + p.Key, p => p.Value, StringComparer.Ordinal),
+        };
+
+    /// <summary>Returns a refusal that lists each step whose hosts cannot be resolved, or null if there are no such steps.</summary>
+    public static Refusal? CreateInvalidHostsRefusal(IReadOnlyDictionary<int, string> problems) =>
+        problems.Count == 0
+            ? null
+            : Refusal.Create(ApiError.HostsInvalid, $"Step {problems.First().Key}: {problems.First().Value}") with
+            {
+                Errors = problems.ToImmutableSortedDictionary(
+                    p => $"steps.{p.Key}.hosts",
+                    p => ImmutableArray.Create(p.Value),
+                    StringComparer.Ordinal
+                ),
+            };
+
+    public static IEnumerable<Refusal> ValidateSteps(
+        CompileRequest request,
+        IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> steps,
+        IReadOnlyDictionary<int, string> valueProblems,
+        ProfileRules profile
+    ) =>
+        new[]
+        {
+            ValidateSubstitutedValues(steps, valueProblems),
+            ValidateCredentialsExist(request, steps),
+            ValidateCredentialScopes(request, steps, profile),
+            ValidateNoStepIsDenied(steps),
+            ValidateMandatoryRollbacks(request, steps, profile),
+        }.OfType<Refusal>();
+
+    /// <summary>
+    /// Validates paths, targets and arguments after input substitution, with the same rules as for literal values in a runbook.
+    /// </summary>
+    private static Refusal? ValidateSubstitutedValues(
+        IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> steps, IReadOnlyDictionary<int, string> valueProblems)
+    {
+        var errors = ImmutableSortedDictionary.CreateBuilder<string, ImmutableArray<string>>(StringComparer.Ordinal);
+        foreach (var step in steps.Select(s => s.Planned))
+        {
+            var commands = step.Command.Argv.Concat(step.Rollback?.Command.Argv ?? []);
+            var messages = step
+                .Writable.Select(StepAccessValidator.ValidateWritablePath)
+                .Concat(step.Network.Select(StepAccessValidator.ValidateNetworkTarget))
+                .Concat(
+                    step.Targets.Select(t =>
+                        t.Length is 0 or > 256 || t.Any(char.IsControl) ? "A target must have 1 to 256 characters and no control characters." : null
+                    )
+                )
+                .Concat(
+                    valueProblems.TryGetValue(step.Number, out var valueProblem)
+                        ? [valueProblem]
+                        : new[] { step.Command, step.Rollback?.Command }.OfType<StepCommand>()
+                            .Select(StepConnectorRegistry.GetForStep(step).ValidateCommand)
+                )
+                .Concat(
+                    commands.Select(a =>
+                        Encoding.UTF8.GetByteCount(a) > MaxArgumentBytes ? $"An argument has more than {MaxArgumentBytes} bytes." : null
+                    )
+                )
+                .Concat(PlannedStepFields.ValidateFields(step))
+                .OfType<string>()
+                .Distinct(StringComparer.Ordinal)
+                .ToImmutableArray();
+            if (!messages.IsEmpty)
+                errors[$"steps.{step.Number}"] = messages;
+        }
+
+        if (errors.Count == 0)
+            return null;
+        var (field, first) = errors.First();
+        return Refusal.Create(ApiError.InputsInvalid, $"With these inputs, step {field["steps.".Length..]} cannot run: {first[0]}") with
+        {
+            Errors = errors.ToImmutable(),
+        };
+    }
+
+    private static Refusal? ValidateCredentialsExist(CompileRequest request, IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> steps)
+    {
+        var unknown = ListCredentialIds(steps).Where(id => request.Credentials?.ContainsKey(id) == false).ToList();
+        return unknown.Count == 0
+            ? null
+            : Refusal
+                .Create(ApiError.UnknownCredential, $"Credential not found: {string.Join(", ", unknown)}.")
+                .WithExtra("credentials", string.Join(",", unknown));
+    }
+
+    private static Refusal? ValidateCredentialScopes(
+        CompileRequest request,
+        IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> steps,
+        ProfileRules profile
+    )
+    {
+        var outOfScope = ListCredentialIds(steps)
+            .Select(id => request.Credentials?.GetValueOrDefault(id))
+            .OfType<KnownCredential>()
+            .Where(known => !known.Environments.ContainsKey(profile.Environment))
+            .ToList();
+        if (outOfScope.Count == 0) return null;
+        var environment = profile.Environment.ToWireName();
+        var descriptions = outOfScope.Select(
+            known => $"{known.Id} (set for {string.Join(", ", known.Environments.Keys.Order().Select(e => e.ToWireName()))})");
+        return Refusal
+            .Create(ApiError.CredentialScope,
+                $"No {environment} value is set for credential {string.Join(", ", descriptions)}. To set one, run: cavra credential put "
+                + $"{outOfScope[0].Id} --scope {environment}")
+            .WithExtra("credentials", string.Join(",", outOfScope.Select(known => known.Id)));
+    }
+
+    private static IEnumerable<string> ListCredentialIds(IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> steps) =>
+        steps.SelectMany(s => s.Planned.Credentials).Select(c => c.Id).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal);
+
+    private static Refusal? ValidateNoStepIsDenied(IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> steps)
+    {
+        var denied = steps
+            .Select(s => s.Planned)
+            .SelectMany(s => new[] { (Step: s, Of: "Step", s.Decision), (Step: s, Of: "The rollback of step", Decision: s.RollbackDecision!) })
+            .Where(d => d.Decision is { Verdict: Verdict.Deny })
+            .ToList();
+        if (denied.Count == 0)
+            return null;
+        var (step, subject, decision) = denied[0];
+        return Refusal.Create(ApiError.PolicyDenied, $"{subject} {step.Number} ({step.Name}) is denied: {decision.Reason}") with
+        {
+            Rules = [.. denied.SelectMany(d => d.Decision.Rules).Distinct()],
+        };
+    }
+
+    private static Refusal? ValidateMandatoryRollbacks(
+        CompileRequest request, IReadOnlyList<(PlannedStep Planned, RunbookStep Step)> steps, ProfileRules profile)
+    {
+        var withoutRollback = steps
+            .Where(s => s.Planned.Ask is null && StepFailureRules.LacksRollback(s.Step, s.Planned.Phase, s.Planned.Destructive, profile))
+            .Select(s => s.Planned)
+            .Where(s => !ReadOnlyStepAnalyzer.IsRollbackUnnecessary(s, request.Profile, request.Policy))
+            .ToList();
+        if (withoutRollback.Count == 0)
+            return null;
+        var numbers = string.Join(", ", withoutRollback.Select(s => s.Number));
+        return Refusal
+            .Create(
+                ApiError.RollbackRequired,
+                $"{profile.Name} requires a rollback for every step that makes changes, but none is defined for step {numbers}. Add a rollback, or "
+                    + "set irreversible: true if the step cannot be rolled back."
+            )
+            .WithExtra("step_numbers", numbers);
+    }
+}

@@ -1,0 +1,56 @@
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Policy.Plans;
+
+/// <summary>Determines how a step failure is handled and whether the profile requires a rollback.</summary>
+internal static class StepFailureRules
+{
+    /// <summary>
+    /// Returns the action to take when a step fails. A step can override the environment's default, but where rollback is mandatory it can
+    /// only choose a safer action (rollback is safer than pause, and pause is safer than fail). In dev, a paused run may go unattended, so
+    /// a failure rolls back the earlier steps that request it.
+    /// </summary>
+    /// <param name="rollsBackEarlier">Whether any earlier step is rolled back after a failure.</param>
+    public static OnFailure ResolveFailureAction(RunbookStep step, StepPhase phase, bool rollsBackEarlier, ProfileRules profile)
+    {
+        if (step.OnFailure == OnFailure.Continue && (!profile.RollbackMandatory || IsLowRiskCheck(step, phase)))
+            return OnFailure.Continue;
+        // A failed manual step does not roll back by default, because its operator is present and can decide how to continue.
+        var rollsBack = step is { Rollback: not null, Ask: null } && (step.RequiresRollback || profile.RollbackMandatory);
+        rollsBack |= profile.Environment == TargetEnvironment.Dev && rollsBackEarlier;
+        var defaultAction = rollsBack ? OnFailure.Rollback : profile.Environment == TargetEnvironment.Dev ? OnFailure.Fail : OnFailure.Pause;
+        if (step.OnFailure is not { } requested)
+            return defaultAction;
+        return profile.RollbackMandatory && GetSafetyRank(requested) < GetSafetyRank(defaultAction) ? defaultAction : requested;
+    }
+
+    /// <summary>
+    /// Returns the number of retries after the first attempt. Unless the runbook sets it, idempotent non-destructive checks get one retry
+    /// and other steps get none.
+    /// </summary>
+    public static int GetMaxRetries(RunbookStep step, StepPhase phase, bool destructive) =>
+        step.MaxRetries ?? (!destructive && IsCheck(step, phase) && step.Idempotent ? 1 : 0);
+
+    /// <summary>
+    /// Returns whether the profile requires a rollback that the step does not have. Non-destructive checks with a low blast radius are
+    /// exempt.
+    /// </summary>
+    public static bool LacksRollback(RunbookStep step, StepPhase phase, bool destructive, ProfileRules profile) =>
+        profile.RollbackMandatory && step.Rollback is null && !step.Irreversible
+        && (destructive || !IsLowRiskCheck(step, phase));
+
+    private static bool IsLowRiskCheck(RunbookStep step, StepPhase phase) =>
+        IsCheck(step, phase) && !step.Destructive && step.BlastRadius == BlastRadius.Low;
+
+    private static bool IsCheck(RunbookStep step, StepPhase phase) => phase != StepPhase.Main || step.IsCheck;
+
+    private static int GetSafetyRank(OnFailure action) => action switch
+    {
+        OnFailure.Rollback => 2,
+        OnFailure.Pause => 1,
+        OnFailure.Fail => 0,
+        _ => -1,
+    };
+}

@@ -1,0 +1,167 @@
+using System.Collections.Frozen;
+using Cavra.Actors.OnCall;
+using Cavra.Actors.Policy.Plans;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Policy.Requirements;
+
+/// <summary>Builds the variables (facts) that requirement conditions can read about a change.</summary>
+internal sealed class ChangeFactsBuilder(SessionPlan plan, ChangeRequest change, IReadOnlyCollection<string> labels)
+{
+    /// <summary>Maps each fact name to its member names. Strings and lists have no members.</summary>
+    public static readonly FrozenDictionary<string, string[]> MembersByFact = new Dictionary<string, string[]>
+    {
+        ["environment"] = [],
+        ["profile"] = [],
+        ["ticket"] = [],
+        ["change"] = ["found", "approved", "in_window"],
+        ["requester"] = ["name", "kind", "groups", "owner", "on_call"],
+        ["runbook"] = ["id", "owner", "version"],
+        ["purpose"] = ["reason", "expected_outcome", "security_effect"],
+        ["hosts"] = [],
+        ["run"] = ["hosts", "blast_radius"],
+        ["step"] = ["number", "id", "connector", "reads", "changes", "as", "blast_radius", "destructive", "irreversible"],
+        ["now"] = ["weekday", "hour", "minute", "day", "month", "year", "date", "time"],
+    }.ToFrozenDictionary(StringComparer.Ordinal);
+
+    /// <summary>Every value that the fact <c>change</c> can have once the record is known.</summary>
+    public static readonly ImmutableArray<Dictionary<string, object?>> PossibleRecords =
+    [
+        CreateFactMap(("found", false), ("approved", false), ("in_window", false)),
+        CreateFactMap(("found", true), ("approved", false), ("in_window", false)),
+        CreateFactMap(("found", true), ("approved", false), ("in_window", true)),
+        CreateFactMap(("found", true), ("approved", true), ("in_window", false)),
+        CreateFactMap(("found", true), ("approved", true), ("in_window", true)),
+    ];
+
+    private readonly Dictionary<string, object?> _sessionFacts = BuildSessionFacts(plan, change);
+    private readonly Dictionary<string, object?> _hostFacts = new(StringComparer.Ordinal);
+
+    // Steps with the same hosts share one list, so that the evaluation budget reuses their results.
+    private readonly Dictionary<string, object?[]> _hostLists = new(StringComparer.Ordinal);
+
+    /// <summary>
+    /// Returns one set of facts (a view) for each user that the step runs as, without the <c>now</c> fact. A group step that also has
+    /// direct hosts gets views with and without the group's hosts, because additional hosts can make a condition such as
+    /// <c>hosts.all(...)</c> false.
+    /// </summary>
+    public List<Dictionary<string, object?>> BuildStepViews(PlannedStep step, bool isReadOnly)
+    {
+        var (allHosts, directHosts) = (GetHostList(AffectedHostResolver.ListForStep(plan, step)),
+            GetHostList(AffectedHostResolver.ListDirectHosts(step)));
+        object?[][] lists = directHosts.Length == 0 || directHosts == allHosts ? [allHosts] : [allHosts, directHosts];
+        return [.. StepAccountResolver.SplitByAccount(step, plan.EnvironmentProfile)
+            .SelectMany(_ => lists, (s, hosts) => CreateView(s, isReadOnly, hosts))];
+    }
+
+    /// <summary>Marks a view's hosts as unavailable, so that any condition that reads them cannot be evaluated.</summary>
+    public static void HideHosts(Dictionary<string, object?> view)
+    {
+        view["run"] = ((Dictionary<string, object?>)view["run"]!).Where(f => f.Key != "hosts").ToDictionary(StringComparer.Ordinal);
+        view["hosts"] = view["run.hosts"] = CelProgram.Unavailable;
+    }
+
+    private Dictionary<string, object?> CreateView(PlannedStep step, bool isReadOnly, object?[] hosts)
+    {
+        if (!_sessionFacts.ContainsKey("run"))
+        {
+            _sessionFacts["run"] = new Dictionary<string, object?>(StringComparer.Ordinal)
+            {
+                ["hosts"] = GetHostList(AffectedHostResolver.ListForSession(plan)),
+                ["blast_radius"] = plan.Steps.Where(s => s.Omitted is null).Max(s => s.BlastRadius).ToWireName(),
+            };
+        }
+
+        return new Dictionary<string, object?>(_sessionFacts, StringComparer.Ordinal)
+        {
+            ["hosts"] = hosts,
+            ["step"] = new Dictionary<string, object?>(StringComparer.Ordinal)
+            {
+                ["number"] = (long)step.Number,
+                ["id"] = step.StepId ?? "",
+                ["connector"] = step.Connector ?? StepConnectorRegistry.Default,
+                ["reads"] = isReadOnly,
+                ["changes"] = !isReadOnly,
+                ["as"] = step.Become ?? "",
+                ["blast_radius"] = step.BlastRadius.ToWireName(),
+                ["destructive"] = step.Destructive,
+                ["irreversible"] = step.Irreversible,
+            },
+        };
+    }
+
+    // Omit unknown values so that a condition that reads them cannot be evaluated.
+    private static Dictionary<string, object?> CreateFactMap(params (string Name, object? Value)[] facts) =>
+        facts.Where(f => f.Value is not null).ToDictionary(f => f.Name, f => f.Value, StringComparer.Ordinal);
+
+    private static object?[]? SelectGroupNames(ImmutableArray<string> groups, Func<string, string?> selector) =>
+        groups.IsDefault ? null : [.. groups.Select(selector).Where(n => n is not null)];
+
+    private static string? NormalizePurposeText(ChangeRequest change, string? text) => change.HasOrigin ? text?.Trim() ?? "" : null;
+
+    private static Dictionary<string, object?> BuildSessionFacts(SessionPlan plan, ChangeRequest change) => new(StringComparer.Ordinal)
+    {
+        ["environment"] = plan.Environment.ToWireName(),
+        ["profile"] = EnvironmentProfileCatalog.GetRules(plan.EnvironmentProfile).Name,
+        ["ticket"] = change.TicketId,
+        ["change"] = CreateFactMap(
+            ("found", change.Record?.Record?.Found),
+            ("approved", change.Record?.Record?.Approved),
+            ("in_window", change.Record?.Record?.IsWithinWindow(change.At))),
+        ["requester"] = CreateFactMap(
+            ("name", change.Requester), ("kind", change.Kind.ToWireName()), ("owner", change.Person),
+            ("groups", SelectGroupNames(change.Groups, g => OnCallRole.IsOnCallRole(g) ? null : g)),
+            ("on_call", SelectGroupNames(change.Groups, OnCallRole.GetScheduleName))),
+        ["runbook"] = CreateFactMap(("id", plan.RunbookId), ("version", (long)plan.RunbookVersion), ("owner", change.RunbookOwner)),
+        ["purpose"] = CreateFactMap(
+            ("reason", NormalizePurposeText(change, change.Origin?.Reason)),
+            ("expected_outcome", NormalizePurposeText(change, change.Origin?.ExpectedOutcome)),
+            ("security_effect", NormalizePurposeText(change, change.Origin?.SecurityEffect))),
+    };
+
+    /// <summary>Builds the <c>now</c> fact from the local time in the given time zone.</summary>
+    public static Dictionary<string, object?> BuildTimeFacts(DateTimeOffset time, TimeZoneInfo zone)
+    {
+        var local = TimeZoneInfo.ConvertTime(time, zone);
+        return new(StringComparer.Ordinal)
+        {
+            ["weekday"] = local.ToString("dddd", CultureInfo.InvariantCulture).ToLowerInvariant(),
+            ["hour"] = (long)local.Hour,
+            ["minute"] = (long)local.Minute,
+            ["day"] = (long)local.Day,
+            ["month"] = (long)local.Month,
+            ["year"] = (long)local.Year,
+            ["date"] = local.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture),
+            ["time"] = local.ToString("HH:mm", CultureInfo.InvariantCulture),
+        };
+    }
+
+    private object?[] GetHostList(IEnumerable<string> hosts)
+    {
+        var names = hosts.ToList();
+        var key = string.Join('\n', names);
+        return _hostLists.TryGetValue(key, out var cached) ? cached : _hostLists[key] = [.. names.Select(GetHostFacts)];
+    }
+
+    private object? GetHostFacts(string name)
+    {
+        if (_hostFacts.TryGetValue(name, out var cached))
+            return cached;
+        var host = new Dictionary<string, object?>(StringComparer.Ordinal);
+        // Labels that were not recorded with a run are unknown, not empty.
+        if ((change.HostLabels.GetValueOrDefault(name) ?? change.Inventory.GetValueOrDefault(name)?.Labels) is { } hostLabels)
+        {
+            foreach (var label in labels)
+                host[label] = "";
+            foreach (var (label, value) in hostLabels)
+                host[label] = value;
+        }
+
+        host["name"] = name;
+        return _hostFacts[name] = host;
+    }
+}

@@ -1,0 +1,57 @@
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Policy.Rules;
+
+/// <summary>
+/// An external policy engine that runs in addition to the built-in evaluator. The stricter of the two decisions applies, and a missing
+/// response counts as a denial.
+/// </summary>
+public interface IExternalPolicyEngine
+{
+    /// <summary>The number of times since process start that the engine returned no usable response.</summary>
+    long FailureCount { get; }
+
+    /// <summary>Returns one decision per question, in the same order. Never throws: an error becomes a denial that states the cause.</summary>
+    Task<ImmutableArray<PolicyDecision>> EvaluateAsync(ImmutableArray<PolicyQuestion> questions, CancellationToken cancellationToken);
+}
+
+/// <summary>An external policy engine's decisions on the steps of a plan.</summary>
+public sealed class ExternalPolicyDecisions
+{
+    private readonly ImmutableDictionary<(int Step, bool IsRollback), PolicyDecision> _decisions;
+
+    private ExternalPolicyDecisions(ImmutableDictionary<(int Step, bool IsRollback), PolicyDecision> decisions, string revision) =>
+        (_decisions, Revision) = (decisions, revision);
+
+    /// <summary>The revision of the external engine's policy.</summary>
+    public string Revision { get; }
+
+    /// <summary>Queries the engine for every step and rollback in a plan.</summary>
+    public static async Task<ExternalPolicyDecisions> QueryEngineAsync(
+        IExternalPolicyEngine engine, SessionPlan plan, CancellationToken cancellationToken)
+    {
+        var questions = ImmutableArray.CreateBuilder<((int Step, bool IsRollback) Key, PolicyQuestion Question)>();
+        foreach (var step in plan.Steps)
+        {
+            questions.Add(((step.Number, false), PolicyQuestion.ForStep(step, plan.EnvironmentProfile)));
+            if (PolicyQuestion.ForRollback(step, plan.EnvironmentProfile) is { } rollback)
+                questions.Add(((step.Number, true), rollback));
+        }
+
+        var decisions = await engine.EvaluateAsync([.. questions.Select(a => a.Question)], cancellationToken);
+        return new ExternalPolicyDecisions(
+            questions.Zip(decisions).ToImmutableDictionary(p => p.First.Key, p => p.Second),
+            decisions.Select(d => d.Revision).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal).LastOrDefault() ?? "");
+    }
+
+    /// <summary>Returns the stricter of the built-in and external decisions for a step or its rollback.</summary>
+    public PolicyDecision ApplyToDecision(PolicyDecision builtInDecision, int step, bool isRollback) =>
+        DecisionStrictnessComparer.MergeDecisions(builtInDecision, _decisions.GetValueOrDefault((step, isRollback)) ?? new PolicyDecision
+        {
+            // Equal requests produce equal plans, so a missing decision indicates a bug. Fail closed.
+            Verdict = Verdict.Deny,
+            Reason = "The external policy engine (OPA) did not evaluate this command.",
+            Rules = [new RuleHit("opa.not-asked", "The external policy engine (OPA) did not evaluate this command.")],
+            Revision = Revision,
+        });
+}

@@ -1,0 +1,112 @@
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Approvals;
+using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.Schema;
+
+namespace Cavra.Actors.Policy.Rules;
+
+/// <summary>The schema of <c>policies/data.yaml</c>.</summary>
+internal static class PolicyFileSchema
+{
+    private static readonly ValueShape Profiles = new ListShape("The environment profiles that this entry applies to. Default: all profiles.",
+        new ChoiceShape("An environment profile.", "prod-critical", "prod-standard", "staging-standard", "dev-flex"), 1, 4, Unique: true);
+
+    private static readonly ValueShape WordList = new ListShape("A list of strings.", new CommandArgumentShape("A string.", 256), 1, 500);
+
+    private static readonly ValueShape AllowEntryShape = new ObjectShape("An allow-list entry.",
+        new FieldShape("programs", WordList, true),
+        new FieldShape("subcommands", WordList),
+        new FieldShape("step_shell", new BooleanShape("Allow this program only as the interpreter for steps that set 'shell: true'.")),
+        new FieldShape("services", WordList),
+        new FieldShape("accounts", WordList),
+        new FieldShape("targets", WordList),
+        new FieldShape("reads", new BooleanShape(
+            "Allow only read-only uses of the program. Hosts that the command connects to must be listed in the step's network field.")),
+        new FieldShape("writes", WordList),
+        new FieldShape("profiles", Profiles));
+
+    private static readonly ValueShape BlastRadiusCommand = new ObjectShape("A mutating command and its blast radius.",
+        new FieldShape("programs", WordList, true),
+        new FieldShape("arguments", WordList),
+        new FieldShape("options", WordList),
+        new FieldShape("radius", new ChoiceShape("The minimum blast radius of the command.", "medium", "high"), true));
+
+    private static readonly ValueShape Rule = new ObjectShape("A rule.",
+        new FieldShape("id", new TextShape("A stable, unique ID.", 128, "^[a-z0-9][a-z0-9.-]*$", "lowercase letters, digits, dots and dashes"), true),
+        new FieldShape("effect", new ChoiceShape("The effect of the rule when it matches.", "deny", "two_keys", "approval"), true),
+        new FieldShape("reason", new TextShape("The explanation shown to the operator.", 300), true),
+        new FieldShape("profiles", Profiles),
+        new FieldShape("programs", WordList),
+        new FieldShape("arguments", WordList),
+        new FieldShape("argument_prefixes", WordList),
+        new FieldShape("options", WordList),
+        new FieldShape("services", WordList),
+        new FieldShape("accounts", WordList),
+        new FieldShape("targets", WordList),
+        new FieldShape(
+            "sql",
+            new ListShape(
+                "The SQL statement types to match.",
+                new ChoiceShape("A SQL statement type.", [.. SqlStatementClassifier.All.Order(StringComparer.Ordinal)]), 1, 20)
+        ),
+        new FieldShape(
+            "opaque",
+            new ListShape("The types of opaque command to match. An opaque command is one that policy cannot inspect.",
+                new ChoiceShape("A type of opaque command.", [.. OpaqueCommandKinds.All.Order(StringComparer.Ordinal)]), 1, 20)
+        )
+    );
+
+    private static readonly ValueShape RequirementShape = new ObjectShape(
+        "An approval requirement or restriction that applies in addition to the command rules.",
+        new FieldShape("id", new TextShape("A stable, unique ID.", 64, "^[a-z0-9][a-z0-9.-]*$", "lowercase letters, digits, dots and dashes"), true),
+        new FieldShape("when", new TextShape("The condition under which the requirement applies.", CelExpression.MaxLength, Multiline: true), true),
+        new FieldShape("zone", new TextShape("The time zone for `now`, such as Europe/Berlin. Default: UTC.", 64)),
+        new FieldShape("approval", new TextShape("The required approvers, such as 2 of payments.", QuorumExpression.MaxLength)),
+        new FieldShape("deny", new TextShape("Denies the change and shows this text as the reason.", 300)),
+        new FieldShape("reason", new TextShape("The reason that approval is required.", 300)),
+        new FieldShape("reads", new BooleanShape("Whether the requirement also applies to read-only steps.")),
+        new FieldShape("except", new ChoiceShape("Set to break_glass to allow a denied change while break-glass access is active.", "break_glass")));
+
+    private static readonly ValueShape EmergencyShape = new ObjectShape(
+        "An emergency change that an on-call engineer can make without a second approver.",
+        new FieldShape("id", new TextShape("A stable, unique ID.", 64, "^[a-z0-9][a-z0-9.-]*$", "lowercase letters, digits, dots and dashes"), true),
+        new FieldShape("on_call", new TextShape("The name of an on-call schedule. The requester must currently be on call in "
+            + "that schedule.", 64), true),
+        new FieldShape(
+            "when",
+            new TextShape("The condition that every mutating step must meet.", CelExpression.MaxLength, Multiline: true),
+            true),
+        new FieldShape("hosts", new IntegerShape("The maximum number of hosts that the change can affect.", 0, 100), true));
+
+    public static readonly ObjectShape Root = new("A policy that defines which commands are allowed and which require approval.",
+        new FieldShape("version", new IntegerShape("The file format version.", 1, 1), true),
+        new FieldShape("trusted_folders", WordList, true),
+        new FieldShape("shell_builtins", WordList, true),
+        new FieldShape("denied_hosts", WordList),
+        new FieldShape(
+            "reading_asks_nobody",
+            new ListShape(
+                "The production environment profiles in which steps that Cavra verifies as read-only run without approval. Default: none.",
+                new ChoiceShape("An environment profile.", "prod-critical", "prod-standard"),
+                1,
+                2,
+                Unique: true
+            )
+        ),
+        new FieldShape(
+            "blast_radius",
+            new ObjectShape(
+                "The number of affected hosts at which a change is rated as having a medium or high blast radius.",
+                new FieldShape("medium", new IntegerShape("The number of affected hosts at which this blast radius applies.", 2, 100_000), true),
+                new FieldShape("high", new IntegerShape("The number of affected hosts at which this blast radius applies.", 2, 100_000), true),
+                new FieldShape("profiles", Profiles),
+                new FieldShape("commands", new ListShape("Commands whose impact extends beyond the hosts they run on.", BlastRadiusCommand, 0, 100))
+            )
+        ),
+        new FieldShape("allow", new ListShape("The allow-list.", AllowEntryShape, 0, 500), true),
+        new FieldShape("rules", new ListShape("The command rules.", Rule, 0, 500), true),
+        new FieldShape("requirements", new ListShape(
+            "Approval requirements and restrictions based on the requester, target and time.", RequirementShape, 0, 100)),
+        new FieldShape("emergencies", new ListShape(
+            "The emergency changes that an on-call engineer can make without a second approver. Default: none.", EmergencyShape, 0, 100)));
+}

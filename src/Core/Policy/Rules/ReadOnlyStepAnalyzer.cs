@@ -1,0 +1,91 @@
+using System.Collections.Frozen;
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.CommandAnalysis.Proof;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Policy.Rules;
+
+/// <summary>
+/// Determines whether policy can prove from a step's command that the step is read-only. Anything unproven is treated as a change.
+/// </summary>
+public static class ReadOnlyStepAnalyzer
+{
+    // These programs read nothing from the system. A step that uses only them is an instruction to the operator, such as `echo "now switch
+    // the DNS record"`, and still needs approval.
+    private static readonly FrozenSet<string> NonInspectingPrograms =
+        FrozenSet.ToFrozenSet(["echo", "printf", "true", "false", "test", "[", "sleep", "seq", "yes", "expr"], StringComparer.Ordinal);
+
+    // Shell builtins that affect only the shell itself.
+    private static readonly FrozenSet<string> ShellLocalBuiltins = FrozenSet.ToFrozenSet(
+        [":", "cd", "export", "set", "unset", "exit", "return", "break", "continue", "shift", "read", "local", "readonly", "umask", "wait",
+            "getopts", "times",
+            "type", "hash", "jobs", "pwd", "declare", "typeset", "let", "mapfile", "readarray", "shopt", "pushd", "popd", "dirs"],
+        StringComparer.Ordinal);
+
+    /// <summary>Returns whether the step, its rollback and its preview are all proven read-only.</summary>
+    public static bool IsProvenReadOnly(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
+        // Artifacts are copied off the machine, so a step that has any is never read-only.
+        step.Keep.IsDefaultOrEmpty
+        && ProveStepReadOnly(step, profile, data) is { } facts
+        && facts.Commands.Any(c => c.AppearsReadOnly && !NonInspectingPrograms.Contains(c.Program));
+
+    /// <summary>Returns whether one command of a step is proven to change nothing and runs as the login user.</summary>
+    public static bool IsReadOnly(PolicyQuestion question, PolicyData data) =>
+        question.BecomeUser is null && ProveReadOnly(question, data) is not null;
+
+    /// <summary>Performs the check of <see cref="IsProvenReadOnly"/> on a standalone command that has no step or credentials.</summary>
+    internal static bool IsCommandReadOnly(StepCommand command, PolicyData data) =>
+        ProveReadOnly(command, DeclaredCredentials.None, data) is { } facts
+            && facts.Commands.Any(c => c.AppearsReadOnly && !NonInspectingPrograms.Contains(c.Program));
+
+    /// <summary>Returns whether the step is proven to have no side effects.</summary>
+    internal static bool HasNoSideEffects(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
+        ProveStepReadOnly(step, profile, data) is not null;
+
+    /// <summary>
+    /// Returns whether a rollback would have nothing to revert, regardless of the user that the step runs as. Reading as root still needs
+    /// approval. The command is taken as written, so a step that fails the stricter read-only proof can still start with approval.
+    /// </summary>
+    internal static bool IsRollbackUnnecessary(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
+        !IsUnprovable(step)
+            && GetFactsIfReadOnly((PolicyQuestion.ForStep(step, profile) with { BecomeUser = null }).AnalyzeCommand(), data) is not null;
+
+    /// <summary>Returns the analysis of the step's command if the step is proven to change nothing; otherwise null.</summary>
+    private static CommandAnalysisResult? ProveStepReadOnly(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
+        step.Become is null && !IsUnprovable(step) && AreOtherCommandsReadOnly(step, profile, data)
+            ? ProveReadOnly(PolicyQuestion.ForStep(step, profile), data)
+            : null;
+
+    /// <summary>The rollback and the repeated preview run under the step's approval, so they must not change anything either.</summary>
+    private static bool AreOtherCommandsReadOnly(PlannedStep step, EnvironmentProfile profile, PolicyData data) =>
+        new[] { PolicyQuestion.ForRollback(step, profile), PolicyQuestion.ForPreview(step, profile) }
+            .All(question => question is null || IsReadOnly(question, data));
+
+    /// <summary>
+    /// Returns whether the command text cannot serve as proof, because the author marked the step as mutating or the command is completed
+    /// at run time.
+    /// </summary>
+    private static bool IsUnprovable(PlannedStep step) =>
+        step is { Destructive: true } or { Irreversible: true } || step.Template is not null || !step.HostValues.IsDefaultOrEmpty;
+
+    private static CommandAnalysisResult? ProveReadOnly(PolicyQuestion question, PolicyData data) =>
+        ProveReadOnly(question.Command, question.Credentials, data);
+
+    private static CommandAnalysisResult? ProveReadOnly(StepCommand command, DeclaredCredentials credentials, PolicyData data) =>
+        GetFactsIfReadOnly(CommandAnalyzer.Analyze(command), data) is { } facts
+            && ReadOnlyCommandVerifier.VerifyCommand(command, credentials).FailureReason is null ? facts : null;
+
+    private static CommandAnalysisResult? GetFactsIfReadOnly(CommandAnalysisResult facts, PolicyData data) =>
+        facts.Opaque.Count == 0 && facts.Commands.All(c => IsReadOnlyInvocation(c, facts, data)) ? facts : null;
+
+    private static bool IsReadOnlyInvocation(AnalyzedCommand command, CommandAnalysisResult facts, PolicyData data) => command switch
+    {
+        { Program: "(write)" } => command.Arguments is [{ Dynamic: false, Text: "/dev/null" or "/dev/stdout" or "/dev/stderr" }],
+        { Origin: CommandOrigin.StepShell } => true,
+        // The program that sudo or doas starts on a host is checked as a separate command. Where switching users is not allowed, no command
+        // has a user set.
+        { BecomeUser: not null } when BecomeInvocation.IsSudoOrDoas(command.Program) => CommandRuleMatcher.IsTrustedProgramPath(data, command.Path),
+        { Origin: CommandOrigin.Script } when ShellLocalBuiltins.Contains(command.Path) || facts.Functions.Contains(command.Path) => true,
+        _ => command.AppearsReadOnly && CommandRuleMatcher.IsTrustedProgramPath(data, command.Path),
+    };
+}

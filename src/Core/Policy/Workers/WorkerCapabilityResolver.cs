@@ -1,0 +1,66 @@
+using Cavra.Actors.Runbooks.Digests;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Policy.Workers;
+
+/// <summary>Determines the worker capabilities that a runbook requires and explains how to provide them.</summary>
+public static class WorkerCapabilityResolver
+{
+    /// <summary>The capabilities that workers advertise automatically, with the most commonly needed first.</summary>
+    public static ImmutableArray<BuiltInCapability> BuiltInCapabilities { get; } =
+    [
+        .. StepConnectorRegistry.All.SelectMany(c => c.BuiltInCapabilities).DistinctBy(c => c.Name),
+        new(InputFile.Capability),
+        new(Rollout.StopCapability),
+        new(StepTemplate.ArgumentsCapability),
+        new(StepTemplate.OwnOutputsCapability),
+        new(SessionPlan.LongPlanCapability),
+        .. PlannedStepFields.Capabilities.Select(name => new BuiltInCapability(name)),
+    ];
+
+    /// <summary>Returns instructions for adding a capability to a worker.</summary>
+    public static string GetSetupHint(string capability) =>
+        BuiltInCapabilities.FirstOrDefault(c => c.Name == capability)?.Advice ?? $"start a worker with --capabilities {capability}";
+
+    /// <summary>Returns the capabilities that a runbook and its steps require. The runbook does not have to be stored.</summary>
+    public static ImmutableSortedSet<string> GetRequiredCapabilities(Runbook runbook)
+    {
+        var declared = runbook.WorkerRequirements.Capabilities.ToImmutableSortedSet(StringComparer.Ordinal);
+        return declared.Union(runbook.EnumerateAllSteps().SelectMany(s =>
+            StepConnectorRegistry.FindByName(s.Step.Connector)!.GetRequiredCapabilities(CreateStubStep(s.Step))
+                .Concat(PlannedStepFields.GetRequiredCapabilities(s.Step))));
+    }
+
+    /// <summary>
+    /// Describes the required capabilities that no worker offers. Returns nothing if one worker offers all of them or if there are no
+    /// workers.
+    /// </summary>
+    /// <param name="offers">The capabilities of each eligible worker.</param>
+    public static ImmutableArray<string> DescribeMissingCapabilities(
+        IEnumerable<string> capabilities, IReadOnlyCollection<ImmutableArray<string>> offers)
+    {
+        var requiredList = capabilities.ToList();
+        if (offers.Count == 0 || offers.Any(o => requiredList.TrueForAll(o.Contains)))
+            return [];
+        var missing = requiredList.Where(n => !offers.Any(o => o.Contains(n))).ToList();
+        return missing.Count > 0
+            ? [.. missing.Select(n => $"No worker offers {n}: {GetSetupHint(n)}.")]
+            : [$"No single worker offers all of {string.Join(", ", requiredList)}."];
+    }
+
+    /// <summary>Creates a planned step with only the fields that a connector needs to determine capabilities.</summary>
+    private static PlannedStep CreateStubStep(RunbookStep step) => new()
+    {
+        Number = 1,
+        Name = step.Name,
+        Phase = StepPhase.Main,
+        Command = step.Command,
+        Become = step.Become ?? step.Rollback?.Become,
+        Services = step.Services.IsEmpty ? default : step.Services,
+        SandboxProfile = "",
+        Decision = new PolicyDecision { Verdict = Verdict.Deny, Reason = "", Revision = "" },
+        Digest = "",
+    };
+}

@@ -1,4 +1,0 @@
-namespace Cavra.Actors.Redaction.Rules;
-
-/// <summary>Thrown when a redaction pattern is invalid.</summary>
-internal sealed class PatternException(string message) : Exception(message);

@@ -1,4 +1,0 @@
-namespace Cavra.Actors.Redaction.Rules;
-
-/// <summary>The byte range that one rule would mask.</summary>
-internal sealed record RuleMatch(string Rule, int Start, int End);

@@ -1,0 +1,76 @@
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Digests;
+
+/// <summary>Applies the field definitions in <see cref="StepFieldDefinitions"/> to planned steps: copying, validation, display and hashing.</summary>
+public static class PlannedStepFields
+{
+    private static readonly ImmutableArray<StepField> DisplayFields = [.. StepFieldDefinitions.All.Where(f => f.GetDisplayValues is not null)];
+    private static readonly ImmutableArray<StepField> WorkerFields = [.. StepFieldDefinitions.All.Where(f => f.Capability is not null)];
+    private static readonly ImmutableArray<StepField> CopiedFields = [.. StepFieldDefinitions.All.Where(f => f.ApplyToPlan is not null)];
+
+    /// <summary>The field capabilities that every worker of this release supports.</summary>
+    public static ImmutableArray<string> Capabilities { get; } = [.. WorkerFields.Select(f => f.Capability!), KeptFile.PatternCapability];
+
+    /// <summary>Returns the worker capabilities that the step's fields require.</summary>
+    public static IEnumerable<string> GetRequiredCapabilities(RunbookStep step) =>
+        WorkerFields.Where(f => !f.GetValues(step).IsEmpty).Select(f => f.Capability!)
+        // An artifact name that contains an input counts as an extended pattern, because the input's value is not known yet.
+        .Concat(step.Keep.Any(KeptFile.RequiresPatternCapability) ? [KeptFile.PatternCapability] : []);
+
+    /// <summary>
+    /// Returns the fields to display for a step in addition to its command and the resources that it accesses. Returns a default array if
+    /// there are none.
+    /// </summary>
+    public static ImmutableArray<NamedValue> GetDisplayValues(PlannedStep step)
+    {
+        ImmutableArray<NamedValue>.Builder? displayValues = null;
+        foreach (var field in DisplayFields)
+        {
+            if (field.GetDisplayValues!(step) is { IsDefaultOrEmpty: false } texts)
+                (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(new(field.Name, string.Join('\n', texts)));
+        }
+
+        if (StepConnectorRegistry.GetForStep(step).GetDisplayNotice(step) is { } note)
+            (displayValues ??= ImmutableArray.CreateBuilder<NamedValue>()).Add(note);
+        return displayValues?.ToImmutable() ?? default;
+    }
+
+    /// <summary>Copies fields from the runbook step to the planned step and substitutes input values in them.</summary>
+    internal static PlannedStep CopyToPlannedStep(PlannedStep planned, RunbookStep step, IReadOnlyDictionary<string, string> inputs)
+    {
+        foreach (var field in CopiedFields)
+        {
+            if (field.GetValues(step) is { IsEmpty: false } texts)
+                planned = field.ApplyToPlan!(planned, InputSubstitution.SubstituteInputs(texts, inputs));
+        }
+
+        return planned;
+    }
+
+    /// <summary>Validates the fields of a planned step after input substitution and returns the error messages.</summary>
+    internal static IEnumerable<string> ValidateFields(PlannedStep step) =>
+        from field in CopiedFields
+        let shape = field.Shape as TextShape ?? (field.Shape as ListShape)?.Item as TextShape
+        where shape is not null
+        from text in field.GetDisplayValues!(step)
+        let problem = ShapeValidator.GetTextError(text, shape with { AllowsInputTemplates = false })
+        where problem is not null
+        select $"{field.Name}: {problem}";
+
+    /// <summary>
+    /// Adds the worker fields to the digest. Writes nothing for a step that has none, so its digest matches the one from earlier releases.
+    /// </summary>
+    internal static void WriteToDigest(DigestWriter digest, PlannedStep step)
+    {
+        foreach (var field in WorkerFields)
+        {
+            if ((field.GetDigestValues ?? field.GetDisplayValues)!(step) is { IsDefaultOrEmpty: false } texts)
+                digest.WriteString(field.Name).WriteStrings(texts);
+        }
+    }
+}

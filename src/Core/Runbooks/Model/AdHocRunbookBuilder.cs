@@ -1,0 +1,188 @@
+using Cavra.Actors.CommandAnalysis;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Pages;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Runbooks.Model;
+
+/// <summary>Builds a runbook from ad hoc commands, with one step per command. The result is validated like any other runbook.</summary>
+public static class AdHocRunbookBuilder
+{
+    private const int MaxNameLength = 200;
+
+    // Maps each step field to the request field that its errors are reported under.
+    private static readonly (string Step, string Request)[] RequestFieldMap =
+        [("rollback", "rollback"), ("hosts", "hosts"), ("become", "become"), ("timeout", "timeout"), ("description", "no_rollback")];
+
+    /// <summary>Builds a runbook from an ad hoc command. If the command is invalid, returns null and sets the refusal.</summary>
+    public static Runbook? BuildRunbook(AdHocCommand command, out Refusal? refusal)
+    {
+        refusal = null;
+        // Reject angle-bracket placeholders, which a shell would parse as two redirections.
+        if (MarkdownValueResolver.GetPlaceholders(string.Join('\n', command.GetAllCommands().Select(c => c.Text))) is [var placeholder, ..])
+            return FailValidation("command",
+                $"{placeholder} is a placeholder. Replace it with a value. If you meant a redirection, add a space after the operator.", out refusal);
+        var loaded = RunbookLoader.Load(BuildRunbookJson(command), RunbookFormat.Json);
+        if (loaded.Runbook is { } runbook)
+            return runbook with
+            {
+                RunbookId = AdHocCommand.RunbookId,
+                Steps =
+                [.. runbook.Steps.Zip(command.GetAllCommands(), RestoreForeignTemplates)]
+            };
+        var errors = loaded.Problems
+            .GroupBy(p => MapToRequestField(p.Path))
+            .ToImmutableSortedDictionary(g => g.Key, g => g.Select(p => p.Message).Distinct().ToImmutableArray(), StringComparer.Ordinal);
+        refusal = Refusal.Create(ApiError.ValidationFailed, string.Join(" ", errors.SelectMany(e => e.Value.Select(m => $"{e.Key}: {m}")))) with
+        {
+            Errors = errors,
+        };
+        return null;
+    }
+
+    /// <summary>
+    /// Escapes other tools' templates, such as Docker's <c>{{json .Config}}</c>, by adding a dot after the braces. An ad hoc command has no
+    /// inputs, but runbook validation would report these templates as misspelled inputs.
+    /// </summary>
+    private static string HideForeignTemplates(string text)
+    {
+        var hidden = new StringBuilder();
+        foreach (var part in InputTemplateParser.Parse(text))
+        {
+            hidden.Append(part switch
+            {
+                TemplatePart.UnknownTemplate foreign => foreign.Text.Replace("{{", "{{.", StringComparison.Ordinal),
+                TemplatePart.InputReference input => text.Substring(input.Index, input.Length),
+                _ => ((TemplatePart.LiteralText)part).Text,
+            });
+        }
+
+        return hidden.ToString();
+    }
+
+    private static RunbookStep RestoreForeignTemplates(RunbookStep step, AdHocCommand command)
+    {
+        if (InputTemplateParser.HasTemplate(command.Text)) step = step with { Command = ToStepCommand(command.Text) };
+        return command.Rollback is { } rollback && InputTemplateParser.HasTemplate(rollback)
+            ? step with { Rollback = step.Rollback! with { Command = ToStepCommand(rollback) } }
+            : step;
+    }
+
+    /// <summary>
+    /// Maps a path in the generated runbook to the request field, for example <c>steps[2].rollback</c> to <c>then[1].rollback</c>.
+    /// </summary>
+    private static string MapToRequestField(string path)
+    {
+        var field = RequestFieldMap.FirstOrDefault(f => path.Contains($"].{f.Step}", StringComparison.Ordinal)).Request ?? "command";
+        var end = path.IndexOf(']', StringComparison.Ordinal);
+        return end > 0 && int.TryParse(path.AsSpan("steps[".Length, end - "steps[".Length), CultureInfo.InvariantCulture, out var stepIndex)
+            && stepIndex > 0
+            ? string.Create(CultureInfo.InvariantCulture, $"then[{stepIndex - 1}].{field}")
+            : field;
+    }
+
+    private static Runbook? FailValidation(string field, string message, out Refusal? refusal)
+    {
+        refusal = Refusal.Create(ApiError.ValidationFailed, $"{field}: {message}") with
+        {
+            Errors = ImmutableSortedDictionary<string, ImmutableArray<string>>.Empty.Add(field, [message]),
+        };
+        return null;
+    }
+
+    /// <summary>
+    /// Converts command text to its runbook form. Plain words become an argument list, which every profile allows. Anything else becomes a
+    /// script that stops at the first failure or unset variable.
+    /// </summary>
+    public static (IReadOnlyList<string>? Words, string Script) ParseCommandText(string text) => PlainCommandParser.Parse(text) is { } words
+        ? (words, "")
+        : (null, (text.StartsWith("#!", StringComparison.Ordinal) ? "" : "set -eu\n") + text.Trim());
+
+    internal static StepCommand ToStepCommand(string text)
+    {
+        var (words, script) = ParseCommandText(text);
+        return words is null ? new() { Argv = [script], Shell = true } : new() { Argv = [.. words] };
+    }
+
+    /// <summary>Formats the command as a single-line display name, truncated if necessary.</summary>
+    public static string FormatStepName(string text)
+    {
+        var line = string.Join("; ", text.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+            .Replace("{{", "{ {", StringComparison.Ordinal).Replace("{{", "{ {", StringComparison.Ordinal).Replace('\t', ' ');
+        return line.Length <= MaxNameLength ? line : line[..(MaxNameLength - 4)] + " ...";
+    }
+
+    private static string BuildRunbookJson(AdHocCommand command)
+    {
+        using var buffer = new MemoryStream();
+        using (var json = new Utf8JsonWriter(buffer))
+        {
+            json.WriteStartObject();
+            json.WriteString("runbook_id", "rb-" + AdHocCommand.RunbookId);
+            json.WriteString("title", FormatStepName(string.Join('\n', command.GetAllCommands().Select(c => c.Text))) is { Length: > 0 } title
+                ? title
+                : "empty");
+            json.WriteStartArray("steps");
+            foreach (var stepCommand in command.GetAllCommands())
+                WriteStep(json, stepCommand);
+            json.WriteEndArray();
+            json.WriteEndObject();
+        }
+
+        return Encoding.UTF8.GetString(buffer.ToArray());
+    }
+
+    private static void WriteStep(Utf8JsonWriter json, AdHocCommand command)
+    {
+        json.WriteStartObject();
+        json.WriteString("name", FormatStepName(command.Text) is { Length: > 0 } line ? line : "empty");
+        WriteCommand(json, command.Text);
+        if (!command.Hosts.IsDefaultOrEmpty)
+        {
+            json.WriteStartArray("hosts");
+            foreach (var host in command.Hosts)
+                json.WriteStringValue(host);
+            json.WriteEndArray();
+        }
+
+        WriteOptionalString(json, "become", command.Become);
+        WriteOptionalString(json, "timeout", command.Timeout);
+        if (command.Rollback is { } rollback)
+        {
+            json.WriteStartObject("rollback");
+            WriteCommand(json, rollback);
+            json.WriteEndObject();
+        }
+
+        if (command.NoRollback is { } reason)
+        {
+            json.WriteBoolean("irreversible", true);
+            json.WriteString("description", "Nothing undoes it: " + reason);
+        }
+
+        json.WriteEndObject();
+    }
+
+    private static void WriteCommand(Utf8JsonWriter json, string text)
+    {
+        var (words, script) = ParseCommandText(HideForeignTemplates(text));
+        if (words is null)
+        {
+            json.WriteString("command", script);
+            json.WriteBoolean("shell", true);
+            return;
+        }
+
+        json.WriteStartArray("command");
+        foreach (var word in words)
+            json.WriteStringValue(word);
+        json.WriteEndArray();
+    }
+
+    private static void WriteOptionalString(Utf8JsonWriter json, string name, string? value)
+    {
+        if (value is not null)
+            json.WriteString(name, value);
+    }
+}

@@ -1,0 +1,236 @@
+using Cavra.Actors.Operations;
+using Cavra.Actors.Runbooks.Reading;
+using Cavra.Actors.Runbooks.Schema;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Runbooks.Model;
+
+/// <summary>
+/// Defines every field of a step, in the order used by the schema and by canonical JSON. Each entry corresponds to a property of
+/// <see cref="RunbookStep"/>.
+/// </summary>
+internal static class StepFieldDefinitions
+{
+    public static readonly StepField[] All =
+    [
+        StepField.CreateStringField(
+            "name", new TextShape("A one-line name for the step.", 200), s => s.Name, (s, v) => s.Name = v) with { IsRequired = true },
+        StepField.CreateStringField("description",
+            new TextShape("The purpose of the step and what to check. Shown to approvers.", 2000, Multiline: true),
+            s => s.Description, (s, v) => s.Description = v)
+                .WithPlanMapping((s, v) => s with { Description = v[0] }, s => StepFieldSchemas.ToArrayOrEmpty(s.Description)) with
+        {
+            MinFormatLevel = FormatLevel.Third,
+            EffectDescription = "the description",
+        },
+        new("command", StepFieldSchemas.CommandShape, (s, read) => s.Command = StepFieldSchemas.ReadCommand(read),
+            (json, s) => StepFieldSchemas.WriteCommand(json, s.Command))
+        {
+            IsRequired = true,
+        },
+        StepField.CreateBooleanField("shell", "Whether the command is a script that runs with /bin/sh -c.",
+            s => s.Command.Shell, (s, v) => s.Command = s.Command with { Shell = v }),
+        new("timeout", StepFieldSchemas.TimeoutShape,
+            (s, read) => s.Timeout = read.GetDuration("timeout") ?? s.Timeout, (json, s) => json.WriteDuration("timeout", s.Timeout)),
+        StepField.CreateStringField("cwd", new TextShape("The working directory in the sandbox. Default: /work.", 4096, "^/", "an absolute path"),
+            s => s.Cwd, (s, v) => s.Cwd = v) with { GetDisplayValues = s => s.WorkingDirectory == "/work" ? [] : [s.WorkingDirectory] },
+        new("blast_radius", new ChoiceShape("The potential impact of the step. Default: low.", "low", "medium", "high"),
+            (s, read) => s.BlastRadius = read.GetEnum<BlastRadius>("blast_radius") ?? s.BlastRadius,
+            (json, s) => json.WriteString("blast_radius", s.BlastRadius.ToWireName())),
+        StepField.CreateBooleanField("critical", "Whether the step always requires approval.", s => s.Critical, (s, v) => s.Critical = v),
+        StepField.CreateBooleanField("destructive",
+            "Whether the step is destructive. A destructive step needs two approvals.", s => s.Destructive, (s, v) => s.Destructive = v),
+        StepField.CreateBooleanField("idempotent", "Whether the step is safe to run more than once.", s => s.Idempotent, (s, v) => s.Idempotent = v),
+        StepField.CreateBooleanField("irreversible", "Whether the step cannot be rolled back.", s => s.Irreversible, (s, v) => s.Irreversible = v),
+        StepField.CreateFractionField("confidence_score",
+            "The author's confidence in the step, from 0 to 1. Default: 0.", s => s.ConfidenceScore, (s, v) => s.ConfidenceScore = v),
+        StepField.CreateFractionField("auto_approve_threshold", "The minimum confidence_score for auto-approval. Default: 0.95.",
+            s => s.AutoApproveThreshold, (s, v) => s.AutoApproveThreshold = v),
+        new("requires_rollback", new BooleanShape("Whether the step is rolled back automatically after a failure."),
+            (s, read) => s.RequiresRollback = read.GetBoolean("requires_rollback", defaultValue: StepFieldSchemas.HasRollbackOnFailure(read)),
+            (json, s) => json.WriteBoolean("requires_rollback", s.RequiresRollback)),
+        new("rollback", StepFieldSchemas.RollbackShape, (s, read) => s.Rollback = StepFieldSchemas.ReadRollback(read),
+            StepFieldSchemas.WriteRollback),
+        new(StepPreview.Field, StepPreview.Shape, (s, read) => s.Preview = StepPreview.ReadFromStep(read) ?? s.Preview, StepPreview.WriteNormalForm)
+        {
+            MinFormatLevel = FormatLevel.Fourth,
+            GetValues = s => s.Preview?.Command.Argv ?? [],
+            GetDisplayValues = s => StepPreview.DescribePreview(s, command => command.ToString()),
+            GetDigestValues = s => StepPreview.DescribePreview(s, StepPreview.FormatForDigest),
+            Capability = StepPreview.Capability,
+        },
+        new("retry", StepFieldSchemas.RetryShape, StepFieldSchemas.ReadRetry,
+            StepFieldSchemas.WriteRetry) { GetDisplayValues = StepFieldSchemas.FormatRetry },
+        new("credentials", new ListShape("The credentials that the step can use.", StepFieldSchemas.CredentialShape, 0, 16),
+            (s, read) => s.Credentials = [.. read.GetList("credentials").Select(StepFieldSchemas.ReadCredential).OfType<StepCredential>()],
+            (json, s) => json.WriteObjectArray("credentials", s.Credentials, StepFieldSchemas.WriteCredential)),
+        new("expect", StepFieldSchemas.ExpectShape, StepFieldSchemas.ReadExpectation,
+            StepFieldSchemas.WriteExpectation) { GetDisplayValues = StepFieldSchemas.FormatExpectation },
+        new("on_failure", new ChoiceShape(
+            "The action to take if the step fails. In prod, you can choose an action that is more cautious than the default, but not a less "
+                + "cautious one.", "rollback", "pause", "fail", "continue"),
+            (s, read) => s.OnFailure = read.GetEnum<OnFailure>("on_failure"),
+            (json, s) => json.WriteString("on_failure", s.OnFailure?.ToWireName())),
+        new("approval", StepFieldSchemas.ApprovalShape, (s, read) => s.Quorum = read.GetMap("approval")?.GetString("quorum"),
+            StepFieldSchemas.WriteApproval),
+        StepField.CreateStringListField("writable",
+            new ListShape("The paths on the worker that the step can write to.", StepFieldSchemas.AbsolutePathShape, 0, 32, Unique: true),
+            s => s.Writable, (s, v) => s.Writable = v) with { EffectDescription = "the writable paths" },
+        StepField.CreateStringListField("network", new ListShape(
+            "The network destinations that the step can connect to, as host:port.", new TextShape("host:port", 300), 0, 32, Unique: true),
+            s => s.Network, (s, v) => s.Network = v) with { EffectDescription = "the network destinations" },
+        StepField.CreateStringListField("targets",
+            new ListShape("The resources that the step acts on, such as host:db-1. Cavra uses them to lock resources against "
+            + "other runs and to rate-limit actions.",
+            new TextShape("A target.", 256), 0, 32, Unique: true), s => s.Targets, (s, v) => s.Targets = v) with
+        {
+            IsShared = true,
+            EffectDescription = "the locked targets",
+        },
+        // The runbook-level action budget applies only to steps with targets, so this field must be read after `targets`.
+        new("action_budget", StepFieldSchemas.ActionBudgetShape,
+            (s, read) => s.ActionBudget = StepFieldSchemas.ReadActionBudget(read) ?? (s.Targets.IsEmpty ? null : s.ActionBudget),
+            StepFieldSchemas.WriteActionBudget)
+        {
+            IsShared = true,
+        },
+        new("connector",
+            new ChoiceShape("The connector that runs the step. Default: command, or ssh if 'hosts' is set.", StepConnectorRegistry.Names),
+            (s, read) => s.Connector = read.GetString("connector") ?? StepFieldSchemas.GetDefaultConnector(StepFieldSchemas.ReadHosts(read, s)),
+            (json, s) => json.WriteString("connector", s.Connector == StepConnectorRegistry.Default ? null : s.Connector)),
+        new("hosts", StepFieldSchemas.HostsShape, (s, read) => s.Hosts = StepFieldSchemas.ReadHosts(read, s),
+            (json, s) => json.WriteStringArray("hosts", s.Hosts))
+        {
+            IsShared = true,
+            EffectDescription = "the hosts",
+            GetValues = s => s.Hosts,
+            SetValues = (s, v) => s.Hosts = v,
+        },
+        new("inventory", StepFieldSchemas.InventoryShape,
+            (s, read) => s.Inventory = read.HasField("inventory") ? read.GetStringOrList("inventory") : s.Inventory,
+            (json, s) => json.WriteStringArray("inventory", s.Inventory))
+        {
+            MinFormatLevel = FormatLevel.Fourth,
+            EffectDescription = "the inventory hosts",
+            GetValues = s => s.Inventory,
+            SetValues = (s, v) => s.Inventory = v,
+            GetDisplayValues = s => s.Inventory.IsDefaultOrEmpty ? [] : [RangeListFormatter.FormatNames(s.Inventory.Select(h => h.Name))],
+            GetDigestValues = s => s.Inventory.IsDefaultOrEmpty ? [] : [.. s.Inventory.SelectMany(
+                h => h.Labels.SelectMany(l => new[] { l.Key, l.Value }).Prepend(h.Address).Prepend(h.Name).Append(""))],
+            Capability = "playbook-inventory",
+        },
+        new(StepFolder.Field, StepFolder.Shape,
+            (s, read) => s.Folder = StepFolder.ReadFromStep(read)
+                ?? (StepConnectorRegistry.FindByName(s.Connector) is { RequiresFolder: true } ? s.Folder : null),
+            StepFolder.WriteNormalForm)
+        {
+            IsShared = true,
+            MinFormatLevel = FormatLevel.Fourth,
+        },
+        StepField.CreateStringField("become", StepFieldSchemas.UserNameShape, s => s.Become, (s, v) => s.Become = v) with
+        {
+            MinFormatLevel = FormatLevel.Third,
+            GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Become),
+        },
+        new("rollout", StepFieldSchemas.RolloutShape, (s, read) => s.Rollout = StepFieldSchemas.ReadRollout(read) ?? s.Rollout,
+            StepFieldSchemas.WriteRollout)
+        {
+            IsShared = true,
+        },
+        StepField.CreateBooleanField(
+            "lock", "Whether to lock the step's hosts against other runs. Default: true.", s => s.Lock, (s, v) => s.Lock = v),
+        StepField.CreateStringListField("services",
+            new ListShape("The systemd units that the step can start, stop, restart and reload on the worker.",
+            new TextShape("A unit, such as nginx.", 255), 1, 32, Unique: true), s => s.Services, (s, v) => s.Services = v) with
+        {
+            GetDisplayValues = s => s.Services,
+        },
+        StepField.CreateStringField("id", StepFieldSchemas.CreateIdentifierShape("The ID that later steps use to refer to this step's outputs."),
+            s => s.StepId, (s, v) => s.StepId = v),
+        new("ask", new TextShape("Instructions for a manual step, in Markdown. Use instead of 'command'.", 8000, Multiline: true),
+            StepFieldSchemas.ReadManualStep, (json, s) => json.WriteString("ask", s.Ask is null ? null : s.Command.Argv[^1]))
+        {
+            MinFormatLevel = FormatLevel.Third,
+            GetValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Ask?.Text),
+            GetDisplayValues = s => StepFieldSchemas.ToArrayOrEmpty(s.Question?.Text),
+            Capability = "ask",
+        },
+        new(StepFieldSchemas.AnswerTimeoutField, StepFieldSchemas.TimeoutShape, (_, _) => { }, (json, s) =>
+        {
+            if (s.Ask?.TimeoutSeconds is { } seconds)
+                json.WriteDuration(StepFieldSchemas.AnswerTimeoutField, TimeSpan.FromSeconds(seconds));
+        })
+        {
+            MinFormatLevel = FormatLevel.Fourth,
+            IsStoredOnly = true,
+        },
+        new("answers", new ListShape("The answers that the operator can choose from in a manual step. The selected answer is available as "
+            + "{{steps.ID.answer}}. Default: done.",
+            new CommandArgumentShape("An answer.", 100), 1, 20,
+            Unique: true), (s, read) => s.Ask = s.Ask is { } ask ? ask with { Answers = read.GetStringList("answers") } : null,
+            (json, s) => json.WriteStringArray("answers", s.Ask?.Answers ?? []))
+        {
+            MinFormatLevel = FormatLevel.Third,
+        },
+        new("by", StepFieldSchemas.AnswererShape,
+            (s, read) => s.Ask = s.Ask is { } ask ? ask with { By = read.GetString("by") } : null, (json, s) => json.WriteString("by", s.Ask?.By))
+        {
+            MinFormatLevel = FormatLevel.Third,
+        },
+        new("outputs", new ListShape(
+            "Values from the step's output or answer, available to later steps as {{steps.ID.NAME}}.", StepFieldSchemas.OutputShape, 1, 32),
+            StepFieldSchemas.ReadOutputs, StepFieldSchemas.WriteOutputs),
+        StepField.CreateStringListField("keep", StepFieldSchemas.KeepShape, s => s.Keep, (s, v) => s.Keep = v)
+            .WithPlanMapping((s, v) => s with { Keep = v }, s => s.Keep.IsDefault ? [] : s.Keep) with
+        {
+            MinFormatLevel = FormatLevel.Third,
+            Capability = KeptFile.Capability,
+            EffectDescription = "the artifacts",
+        },
+        StepField.CreateStringField("when", new TextShape(
+            "Run the step only if this condition is true, such as inputs.mode == 'full' or int(steps.find.count) > 0.",
+            StepCondition.MaxLength), s => s.When, (s, v) => s.When = v),
+        StepField.CreateBooleanField("check", "Whether the step was a pre-check or post-check in the included runbook.",
+            s => s.IsCheck, (s, v) => s.IsCheck = v) with { IsStoredOnly = true },
+        new("wave", StepWave.StoredShape, (s, read) => s.Wave = StepWave.ReadStored(read) ?? s.Wave, StepWave.WriteNormalForm)
+        {
+            MinFormatLevel = FormatLevel.Third,
+            IsStoredOnly = true,
+        },
+    ];
+
+    /// <summary>The fields that can contain input templates.</summary>
+    public static readonly StepField[] TemplatedFields = [.. All.Where(f => f.EffectDescription is not null)];
+
+    /// <summary>Reads the runbook-level values that serve as defaults for all steps.</summary>
+    public static RunbookStep ReadStepDefaults(RawMapReader runbook)
+    {
+        var step = new RunbookStep();
+        foreach (var field in All)
+        {
+            if (field.IsShared)
+                field.Read(step, runbook);
+        }
+
+        return step;
+    }
+
+    /// <summary>Reads a step, starting from the runbook-level defaults.</summary>
+    public static RunbookStep ReadStep(RawMapReader reader, RunbookStep defaults)
+    {
+        var step = defaults with { };
+        foreach (var field in All)
+            field.Read(step, reader);
+        return step;
+    }
+
+    /// <summary>Writes the step's fields to canonical JSON.</summary>
+    public static void WriteStep(NormalFormWriter json, RunbookStep step)
+    {
+        foreach (var field in All)
+            field.Write(json, step);
+    }
+}

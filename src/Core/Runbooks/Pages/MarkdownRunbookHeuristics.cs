@@ -1,0 +1,111 @@
+using System.Text.RegularExpressions;
+
+namespace Cavra.Actors.Runbooks.Pages;
+
+/// <summary>Heuristics that recognize common wording and commands in Markdown runbooks.</summary>
+internal static partial class MarkdownRunbookHeuristics
+{
+    /// <summary>
+    /// Returns the first command that opens an interactive shell on another host, as another user or in a container, or null.
+    /// </summary>
+    public static string? FindShellOpeningCommand(string script) =>
+        GetTruncatedLines(script).FirstOrDefault(
+            l => OpensShellRegex().IsMatch(l) || (SshCommandRegex().Match(l) is { Success: true } ssh && !ssh.Groups["command"].Success));
+
+    /// <summary>Returns the reason that a script cannot run as an automated step, or null if it can.</summary>
+    public static string? GetManualOnlyReason(string script)
+    {
+        foreach (var line in GetTruncatedLines(script))
+        {
+            if (FindShellOpeningCommand(line) is not null || InteractiveCommandRegex().IsMatch(line))
+                return "it wants a terminal";
+            if (NonTerminatingCommandRegex().IsMatch(line))
+                return "it does not end by itself";
+            if (PrintsSecretRegex().IsMatch(line))
+                return "it prints a secret";
+        }
+
+        return null;
+    }
+
+    /// <summary>Returns the text before a command, on one line, if it states a condition. Otherwise returns null.</summary>
+    public static string? ExtractCondition(string precedingText) =>
+        ConditionalPhraseRegex().IsMatch(precedingText) ? precedingText.ReplaceLineEndings(" ").TrimEnd(':') : null;
+
+    /// <summary>Returns whether the text before a command describes a rollback.</summary>
+    public static bool DescribesRollback(string precedingText) => RollbackPhraseRegex().IsMatch(precedingText);
+
+    /// <summary>Returns the first word that looks like a placeholder for the reader to replace, such as <c>YOUR_HOST</c>, or null.</summary>
+    public static string? FindLikelyPlaceholder(string script)
+    {
+        var hereDocDelimiters = HereDocumentRegex().Matches(script).Select(m => m.Groups["end"].Value).ToHashSet(StringComparer.Ordinal);
+        return LikelyPlaceholderRegex().Matches(script).Select(m => m.Value.Trim('[', ']')).FirstOrDefault(word => !hereDocDelimiters.Contains(word));
+    }
+
+    /// <summary>Suggests an input name to replace an example value.</summary>
+    public static string SuggestInputName(string example)
+    {
+        var name = NonLettersRegex().Replace(example.ToLowerInvariant(), "_").Trim('_');
+        return example.StartsWith("/dev/", StringComparison.Ordinal) ? "device"
+            : example.StartsWith('/') ? "path"
+            : example.Any(char.IsAsciiDigit) || name.Length == 0 ? "name" : name;
+    }
+
+    // Truncate lines before matching, because regex time grows faster than line length. Typed commands are shorter than this.
+    private const int MaxLineLength = 500;
+
+    private static IEnumerable<string> GetTruncatedLines(string script) =>
+        script.Split('\n').Select(l => l.Trim()).Select(l => l.Length > MaxLineLength ? l[..MaxLineLength] : l);
+
+    [GeneratedRegex(@"\bsudo\b(\s+(-[EHn]+\s+)*(-u\s*|--user[= ])(?<account>[a-z_][\w-]*))?", RegexOptions.ExplicitCapture, 1000)]
+    public static partial Regex SudoRegex();
+
+    [GeneratedRegex(@"^ssh\s.*\bsudo\b", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
+    public static partial Regex RemoteSudoRegex();
+
+    [GeneratedRegex(
+        @"\b(docker|podman|kubectl|oc)\b.*\s(exec|run|attach)\s(.*\s)?(-it|-ti|-t|--tty)\b|\boc\s+(debug|rsh)\b|\bkubectl\s+debug\b"
+            + @"|^(sudo\s+)?su\b(?!.*\s(-c|--command)\b)|\bchroot\s+\S+\s*$|\b(nsenter|machinectl shell|cf ssh|vagrant ssh)\b|\bsudo\s+(-i|-s|su)\b|\bgcloud\b.*\bssh\b",
+        RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex OpensShellRegex();
+
+    [GeneratedRegex(@"^(sudo\s+)?ssh\s+((-[A-Za-z]\s+\S+|-\S+)\s+)*\S+(\s+(?<command>\S.*))?$", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex SshCommandRegex();
+
+    [GeneratedRegex(
+        @"^(sudo\s+)?(vi|vim|nano|emacs|less|more|htop|top|screen|tmux|passwd|visudo|vipw|mc|k9s|irb|pry)\b(?!.*\s-b)|\b(rails|heroku|artisan|virsh)\s(.*\s)?console\b|\b(kubectl|oc|systemctl|virsh|ansible-vault)\s(.*\s)?edit\b|\bcrontab\s+-e\b"
+            + @"|^(sudo\s+)?(psql|mysql|redis-cli|mongo|mongosh|python3?|node|sqlite3|bash|sh)(\s+-[hpUdu]\s*\S+)*\s*$",
+        RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex InteractiveCommandRegex();
+
+    [GeneratedRegex(
+        @"^(?!timeout\b).*(\b(tail|journalctl)\b|\b(docker|podman|kubectl|oc|compose|pm2)\b[^|;&]*\slogs\b)[^|;&]*\s(-[a-zA-Z]*[fF]\b|--follow)|^(sudo\s+)?watch\b|\bport-forward\b|\bkubectl\s+proxy\b|\b(get|stern)\b[^|;&]*\s(-w|--watch)\b|^stern\b",
+        RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex NonTerminatingCommandRegex();
+
+    [GeneratedRegex(
+        @"\b(kubectl|oc)\b.*\bget\s+secrets?\b.*\s(-o|--output)|\b(vault\s+(read|kv\s+get)|credhub\s+get|pass\s+show|gopass\s+show|get-secret-value|secrets\s+versions\s+access)\b"
+            + @"|^(sudo\s+)?(env|printenv)\s*$|\bcat\b[^<>|]*(id_rsa|id_ed25519|\.pem|\.key|/shadow|\.env|credentials|kubeconfig)\b|\bgit-crypt\b",
+        RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex PrintsSecretRegex();
+
+    [GeneratedRegex(@"^(\W*)(or|alternatively|otherwise|if|only|unless|else|instead|in case|when)\b|\b(only if|if you|or run|or use)\b",
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex ConditionalPhraseRegex();
+
+    [GeneratedRegex(@"\b(roll(ing)? ?back|undo|revert|restore the|take .* back)\b", RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex RollbackPhraseRegex();
+
+    // Matches placeholder-like words, excluding `$NAME`, `NAME=`, HTTP methods and SQL keywords.
+    [GeneratedRegex(
+        @"(?<![\w$<{./%-])(?!(GET|POST|PUT|PATCH|HEAD|DELETE|SELECT|FROM|WHERE|UPDATE|INSERT|INTO|VALUES|ORDER|GROUP|LIMIT|COUNT|FLUSHALL|INFO|PING|HUP|TERM|KILL|INT|USR1|NULL|TRUE|FALSE|JSON|HTTP|HTTPS|AND|NOT)\b)"
+            + @"([A-Z][A-Z0-9]{2,}([_-][A-Z0-9]+)*|[Xx]{3,}|your[-_][\w-]+|my[-_][\w-]+|\[[a-z][a-z _-]+\])(?![\w=:.])",
+        RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex LikelyPlaceholderRegex();
+
+    [GeneratedRegex(@"<<-?\s*[\\'""]?(?<end>\w+)", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex HereDocumentRegex();
+
+    [GeneratedRegex("[^a-z]+", RegexOptions.None, 1000)]
+    private static partial Regex NonLettersRegex();
+}

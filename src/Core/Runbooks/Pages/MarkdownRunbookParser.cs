@@ -1,0 +1,144 @@
+using Cavra.Actors.Runbooks.Reading;
+using Markdig;
+using Markdig.Syntax;
+
+namespace Cavra.Actors.Runbooks.Pages;
+
+/// <summary>
+/// Converts a Markdown runbook to the same node tree as a YAML runbook, with commands and questions in document order. Later stages
+/// (validation, canonical JSON, planning and policy) are independent of Markdown. Anything that is not recognized as a command remains
+/// text.
+/// </summary>
+internal static class MarkdownRunbookParser
+{
+    private const string FrontMatterDelimiter = "---";
+
+    // Limits the work, which is quadratic because steps are compared with each other. A runbook has at most 200 steps anyway.
+    private const int MaxBlocks = 1000;
+
+    // Track precise source positions and enable no extensions to CommonMark, so that parsing matches what GitHub displays.
+    private static readonly MarkdownPipeline Pipeline = new MarkdownPipelineBuilder().UsePreciseSourceLocation().Build();
+
+    /// <summary>
+    /// Returns whether the text is Markdown rather than YAML, meaning that content follows its front matter. This is unambiguous because a
+    /// YAML runbook cannot contain two documents.
+    /// </summary>
+    public static bool IsMarkdownDocument(string text)
+    {
+        text = text.ReplaceLineEndings("\n");
+        var end = text.StartsWith(FrontMatterDelimiter + "\n", StringComparison.Ordinal)
+            ? text.IndexOf("\n" + FrontMatterDelimiter + "\n", StringComparison.Ordinal)
+            : -1;
+        return end >= 0 && !string.IsNullOrWhiteSpace(text[(end + FrontMatterDelimiter.Length + 2)..]);
+    }
+
+    /// <summary>Returns whether the front matter has a <c>runbook</c> key. The runbook does not have to be valid.</summary>
+    public static bool IsRunbook(string text)
+    {
+        text = text.TrimStart('\uFEFF').ReplaceLineEndings("\n");
+        if (!IsMarkdownDocument(text))
+            return false;
+        var frontMatter = text[FrontMatterDelimiter.Length..text.IndexOf("\n" + FrontMatterDelimiter + "\n", StringComparison.Ordinal)];
+        return RunbookDialect.ReadYaml(frontMatter, new RunbookProblemCollector()) is RawMap site && site["runbook"] is not null;
+    }
+
+    /// <summary>
+    /// Parses the Markdown body, ignoring the front matter, and returns it with its source text. Returns null if the document has too many
+    /// blocks or is nested too deeply.
+    /// </summary>
+    public static (string Body, MarkdownDocument Page)? ParseBody(string text)
+    {
+        text = text.TrimStart('\uFEFF').ReplaceLineEndings("\n");
+        var end = text.StartsWith(FrontMatterDelimiter + "\n", StringComparison.Ordinal)
+            ? text.IndexOf("\n" + FrontMatterDelimiter + "\n", StringComparison.Ordinal)
+            : -1;
+        // Replace the front matter with blank lines to preserve line numbers.
+        var frontText = end < 0 ? "" : text[..(end + FrontMatterDelimiter.Length + 2)];
+        var body = new string('\n', frontText.Count(c => c == '\n')) + text[frontText.Length..];
+        try
+        {
+            var document = Markdown.Parse(body, Pipeline);
+            return HasTooManyBlocks(document) ? null : (body, document);
+        }
+        catch (ArgumentException)
+        {
+            return null;
+        }
+    }
+
+    private static bool HasTooManyBlocks(MarkdownDocument document) =>
+        document.Descendants().Count(b => b is HeadingBlock or FencedCodeBlock or ListBlock { IsOrdered: true }) > MaxBlocks;
+
+    /// <summary>Parses a Markdown runbook. On failure, records at least one problem and returns null.</summary>
+    public static RawNode? ParseRunbook(string text, RunbookProblemCollector problems)
+    {
+        text = text.ReplaceLineEndings("\n");
+        var end = text.StartsWith(FrontMatterDelimiter + "\n", StringComparison.Ordinal)
+            ? text.IndexOf("\n" + FrontMatterDelimiter + "\n", StringComparison.Ordinal)
+            : -1;
+        if (end < 0)
+            return ReportNotARunbook(problems);
+        // Pad the front matter and the body with blank lines to preserve line numbers.
+        var frontText = "\n" + text[(FrontMatterDelimiter.Length + 1)..(end + 1)];
+        if (RunbookDialect.ReadYaml(frontText, problems) is not RawMap frontMatter)
+            return problems.HasProblems ? null : ReportNotARunbook(problems);
+        if (frontMatter["runbook"] is not RawMap runbookFields)
+            return ReportNotARunbook(problems);
+        var lines = frontText.Count(c => c == '\n') + 1;
+        var body = new string('\n', lines) + text[(end + FrontMatterDelimiter.Length + 2)..];
+        try
+        {
+            var parsed = Markdown.Parse(body, Pipeline);
+            if (HasTooManyBlocks(parsed))
+            {
+                problems.Add(
+                    runbookFields.Mark, "steps", $"The Markdown runbook has more than {MaxBlocks} headings, code blocks and numbered lists.");
+                return null;
+            }
+
+            var builder = new MarkdownStepBuilder(body, runbookFields, problems);
+            builder.ReadDocument(parsed);
+            return BuildRunbookNode(runbookFields, frontMatter, builder, problems);
+        }
+        catch (ArgumentException)
+        {
+            problems.Add(SourcePosition.Start, "", "The Markdown runbook is nested too deeply.");
+            return null;
+        }
+    }
+
+    private static RawMap? BuildRunbookNode(RawMap runbookFields, RawMap frontMatter, MarkdownStepBuilder builder, RunbookProblemCollector problems)
+    {
+        foreach (var field in runbookFields.Fields.Where(f => f.Name is "steps" or "prechecks" or "postchecks" or "runbook_id"))
+            problems.Add(field.Mark, field.Name, field.Name == "runbook_id" ? "In a Markdown runbook, use `id` instead."
+                : "In a Markdown runbook, steps are defined "
+                + "by headings and lists.");
+        if (builder.Steps.Count == 0)
+            problems.Add(runbookFields.Mark, "steps", "The Markdown runbook has no steps. Add a code block marked sh, or a numbered list.");
+        if (problems.HasProblems)
+            return null;
+        var fields = runbookFields.Fields.Where(f => f.Name != "inputs").Select(f => f.Name == "id" ? f with { Name = "runbook_id" } : f).ToList();
+        if (builder.GetInputs(runbookFields.Mark) is { } inputs)
+            fields.Add(new RawField(inputs.Mark, "inputs", inputs));
+        void AddFieldIfMissing(string name, RawNode? value)
+        {
+            if (value is not null && runbookFields[name] is null)
+                fields.Add(new RawField(value.Mark, name, value));
+        }
+
+        // AI agent skill files put `name` and `description` at the top level of the front matter.
+        if (runbookFields["id"] is null && frontMatter["name"] is RawScalar name)
+            fields.Add(new RawField(name.Mark, "runbook_id", RawNodeFactory.CreateString(name.Mark, "rb-" + name.Text)));
+        AddFieldIfMissing("title", builder.Title);
+        AddFieldIfMissing("description", builder.Introduction ?? frontMatter["description"] as RawScalar);
+        AddFieldIfMissing("steps", RawNodeFactory.CreateList(runbookFields.Mark, builder.Steps));
+        return new RawMap(runbookFields.Mark, fields);
+    }
+
+    private static RawNode? ReportNotARunbook(RunbookProblemCollector problems)
+    {
+        problems.Add(
+            SourcePosition.Start, "", "This Markdown file is not a runbook. Add `runbook:` with an `id`, such as rb-disk-full, to its front matter.");
+        return null;
+    }
+}

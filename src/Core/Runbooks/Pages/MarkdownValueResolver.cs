@@ -1,0 +1,149 @@
+using System.Text.RegularExpressions;
+using Cavra.Actors.Runbooks.Reading;
+
+namespace Cavra.Actors.Runbooks.Pages;
+
+/// <summary>
+/// Resolves the values in a Markdown runbook's commands. A placeholder in angle brackets comes from an input, or from a question asked
+/// before the first step that needs it. A <c>$NAME</c> variable comes from an earlier block.
+/// </summary>
+/// <param name="runbook">The runbook fields from the front matter.</param>
+internal sealed partial class MarkdownValueResolver(RawMap runbook)
+{
+    // Variables that every shell provides.
+    private static readonly HashSet<string> BuiltInShellVariables =
+        new(StringComparer.Ordinal) { "HOME", "PATH", "PWD", "OLDPWD", "USER", "LOGNAME", "LANG", "TERM", "SHELL", "IFS", "PS1", "PPID",
+            "RANDOM", "HOSTNAME", "UID" };
+
+    private readonly HashSet<string> _inputs =
+        [.. ((runbook["inputs"] as RawList)?.Items ?? []).OfType<RawMap>().Select(i => new RawMapReader(i).GetString("name")).OfType<string>()];
+
+    /// <summary>Inputs that the runbook needs but does not declare.</summary>
+    private readonly List<RawNode> _inferredInputs = [];
+
+    /// <summary>Returns the declared inputs, plus those inferred for values that must be known before the run starts.</summary>
+    public RawList? GetInputs(SourcePosition mark) =>
+        _inferredInputs.Count == 0
+            ? runbook["inputs"] as RawList
+            : RawNodeFactory.CreateList(mark, [.. (runbook["inputs"] as RawList)?.Items ?? [], .. _inferredInputs]);
+
+    /// <summary>
+    /// Declares an input for each placeholder in a step field. These fields determine a step's targets, which are locked and approved
+    /// before the run starts.
+    /// </summary>
+    public void DeclareInputsForField(RawField field)
+    {
+        var texts = field.Value is RawList list ? list.Items.OfType<RawScalar>().Select(i => i.Text) : [(field.Value as RawScalar)?.Text ?? ""];
+        foreach (var name in texts.SelectMany(t => PlaceholderRegex().Matches(t)).Select(GetPlaceholderName))
+        {
+            if (_inputs.Add(name))
+                _inferredInputs.Add(RawNodeFactory.CreateMap(
+                    field.Mark,
+                    ("name", RawNodeFactory.CreateString(field.Mark, name)),
+                    ("type", field.Name == "hosts" ? RawNodeFactory.CreateString(field.Mark, "hosts") : null),
+                    ("required", RawNodeFactory.CreateTrue(field.Mark))));
+        }
+    }
+
+    /// <summary>For each placeholder name, the step that prompts for it and the condition under which that step runs.</summary>
+    private readonly Dictionary<string, (string Step, string When)> _promptedValues = new(StringComparer.Ordinal);
+
+    /// <summary>For each variable name, the ID of the step that sets it.</summary>
+    private readonly Dictionary<string, string> _variableSources = new(StringComparer.Ordinal);
+    private int _questionCount;
+
+    /// <summary>Returns the placeholder names that are not inputs and have not yet been prompted for under this condition.</summary>
+    public IReadOnlyList<string> FindUnresolvedPlaceholders(IEnumerable<string> texts, string when) =>
+    [
+        .. texts.SelectMany(t => PlaceholderRegex().Matches(t)).Select(m => GetPlaceholderName(m)).Distinct(StringComparer.Ordinal)
+            .Where(n => !_inputs.Contains(n)
+                && !(_promptedValues.TryGetValue(n, out var known) && when.StartsWith(known.When, StringComparison.Ordinal))),
+    ];
+
+    /// <summary>Creates a manual step that prompts for the given values.</summary>
+    public RawMap CreatePromptStep(SourcePosition mark, IReadOnlyList<string> names, string when)
+    {
+        var id = string.Create(CultureInfo.InvariantCulture, $"values{++_questionCount}");
+        foreach (var name in names)
+            _promptedValues[name] = (id, when);
+        var nameList = string.Join(", ", names.Select(n => $"`{n}`"));
+        return RawNodeFactory.CreateMap(
+            mark,
+            ("name", RawNodeFactory.CreateString(mark, $"Values for the next step: {string.Join(", ", names)}")),
+            ("id", RawNodeFactory.CreateString(mark, id)),
+            ("ask", RawNodeFactory.CreateString(mark, $"The next step needs {nameList}.")),
+            ("outputs", RawNodeFactory.CreateList(mark, names.Select(
+                n => RawNodeFactory.CreateMap(mark, ("name", RawNodeFactory.CreateString(mark, n)), ("required", RawNodeFactory.CreateTrue(mark)))))),
+            ("when", when.Length == 0 ? null : RawNodeFactory.CreateString(mark, when)));
+    }
+
+    /// <summary>Replaces each placeholder with a template for an input or a prompted value.</summary>
+    public string ConvertPlaceholders(string text) => PlaceholderRegex().Replace(text, placeholder =>
+        GetPlaceholderName(placeholder) is var name && _promptedValues.TryGetValue(name, out var known) && !_inputs.Contains(name)
+        ? $"{{{{steps.{known.Step}.{name}}}}}"
+        : $"{{{{inputs.{name}}}}}");
+
+    /// <summary>Returns the names of the variables that a script assigns.</summary>
+    public static IReadOnlyList<string> GetAssignedVariables(string script) =>
+        [.. AssignmentRegex().Matches(script).Select(m => m.Groups["name"].Value).Distinct(StringComparer.Ordinal)];
+
+    /// <summary>Returns the first variable that the script reads but that neither it nor an earlier block sets, or null.</summary>
+    public string? FindUnsetVariable(string script) => FindUnsetVariable(script, _variableSources.Keys);
+
+    /// <summary>
+    /// Returns the first variable that the script reads but does not set and that is not in <paramref name="knownVariables"/>, or null.
+    /// </summary>
+    public static string? FindUnsetVariable(string script, IReadOnlyCollection<string> knownVariables) =>
+        GetReferencedVariables(script)
+            .FirstOrDefault(v => !knownVariables.Contains(v) && !BuiltInShellVariables.Contains(v) && !IsAssignedInScript(script, v));
+
+    /// <summary>Records the variables that a step passes to later steps.</summary>
+    public void RecordStepVariables(string stepId, IEnumerable<string> names)
+    {
+        foreach (var name in names)
+            _variableSources[name] = stepId;
+    }
+
+    /// <summary>Prepends assignments for the variables that the script reads from earlier blocks.</summary>
+    public string PrependVariableAssignments(string script)
+    {
+        var prologue = new StringBuilder();
+        foreach (var name in GetReferencedVariables(script).Where(v => _variableSources.ContainsKey(v) && !IsAssignedInScript(script, v)))
+            prologue.Append(CultureInfo.InvariantCulture, $"{name}={{{{steps.{_variableSources[name]}.{name}}}}}\n");
+        return prologue + script;
+    }
+
+    /// <summary>Returns the distinct angle-bracket placeholders in the text, including their brackets.</summary>
+    public static IReadOnlyList<string> GetPlaceholders(string text) =>
+        [.. PlaceholderRegex().Matches(text).Select(m => m.Value).Distinct(StringComparer.Ordinal)];
+
+    /// <summary>Returns the position and name of each placeholder. Dashes in names are replaced with underscores.</summary>
+    public static IReadOnlyList<(int Index, int Length, string Name)> GetPlaceholderSpans(string text) =>
+        [.. PlaceholderRegex().Matches(text).Select(m => (m.Index, m.Length, GetPlaceholderName(m)))];
+
+    /// <summary>Replaces each placeholder with its bare name, so that the text can be parsed as shell code.</summary>
+    public static string StripPlaceholderBrackets(string text) => PlaceholderRegex().Replace(text, GetPlaceholderName);
+
+    private static IEnumerable<string> GetReferencedVariables(string script) =>
+        VariableReferenceRegex().Matches(script).Where(m => m.Groups["name"].Success).Select(m => m.Groups["name"].Value)
+            .Distinct(StringComparer.Ordinal);
+
+    private static bool IsAssignedInScript(string script, string name) => Regex.IsMatch(
+        script, $@"(^|[\s;(&|]){name}=|\b(read|for|export|local)\b[^\n;]*\b{name}\b", RegexOptions.Multiline | RegexOptions.NonBacktracking);
+
+    private static string GetPlaceholderName(Match placeholder) => placeholder.Groups["name"].Value.Replace('-', '_');
+
+    /// <summary>
+    /// Matches a placeholder in angle brackets. Does not match a here-document, or a redirection, whose operator is followed by a space or
+    /// another symbol.
+    /// </summary>
+    [GeneratedRegex(@"(?<!<)<(?<name>[A-Za-z][A-Za-z0-9_-]{0,63})>", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex PlaceholderRegex();
+
+    [GeneratedRegex("^(export )?(?<name>[A-Z][A-Z0-9_]*)=", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
+    private static partial Regex AssignmentRegex();
+
+    // The first alternative skips single-quoted text, where the shell does not expand variables.
+    [GeneratedRegex(@"'[^']*'|(?<!\\)\$\{?(?<name>[A-Z][A-Z0-9_]*)", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex VariableReferenceRegex();
+}

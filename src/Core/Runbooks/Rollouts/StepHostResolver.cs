@@ -1,0 +1,114 @@
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Runbooks.Hosts;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors.Ansible;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.Rollouts;
+
+/// <summary>
+/// Resolves the hosts of each step and pins them in the plan, so that the plan, its approvals and their digests name every host explicitly.
+/// </summary>
+internal sealed class StepHostResolver(IReadOnlyDictionary<string, InventoryHost> inventory, TargetEnvironment environment)
+{
+    private const int MaxKnownHosts = 10_000;
+    private int _knownHostCount;
+
+    /// <summary>The host resolution errors, by step number.</summary>
+    public SortedDictionary<int, string> Problems { get; } = [];
+
+    /// <summary>Returns the distinct hosts of a step. Returns a default array if the step has no hosts or they cannot be resolved.</summary>
+    public ImmutableArray<PlannedHost> ResolveHosts(int stepNumber, RunbookStep runbookStep, IReadOnlyDictionary<string, string> inputs)
+    {
+        if (runbookStep.Hosts.IsEmpty)
+            return default;
+        var selection = HostSelector.SelectHosts(
+            string.Join(", ", InputSubstitution.SubstituteInputs(runbookStep.Hosts, inputs)), inventory, environment);
+        var (problem, connector) = (selection.Problem, StepConnectorRegistry.FindByName(runbookStep.Connector)!);
+        var hosts = ImmutableArray.CreateBuilder<PlannedHost>(selection.Hosts.Length);
+        foreach (var host in selection.Hosts)
+        {
+            if (ToPlannedHost(host, ref problem) is not { } plannedHost)
+                continue;
+            if (connector.GetEffectiveUser(runbookStep.Become ?? runbookStep.Rollback?.Become) is not null)
+                plannedHost = plannedHost with { BecomeMethod = host.BecomeMethod, BecomeCredential = host.BecomeCredential };
+            hosts.Add(connector.HandlesMultipleHosts ? plannedHost with { Labels = host.Labels } : plannedHost);
+        }
+
+        var maxTimeout = runbookStep.Rollback is { } rollback && rollback.Timeout > runbookStep.Timeout ? rollback.Timeout : runbookStep.Timeout;
+        var certificateHost = connector.HandlesMultipleHosts ? hosts.SelectMany(h => h.ConnectionChain).FirstOrDefault(h => h.Certificate) : null;
+        if (certificateHost is not null && maxTimeout > AnsibleConnector.MaxCertificateStepTimeout)
+            problem ??= $"{certificateHost.Name} uses SSH certificates, and a playbook's certificate is valid for the whole step. Set the step's timeout to at "
+                + $"most {DurationFormat.Format(AnsibleConnector.MaxCertificateStepTimeout)}, or use a stored key for {certificateHost.Name}.";
+        if (problem is null && hosts.Count > 0)
+            return hosts.DrainToImmutable();
+        Problems[stepNumber] = problem ?? "No hosts are selected.";
+        return default;
+    }
+
+    /// <summary>
+    /// Returns the additional inventory hosts that a step can see but does not run on. Returns a default array if there are none or they
+    /// cannot be resolved.
+    /// </summary>
+    public ImmutableArray<KnownHost> ResolveKnownHosts(
+        int stepNumber, RunbookStep runbookStep, IReadOnlyDictionary<string, string> inputs, ImmutableArray<PlannedHost> stepHosts)
+    {
+        // Include all hosts of a rolling update. A playbook runs on one wave but its preview runs on all hosts, and templates must see the
+        // same inventory in both.
+        var waveHosts = runbookStep.Wave is { } wave && StepConnectorRegistry.FindByName(runbookStep.Connector)!.HandlesMultipleHosts
+            ? wave.Hosts
+            : [];
+        if (stepHosts.IsDefault || (runbookStep.Inventory.IsEmpty && waveHosts.IsEmpty))
+            return default;
+        var selection = HostSelector.SelectHosts(
+            string.Join(", ", InputSubstitution.SubstituteInputs([.. runbookStep.Inventory, .. waveHosts], inputs)), inventory, environment);
+        var names = stepHosts.Select(h => h.Name).ToHashSet(StringComparer.Ordinal);
+        var known = selection.Hosts.Where(h => !names.Contains(h.Name)).Select(h => new KnownHost(h.Name, h.Address, h.Labels)).ToImmutableArray();
+        // The rolling update's hosts were added implicitly, so omit them rather than fail when they exceed the limit.
+        if (runbookStep.Inventory.IsEmpty && _knownHostCount + known.Length > MaxKnownHosts)
+            return default;
+        _knownHostCount += known.Length;
+        // The total can grow quickly, because the steps of a rolling update appear in the plan once per wave.
+        var problem = selection.Problem
+            ?? (_knownHostCount > MaxKnownHosts
+                ? $"the steps in this run would refer to more than {MaxKnownHosts} hosts. Select fewer hosts, or increase at_once."
+                : null);
+        if (problem is not null)
+            Problems.TryAdd(stepNumber, "inventory: " + problem);
+        return known.IsEmpty ? default : known;
+    }
+
+    /// <summary>Converts a rollout rule to absolute host counts. Returns null if there are no hosts.</summary>
+    public static Rollout? ResolveRollout(RolloutRule rule, ImmutableArray<PlannedHost> hosts) =>
+        hosts.IsDefaultOrEmpty
+            ? null
+            : new Rollout(
+                rule.AtOnce.ToAbsoluteCount(hosts.Length), rule.StopAfter.ToAbsoluteCount(hosts.Length), Math.Min(rule.Canary, hosts.Length));
+
+    /// <summary>
+    /// Converts an inventory host and its jump hosts to a planned host. Host selection has already verified that every jump host exists and
+    /// that there are no cycles.
+    /// </summary>
+    private PlannedHost? ToPlannedHost(InventoryHost host, ref string? problem)
+    {
+        var jump = host.JumpHost is { } name ? ToPlannedHost(inventory[name], ref problem) : null;
+        if (host is { KeyCredential: null, Certificate: false })
+            problem ??= $"{host.Name} has no SSH key. Assign a key credential with 'cavra host add {host.Name} --key CREDENTIAL'.";
+        if (host.HostKeys.IsDefaultOrEmpty)
+            problem ??= $"The host key of {host.Name} is unknown. Save it with 'cavra host scan {host.Name}', or pass --host-key.";
+        return problem is not null ? null : new PlannedHost
+        {
+            Name = host.Name,
+            Address = host.Address,
+            Port = host.Port,
+            User = host.User,
+            KeyCredential = host.Certificate ? "" : host.KeyCredential!,
+            Certificate = host.Certificate,
+            LoginFrom = host.LoginFrom,
+            HostKeys = host.HostKeys,
+            Jump = jump,
+        };
+    }
+}

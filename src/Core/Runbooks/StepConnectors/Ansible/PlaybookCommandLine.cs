@@ -1,0 +1,108 @@
+using System.Text.RegularExpressions;
+
+namespace Cavra.Actors.Runbooks.StepConnectors.Ansible;
+
+/// <summary>
+/// The parsed command of a <c>connector: ansible</c> step: playbooks in the step's folder, and the <c>ansible-playbook</c> options that do
+/// not select hosts or users.
+/// </summary>
+public sealed partial record PlaybookCommandLine
+{
+    private const string UsageMessage =
+        "The command must be a playbook in the step's folder followed by ansible-playbook options, such as [site.yml, --tags, config].";
+    private static readonly string[] FlagOptions =
+        ["--check", "-C", "--diff", "-D", "--force-handlers", "--flush-cache", "-v", "-vv", "-vvv", "-vvvv", "--verbose"];
+    private static readonly string[] ValueOptions = ["--tags", "-t", "--skip-tags", "--start-at-task", "--vault-id", "--vault-password-file",
+        "--vault-pass-file"];
+    private static readonly string[] VariableOptions = ["--extra-vars", "-e"];
+    private static readonly (string[] Options, string Instead)[] DisallowedOptions =
+    [
+        (["--inventory", "--inventory-file", "-i", "--limit", "-l"], "hosts"),
+        (["--forks", "-f"], "rollout.at_once"),
+        (["--become", "-b", "--become-user", "--become-method"], "become"),
+        (["--user", "-u", "--private-key", "--key-file", "--ask-pass", "-k", "--ask-become-pass", "-K", "--connection", "-c"],
+            "the users and credentials of the inventory hosts"),
+    ];
+
+    public ImmutableArray<string> Playbooks { get; private init; } = [];
+
+    /// <summary>The options to pass to Ansible, excluding variables.</summary>
+    public ImmutableArray<string> Options { get; private init; } = [];
+
+    /// <summary>
+    /// The extra variables, in order. Each is <c>NAME=TEXT</c>, a JSON object, or <c>@FILE</c> for a file in the step's folder.
+    /// </summary>
+    public ImmutableArray<string> Variables { get; private init; } = [];
+
+    /// <summary>Whether an option specifies an Ansible Vault password.</summary>
+    public bool HasVaultPassword => Options.Any(o => o.StartsWith("--vault-", StringComparison.Ordinal));
+
+    /// <summary>Parses a playbook command. If it is invalid, returns null and sets the error message.</summary>
+    public static PlaybookCommandLine? Parse(IReadOnlyList<string> arguments, out string? problem)
+    {
+        problem = null;
+        var call = new PlaybookCommandLine();
+        for (var i = 0; i < arguments.Count && problem is null; i++)
+        {
+            var (option, value) = SplitOption(arguments[i]);
+            if (!option.StartsWith('-'))
+                call = call.WithPlaybook(option, ref problem);
+            else if (FlagOptions.Contains(option) && value is null)
+                call = call with { Options = call.Options.Add(option) };
+            else if (!ValueOptions.Contains(option) && !VariableOptions.Contains(option))
+                problem = FormatUnsupportedOptionError(option);
+            else if (value is null && i + 1 == arguments.Count)
+                problem = $"{option} needs a value.";
+            else
+                call = call.WithOption(option, value ?? arguments[++i]);
+        }
+
+        problem ??= call.Playbooks.IsEmpty ? UsageMessage : call.Variables.Select(ValidateVariable).FirstOrDefault(p => p is not null);
+        return problem is null ? call : null;
+    }
+
+    /// <summary>
+    /// Returns an error message if one argument appears to set several variables, because Cavra would treat it as a single variable.
+    /// Otherwise returns null.
+    /// </summary>
+    public static string? CheckForMultipleAssignments(string variable) =>
+        variable is not ['{' or '@', ..] && SecondAssignmentRegex().IsMatch(variable)
+        ? $"{variable} would set a single variable to a value that contains an equals sign. Use a separate -e for each variable, or pass a JSON object."
+        : null;
+
+    private PlaybookCommandLine WithPlaybook(string playbook, ref string? problem)
+    {
+        if (playbook.Length == 0 || playbook[0] == '/' || playbook.Split('/').Contains(".."))
+            problem = $"'{playbook}' is not a playbook in the step's folder.";
+        return this with { Playbooks = Playbooks.Add(playbook) };
+    }
+
+    private PlaybookCommandLine WithOption(string option, string value) => VariableOptions.Contains(option)
+        ? this with { Variables = Variables.Add(value) }
+        : this with { Options = Options.Add($"{(option == "-t" ? "--tags" : option)}={value}") };
+
+    private static (string Option, string? Value) SplitOption(string argument) =>
+        argument.StartsWith("--", StringComparison.Ordinal) && argument.IndexOf('=', StringComparison.Ordinal) is var equalsIndex and > 0
+            ? (argument[..equalsIndex], argument[(equalsIndex + 1)..])
+            : (argument, null);
+
+    private static string FormatUnsupportedOptionError(string option) =>
+        Array.Find(DisallowedOptions, e => e.Options.Contains(option)) is { Instead: { } instead }
+            ? $"{option} is not allowed in the command. Use {instead} instead."
+            : $"{option} is not a supported option. Supported options: "
+                + $"{string.Join(", ", ValueOptions.Concat(VariableOptions).Concat(FlagOptions).Where(o => o.StartsWith("--", StringComparison.Ordinal)))}.";
+
+    private static string? ValidateVariable(string text) => text switch
+    {
+        ['@', '/', ..] when !text.StartsWith("@/run/cavra/", StringComparison.Ordinal) => $"{text} is not a file in the step's folder.",
+        ['@', ..] => null,
+        ['{', ..] => AnsibleVariableFormatter.ValidateJson(text),
+        _ => AssignmentRegex().IsMatch(text) ? null : $"'{text}' must be NAME=TEXT, a JSON object or @FILE.",
+    };
+
+    [GeneratedRegex("^[A-Za-z_][A-Za-z0-9_]*=", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex AssignmentRegex();
+
+    [GeneratedRegex("[ \t][A-Za-z_][A-Za-z0-9_]*=", RegexOptions.None, matchTimeoutMilliseconds: 1000)]
+    private static partial Regex SecondAssignmentRegex();
+}

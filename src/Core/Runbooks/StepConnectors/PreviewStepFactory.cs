@@ -1,0 +1,29 @@
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.StepConnectors;
+
+/// <summary>
+/// Converts a step's preview to a standalone step. The worker runs it immediately before the step, and SSH certificates for the preview are
+/// issued from it.
+/// </summary>
+public static class PreviewStepFactory
+{
+    /// <summary>
+    /// Creates a step that runs the preview command with the original step's hosts, user and credentials. It saves no artifacts.
+    /// </summary>
+    public static PlannedStep CreateFromStep(PlannedStep step)
+    {
+        var preview = step.Preview ?? throw new ArgumentException("the step has no preview", nameof(step));
+        return step with
+        {
+            Command = preview.Command,
+            Preview = null,
+            Template = null,
+            HostValues = default,
+            Values = default,
+            Keep = default,
+            Outputs = [new StepOutputRule(StepPreview.EffectOutputName, null, null, null) { Ignore = preview.Ignore }],
+        };
+    }
+}

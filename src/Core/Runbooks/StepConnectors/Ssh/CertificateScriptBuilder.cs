@@ -1,0 +1,109 @@
+using System.Security.Cryptography;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.StepConnectors.Ssh;
+
+/// <summary>
+/// Builds the script that a host runs for an SSH certificate login. sshd starts the launcher embedded in the certificate, which runs a
+/// script only if its SHA-256 hash matches. The worker that sends the script and the API server that signs the certificate must therefore
+/// build identical text.
+/// </summary>
+/// <remarks>
+/// Values that are not in the plan, such as secrets, follow the script as data and are never parsed as commands. Changing the script text
+/// requires a new <c>FormatLevel</c>.
+/// </remarks>
+public static class CertificateScriptBuilder
+{
+    /// <summary>The message that the launcher prints when a script's hash does not match.</summary>
+    public const string RejectionMessage = "cavra: this certificate does not allow that script";
+
+    /// <summary>The launcher's exit code when a script's hash does not match.</summary>
+    public const int RejectionExitCode = 126;
+
+    // This text passes through the user's login shell, which can be any shell. Keep it to one line, without embedded single quotes,
+    // backslashes or exclamation marks.
+    private const string LauncherTemplate = """
+        /bin/sh -c 'read -r n; s=$(dd bs="$n" count=1 iflag=fullblock 2>/dev/null || dd bs=1 count="$n" 2>/dev/null);
+         h=$(printf %s "$s" | { sha256sum || shasum -a 256; } 2>/dev/null);
+         case " KNOWN " in *" ${h%% *} "*) eval "$s"; exit;; esac; echo "REFUSAL" >&2; exit 126'
+        """;
+
+    // Each data block is a line with its length, followed by that many bytes. Only GNU and BusyBox `dd` can read a full block from a pipe,
+    // so fall back to reading single bytes.
+    private const string ScriptHeader = """
+        exec 3<&0
+        cavra_take() {
+        read -r cavra_size && { dd bs="$cavra_size" count=1 iflag=fullblock || dd bs=1 count="$cavra_size"; } 2>/dev/null
+        }
+        { {
+        LC_ALL=C; export LC_ALL
+
+        """;
+
+    // The inner shell reads from a pipe that closes when this script's input ends, which is how a step is stopped. Any remaining input is
+    // discarded.
+    private const string ScriptFooter = """
+        while read -r cavra_size; do :; done
+        } <&3 3<&- 2>/dev/null & } | exec SHELL 3<&-
+        """;
+
+    /// <summary>Returns whether a certificate, given as the line from its file, allows the script.</summary>
+    public static bool IsScriptAllowedByCertificate(string certificate, string script) =>
+        certificate.Split(' ') is [_, var data, ..] && System.Buffers.Text.Base64.IsValid(data)
+        && Convert.FromBase64String(data).AsSpan().IndexOf(Encoding.ASCII.GetBytes(ComputeHash(script))) >= 0;
+
+    private static string ComputeHash(string script) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(script)));
+
+    /// <summary>Builds the forced command for a certificate that allows one script.</summary>
+    /// <param name="legacyScript">The script that a worker from the previous release sends for the same command, if it differs.</param>
+    public static string BuildForcedCommand(string script, string? legacyScript = null) => LauncherTemplate.ReplaceLineEndings("")
+        .Replace("KNOWN", legacyScript is null ? ComputeHash(script) : $"{ComputeHash(script)} {ComputeHash(legacyScript)}", StringComparison.Ordinal)
+        .Replace("REFUSAL", RejectionMessage, StringComparison.Ordinal);
+
+    /// <summary>Builds a wrapper that starts a shell and feeds it the script, inserting the input files and secrets at their markers.</summary>
+    /// <param name="shell">The command that starts the shell.</param>
+    /// <param name="script">The script, including the markers defined in <see cref="ConnectorLaunch"/>.</param>
+    /// <param name="hasPassword">Whether the first line of the shell's input is a password.</param>
+    /// <param name="variables">The names of the variables that hold secrets.</param>
+    public static string BuildScript(string shell, string script, bool hasPassword, ImmutableArray<InputFile> files, IEnumerable<string> variables)
+    {
+        var text = new StringBuilder(ScriptHeader);
+        if (hasPassword)
+            text.Append("{ cavra_take; echo; } | sed -n 1p\n");
+        var (before, after) = SplitAtMarker(script, ConnectorLaunch.SecretsMarker);
+        var (start, rest) = SplitAtMarker(before, ConnectorLaunch.FilesMarker);
+        AppendPrintCommand(text, start);
+        foreach (var file in files.IsDefault ? [] : files)
+            AppendFileTransfer(text, file);
+        AppendPrintCommand(text, rest);
+        foreach (var name in variables)
+        {
+            // Append a dot to the value and strip it later, because `sed` may or may not add a line feed to the last line.
+            AppendPrintCommand(text, $"{name}='");
+            text.Append("{ cavra_take; echo .; } | sed \"s/'/'\\\\\\\\''/g\"\n");
+            AppendPrintCommand(text, $"'\n{name}=${{{name}%??}}\nexport {name}\n");
+        }
+
+        // If the input was truncated, exit before sending the end of the script, so that the shell runs none of it.
+        text.Append("read -r cavra_size && [ \"$cavra_size\" = run ] || exit\n");
+        AppendPrintCommand(text, after);
+        return text.Append(ScriptFooter.Replace("SHELL", shell, StringComparison.Ordinal)).ToString();
+    }
+
+    private static void AppendFileTransfer(StringBuilder text, InputFile file)
+    {
+        var path = $"\"$cavra_files/{file.Path[(InputFile.Folder.Length + 1)..]}\"";
+        AppendPrintCommand(text, $"mkdir -p \"$cavra_files/{file.Input}\" && base64 -d >{path} <<'.' || cavra_lack\n");
+        text.Append("cavra_take | base64\n");
+        AppendPrintCommand(text, $".\ncase $(sha256sum <{path} || shasum -a 256 <{path}) in {file.Sha256}*) ;; *) cavra_lack ;; esac\n");
+    }
+
+    private static void AppendPrintCommand(StringBuilder text, string part)
+    {
+        if (part.Length > 0)
+            text.Append("printf %s ").Append(RemoteScriptBuilder.QuoteForShell(part)).Append('\n');
+    }
+
+    private static (string Before, string After) SplitAtMarker(string script, string marker) =>
+        script.IndexOf(marker, StringComparison.Ordinal) is var index and >= 0 ? (script[..index], script[(index + marker.Length)..]) : (script, "");
+}

@@ -1,0 +1,137 @@
+using Cavra.Actors.Runbooks.Expressions;
+using Cavra.Actors.Runbooks.Inputs;
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Runbooks.StepData;
+
+/// <summary>
+/// Evaluates the parts of a step's condition and templates that are known at planning time, and defers the parts that depend on outputs of
+/// earlier steps.
+/// </summary>
+internal sealed class StepDataPlanner(Runbook runbook, IReadOnlyDictionary<string, string> inputs)
+{
+    private static readonly Dictionary<string, IReadOnlyDictionary<string, object>> NoStepOutputs = [];
+    private readonly Dictionary<int, string> _problems = [];
+    private readonly EvaluationBudget _budget = new();
+
+    // Cache parsed conditions. A rolling update repeats them for every wave, and the budget reuses a result only for the same parsed
+    // condition and inputs.
+    private readonly Dictionary<string, StepCondition?> _conditions = new(StringComparer.Ordinal);
+    private Dictionary<string, object>? _typedInputs;
+
+    /// <summary>Maps each argument that depends on step outputs to the outputs that it needs.</summary>
+    private readonly IReadOnlyDictionary<string, ImmutableArray<string>> _deferredArguments = DeferredArgumentResolver.MapOutputDependencies(
+        runbook.Arguments);
+
+    private readonly ImmutableArray<InputDeclaration> _declarations = runbook.GetAllInputDeclarations();
+
+    /// <summary>The errors for conditions that could not be evaluated, by step number.</summary>
+    public IReadOnlyDictionary<int, string> Problems => _problems;
+
+    /// <summary>
+    /// Returns the reason that the step is skipped, if that is already known, and a template for the parts that must be resolved at run
+    /// time.
+    /// </summary>
+    public (string? Omitted, StepTemplate? Template) PlanStepData(int stepNumber, RunbookStep step)
+    {
+        var condition = step.When is { } when ? ParseCondition(when) : null;
+        var usesDeferredArgs = condition?.ReferencedNames.Any(n => _deferredArguments.ContainsKey(GetInputName(n))) == true;
+        // Do not evaluate `has()` on a deferred argument now: it is absent during planning but will be present at run time.
+        if (condition is not null && !(usesDeferredArgs && step.When!.Contains("has", StringComparison.Ordinal)))
+        {
+            _typedInputs ??= _declarations.Where(i => !_deferredArguments.ContainsKey(i.Name))
+                .ToDictionary(i => i.Name, GetTypedInputValue, StringComparer.Ordinal);
+            var wasExceeded = _budget.IsExceeded;
+            var result = condition.Evaluate(_typedInputs, NoStepOutputs, out var problem, _budget);
+            var isUndecidable = _budget.IsExceeded || (result is null && !condition.DependsOnSteps && !usesDeferredArgs);
+            if (isUndecidable && !wasExceeded)
+                _problems[stepNumber] = StepCondition.GetHostReferences(step.When!).FirstOrDefault() is { } host
+                    ? $"{host} refers to the current host of a rolling update and is only valid in its nested `steps`. Elsewhere, select hosts with "
+                        + "`hosts`, for example hosts: 'role=web, site=fra'."
+                    : problem!;
+            // A condition that depends on step outputs is false here only if those outputs cannot change the result.
+            if (isUndecidable || result == false)
+                return ($"its condition is false: {step.When}", null);
+        }
+
+        var isDeferred = usesDeferredArgs || condition is { DependsOnSteps: true };
+        var commandOutputs = GetRequiredOutputs(step.Command).ToList();
+        var rollbackOutputs = step.Rollback is { } rollback ? GetRequiredOutputs(rollback.Command).ToList() : [];
+        // The preview result is approved together with the step, and is not known until the preview step has run.
+        ImmutableArray<string> previewOutputs = step.Preview?.EffectReference is { } previewEffect ? [previewEffect] : [];
+        var usesOutputs = commandOutputs.Count + rollbackOutputs.Count + previewOutputs.Length > 0;
+        if (!usesOutputs && !isDeferred)
+            return (null, null);
+        var arguments = GetDeferredArguments(step, usesDeferredArgs ? condition!.ReferencedNames : []);
+        return (
+            null,
+            new StepTemplate
+            {
+                Command = commandOutputs.Count > 0 ? step.Command : null,
+                Rollback = rollbackOutputs.Count > 0 ? step.Rollback!.Command : null,
+                When = isDeferred ? step.When : null,
+                Inputs = GetReferencedInputValues(usesOutputs ? step : null, arguments),
+                WhenInputs = isDeferred
+                    ?
+                    [
+                        .. _declarations
+                            .Where(i => condition!.ReferencedNames.Contains("inputs." + i.Name) && !_deferredArguments.ContainsKey(i.Name))
+                            .Select(i => new NamedValue(i.Name, JsonSerializer.Serialize(GetTypedInputValue(i)))),
+                    ]
+                    : default,
+                Needs = [.. commandOutputs.Union(rollbackOutputs, StringComparer.Ordinal)
+                    .Except(GetOwnOutputsUsedByRollback(step), StringComparer.Ordinal).Union(previewOutputs)],
+                Arguments = arguments.IsEmpty ? default : arguments,
+            }
+        );
+    }
+
+    private StepCondition? ParseCondition(string when) =>
+        _conditions.TryGetValue(when, out var parsed) ? parsed : _conditions[when] = StepCondition.Parse(when, out _, out _);
+
+    private static IEnumerable<string> GetOwnOutputsUsedByRollback(RunbookStep step) =>
+        step.Rollback is { } rollback ? StepOutputSubstitution.GetOwnOutputReferences(step.StepId, rollback.Command) : [];
+
+    /// <summary>Returns the step outputs that a command needs, directly or through arguments.</summary>
+    private IEnumerable<string> GetRequiredOutputs(StepCommand command) =>
+        InputTemplateParser.GetReferencedNames(command.Argv)
+            .SelectMany(n => StepOutputSubstitution.IsStepOutputReference(n) ? [n] : _deferredArguments.GetValueOrDefault(n, []))
+            .Distinct(StringComparer.Ordinal);
+
+    /// <summary>Returns the deferred arguments that the step reads, including those that they depend on.</summary>
+    private ImmutableArray<InputDeclaration> GetDeferredArguments(RunbookStep step, ImmutableArray<string> conditionNames)
+    {
+        if (_deferredArguments.Count == 0)
+            return [];
+        var referenced = InputTemplateParser.GetReferencedNames(GetCommandArguments(step)).Concat(conditionNames.Select(GetInputName))
+            .ToHashSet(StringComparer.Ordinal);
+        var arguments = new List<InputDeclaration>();
+        // An argument is declared after the arguments that it refers to, so one reverse pass finds all dependencies.
+        foreach (var argument in runbook.Arguments.Reverse().Where(a => _deferredArguments.ContainsKey(a.Name) && referenced.Contains(a.Name)))
+        {
+            arguments.Add(argument);
+            referenced.UnionWith(InputTemplateParser.GetReferencedNames(RunbookArgumentResolver.GetRawValues(argument)));
+        }
+
+        return [.. Enumerable.Reverse(arguments)];
+    }
+
+    private ImmutableArray<NamedValue> GetReferencedInputValues(RunbookStep? step, ImmutableArray<InputDeclaration> arguments)
+    {
+        var names = InputTemplateParser.GetReferencedNames(
+            (step is null ? [] : GetCommandArguments(step)).Concat(arguments.SelectMany(a => RunbookArgumentResolver.GetRawValues(a))));
+        return
+        [
+            .. names.Where(n => !_deferredArguments.ContainsKey(n)).SelectMany(n => ListInputExpander.GetValueKeys(n, inputs))
+                .Select(n => new NamedValue(n, inputs[n])),
+        ];
+    }
+
+    private static IEnumerable<string> GetCommandArguments(RunbookStep step) => step.Command.Argv.Concat(step.Rollback?.Command.Argv ?? []);
+
+    private static string GetInputName(string reference) =>
+        reference.StartsWith("inputs.", StringComparison.Ordinal) ? reference["inputs.".Length..] : "";
+
+    private object GetTypedInputValue(InputDeclaration input) => DeferredArgumentResolver.ToTypedValue(input.Type, inputs[input.Name]);
+}

@@ -1,0 +1,21 @@
+using Cavra.Actors.Changes;
+using Cavra.Actors.Operations;
+
+namespace Cavra.Actors.Streams;
+
+/// <summary>Rules shared by the publishers and subscribers of event streams.</summary>
+public static class EventStreamRules
+{
+    /// <summary>
+    /// The age at which an API server stops using an inbox. Silos rely on this limit when they delete the stored subscriptions of much
+    /// older inboxes.
+    /// </summary>
+    public static readonly TimeSpan MaxInboxAge = TimeSpan.FromDays(7);
+
+    /// <summary>Whether all servers support streams. Until they do, events go to grain observers.</summary>
+    public static bool UsesStreams(this IClusterFormat format) => format.Level >= FormatLevel.Seventh;
+}
+
+/// <summary>A message in a tenant's change stream.</summary>
+[GenerateSerializer, Alias("cavra.change-batch"), Immutable]
+public sealed record ChangeBatch(ImmutableArray<Change> Changes);

@@ -1,0 +1,236 @@
+using Cavra.Actors.Evidence.Logins;
+using Cavra.Actors.Evidence.Verification;
+using Cavra.Actors.Journal;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Evidence.Controls;
+
+/// <summary>
+/// Checks that every login in the hosts' logs came from a session. A certificate identifies its session. Any other login matches a session
+/// that was running a step on that host, as that user, at that time. The logs come from files and from sessions that collect them.
+/// </summary>
+public sealed class HostLoginsControl : AuditControl, IExternalLogConsumer
+{
+    /// <summary>The ID of the runbook that collects logs from hosts.</summary>
+    public const string LogCollectorRunbookId = "rb-host-logins";
+
+    // Allows for network latency and clock skew between the session's and the host's records of the same login.
+    private static readonly TimeSpan TimeTolerance = TimeSpan.FromSeconds(10);
+
+    private readonly LoginLogCollector _log;
+    private readonly CollectedHostLogReader _sessionLogs;
+    private readonly Dictionary<string, List<(HostLog Host, HostLogin Login)>> _loginsBySerial = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _hostsWithoutLog = new(StringComparer.OrdinalIgnoreCase);
+    private readonly List<string> _limitations = [];
+    private int _matchedByTimeCount;
+    private bool _isIndexed;
+
+    /// <summary>Creates the control with no logs.</summary>
+    /// <param name="now">The end of the logs. A timestamp without a year is placed in the year before this time.</param>
+    /// <param name="zone">The time zone for timestamps that do not specify one.</param>
+    public HostLoginsControl(DateTimeOffset now, TimeZoneInfo zone)
+    {
+        _log = new(now, zone);
+        _sessionLogs = new(_log, TimeTolerance);
+    }
+
+    /// <summary>
+    /// When the logs were read. A login dated later has a wrong timestamp and is reported, because it may belong to the audited period.
+    /// </summary>
+    public DateTimeOffset? ReadAt { get; init; }
+
+    /// <inheritdoc/>
+    public override string Name => "host-logins";
+
+    /// <inheritdoc/>
+    public override string Question => "Did every host login come from a run?";
+
+    /// <inheritdoc/>
+    public override string SubjectDescription => "logins";
+
+    // A session in any environment can log in to a host, so filtering by environment is not possible.
+    /// <inheritdoc/>
+    public override bool SupportsEnvironmentFilter => false;
+
+    /// <inheritdoc/>
+    public override IReadOnlyCollection<string> Limitations => _limitations;
+
+    /// <inheritdoc/>
+    public int MaxLineLength => 256 << 10;
+
+    /// <summary>Whether any log was provided, even an unreadable one.</summary>
+    public bool HasLogs => _log.Hosts.Count > 0 || _log.Problems.Any() || _sessionLogs.FailedHostMessages.Any();
+
+    public void ReadLogLine(string line) => _log.ReadLines("log", [line]);
+
+    /// <inheritdoc/>
+    public void ReadFile(string name, IEnumerable<string?> lines) => _log.ReadLines(name, lines);
+
+    /// <inheritdoc/>
+    public void ReportUnreadable(string name, string reason) => _log.ReportProblem($"{name}: {reason}");
+
+    /// <summary>Reads the host logs in the output of a <see cref="LogCollectorRunbookId"/> session.</summary>
+    public void ReadCollectedLogs(VerifiedSessionEvidence session) => _sessionLogs.ReadSessionOutput(session);
+
+    /// <inheritdoc/>
+    public override void CompleteEvaluation(EvidenceVerificationResult archive)
+    {
+        base.CompleteEvaluation(archive);
+        foreach (var problem in _log.Problems.Where(p => p.At is not { } at || IsInArchivePeriod(at, archive) || at > ReadAt))
+            AddUnreadEvidence(problem.Text);
+        foreach (var problem in _sessionLogs.FailedHostMessages) AddUnreadEvidence(problem);
+        foreach (var host in _log.Hosts.OrderBy(h => h.Name, StringComparer.OrdinalIgnoreCase))
+        {
+            AddLogins(host, archive);
+            AddCoverageLimitations(host, archive);
+        }
+
+        if (_hostsWithoutLog.Count > 0)
+            _limitations.Add(
+                $"{_hostsWithoutLog.Count} hosts that were used by runs but have no log in the input: {string.Join(", ", _hostsWithoutLog)}");
+        _limitations.Add("hosts that appear in neither a run nor a log, and entries that were removed from a host's log");
+        if (_matchedByTimeCount > 0)
+            _limitations.Add(
+                $"the origin of {_matchedByTimeCount} logins that could be matched to a run only by time, user and host; use SSH certificates "
+                + "for an exact match");
+        if (_log.HasLocalTimes) _limitations.Add("the time zone of log lines that do not include one (the specified zone or UTC was assumed)");
+    }
+
+    private protected override void EvaluateSession(SessionAuditTrail session)
+    {
+        if (!_isIndexed) IndexCertificates();
+        foreach (var issuedEvent in session.SessionEvidence.Events.Where(e => e.EventType == EventTypes.CertificateIssued))
+            MatchLoginsByCertificate(session, issuedEvent);
+        var steps = SessionAuditTrail.GetJsonArray(SessionAuditTrail.GetJsonProperty(session.SessionEvidence.Policy, "plan"), "steps")
+            .ToDictionary(s => s.GetProperty("number").GetInt32());
+        foreach (var command in session.Commands)
+        {
+            if (!steps.TryGetValue(command.Step, out var step)) continue;
+            var until = GetCommandEndTime(session.SessionEvidence.Events, command);
+            foreach (var host in SessionAuditTrail.GetJsonArray(step, "hosts"))
+            {
+                for (var hop = host; hop.ValueKind == JsonValueKind.Object; hop = SessionAuditTrail.GetJsonProperty(hop, "jump"))
+                    MatchLoginsByTime(session, command, hop, until);
+            }
+        }
+    }
+
+    private void IndexCertificates()
+    {
+        _isIndexed = true;
+        foreach (var host in _log.Hosts)
+        {
+            foreach (var login in host.Sessions.Logins.Where(l => l.Message.Serial.Length > 0))
+            {
+                if (!_loginsBySerial.TryGetValue(login.Message.Serial, out var logins)) _loginsBySerial[login.Message.Serial] = logins = [];
+                logins.Add((host, login));
+            }
+        }
+    }
+
+    private void AddLogins(HostLog host, EvidenceVerificationResult archive)
+    {
+        foreach (var login in host.Sessions.Logins.SelectMany(SplitOffLaterCommands).OrderBy(l => l.StartedAt))
+        {
+            if (IsInArchivePeriod(login.StartedAt, archive) || login.Commands.Exists(c => IsInArchivePeriod(c.At, archive)))
+                AddFinding(CreateFinding(host, login));
+            else if (login.MatchedSession is null && login.StartedAt > ReadAt + TimeTolerance)
+                AddUnreadEvidence($"{DescribeLogin(host, login.StartedAt, login.Message)} is dated in the future. Pass the log's --zone, or correct the host's clock.");
+        }
+
+        foreach (var (openedAt, pamSession) in host.Sessions.SessionsWithoutLogin.Where(s => IsInArchivePeriod(s.At, archive)))
+            AddUnreadEvidence(
+                $"{DescribeLogin(host, openedAt, pamSession)} has no Accepted line. Set sshd's LogLevel to INFO and pass all of the host's logs.");
+    }
+
+    private static string DescribeLogin(HostLog host, DateTimeOffset loginTime, LoginMessage login) =>
+        $"{host.Name}: login by {login.Account} at {loginTime:yyyy-MM-dd HH:mm:ss} UTC";
+
+    // If the log has no logout for a session's login, do not attribute every later sudo command by that user to the login.
+    private static IEnumerable<HostLogin> SplitOffLaterCommands(HostLogin login)
+    {
+        if (login is not { EndedAt: null, MatchedSession.Run: { } session }) return [login];
+        var latestEnd = login.StartedAt + (session.SessionEvidence.Events[^1].CreatedAt - session.RequestedAt) + TimeTolerance;
+        var later = login.Commands.FindAll(c => c.At > latestEnd);
+        login.Commands.RemoveAll(c => c.At > latestEnd);
+        return [login, .. later.Select(HostLogin.CreateForCommand)];
+    }
+
+    private static DateTimeOffset GetCommandEndTime(IReadOnlyList<StoredEvent> events, SentCommand command) => events
+        .Where(e => e.EventId > command.Event.EventId && (EventTypes.IsTerminalEvent(e.EventType) || (e.StepNumber == command.Step
+            && e.EventType is EventTypes.StepCompleted or EventTypes.StepFailed or EventTypes.RollbackCompleted)))
+        .Select(e => e.CreatedAt).FirstOrDefault(events[^1].CreatedAt);
+
+    private void MatchLoginsByCertificate(SessionAuditTrail session, StoredEvent issuedEvent)
+    {
+        using var payload = JsonDocument.Parse(issuedEvent.Payload);
+        foreach (var (host, login) in _loginsBySerial.GetValueOrDefault(SessionAuditTrail.GetJsonString(payload.RootElement, "serial")) ?? [])
+        {
+            login.MatchedSession = (session,
+                SessionAuditTrail.CreateEventProof(issuedEvent, $"certificate {login.Message.Serial} was signed for this run"));
+            host.ClockOffset = login.StartedAt - issuedEvent.CreatedAt;
+        }
+    }
+
+    private void MatchLoginsByTime(SessionAuditTrail session, SentCommand command, JsonElement host, DateTimeOffset until)
+    {
+        var (name, account) = (SessionAuditTrail.GetJsonString(host, "name"), SessionAuditTrail.GetJsonString(host, "user"));
+        var logs = _log.FindHostLogs(name, SessionAuditTrail.GetJsonString(host, "address")).ToList();
+        if (logs.Count == 0) _hostsWithoutLog.Add(name);
+        // On a host where sessions log in with certificates, a login without one cannot come from a session.
+        if (SessionAuditTrail.GetJsonProperty(host, "certificate").ValueKind == JsonValueKind.True) return;
+        foreach (var login in logs.SelectMany(l => l.FindLogins(command.Event.CreatedAt - TimeTolerance, until + TimeTolerance)))
+        {
+            if (login.MatchedSession is not null || login.Message.CertificateKeyId.Length > 0 || login.Message.Account != account) continue;
+            if (login.Message is { Kind: LoginMessageKind.Login, UsesKey: false }) continue;
+            login.MatchedSession = (session,
+                SessionAuditTrail.CreateEventProof(command.Event, $"step {command.Step} ran on {name} as {account} at that time"));
+            _matchedByTimeCount++;
+        }
+    }
+
+    private static bool IsInArchivePeriod(DateTimeOffset time, EvidenceVerificationResult archive) =>
+        archive.Archive is not { } range || (time >= range.Since && time < range.Until);
+
+    private static ControlFinding CreateFinding(HostLog host, HostLogin login)
+    {
+        var message = login.Message;
+        var description = new StringBuilder($"from {message.Origin}");
+        if (message.Description.Length > 0) description.Append(" by ").Append(message.Description);
+        description.Append(login.EndedAt is { } end ? $", for {FormatDuration(end - login.StartedAt)}" : ", no logout recorded");
+        if (login.MatchedSession is null && message.CertificateKeyId.Length > 0)
+            description.Append("; certificate: ").Append(message.CertificateKeyId);
+        foreach (var command in login.Commands) description.Append("; ").Append(command.Message.Description);
+        return new()
+        {
+            Result = login.MatchedSession is null ? ControlResult.Exception : ControlResult.Held,
+            Reason = description.ToString(),
+            SessionId = login.MatchedSession?.Run.SessionId,
+            RunbookId = login.MatchedSession?.Run.RunbookId ?? "",
+            TicketId = login.MatchedSession?.Run.TicketId ?? "",
+            Location = host.Name,
+            RequestedBy = message.Account,
+            OccurredAt = login.StartedAt,
+            Proofs = login.MatchedSession is { } cause ? [cause.Proof] : [],
+        };
+    }
+
+    private static string FormatDuration(TimeSpan duration) =>
+        duration < TimeSpan.FromMinutes(1)
+            ? $"{duration.TotalSeconds:0} s"
+            : duration < TimeSpan.FromHours(1) ? $"{duration.TotalMinutes:0} min" : $"{duration.TotalHours:0.0} h";
+
+    private void AddCoverageLimitations(HostLog host, EvidenceVerificationResult archive)
+    {
+        if (archive.Archive is { } range)
+        {
+            if (host.FirstLineTime > range.Since + TimeSpan.FromHours(1)) _limitations.Add(
+                $"{host.Name} before {host.FirstLineTime:yyyy-MM-dd HH:mm} UTC, when its log starts");
+            if (host.LastLineTime < range.Until - TimeSpan.FromHours(1)) _limitations.Add(
+                $"{host.Name} after {host.LastLineTime:yyyy-MM-dd HH:mm} UTC, when its log ends");
+        }
+
+        if (host.ClockOffset is { } clockOffset && clockOffset.Duration() > TimeTolerance)
+            _limitations.Add($"exact times on {host.Name}: its clock is {FormatDuration(clockOffset.Duration())} {(clockOffset > TimeSpan.Zero ? "ahead" : "behind")}");
+    }
+}

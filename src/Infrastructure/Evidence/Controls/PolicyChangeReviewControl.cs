@@ -1,0 +1,81 @@
+using Cavra.Actors.Evidence.Bundles;
+using Cavra.Actors.Evidence.Verification;
+using Cavra.Actors.Policy;
+
+namespace Cavra.Actors.Evidence.Controls;
+
+/// <summary>Checks that every policy change was accepted by someone other than its proposer.</summary>
+internal sealed class PolicyChangeReviewControl : AuditControl
+{
+    public override string Name => "policy-changes";
+
+    public override string Question => "Did a second person accept every policy change?";
+
+    /// <inheritdoc/>
+    public override string SubjectDescription => "policy changes";
+
+    /// <inheritdoc/>
+    public override bool SupportsEnvironmentFilter => false;
+
+    /// <inheritdoc/>
+    public override IReadOnlyCollection<string> Limitations =>
+        ["changes to a policy that is loaded from a file on the servers"];
+
+    /// <inheritdoc/>
+    public override void CompleteEvaluation(EvidenceVerificationResult archive)
+    {
+        if (archive.Archive is not { } manifest)
+        {
+            AddUnreadEvidence("this file has no signed list of policy changes. Use an archive from `cavra evidence archive`.");
+            return;
+        }
+
+        if (manifest.Members.FirstOrDefault(m => m.Name == EvidenceMemberNames.PolicyChangeList) is not { } member)
+        {
+            AddFinding(new()
+            {
+                Result = ControlResult.Unknown,
+                Reason = "the archive does not include policy changes; export it again with this release",
+                TicketId = "",
+                RequestedBy = "",
+                OccurredAt = manifest.CreatedAt,
+            });
+            return;
+        }
+
+        foreach (var change in archive.PolicyChanges.Where(c => c.DecidedAt >= manifest.Since))
+        {
+            var (result, reason) = EvaluateChange(change);
+            AddFinding(new()
+            {
+                Result = result,
+                Reason = reason,
+                TicketId = change.ProposalId,
+                RequestedBy = change.ProposedBy,
+                OccurredAt = change.DecidedAt ?? change.ProposedAt,
+                Proofs = [new(member.Name, null, member.Sha256, $"{change.Replaces[..12]} -> {change.Revision[..12]}")],
+            });
+        }
+    }
+
+    private static (ControlResult Result, string Why) EvaluateChange(PolicyProposal change)
+    {
+        var decidedBy = change.DecidedBy ?? "";
+        if (decidedBy == change.ProposedFor) return (ControlResult.Exception, $"{decidedBy} both proposed and accepted the change");
+        if (change.GetSourceName() is { } source)
+        {
+            if (change.SourceEditors is not [_, ..] editors)
+                return (ControlResult.Unknown,
+                    $"accepted by {decidedBy}, but the archive does not record who set up the repository {source}; export it again");
+            if (editors.Contains(decidedBy)) return (ControlResult.Exception,
+                $"{decidedBy} accepted the change and also created or edited its repository {source}");
+        }
+
+        return (ControlResult.Held, $"accepted by {decidedBy}: {change.Reason}");
+    }
+
+    private protected override void EvaluateSession(SessionAuditTrail session)
+    {
+        // This control does not examine individual sessions.
+    }
+}

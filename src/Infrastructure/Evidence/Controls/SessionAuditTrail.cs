@@ -1,0 +1,151 @@
+using Cavra.Actors.Approvals;
+using Cavra.Actors.Journal;
+using Cavra.Actors.Policy;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.Evidence.Controls;
+
+/// <summary>A command that was sent to a worker. If <paramref name="IsReadOnly"/> is true, the command was proven to be read-only.</summary>
+internal sealed record SentCommand(StoredEvent Event, int Step, bool IsRollback, bool IsReadOnly, ImmutableArray<string> ApprovalIds)
+{
+    /// <summary>
+    /// Whether the command is a preview that needed no approval because its commit was signed. Such a command is not proven to be
+    /// read-only.
+    /// </summary>
+    public bool IsSignedPreview { get; init; }
+}
+
+/// <summary>An approval vote.</summary>
+/// <param name="ResponsiblePerson">The voter, or the owner of the service account that voted.</param>
+/// <param name="AuthoritySuffix">A suffix shown after the voter's name if the vote was cast under special authority.</param>
+internal sealed record RecordedApprovalVote(
+    StoredEvent Event, string ApprovalId, string Voter, string ResponsiblePerson, bool Approved, string AuthoritySuffix);
+
+/// <summary>Summarizes a session's events for audit controls: who requested it, which commands ran and who approved them.</summary>
+internal sealed class SessionAuditTrail
+{
+    public SessionAuditTrail(VerifiedSessionEvidence evidence)
+    {
+        SessionEvidence = evidence;
+        foreach (var storedEvent in evidence.Events)
+        {
+            using var payload = JsonDocument.Parse(storedEvent.Payload);
+            ApplyEvent(storedEvent, payload.RootElement);
+        }
+    }
+
+    public VerifiedSessionEvidence SessionEvidence { get; }
+
+    public long SessionId => SessionEvidence.Manifest.SessionId;
+
+    public string TicketId { get; private set; } = "";
+
+    public string RunbookId { get; private set; } = "";
+
+    public string Environment { get; private set; } = "";
+
+    public string RequestedBy { get; private set; } = "";
+
+    /// <summary>The requester, or the owner of the service account that made the request.</summary>
+    public string ResponsiblePerson { get; private set; } = "";
+
+    public DateTimeOffset RequestedAt { get; private set; }
+
+    /// <summary>The facts recorded when the session started. Undefined for sessions from earlier releases.</summary>
+    public JsonElement StartFacts { get; private set; }
+
+    /// <summary>What triggered the session: <c>person</c>, <c>account</c>, <c>agent</c>, <c>schedule</c> or <c>hook</c>.</summary>
+    public string Trigger { get; private set; } = "person";
+
+    public StoredEvent? CreatedEvent { get; private set; }
+
+    public List<SentCommand> Commands { get; } = [];
+
+    public List<RecordedApprovalVote> Votes { get; } = [];
+
+    /// <summary>The break-glass grants used to start or approve the session, each with the event that records its use.</summary>
+    public List<(string Id, StoredEvent Event)> BreakGlasses { get; } = [];
+
+    /// <summary>Returns the IDs of the approvals that cover a command. A step's approvals also cover its rollback.</summary>
+    public IEnumerable<string> GetCoveringApprovals(SentCommand command) => !command.IsRollback || !command.ApprovalIds.IsEmpty ? command.ApprovalIds
+        : Commands.Where(c => c.Step == command.Step && !c.IsRollback).SelectMany(c => c.ApprovalIds);
+
+    /// <summary>Returns whether the session's requester cast the vote, either directly or through a service account.</summary>
+    public bool IsRequesterVote(RecordedApprovalVote vote) => vote.ResponsiblePerson == ResponsiblePerson || vote.Voter == RequestedBy;
+
+    /// <summary>Creates a finding about this session.</summary>
+    public ControlFinding CreateFinding(ControlResult result, string reason, params IEnumerable<FindingProof> proofs) => new()
+    {
+        Result = result,
+        Reason = reason,
+        SessionId = SessionId,
+        TicketId = TicketId,
+        RunbookId = RunbookId,
+        RequestedBy = RequestedBy,
+        OccurredAt = RequestedAt,
+        Proofs = [.. proofs.DistinctBy(p => p.EventId)],
+    };
+
+    /// <summary>Creates a proof that references an event.</summary>
+    public static FindingProof CreateEventProof(StoredEvent storedEvent, string summary) =>
+        new(storedEvent.EventType, storedEvent.EventId, Convert.ToHexStringLower(storedEvent.Hash.AsSpan()), summary);
+
+    /// <summary>Creates a proof that references a vote's event.</summary>
+    public static FindingProof CreateVoteProof(RecordedApprovalVote vote) =>
+        CreateEventProof(vote.Event, $"{vote.Voter} {(vote.Approved ? "agreed" : "refused")}{vote.AuthoritySuffix}");
+
+    private void ApplyEvent(StoredEvent storedEvent, JsonElement payload)
+    {
+        if (GetJsonString(payload, "break_glass") is { Length: > 0 } breakGlassId) BreakGlasses.Add((breakGlassId, storedEvent));
+        switch (storedEvent.EventType)
+        {
+            case EventTypes.SessionCreated:
+                ApplySessionCreated(storedEvent, payload);
+                break;
+            case EventTypes.PolicyDecided when GetJsonString(payload, "assignment_id").Length > 0:
+                var rules = GetJsonArray(payload, "rules").Select(r => GetJsonString(r, "id")).ToList();
+                var isRollback = IsJsonTrue(payload, "is_rollback");
+                Commands.Add(new(storedEvent, storedEvent.StepNumber ?? 0, isRollback, rules.Contains(RuleHit.ReadOnlyRuleId),
+                    GetJsonStrings(payload, "approvals"))
+                {
+                    IsSignedPreview = rules.Contains(RuleHit.ReviewedPreviewRuleId),
+                });
+                break;
+            case EventTypes.ApprovalVote:
+                var voter = GetJsonString(payload, "by");
+                var owner = GetJsonString(payload, "owner");
+                Votes.Add(new(storedEvent, GetJsonString(payload, "approval_id"), voter, owner.Length > 0
+                    ? owner
+                    : voter, IsJsonTrue(payload, "approved"),
+                    ApprovalAuthorityFormatter.FormatVoterSuffix(
+                        GetJsonString(payload, "quorum"), GetJsonString(payload, "break_glass"), GetJsonStrings(payload, "held"))));
+                break;
+        }
+    }
+
+    private void ApplySessionCreated(StoredEvent storedEvent, JsonElement payload)
+    {
+        (CreatedEvent, RequestedAt) = (storedEvent, storedEvent.CreatedAt);
+        (TicketId, RunbookId, Environment) = (GetJsonString(payload, "ticket_id"), GetJsonString(payload, "runbook_id"),
+            GetJsonString(payload, "environment"));
+        RequestedBy = GetJsonString(payload, "requested_by");
+        ResponsiblePerson = GetJsonString(payload, "requested_by_owner") is { Length: > 0 } owner ? owner : RequestedBy;
+        if (GetJsonString(GetJsonProperty(payload, "origin"), "source") is { Length: > 0 } source) Trigger = source;
+        if (GetJsonProperty(payload, "facts") is { ValueKind: JsonValueKind.Object } facts) StartFacts = facts.Clone();
+    }
+
+    /// <summary>Returns a JSON property, or an undefined element if the property is missing.</summary>
+    internal static JsonElement GetJsonProperty(JsonElement element, string name) =>
+        element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out var value) ? value : default;
+
+    internal static string GetJsonString(JsonElement element, string name) =>
+        GetJsonProperty(element, name) is { ValueKind: JsonValueKind.String } text ? text.GetString()! : "";
+
+    internal static IEnumerable<JsonElement> GetJsonArray(JsonElement element, string name) =>
+        GetJsonProperty(element, name) is { ValueKind: JsonValueKind.Array } list ? list.EnumerateArray() : [];
+
+    internal static ImmutableArray<string> GetJsonStrings(JsonElement element, string name) =>
+        [.. GetJsonArray(element, name).Where(v => v.ValueKind == JsonValueKind.String).Select(v => v.GetString()!)];
+
+    private static bool IsJsonTrue(JsonElement element, string name) => GetJsonProperty(element, name).ValueKind == JsonValueKind.True;
+}

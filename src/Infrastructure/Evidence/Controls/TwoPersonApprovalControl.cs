@@ -1,0 +1,46 @@
+using Cavra.Actors.Approvals;
+
+namespace Cavra.Actors.Evidence.Controls;
+
+/// <summary>Checks that every mutating command was approved by someone other than the requester.</summary>
+internal sealed class TwoPersonApprovalControl : AuditControl
+{
+    public override string Name => "two-people";
+
+    public override string Question => "Did a second person approve every change?";
+
+    private protected override void EvaluateSession(SessionAuditTrail session)
+    {
+        List<FindingProof> proofs = [];
+        List<string> unapprovedSteps = [];
+        var isChange = false;
+        foreach (var command in session.Commands)
+        {
+            var approvalIds = session.GetCoveringApprovals(command).ToHashSet(StringComparer.Ordinal);
+            var approvingVotes = session.Votes.Where(v => v.Approved && approvalIds.Contains(v.ApprovalId) && !session.IsRequesterVote(v)).ToList();
+            if (approvingVotes.Count == 0 && command.IsReadOnly) continue;
+            isChange = true;
+            proofs.AddRange(approvingVotes.Select(SessionAuditTrail.CreateVoteProof));
+            if (approvingVotes.Count > 0) continue;
+            unapprovedSteps.Add(
+                $"{command.Step}{(command.IsRollback ? " (rollback)" : command.IsSignedPreview ? " (preview of a signed commit)" : "")}");
+            proofs.Add(SessionAuditTrail.CreateEventProof(command.Event, $"step {command.Step} started without a second person's approval"));
+        }
+
+        // A session that ran no commands, or only read-only commands, is not a change.
+        if (!isChange) return;
+        var steps = unapprovedSteps.Distinct(StringComparer.Ordinal).ToList();
+        AddFinding(steps.Count == 0
+            ? session.CreateFinding(ControlResult.Held, "approved by " + string.Join(", ", GetOtherApprovers(session)), proofs)
+            : session.CreateFinding(
+                ControlResult.Exception, $"no second person approved step {string.Join(", ", steps)}{FormatEmergencySuffix(session)}", proofs));
+    }
+
+    private static IEnumerable<string> GetOtherApprovers(SessionAuditTrail session) =>
+        session.Votes.Where(v => v.Approved && !session.IsRequesterVote(v)).Select(v => v.Voter + v.AuthoritySuffix).Distinct();
+
+    private static string FormatEmergencySuffix(SessionAuditTrail session) =>
+        session.BreakGlasses.Select(b => ApprovalAuthorityFormatter.FormatBypassNotice(b.Id)).OfType<string>().FirstOrDefault() is { } reason
+            ? $"; {reason}"
+            : "";
+}

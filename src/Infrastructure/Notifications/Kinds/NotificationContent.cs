@@ -1,0 +1,186 @@
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Notifications.Kinds;
+
+/// <summary>A notification to send. It contains IDs, titles and a link. Commands and output appear only in <see cref="Details"/>.</summary>
+/// <param name="Id">The delivery ID. It is the same for every attempt, so receivers can drop duplicates.</param>
+/// <param name="Payload">The event's fields as a JSON object.</param>
+/// <param name="Link">The absolute URL of a page with more information.</param>
+public sealed record NotificationContent(string Id, string EventType, JsonElement Payload, string Link)
+{
+    private const int MaxTextLength = 200;
+    private const int MaxFacts = 30;
+    private const int MaxSteps = 5;
+
+    /// <summary>
+    /// The name of the sending installation, shared by all its servers. It distinguishes installations that have the same tenant names and
+    /// session IDs.
+    /// </summary>
+    public required string Installation { get; init; }
+
+    /// <summary>For a pending approval, the steps that it would allow. Null for destinations that receive only IDs, titles and links.</summary>
+    public ApprovalNotificationDetails? Details { get; init; }
+
+    /// <summary>
+    /// Returns a payload field as text, or an empty string if it is missing. The text is truncated to 200 characters and control characters
+    /// are replaced.
+    /// </summary>
+    public string GetFieldText(string name)
+    {
+        if (!Payload.TryGetProperty(name, out var value)) return "";
+        var text = value.ValueKind switch
+        {
+            JsonValueKind.String => value.GetString()!,
+            JsonValueKind.Number => value.GetRawText(),
+            JsonValueKind.Array when name == "step_numbers" => RangeListFormatter.FormatNames(value.EnumerateArray().Select(v => v.ToString())),
+            JsonValueKind.Array => string.Join(", ", value.EnumerateArray().Select(v => v.ToString())),
+            _ => "",
+        };
+        return SanitizeText(text, MaxTextLength);
+    }
+
+    /// <summary>A one-line, human-readable summary of the event.</summary>
+    public string Headline
+    {
+        get
+        {
+            var sessionLabel = string.Create(
+                CultureInfo.InvariantCulture, $"run {GetFieldText("session_id")} for {GetFieldText("ticket_id")} in {GetFieldText("environment")}");
+            return EventType switch
+            {
+                "approval.requested" => $"Approval requested: {sessionLabel}, step {GetFieldText("step_numbers")}, needs {GetFieldText("quorum")}",
+                "approval.reminder" =>
+                    $"Still waiting for approval, due soon: {sessionLabel}, step {GetFieldText("step_numbers")}, needs {GetFieldText("quorum")}",
+                "approval.expired" =>
+                    $"Approval overdue: {sessionLabel}, step {GetFieldText("step_numbers")}, needs {GetFieldText("quorum")}. You can still approve or reject it",
+                "question.asked" => $"Question{RespondentSuffix}: {sessionLabel}, step {GetFieldText("step_number")} ({GetFieldText("step")})",
+                "question.reminder" =>
+                    $"Still waiting for an answer{RespondentSuffix}: {sessionLabel}, step {GetFieldText("step_number")} ({GetFieldText("step")})",
+                "session.failed" => $"Failed ({GetFieldText("reason")}): {sessionLabel}",
+                "session.completed" => $"Completed: {sessionLabel}",
+                "session.cancelled" => $"Cancelled: {sessionLabel}",
+                "worker.lost" => $"Worker {GetFieldText("worker_id")} lost: {sessionLabel}",
+                "break_glass.requested" =>
+                    $"Break-glass access requested for {GetFieldText("ticket_id")} by {GetFieldText("requested_by")}: another admin must confirm",
+                "break_glass.activated" =>
+                    $"Break-glass access active for {GetFieldText("ticket_id")} until {GetFieldText("expires_at")}: requested by {GetFieldText("requested_by")}, confirmed "
+                        + $"by {GetFieldText("confirmed_by")}",
+                "break_glass.expired" => $"Break-glass access ended for {GetFieldText("ticket_id")}: review due by {GetFieldText("review_due_at")}",
+                "emergency.declared" =>
+                    $"Emergency: {GetFieldText("requested_by")} bypassed approval in run {GetFieldText("session_id")} for {GetFieldText("ticket_id")}: {GetFieldText("reason")}. "
+                        + $"Skipped approvers: {GetFieldText("not_asked")}. Review due by {GetFieldText("review_due_at")}",
+                "break_glass.review_due" when GetFieldText("session_id") is { Length: > 0 } id =>
+                    $"The emergency change in run {id} was not reviewed in time",
+                "break_glass.review_due" => $"Break-glass for {GetFieldText("ticket_id")} was not reviewed in time",
+                "schedule.refused" => $"Schedule {GetFieldText("schedule")}: {GetFieldText("refused_in_a_row")} consecutive runs could not start ({GetFieldText("reason")})",
+                "schedule.paused" => $"Schedule {GetFieldText("schedule")} (owner: {GetFieldText("owner")}) is paused: {GetFieldText("reason")}",
+                "source.refused" => $"Repository {GetFieldText("source")}: commit {GetFieldText("commit")} by {GetFieldText("author")} was rejected: {GetFieldText("problems")}",
+                _ => GetFieldText("title") is { Length: > 0 } title ? title : EventType,
+            };
+        }
+    }
+
+    private string RespondentSuffix => GetFieldText("answered_by") is { Length: > 0 } respondent ? $" for {respondent}" : "";
+
+    /// <summary>A description that supplements the headline: the title, or the alert messages if the title is the headline.</summary>
+    public string Subtitle => GetFieldText("title") is { Length: > 0 } title && title != Headline ? title : string.Join(" ", GetAlertMessages());
+
+    /// <summary>When the event occurred, or null if the payload has no timestamp.</summary>
+    public DateTimeOffset? OccurredAt
+    {
+        get
+        {
+            foreach (var name in new[] { "generated_at", "at", "requested_at" })
+            {
+                if (Payload.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.String
+                    && value.TryGetDateTimeOffset(out var timestamp))
+                    return timestamp.ToUniversalTime();
+            }
+
+            return null;
+        }
+    }
+
+    /// <summary>The event's severity: <c>critical</c>, <c>warning</c> or <c>info</c>.</summary>
+    public string Severity => GetFieldText("alert_level") switch
+    {
+        "critical" => "critical",
+        "warning" => "warning",
+        "healthy" => "info",
+        _ => EventType switch
+        {
+            "approval.expired" or "session.failed" or "worker.lost" => "critical",
+            "approval.reminder" or "question.reminder" or "break_glass.activated" or "break_glass.review_due" => "warning",
+            "schedule.refused" or "schedule.paused" or "source.refused" => "warning",
+            _ => "info",
+        },
+    };
+
+    /// <summary>Returns up to 30 scalar fields, including those under <c>summary</c>, as display names and values.</summary>
+    public IEnumerable<KeyValuePair<string, string>> GetDisplayFields()
+    {
+        IEnumerable<JsonProperty> fields = Payload.EnumerateObject();
+        if (Payload.TryGetProperty("summary", out var summary) && summary.ValueKind == JsonValueKind.Object)
+            fields = [.. fields, .. summary.EnumerateObject()];
+        return fields
+            .Where(f => f.Name is not ("link" or "product") && f.Value.ValueKind is (JsonValueKind.String or JsonValueKind.Number))
+            .Select(f => KeyValuePair.Create(f.Name.Replace('_', ' '), SanitizeText(f.Value.ToString(), MaxTextLength)))
+            .Where(f => f.Value.Length > 0)
+            .Take(MaxFacts);
+    }
+
+    /// <summary>
+    /// Returns the messages of an assurance alert or, for a finished run, one line each for the steps that failed, were rolled back or
+    /// failed to roll back.
+    /// </summary>
+    public IEnumerable<string> GetOutcomeLines()
+    {
+        foreach (var alert in GetAlertMessages()) yield return alert;
+        foreach (
+            var (field, label) in new[]
+            {
+                ("failed_steps", "Failed"),
+                ("rolled_back_steps", "Rolled back"),
+                ("rollback_failed_steps", "Rollback failed"),
+            }
+        )
+        {
+            if (!Payload.TryGetProperty(field, out var steps) || steps.ValueKind != JsonValueKind.Array || steps.GetArrayLength() == 0) continue;
+            var descriptions = steps.EnumerateArray().Take(MaxSteps).Select(FormatStep);
+            var more = steps.GetArrayLength() > MaxSteps ? $" and {steps.GetArrayLength() - MaxSteps} more" : "";
+            yield return $"{label}: {string.Join("; ", descriptions)}{more}";
+        }
+    }
+
+    /// <summary>Returns the display fields, the outcome and the link as plain text, one item per line.</summary>
+    public string FormatPlainText() =>
+        string.Join('\n', GetDisplayFields().Select(f => $"{f.Key}: {f.Value}").Concat(GetOutcomeLines()).Append(Link));
+
+    private IEnumerable<string> GetAlertMessages()
+    {
+        if (!Payload.TryGetProperty("alerts", out var alerts) || alerts.ValueKind != JsonValueKind.Array) yield break;
+        foreach (var alert in alerts.EnumerateArray().Take(MaxSteps))
+        {
+            if (alert.ValueKind == JsonValueKind.Object && alert.TryGetProperty("message", out var message))
+                yield return SanitizeText(message.ToString(), MaxTextLength);
+        }
+    }
+
+    private static string FormatStep(JsonElement step)
+    {
+        string GetStepField(string name) => step.TryGetProperty(name, out var value) ? value.ToString() : "";
+        var detail = GetStepField("exit_code") is { Length: > 0 } code
+            ? $" (exit code {code})"
+            : GetStepField("reason") is { Length: > 0 } reason ? $" ({reason})" : "";
+        return SanitizeText($"step {GetStepField("step_number")}, {GetStepField("name")}{detail}", MaxTextLength);
+    }
+
+    /// <summary>Truncates text to a maximum length and replaces control characters with spaces.</summary>
+    public static string SanitizeText(string text, int maxLength)
+    {
+        var truncated = text.Length <= maxLength
+            ? text
+            : string.Concat(text.AsSpan(0, char.IsHighSurrogate(text[maxLength - 2]) ? maxLength - 2 : maxLength - 1), "\u2026");
+        return truncated.Any(char.IsControl) ? string.Concat(truncated.Select(c => char.IsControl(c) ? ' ' : c)) : truncated;
+    }
+}

@@ -1,0 +1,38 @@
+using Cavra.Actors.Notifications.Egress;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cavra.Actors.Notifications.Sending;
+
+/// <summary>Registers <see cref="NotificationClient"/> instances.</summary>
+public static class NotificationClientExtensions
+{
+    /// <summary>Adds a keyed singleton with its own connection pool and access tokens.</summary>
+    /// <param name="name">The service key, which is also the name of the HTTP client.</param>
+    /// <param name="guard">Validates the address of every connection.</param>
+    /// <param name="timeout">The timeout of one attempt, including the connection.</param>
+    /// <param name="getWallClock">Returns the clock for signatures, whose timestamps receivers compare with their own clocks.</param>
+    public static IServiceCollection AddNotificationClient(
+        this IServiceCollection services, string name, EgressGuard guard, TimeSpan timeout, Func<IServiceProvider, TimeProvider> getWallClock)
+    {
+        services
+            .AddHttpClient(name, client => client.Timeout = Timeout.InfiniteTimeSpan)
+            .ConfigurePrimaryHttpMessageHandler(() => CreateHandler(guard, timeout))
+            // Webhook URLs contain secrets, so disable request logging here instead of relying on the application's defaults.
+            .RemoveAllLoggers();
+        return services.AddKeyedSingleton(name, (provider, _) =>
+            new NotificationClient(provider.GetRequiredService<IHttpClientFactory>().CreateClient(name), guard, timeout, getWallClock(provider)));
+    }
+
+    private static SocketsHttpHandler CreateHandler(EgressGuard guard, TimeSpan timeout) => new()
+    {
+        AllowAutoRedirect = false,
+        UseProxy = false,
+        UseCookies = false,
+        ActivityHeadersPropagator = null,
+        // Reconnect regularly, so that the guard also revalidates the addresses of busy endpoints.
+        PooledConnectionLifetime = TimeSpan.FromMinutes(1),
+        ConnectTimeout = timeout,
+        MaxResponseHeadersLength = 32,
+        ConnectCallback = (context, cancellationToken) => guard.ConnectAsync(context.DnsEndPoint, cancellationToken),
+    };
+}

@@ -1,0 +1,128 @@
+using Cavra.Actors.Approvals;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Storage.Connections;
+using Cavra.Actors.Storage.Rows;
+using Cavra.Actors.Wire;
+using Npgsql;
+
+namespace Cavra.Actors.Storage.Approvals;
+
+/// <summary>
+/// Reads the results and output of the steps that precede an approval. For the approval of a retry, also reads the output of the failed
+/// attempt.
+/// </summary>
+internal sealed class ApprovalFindingsReader(DatabaseExecutor database)
+{
+    private const int MaxChunks = 256;
+
+    // Reads more than the display limit, because hosts with identical preview output are shown only once.
+    private const int MaxPreviewReadBytes = 16 * ApprovalFindings.MaxPreviewLength;
+
+    // Preview steps come directly before the step that they preview. A step group can have several previews.
+    private const string IsPreviewSql = $"name LIKE '{PlannedPreview.StepNamePrefix}%'";
+
+    private const string IsFinishedSql = "s.state IN ('succeeded', 'failed') AND s.completed_at IS NOT NULL";
+
+    private const string IsOutputEventSql = $"event_type = '{EventTypes.StepOutput}' AND chunk_type IN ('stdout', 'stderr')";
+
+    // Loads payloads only for the last output chunks: enough to fill the excerpt, including the chunk in which it starts.
+    private static readonly string SelectFindingsSql = $"""
+        SELECT gate.at, step.step_number, step.name, step.state, step.exit_code, step.ended_at, chunk.bytes, printed.payloads, step.is_preview
+        FROM unnest($2::bigint[], $3::integer[], $4::boolean[]) WITH ORDINALITY AS gate(session_id, step_number, has_preview, at)
+        CROSS JOIN LATERAL (
+            SELECT f.*, count(*) FILTER (WHERE f.is_preview) OVER () AS previews FROM (
+                (SELECT s.step_number, s.name, s.state, s.exit_code, s.completed_at AS ended_at, true AS is_preview FROM execution_steps s
+                WHERE gate.has_preview AND s.session_id = gate.session_id AND s.tenant_id = $1 AND s.step_number < gate.step_number AND {IsFinishedSql}
+                    AND s.step_number > (SELECT COALESCE(max(b.step_number), 0) FROM execution_steps b
+                        WHERE b.session_id = gate.session_id AND b.tenant_id = $1 AND b.step_number < gate.step_number AND NOT b.{IsPreviewSql})
+                ORDER BY s.step_number DESC LIMIT {ApprovalFindings.MaxPreviews + 1})
+                UNION ALL
+                (SELECT o.*, false FROM (
+                    (SELECT s.step_number, s.name, s.state, s.exit_code, s.completed_at AS ended_at FROM execution_steps s
+                    WHERE s.session_id = gate.session_id AND s.tenant_id = $1 AND s.step_number < gate.step_number AND {IsFinishedSql}
+                        AND NOT (gate.has_preview AND s.{IsPreviewSql})
+                    ORDER BY s.step_number DESC LIMIT {ApprovalFindings.MaxSteps})
+                    UNION ALL
+                    (SELECT s.step_number, s.name, 'failed', (f.payload ->> 'exit_code')::integer, f.created_at FROM execution_steps s
+                    JOIN execution_events f ON f.session_id = s.session_id AND f.step_number = s.step_number
+                    WHERE s.session_id = gate.session_id AND s.tenant_id = $1 AND s.step_number = gate.step_number AND s.attempt > 1
+                        AND f.tenant_id = $1 AND f.event_type = '{EventTypes.StepFailed}'
+                    ORDER BY f.event_id DESC LIMIT 1)
+                    ORDER BY step_number DESC LIMIT {ApprovalFindings.MaxSteps}
+                ) o)
+            ) f
+        ) step
+        CROSS JOIN LATERAL (
+            SELECT sum(c.output_bytes) + (count(*) = {MaxChunks})::integer AS bytes,
+                array_agg(c.event_id) FILTER (
+                    WHERE c.after < CASE WHEN step.is_preview THEN {MaxPreviewReadBytes} / step.previews ELSE {2 * ApprovalFindings.MaxStepOutputLength} END) AS ids
+            FROM (
+                SELECT l.event_id, l.output_bytes, sum(l.output_bytes) OVER (ORDER BY l.event_id DESC) - l.output_bytes AS after
+                FROM (
+                    SELECT event_id, output_bytes FROM execution_events
+                    WHERE session_id = gate.session_id AND tenant_id = $1 AND step_number = step.step_number AND {IsOutputEventSql}
+                    ORDER BY event_id DESC LIMIT {MaxChunks}
+                ) l
+            ) c
+        ) chunk
+        CROSS JOIN LATERAL (
+            SELECT array_agg(payload::text ORDER BY event_id) AS payloads FROM execution_events
+            WHERE session_id = gate.session_id AND tenant_id = $1 AND event_id = ANY (chunk.ids)
+        ) printed
+        ORDER BY gate.at, step.step_number DESC
+        """;
+
+    /// <summary>Returns the approvals, with the findings of the preceding steps attached to each open approval.</summary>
+    internal async Task<ImmutableArray<ApprovalItem>> AttachFindingsAsync(
+        TenantId tenant, ImmutableArray<ApprovalItem> items, CancellationToken cancellationToken)
+    {
+        var open = items.Select((item, at) => (item, at)).Where(i => i.item.State.IsOpen()).ToList();
+        if (open.Count == 0) return items;
+        var command = DatabaseExecutor.CreateCommand(
+            SelectFindingsSql, tenant.Value, open.Select(i => i.item.SessionId.Value).ToArray(), open.Select(i => i.item.StepNumbers.Min()).ToArray(),
+            open.Select(i => HasPreview(i.item)).ToArray());
+        var findings = (await database.QueryAsTenantAsync(tenant, command, ReadFindingsAsync, cancellationToken))
+            .ToLookup(f => f.At, f => f.Finding);
+        var result = items.ToBuilder();
+        foreach (var (openIndex, (item, itemIndex)) in open.Index())
+        {
+            if (!findings[openIndex].Any()) continue;
+            var previewCount = findings[openIndex].Count(f => f.IsPreview);
+            var extraPreview = previewCount > ApprovalFindings.MaxPreviews ? findings[openIndex].Last(f => f.IsPreview) : null;
+            result[itemIndex] =
+                item with { Findings = new([.. findings[openIndex].Where(f => f != extraPreview)]) { HasMorePreviews = extraPreview is not null } };
+        }
+
+        return result.MoveToImmutable();
+    }
+
+    private static bool HasPreview(ApprovalItem item) => item.Steps.Any(s => !s.Fields.IsDefault && s.Fields.Any(f => f.Name == "preview"));
+
+    private static async Task<List<(int At, StepFinding Finding)>> ReadFindingsAsync(NpgsqlDataReader reader, CancellationToken cancellationToken)
+    {
+        var findings = new List<(int, StepFinding)>();
+        while (await reader.ReadAsync(cancellationToken))
+        {
+            var payloads = await reader.IsDBNullAsync(7, cancellationToken) ? [] : await reader.GetFieldValueAsync<string[]>(7, cancellationToken);
+            var (approvalIndex, bytes) = ((int)reader.GetInt64(0) - 1, reader.GetInt64OrNull(6) ?? 0);
+            var isPreview = reader.GetBoolean(8);
+            var (text, isComplete) = isPreview
+                ? PreviewExcerptBuilder.BuildExcerpt(payloads, bytes)
+                : OutputExcerptBuilder.BuildExcerpt(payloads, bytes);
+            findings.Add((approvalIndex, new()
+            {
+                StepNumber = reader.GetInt32(1),
+                Name = reader.GetString(2),
+                State = WireNames<StepState>.Parse(reader.GetString(3)),
+                ExitCode = reader.GetInt32OrNull(4),
+                EndedAt = new(reader.GetDateTime(5)),
+                Output = text,
+                IsPreview = isPreview,
+                HasMore = !isComplete,
+            }));
+        }
+
+        return findings;
+    }
+}

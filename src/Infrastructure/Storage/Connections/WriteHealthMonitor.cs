@@ -1,0 +1,54 @@
+using Npgsql;
+
+namespace Cavra.Actors.Storage.Connections;
+
+/// <summary>
+/// Tracks whether the database is reachable but cannot write, because its disk is full or it is read-only. Reads still succeed in that
+/// state, so it must be reported to load balancers explicitly.
+/// </summary>
+internal sealed class WriteHealthMonitor
+{
+    // Writes more data than fits in the free space of existing pages, so it succeeds only if the disk has room.
+    private const string ProbeSql =
+        "CREATE TEMPORARY TABLE cavra_room ON COMMIT DROP AS SELECT repeat(md5(n::text), 16) AS filler FROM generate_series(1, 256) n";
+    private volatile string? _problem;
+
+    /// <summary>Records a failed statement if the error indicates a full disk or a read-only database.</summary>
+    internal void RecordFailure(Exception error)
+    {
+        if (DescribeWriteProblem(error) is { } problem) _problem = problem;
+    }
+
+    internal void RecordSuccessfulCommit() => _problem = null;
+
+    /// <summary>
+    /// Returns the reason that the database cannot write, or null if it can. While a problem is recorded, runs a probe write so that
+    /// recovery is detected without real traffic.
+    /// </summary>
+    internal async Task<string?> FindWriteProblemAsync(NpgsqlDataSource source, CancellationToken cancellationToken)
+    {
+        if (_problem is null) return null;
+        try
+        {
+            await using var command = source.CreateCommand(ProbeSql);
+            await command.ExecuteNonQueryAsync(cancellationToken);
+        }
+        catch (PostgresException e) when (DescribeWriteProblem(e) is { } problem)
+        {
+            return _problem = problem;
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.InsufficientPrivilege)
+        {
+            // The role cannot create temporary tables. Assume recovery; the next commit will show whether the problem remains.
+        }
+        _problem = null;
+        return null;
+    }
+
+    private static string? DescribeWriteProblem(Exception error) => (error as PostgresException)?.SqlState switch
+    {
+        PostgresErrorCodes.DiskFull => "the database server's disk is full",
+        PostgresErrorCodes.ReadOnlySqlTransaction => "the database is read-only",
+        _ => null,
+    };
+}

@@ -1,0 +1,117 @@
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Storage.Connections;
+using Cavra.Actors.Storage.Rows;
+using Cavra.Actors.Wire;
+using Npgsql;
+
+namespace Cavra.Actors.Storage.Sessions;
+
+/// <summary>Loads the plan and events from which a session's state is rebuilt.</summary>
+internal sealed class SessionHistoryLoader(DatabaseExecutor database, StoredPlanCache plans)
+{
+    // Sessions run one step at a time, so output events are contiguous. Replay needs only the last chunk of each sequence to know how far
+    // the output got.
+    private const string SelectEventsSql = $"""
+        SELECT {StoredEventRowMapper.Columns} FROM (
+            SELECT {StoredEventRowMapper.Columns}, lead(event_type) OVER (ORDER BY event_id) AS following
+            FROM execution_events WHERE session_id = $1 AND event_id <= $2
+        ) e
+        WHERE event_type <> '{EventTypes.StepOutput}' OR following IS DISTINCT FROM '{EventTypes.StepOutput}'
+        ORDER BY event_id
+        """;
+
+    private const string SelectStaticRowSql = """
+        SELECT tenant_id, ticket_id, runbook_id, runbook_version, runbook_digest, plan_digest, validation_mode, environment, environment_profile,
+            sandbox_profile, idempotency_key, requested_by, created_at
+        FROM execution_sessions WHERE session_id = $1 AND coalesce(retention_stage, '') NOT IN ('removing_events', 'events_removed')
+        """;
+
+    /// <summary>
+    /// Loads a session's history up to the given event. Returns null if the session does not exist or retention deleted its events.
+    /// </summary>
+    internal async Task<SessionHistory?> LoadHistoryAsync(SessionId session, long upTo = long.MaxValue)
+    {
+        // These columns are immutable, so they need not be read in the same snapshot as the events.
+        if (await database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand(SelectStaticRowSql, session.Value), ReadStaticRowAsync) is not var (tenant, row)) return null;
+        var plan = await plans.GetPlanAsync(tenant, row.PlanDigest);
+        var events = await database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand(SelectEventsSql, session.Value, upTo),
+            (reader, token) => StoredEventRowMapper.ReadEventRangeAsync(reader, session, 0, upTo, token));
+        return new(tenant, plan, row, events);
+    }
+
+    /// <summary>Returns the sequence number of the session's last event, or 0 if the session does not exist.</summary>
+    internal Task<long> GetLastSequenceAsync(SessionId session) => database.QueryAsSystemAsync(
+        DatabaseExecutor.CreateCommand("SELECT last_event_seq FROM execution_sessions WHERE session_id = $1", session.Value),
+        static async (reader, token) => await reader.ReadAsync(token) ? reader.GetInt64(0) : 0);
+
+    private static async Task<(TenantId Tenant, SessionStaticRow Row)?> ReadStaticRowAsync(
+        NpgsqlDataReader reader, CancellationToken cancellationToken)
+    {
+        if (!await reader.ReadAsync(cancellationToken)) return null;
+        return (new(reader.GetString(0)), new()
+        {
+            TicketId = reader.GetString(1),
+            RunbookId = reader.GetString(2),
+            RunbookVersion = reader.GetInt32(3),
+            RunbookDigest = reader.GetString(4),
+            PlanDigest = reader.GetString(5),
+            ValidationMode = WireNames<ValidationMode>.Parse(reader.GetString(6)),
+            Environment = WireNames<TargetEnvironment>.Parse(reader.GetString(7)),
+            EnvironmentProfile = WireNames<EnvironmentProfile>.Parse(reader.GetString(8)),
+            SandboxProfile = reader.GetString(9),
+            IdempotencyKey = reader.GetStringOrNull(10),
+            RequestedBy = reader.GetString(11),
+            CreatedAt = new(reader.GetDateTime(12)),
+        });
+    }
+}
+
+/// <summary>Caches a few hundred recently loaded plans. Plans are immutable and shared by all sessions that use them.</summary>
+internal sealed class StoredPlanCache(DatabaseExecutor database)
+{
+    private const int Capacity = 512;
+    private ImmutableDictionary<(string Tenant, string Digest), SessionPlan> _plans =
+        ImmutableDictionary<(string Tenant, string Digest), SessionPlan>.Empty;
+
+    internal async Task<SessionPlan> GetPlanAsync(TenantId tenant, string digest) =>
+        (await GetPlansAsync(tenant, [digest], CancellationToken.None))[digest];
+
+    /// <summary>Returns the plans by digest, loading all cache misses in one query.</summary>
+    internal async Task<IReadOnlyDictionary<string, SessionPlan>> GetPlansAsync(
+        TenantId tenant, IReadOnlyList<string> digests, CancellationToken cancellationToken)
+    {
+        var (result, missing) = (new Dictionary<string, SessionPlan>(digests.Count, StringComparer.Ordinal), new List<string>());
+        foreach (var digest in digests)
+        {
+            if (_plans.TryGetValue((tenant.Value, digest), out var cached)) result[digest] = cached;
+            else missing.Add(digest);
+        }
+
+        if (missing.Count == 0) return result;
+        var loaded = await database.QueryAsSystemAsync(
+            DatabaseExecutor.CreateCommand(
+                "SELECT plan_digest, plan FROM session_plans WHERE tenant_id = $1 AND plan_digest = ANY ($2)", tenant.Value, missing),
+            ReadPlansAsync, cancellationToken);
+        foreach (var digest in missing)
+        {
+            var plan = loaded.GetValueOrDefault(digest) ?? throw new InvalidOperationException($"The plan {digest} of a stored run is missing.");
+            result[digest] = plan;
+            // Clearing the full cache is rare, and simpler than evicting entries.
+            ImmutableInterlocked.Update(ref _plans, p => (p.Count < Capacity ? p : p.Clear()).SetItem((tenant.Value, digest), plan));
+        }
+
+        return result;
+    }
+
+    private static async Task<Dictionary<string, SessionPlan>> ReadPlansAsync(NpgsqlDataReader reader, CancellationToken cancellationToken)
+    {
+        var plans = new Dictionary<string, SessionPlan>(StringComparer.Ordinal);
+        while (await reader.ReadAsync(cancellationToken))
+            plans.Add(reader.GetString(0), JsonSerializer.Deserialize<SessionPlan>(reader.GetString(1), WireJson.Options)!);
+        return plans;
+    }
+}

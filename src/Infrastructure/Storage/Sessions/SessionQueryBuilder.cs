@@ -1,0 +1,208 @@
+using Cavra.Actors.Identity;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Storage.Connections;
+using Cavra.Actors.Storage.Rows;
+using Cavra.Actors.Storage.Schema;
+using Cavra.Actors.Wire;
+using Npgsql;
+
+namespace Cavra.Actors.Storage.Sessions;
+
+/// <summary>
+/// Builds queries over a tenant's sessions whose cost does not grow with the table. A single filter uses an index that is ordered by time.
+/// Multiple filters and text search scan a window: the newest sessions that match the first filter.
+/// </summary>
+internal sealed class SessionQueryBuilder
+{
+    private const string Table = "execution_sessions";
+    private const string OrderBySql = "ORDER BY created_at DESC, session_id DESC";
+
+    // Active and finished sessions store their worker in different columns, each with its own index.
+    private const string ActiveWorkerCondition = "live AND worker_id =";
+    private const string FinishedWorkerCondition = "ended_worker_id =";
+    private const string AnyWorkerCondition = "(any worker) =";
+
+    // Marks the position of the parameter in a condition that does not end with it.
+    private const string ValuePlaceholder = "{value}";
+
+    // Sessions are displayed with their runbook's title. Search the few runbook titles once instead of checking a title for every session.
+    private const string SelectRunbooksByTitleSql = $"""
+        SELECT v.runbook_id FROM runbooks r JOIN runbook_versions v
+            ON v.tenant_id = r.tenant_id AND v.runbook_id = r.runbook_id AND v.version = r.newest_version
+        WHERE r.tenant_id = $1 AND v.canonical ->> 'title' ILIKE {ValuePlaceholder}
+        """;
+
+    private static readonly SessionState[] FinishedStates = [SessionState.Completed, SessionState.Failed, SessionState.Cancelled];
+
+    private readonly SessionFilter _filter;
+    private readonly int _scanWindow;
+    private readonly NpgsqlBatchCommand _command;
+
+    private SessionQueryBuilder(TenantId tenant, SessionFilter filter, int scanWindow) =>
+        (_filter, _scanWindow, _command) = (filter, scanWindow, DatabaseExecutor.CreateCommand("", tenant.Value));
+
+    /// <summary>Returns whether the filter needs a scan window, in which case a page can be short even though more sessions match.</summary>
+    internal static bool UsesScanWindow(SessionFilter filter) =>
+        // Few sessions are active or belong to one ticket or investigation, so those filters need no window.
+        !IsActiveState(filter.State) && filter.TicketId is null && filter.ParentId is null
+            && (filter.Text is not null || GetIndexedTerms(filter).Count() > 1);
+
+    /// <summary>Builds the query for a page, newest first. It reads one extra row to detect whether another page exists.</summary>
+    internal static NpgsqlBatchCommand BuildPageCommand(string columns, TenantId tenant, SessionFilter filter, int scanWindow)
+    {
+        var query = new SessionQueryBuilder(tenant, filter, scanWindow);
+        return query.CompleteCommand(query.BuildFilteredSelect(columns, GetTextSearchTerms(filter), filter.Limit + 1));
+    }
+
+    /// <summary>Builds the query for the last session of a full scan window. It returns no row if the list ends within the window.</summary>
+    internal static NpgsqlBatchCommand BuildWindowEndCommand(TenantId tenant, SessionFilter filter, int scanWindow)
+    {
+        var query = new SessionQueryBuilder(tenant, filter, scanWindow);
+        return query.CompleteCommand($"{query.BuildNewestFirstSelect("created_at, session_id", [.. GetIndexedTerms(filter).Take(1)], $"{scanWindow}")} OFFSET {scanWindow - 1}");
+    }
+
+    /// <summary>Builds the query that counts sessions by state: all active sessions, and the newest finished ones up to a limit.</summary>
+    internal static NpgsqlBatchCommand BuildCountsCommand(TenantId tenant, SessionFilter filter, int maxFinished, int scanWindow)
+    {
+        var query = new SessionQueryBuilder(tenant, filter, scanWindow);
+        var activeSql = query.BuildWhereClause(
+            [new("live"), .. ReplaceWorkerCondition(ActiveWorkerCondition, GetIndexedTerms(filter)), .. GetTextSearchTerms(filter)]);
+        var finishedSql = query.BuildFilteredSelect("state", [new("NOT live"), .. GetTextSearchTerms(filter)], maxFinished);
+        return query.CompleteCommand($"""
+            SELECT state, count(*)::int, true FROM {Table} WHERE {activeSql} GROUP BY state
+            UNION ALL SELECT state, count(*)::int, false FROM ({finishedSql}) newest GROUP BY state
+            """);
+    }
+
+    /// <summary>
+    /// Builds the query that counts sessions by state and creation interval: all active sessions, and the newest finished ones up to a
+    /// limit. Without a filter, the limit applies per state, which allows an index-only scan.
+    /// </summary>
+    internal static NpgsqlBatchCommand BuildHistogramCommand(
+        TenantId tenant, SessionFilter filter, TimeSpan interval, int maxFinished, int scanWindow)
+    {
+        const string Columns = "created_at, ended_state AS state";
+        var query = new SessionQueryBuilder(tenant, filter, scanWindow);
+        var activeSql = query.BuildWhereClause(
+            [new("live"), .. ReplaceWorkerCondition(ActiveWorkerCondition, GetIndexedTerms(filter)), .. GetTextSearchTerms(filter)]);
+        var finishedSql = IsFiltered(filter)
+            ? query.BuildFilteredSelect(Columns, [new("NOT live"), .. GetTextSearchTerms(filter)], maxFinished)
+            : string.Join(" UNION ALL ", FinishedStates.Select(
+                s => $"({query.BuildNewestFirstSelect(Columns, [CreateFinishedStateTerm(s)], query.AddParameter(maxFinished))})"));
+        var (width, origin) = (query.AddParameter(interval), query.AddParameter(filter.Since!.Value.UtcDateTime));
+        return query.CompleteCommand($"""
+            SELECT date_bin({width}, created_at, {origin}) AS at, state, count(*)::int, min(created_at), live FROM (
+                SELECT created_at, state, true AS live FROM {Table} WHERE {activeSql}
+                UNION ALL SELECT created_at, state, false FROM ({finishedSql}) newest) sessions
+            GROUP BY at, state, live ORDER BY at
+            """);
+    }
+
+    /// <summary>Returns whether the filter has any condition other than a time range.</summary>
+    internal static bool IsFiltered(SessionFilter filter) => filter.Text is not null || filter.Host is not null || GetIndexedTerms(filter).Any();
+
+    private static bool IsActiveState(SessionState? state) =>
+        state is not (null or SessionState.Completed or SessionState.Failed or SessionState.Cancelled);
+
+    /// <summary>Builds the SELECT statement for the filter, using a scan window if necessary.</summary>
+    /// <param name="unindexedTerms">Additional conditions that no index covers.</param>
+    private string BuildFilteredSelect(string columns, IEnumerable<SessionFilterTerm> unindexedTerms, int limit)
+    {
+        var terms = GetIndexedTerms(_filter).ToList();
+        if (!UsesScanWindow(_filter)) return BuildNewestFirstSelect(columns, [.. terms, .. unindexedTerms], AddParameter(limit));
+        var outerConditions = string.Join(" AND ", terms.Skip(1).Concat(unindexedTerms).Select(RenderTerm));
+        return $"SELECT {columns} FROM ({BuildNewestFirstSelect("*", [.. terms.Take(1)], $"{_scanWindow}")}) newest WHERE {outerConditions} {OrderBySql} LIMIT {AddParameter(limit)}";
+    }
+
+    private string BuildNewestFirstSelect(string columns, IReadOnlyList<SessionFilterTerm> terms, string limit)
+    {
+        if (terms.All(t => t.Condition != AnyWorkerCondition))
+            return $"SELECT {columns} FROM {Table} WHERE {BuildWhereClause(terms)} {OrderBySql} LIMIT {limit}";
+        // Limit each half separately. With one limit over the union, PostgreSQL reads every session that the worker ever ran.
+        var (activeSql, finishedSql) = (BuildNewestFirstSelect("*", ReplaceWorkerCondition(ActiveWorkerCondition, terms), limit),
+            BuildNewestFirstSelect("*", ReplaceWorkerCondition(FinishedWorkerCondition, terms), limit));
+        return $"SELECT {columns} FROM (({activeSql}) UNION ALL ({finishedSql})) parts {OrderBySql} LIMIT {limit}";
+    }
+
+    private static List<SessionFilterTerm> ReplaceWorkerCondition(string workerCondition, IEnumerable<SessionFilterTerm> terms) =>
+        [.. terms.Select(t => t.Condition == AnyWorkerCondition ? t with { Condition = workerCondition } : t)];
+
+    private string BuildWhereClause(IEnumerable<SessionFilterTerm> terms)
+    {
+        List<string> conditions = ["tenant_id = $1", .. terms.Select(RenderTerm)];
+        if (_filter.Host is { } host)
+            conditions.Add($"session_id IN (SELECT h.session_id FROM host_history h WHERE h.tenant_id = $1 AND h.host = {AddParameter(host)})");
+        if (_filter.Since is { } since) conditions.Add($"created_at >= {AddParameter(since.UtcDateTime)}");
+        if (_filter.Until is { } until) conditions.Add($"created_at < {AddParameter(until.UtcDateTime)}");
+        if (SessionCursor.ParseOrNull(_filter.Cursor) is { } last)
+            conditions.Add($"(created_at, session_id) < ({AddParameter(last.CreatedAt)}, {AddParameter(last.Session)})");
+        return string.Join(" AND ", conditions);
+    }
+
+    // Yields the most selective condition first.
+    private static IEnumerable<SessionFilterTerm> GetIndexedTerms(SessionFilter filter)
+    {
+        var isLive = IsActiveState(filter.State);
+        if (isLive) yield return new("live AND state =", WireNames<SessionState>.GetName(filter.State));
+        if (filter.ParentId is { } parent) yield return new("parent_id =", parent.Value);
+        if (filter.TicketId is { } ticket) yield return new("ticket_id =", ticket);
+        if (filter.WorkerId is { } worker)
+            yield return new(filter.State is null ? AnyWorkerCondition : isLive ? ActiveWorkerCondition : FinishedWorkerCondition, worker.Value);
+        if (filter.RequestedBy is { } person) yield return new("requested_by =", person);
+        if (filter.RunbookId is { } runbook) yield return new("runbook_id =", runbook);
+        if (filter.State is { } state && !isLive) yield return CreateFinishedStateTerm(state);
+        // Sessions started by a user have no source, unless the user gave a reason.
+        if (filter.Source is { } source) yield return new($"{LargeIndexManager.OriginExpression} =", WireNames<SessionSource>.GetName(source));
+        if (filter.Environment is { } environment) yield return new("environment =", WireNames<TargetEnvironment>.GetName(environment));
+    }
+
+    private static SessionFilterTerm CreateFinishedStateTerm(SessionState state) => new("ended_state =", WireNames<SessionState>.GetName(state));
+
+    // Escapes LIKE wildcards so that user input is matched literally.
+    private static IEnumerable<SessionFilterTerm> GetTextSearchTerms(SessionFilter filter)
+    {
+        if (filter.Text is not { } text) yield break;
+        var escaped = text.Replace("\\", "\\\\", StringComparison.Ordinal)
+            .Replace("%", "\\%", StringComparison.Ordinal)
+            .Replace("_", "\\_", StringComparison.Ordinal);
+        yield return new($"(concat_ws(' ', ticket_id, runbook_id, requested_by) ILIKE {ValuePlaceholder} OR runbook_id IN ({SelectRunbooksByTitleSql}))", $"%{escaped}%");
+    }
+
+    private string RenderTerm(SessionFilterTerm term) => term.Value is null ? term.Condition
+        : term.Condition.Contains(ValuePlaceholder, StringComparison.Ordinal)
+            ? term.Condition.Replace(ValuePlaceholder, AddParameter(term.Value), StringComparison.Ordinal)
+        : $"{term.Condition} {AddParameter(term.Value)}";
+
+    private string AddParameter(object value)
+    {
+        _command.Parameters.Add(new() { Value = value });
+        return $"${_command.Parameters.Count}";
+    }
+
+    private NpgsqlBatchCommand CompleteCommand(string text)
+    {
+        _command.CommandText = text;
+        return _command;
+    }
+
+    private readonly record struct SessionFilterTerm(string Condition, object? Value = null);
+}
+
+/// <summary>The position of the last session in a page.</summary>
+internal readonly record struct SessionCursor(DateTime CreatedAt, long Session)
+{
+    /// <summary>Parses a cursor. Returns null if the cursor is null.</summary>
+    /// <exception cref="BadCursorException">The cursor is not valid for a session list.</exception>
+    internal static SessionCursor? ParseOrNull(string? cursor)
+    {
+        if (PageCursorCodec.DecodeCursor(cursor, 2) is not [var ticksText, var session]) return null;
+        var ticks = PageCursorCodec.ParseNumber(ticksText);
+        return ticks >= 0 && ticks <= DateTime.MaxValue.Ticks
+            ? new(new DateTime(ticks, DateTimeKind.Utc), PageCursorCodec.ParseNumber(session))
+            : throw new BadCursorException();
+    }
+
+    /// <inheritdoc/>
+    public override string ToString() => PageCursorCodec.EncodeCursor(CreatedAt.Ticks, Session);
+}

@@ -1,0 +1,132 @@
+using Cavra.Actors.Identity;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Storage.Connections;
+using Cavra.Actors.Storage.Journal;
+using Cavra.Actors.Storage.Rows;
+using Npgsql;
+
+namespace Cavra.Actors.Storage.Sessions;
+
+/// <summary>
+/// Reads step output from output events. Each chunk's type and length are stored in columns, so only the required payloads are fetched.
+/// </summary>
+internal sealed class StoredStepOutputReader(DatabaseExecutor database)
+{
+    private const int TailBytes = 8 << 10;
+    private const int MaxSliceBytes = 4 << 20;
+    private const int MaxStatusChunks = 16;
+    private const string Stdout = "stdout";
+    private const string Stderr = "stderr";
+    private const string Status = "status";
+
+    private const string SelectChunksSql = $"""
+        SELECT event_id, step_number, chunk_type, output_bytes FROM execution_events
+        WHERE session_id = $1 AND tenant_id = $2 AND event_type = '{EventTypes.StepOutput}' AND chunk_type IS NOT NULL AND ($3::integer IS NULL OR step_number = $3) AND event_id <= $4
+            AND ($5::text IS NULL OR payload ->> 'host' = $5)
+        ORDER BY event_id
+        """;
+
+    private const string SelectPayloadsSql =
+        "SELECT event_id, payload FROM execution_events WHERE session_id = $1 AND tenant_id = $2 AND event_id = ANY ($3) ORDER BY event_id";
+
+    private readonly record struct OutputChunkInfo(long EventId, int Step, string Type, int Bytes);
+
+    internal async Task<ImmutableSortedDictionary<int, StepOutputView>> ReadOutputTailsAsync(
+        TenantId tenant, SessionId session, long upTo, CancellationToken cancellationToken)
+    {
+        var steps = (await ListChunksAsync(tenant, session, null, null, upTo, cancellationToken)).GroupBy(c => c.Step).ToList();
+        if (steps.Count == 0)
+            return ImmutableSortedDictionary<int, StepOutputView>.Empty;
+        var needed = steps.SelectMany(s =>
+            SelectTailChunks(s, Stdout).Concat(SelectTailChunks(s, Stderr)).Concat(s.Where(c => c.Type == Status).TakeLast(MaxStatusChunks))
+        );
+        var payloads = await LoadPayloadsAsync(tenant, session, needed, cancellationToken);
+        return steps.ToImmutableSortedDictionary(s => s.Key, s => new StepOutputView(
+            DecodeTail(SelectTailChunks(s, Stdout), payloads), DecodeTail(SelectTailChunks(s, Stderr), payloads),
+            s.Where(c => c.Type != Status).Sum(c => (long)c.Bytes),
+            s.Any(c => c.Type == Status && payloads.TryGetValue(c.EventId, out var payload) && IsTruncationNotice(payload))));
+    }
+
+    internal async Task<OutputSlice> ReadOutputSliceAsync(
+        TenantId tenant,
+        SessionId session,
+        int step,
+        string stream,
+        long offset,
+        int limit,
+        CancellationToken cancellationToken,
+        long upTo = long.MaxValue,
+        string? host = null
+    )
+    {
+        var chunks = (await ListChunksAsync(tenant, session, step, host, upTo, cancellationToken))
+            .Where(c => stream == "all" ? c.Type != Status : c.Type == stream).ToList();
+        var total = chunks.Sum(c => (long)c.Bytes);
+        var end = Math.Min(total, offset + Math.Clamp(limit, 0, MaxSliceBytes));
+        if (offset < 0 || offset >= end) return new([], Math.Max(0, offset), total);
+
+        var overlapping = new List<(OutputChunkInfo Chunk, long Start)>();
+        var start = 0L;
+        foreach (var chunk in chunks)
+        {
+            if (start < end && start + chunk.Bytes > offset) overlapping.Add((chunk, start));
+            start += chunk.Bytes;
+        }
+        var payloads = await LoadPayloadsAsync(tenant, session, overlapping.Select(o => o.Chunk), cancellationToken);
+        var bytes = new byte[end - offset];
+        foreach (var (chunk, chunkStart) in overlapping)
+        {
+            var from = (int)Math.Max(0, offset - chunkStart);
+            var to = (int)Math.Min(chunk.Bytes, end - chunkStart);
+            OutputChunkParser.ReadUtf8Text(payloads[chunk.EventId]).AsSpan(from, to - from).CopyTo(bytes.AsSpan((int)(chunkStart + from - offset)));
+        }
+        return new(bytes, offset, total);
+    }
+
+    private Task<List<OutputChunkInfo>> ListChunksAsync(
+        TenantId tenant, SessionId session, int? step, string? host, long upTo, CancellationToken cancellationToken)
+        => database.QueryAsTenantAsync(
+            tenant,
+            DatabaseExecutor.CreateCommand(SelectChunksSql, session.Value, tenant.Value, new NpgsqlParameter<int?> { TypedValue = step }, upTo, host),
+            async (reader, token) =>
+            {
+                var chunks = new List<OutputChunkInfo>();
+                while (await reader.ReadAsync(token))
+                    chunks.Add(new(reader.GetInt64(0), reader.GetInt32OrNull(1) ?? 0, string.Intern(reader.GetString(2)), reader.GetInt32(3)));
+                return chunks;
+            },
+            cancellationToken);
+
+    private async Task<Dictionary<long, string>> LoadPayloadsAsync(
+        TenantId tenant, SessionId session, IEnumerable<OutputChunkInfo> chunks, CancellationToken cancellationToken)
+    {
+        var ids = chunks.Select(c => c.EventId).Distinct().ToArray();
+        if (ids.Length == 0) return [];
+        return await database.QueryAsTenantAsync(tenant, DatabaseExecutor.CreateCommand(SelectPayloadsSql, session.Value, tenant.Value, ids),
+            async (reader, token) =>
+        {
+            var payloads = new Dictionary<long, string>(ids.Length);
+            while (await reader.ReadAsync(token)) payloads.Add(reader.GetInt64(0), reader.GetString(1));
+            return payloads;
+        }, cancellationToken);
+    }
+
+    private static List<OutputChunkInfo> SelectTailChunks(IEnumerable<OutputChunkInfo> chunks, string type)
+    {
+        var bytes = 0L;
+        return chunks.Where(c => c.Type == type).Reverse().TakeWhile(c => (bytes += c.Bytes) - c.Bytes < TailBytes).Reverse().ToList();
+    }
+
+    private static string DecodeTail(List<OutputChunkInfo> chunks, Dictionary<long, string> payloads)
+    {
+        var bytes = chunks.SelectMany(c => OutputChunkParser.ReadUtf8Text(payloads[c.EventId])).ToArray();
+        var start = Math.Max(0, bytes.Length - TailBytes);
+        // Do not start in the middle of a UTF-8 sequence.
+        while (start > 0 && start < bytes.Length && (bytes[start] & 0xC0) == 0x80) start++;
+        return Encoding.UTF8.GetString(bytes.AsSpan(start));
+    }
+
+    // The worker emits a status chunk with this text when it starts dropping output.
+    private static bool IsTruncationNotice(string payload) => payload.Contains("output limit of ", StringComparison.Ordinal);
+}

@@ -1,0 +1,199 @@
+using System.Diagnostics.Metrics;
+using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Application.SampleData;
+using Cavra.Actors.Application.Sessions;
+using Cavra.Actors.Application.Workers;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Evidence.Anchors;
+using Cavra.Actors.Grains.Operations;
+using Cavra.Actors.Grains.Runbooks;
+using Cavra.Actors.Operations;
+using Cavra.Actors.Policy;
+using Cavra.Actors.Policy.Rules;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Registries;
+using Cavra.Actors.Silo.Accounts;
+using Cavra.Actors.Silo.Assurance;
+using Cavra.Actors.Silo.ChangeRecords;
+using Cavra.Actors.Silo.Demo;
+using Cavra.Actors.Silo.Evidence;
+using Cavra.Actors.Silo.Hooks;
+using Cavra.Actors.Silo.Hosting;
+using Cavra.Actors.Silo.Hosts;
+using Cavra.Actors.Silo.Lifetime;
+using Cavra.Actors.Silo.Notifications;
+using Cavra.Actors.Silo.OnCall;
+using Cavra.Actors.Silo.Policies;
+using Cavra.Actors.Silo.Registries;
+using Cavra.Actors.Silo.Retention;
+using Cavra.Actors.Silo.Runbooks;
+using Cavra.Actors.Silo.Schedules;
+using Cavra.Actors.Silo.Settings;
+using Cavra.Actors.Silo.Sources;
+using Cavra.Actors.Silo.Subjects;
+using Cavra.Actors.Storage;
+using Cavra.Actors.Subjects;
+using Cavra.Actors.Targets;
+using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
+
+namespace Cavra.Actors.Silo;
+
+/// <summary>
+/// Adds a silo to a .NET host: settings, database, grains and recovery. The start order is database, directories, grains, recovery; the
+/// stop order is the reverse.
+/// </summary>
+public static class CavraSiloExtensions
+{
+    /// <summary>Registers the silo and its services.</summary>
+    /// <param name="services">The service collection. It must contain a <see cref="TimeProvider"/>.</param>
+    /// <param name="configuration">The settings, as listed in <see cref="SiloSettingTable"/>.</param>
+    /// <param name="dataDirectory">The installation's data directory.</param>
+    /// <param name="openStorage">The storage, if it has already been opened.</param>
+    /// <exception cref="SettingException">A setting is invalid.</exception>
+    /// <exception cref="PolicyDataException">The policy data is invalid.</exception>
+    public static IServiceCollection AddCavraSilo(
+        this IServiceCollection services,
+        IConfiguration configuration,
+        string dataDirectory,
+        SiloStorage? openStorage = null
+    )
+    {
+        var settings = SiloSettings.FromConfiguration(configuration);
+        services.AddSingleton(settings);
+        services.AddSingleton(settings.Sessions);
+        services.AddSingleton(settings.Workers).AddSingleton(ReadArtifactLimitSettings(configuration));
+        services.AddSingleton(settings.FeatureFlags);
+        services.AddSingleton(new SiloIdentity(dataDirectory));
+        services.TryAddSingleton(s => new WallClock(s.GetRequiredService<TimeProvider>()));
+        services.AddHttpClientDefaults();
+        services.AddPolicyEvaluation(settings);
+        if (openStorage is null)
+            services.AddSingleton<SiloStorage>();
+        else
+            services.AddSingleton(openStorage);
+        services.AddHostedService(s => s.GetRequiredService<SiloStorage>());
+        services.AddSingleton(s => s.GetRequiredService<SiloStorage>().Secrets.Values);
+        services.AddSingleton<ServerListeningSignal>();
+        services.AddHostedSingleton<IRegistryDirectory<AcceptedPolicy>, AcceptedPolicyDirectory>();
+        services.AddHostedSingleton<IClusterFormat, ClusterFormatMonitor>();
+        // A server with the worker role only calls grains. It needs no directories and no evidence signing key.
+        if (settings.Cluster.Role == ClusterRole.Worker) return services.AddGrains(settings);
+        services.AddOnCall(settings);
+        services.AddChangeRecords(settings);
+        services.AddSingleton<IPlanThreads, PlanThreadScheduler>();
+        services.AddHostedSingleton<ISubjectDirectory, SubjectDirectory>();
+        services.AddRegistryDirectory(s => s.Credentials);
+        services.AddHostInventory();
+        services.AddSingleton(s => s.GetRequiredService<SiloStorage>().Secrets.Evidence);
+        services.AddEvidenceSigner(configuration);
+        services.AddHostedSingleton<ICheckpointWriter, EvidenceCheckpointService>();
+        services.AddGrains(settings);
+        services.AddNotifications(settings.Notifications).AddAssurance(settings);
+        services.AddServiceAccounts(settings).AddSchedules(settings).AddHooks(settings).AddRetention(settings).AddRunbookSources(settings);
+        services.AddTransient<SessionStarter>();
+        // A cluster client leaves recovery, host imports and notifications to the silos.
+        if (settings.Cluster.Role == ClusterRole.Client) return services;
+        services.AddHostedService<StartupRecoveryService>();
+        return services.AddHostImports(settings).AddNotificationSender(settings.Notifications);
+    }
+
+    /// <summary>
+    /// Starts opening the database in the background, so that the host can be built in parallel. Services wait for the database when they
+    /// need it.
+    /// </summary>
+    /// <param name="configuration">The settings, as listed in <see cref="SiloSettingTable"/>.</param>
+    /// <param name="dataDirectory">The installation's data directory.</param>
+    /// <param name="serverName">The name of this server.</param>
+    /// <param name="meter">The meter for journal append metrics.</param>
+    /// <exception cref="SettingException">A setting is invalid.</exception>
+    public static SiloStorage OpenStorage(
+        IConfiguration configuration,
+        string dataDirectory,
+        string serverName,
+        TimeProvider time,
+        ILoggerFactory loggers,
+        Meter? meter = null
+    )
+    {
+        var storage = new SiloStorage(
+            SiloSettings.FromConfiguration(configuration), new SiloIdentity(dataDirectory, serverName), time, loggers, meter);
+        storage.StartOpening();
+        return storage;
+    }
+
+    private static ArtifactLimitSettings ReadArtifactLimitSettings(IConfiguration configuration)
+    {
+        var (perFile, perSession, perTenant) = (SiloSettingTable.MaxArtifactSize, SiloSettingTable.MaxSessionArtifactsSize,
+            SiloSettingTable.MaxTenantArtifactsSize);
+        return new(new(perFile.GetValue(configuration), perSession.GetValue(configuration), perTenant.GetValue(configuration)),
+            (perFile.VariableName, perSession.VariableName, perTenant.VariableName));
+    }
+
+    private static IServiceCollection AddGrains(this IServiceCollection services, SiloSettings settings)
+    {
+        services.AddStores();
+        services.TryAddSingleton(_ => new Meter("Cavra.Actors"));
+        services.AddGrainTelemetry();
+        services.AddSingleton<LocalWorkerChannelRegistry>();
+        return services.AddGrainRuntime(settings);
+    }
+
+    private static void AddStores(this IServiceCollection services)
+    {
+        services.AddSingleton<ISessionJournal>(s => new CheckpointedJournal(
+            s.GetRequiredService<SiloStorage>().Storage.Journal,
+            s.GetRequiredService<EvidenceCheckpointService>()
+        ));
+        services.AddStore(s => s.Evidence);
+        services.AddStore(s => s.Targets);
+        services.AddStore<ITargetActionReader>(s => s.Targets);
+        services.AddStore(s => s.Recovery);
+        services.AddStore(s => s.Approvals);
+        services.AddStore(s => s.Workers);
+        services.AddStore(s => s.Runbooks);
+        services.AddStore(s => s.RunbookProposals);
+        services.AddStore(s => s.PolicyProposals);
+        services.AddStore(s => s.Comments);
+        services.AddStore(s => s.Investigations);
+        services.AddStore(s => s.FeatureFlags);
+        services.AddStore(s => s.Sessions);
+        services.AddStore(s => s.ApprovalReader);
+        services.AddStore(s => s.Audit);
+        services.AddStore(s => s.AuditSearch);
+        services.AddStore(s => s.Changes);
+        services.AddSingleton<ISampleSessionRemover, OwnerSampleSessionRemover>();
+        services.AddStore(s => s.Idempotency);
+        services.AddStore(s => s.SessionIds);
+        services.AddStore(s => s.Credentials);
+        services.AddStore(s => s.Hosts);
+        services.AddStore(s => s.Sources);
+        services.AddStore(s => s.InputFiles);
+        services.AddStore(s => s.KeptFiles);
+        services.AddStore(s => s.Accounts);
+        services.AddStore(s => s.Schedules);
+        services.AddStore(s => s.Hooks);
+        services.AddStore(s => s.Retention);
+        services.AddStore(s => s.BreakGlass);
+        services.AddStore(s => s.BreakGlassReader);
+        services.AddStore(s => s.Notifications);
+        services.AddStore(s => s.NotificationLog);
+        services.AddStore(s => s.CredentialLeases);
+        services.AddStore(s => s.Counts);
+        services.AddStore(s => s.PastSessions);
+        services.AddStore(s => s.RunbookStatistics);
+        services.AddStore(s => s.CapacityHistory);
+        services.AddStore(s => s.HostHistory);
+        services.AddStore(s => s.AccountRequests);
+        services.AddStore<IConsoleKeyStore>(s => s.ConsoleKeys);
+        services.AddStore(s => s.Assurance);
+        services.AddStore(s => s.AssuranceReader);
+    }
+
+    // The storage owns and disposes its stores; the container must not dispose them.
+    private static void AddStore<TStore>(this IServiceCollection services, Func<PostgresStorage, TStore> getStore)
+        where TStore : class =>
+        services.AddTransient(s => getStore(s.GetRequiredService<SiloStorage>().Storage));
+}

@@ -1,0 +1,21 @@
+using Cavra.Actors.Application.Hosts;
+using Cavra.Actors.Silo.Registries;
+using Cavra.Actors.Silo.Settings;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Cavra.Actors.Silo.Hosts;
+
+/// <summary>Registers the host inventory.</summary>
+internal static class HostInventoryServiceExtensions
+{
+    /// <summary>Adds the host directory and the host editor.</summary>
+    public static IServiceCollection AddHostInventory(this IServiceCollection services) =>
+        services.AddRegistryDirectory(s => s.Hosts).AddSingleton<HostEditor>();
+
+    /// <summary>Adds the background service that imports the configured inventory sources.</summary>
+    public static IServiceCollection AddHostImports(this IServiceCollection services, SiloSettings settings)
+    {
+        HostSourceReader.AddHttpClient(services);
+        return services.AddHostedService(s => ActivatorUtilities.CreateInstance<HostImportService>(s, settings.HostSources));
+    }
+}

@@ -1,0 +1,54 @@
+using Cavra.Actors.Approvals;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Notifications.Kinds;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.Silo.Notifications;
+
+/// <summary>Loads the steps and commands of an approval when its notification is sent. The outbox does not store commands.</summary>
+internal static class ApprovalDetailsLoader
+{
+    /// <summary>Returns the approval's details, or null if the event is not about an approval or the approval is no longer open.</summary>
+    public static async Task<ApprovalNotificationDetails?> LoadDetailsAsync(
+        IApprovalStore approvals, IApprovalReader reader, JsonElement payload, DateTimeOffset now)
+    {
+        if (!payload.TryGetProperty("approval_id", out var id) || id.GetString() is not { } approvalId) return null;
+        if (await approvals.LoadApprovalAsync(new ApprovalId(approvalId)) is not { } task || !task.State.IsOpen()) return null;
+        var request = task.Request;
+        var steps = request.StepNumbers.Select((number, index) =>
+        {
+            var step = request.Steps.FirstOrDefault(s => s.StepNumber == number);
+            var hosts = step is null || step.Hosts.IsDefault ? [] : step.Hosts;
+            return new NotificationStep(number, step?.Name ?? "", index < request.Commands.Length ? request.Commands[index].ToString() : "", hosts);
+        });
+        return new ApprovalNotificationDetails(FormatRequester(request), request.Origin?.Reason ?? "", request.ExpiresAt, [.. steps])
+        {
+            PriorStepOutputs = await LoadFindingsAsync(reader, request, now),
+        };
+    }
+
+    private static async Task<ImmutableArray<NotificationStepOutput>> LoadFindingsAsync(
+        IApprovalReader reader, ApprovalRequest request, DateTimeOffset now)
+    {
+        var approvalPage = await reader.ListInboxAsync(request.Tenant, new(Session: request.Session), 10, null, CancellationToken.None);
+        var findings = approvalPage.Items.FirstOrDefault(i => i.ApprovalId == request.ApprovalId)?.Findings;
+        return findings is null ? [] : [.. findings.Steps.Select(s => new NotificationStepOutput(FormatFindingSummary(s, now), s.Output))];
+    }
+
+    private static string FormatFindingSummary(StepFinding step, DateTimeOffset now)
+    {
+        var exitCodeText = step.ExitCode is { } exitCode ? $", exit code {exitCode}" : "";
+        var minutes = Math.Max(0, (long)(now - step.EndedAt).TotalMinutes);
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"Step {step.StepNumber}: {step.Name}, {step.State.ToWireName()}{exitCodeText}, {(minutes == 0 ? "just now" : $"{minutes} min ago")}"
+        );
+    }
+
+    private static string FormatRequester(ApprovalRequest request) => request.Origin is not { Source: not SessionSource.Person } origin
+        ? request.RequestedBy
+        : $"{request.RequestedBy} ({origin.Source.ToWireName()})";
+}

@@ -1,0 +1,28 @@
+using Cavra.Actors.Notifications.Kinds;
+using Cavra.Actors.Redaction;
+
+namespace Cavra.Actors.Silo.Notifications;
+
+/// <summary>
+/// Masks secrets in outgoing notifications, with the same rules as for step output. A chat or ticket has more readers than the run and
+/// retains its messages.
+/// </summary>
+internal sealed class NoticeRedactor(RedactionRules rules) : IDisposable
+{
+    private readonly Redactor _redactor = new(rules);
+
+    /// <summary>Returns a copy of the notice with secrets masked.</summary>
+    public NotificationContent RedactNotice(NotificationContent notice) =>
+        notice with { Payload = _redactor.MaskJson(notice.Payload), Details = notice.Details is { } details ? RedactDetails(details) : null };
+
+    /// <inheritdoc/>
+    public void Dispose() => _redactor.Dispose();
+
+    private ApprovalNotificationDetails RedactDetails(ApprovalNotificationDetails details) => details with
+    {
+        Reason = _redactor.MaskText(details.Reason),
+        Steps = [.. details.Steps.Select(s => s with { Name = _redactor.MaskText(s.Name), Command = _redactor.MaskText(s.Command) })],
+        PriorStepOutputs =
+            [.. details.PriorStepOutputs.Select(f => f with { Summary = _redactor.MaskText(f.Summary), Output = _redactor.MaskText(f.Output) })],
+    };
+}

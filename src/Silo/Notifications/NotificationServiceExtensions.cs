@@ -1,0 +1,41 @@
+using Cavra.Actors.Application.Clock;
+using Cavra.Actors.Domain.Journal;
+using Cavra.Actors.Notifications.Egress;
+using Cavra.Actors.Notifications.Sending;
+using Cavra.Actors.Queries;
+using Cavra.Actors.Redaction;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
+
+namespace Cavra.Actors.Silo.Notifications;
+
+internal static class NotificationServiceExtensions
+{
+    /// <summary>Adds the services that render notifications.</summary>
+    public static IServiceCollection AddNotifications(this IServiceCollection services, NotificationSettings settings)
+    {
+        services.TryAddSingleton(RedactionRules.BuiltIn);
+        return services.AddSingleton(new PublicUrlProvider(settings.PublicUrl)).AddSingleton<NoticeRedactor>();
+    }
+
+    /// <summary>Adds the background service that delivers notifications from the outbox.</summary>
+    public static IServiceCollection AddNotificationSender(this IServiceCollection services, NotificationSettings settings) => services
+        .AddNotificationClient(nameof(NotificationSender), settings, settings.Timeout)
+        .AddHostedService(s => new NotificationSender(
+            settings,
+            s.GetRequiredService<INotificationStore>,
+            s.GetRequiredService<IApprovalStore>,
+            s.GetRequiredService<IApprovalReader>,
+            s.GetRequiredService<ISessionReader>,
+            s.GetRequiredService<PublicUrlProvider>(),
+            s.GetRequiredService<NoticeRedactor>(),
+            s.GetRequiredService<TimeProvider>(),
+            s.GetRequiredKeyedService<NotificationClient>(nameof(NotificationSender)),
+            s.GetRequiredService<ILogger<NotificationSender>>()));
+
+    /// <summary>Adds a keyed <see cref="NotificationClient"/> that uses the configured egress rules and the wall clock.</summary>
+    public static IServiceCollection AddNotificationClient(
+        this IServiceCollection services, string name, NotificationSettings settings, TimeSpan timeout) =>
+        services.AddNotificationClient(name, new EgressGuard(settings.AllowedPrivateTargets), timeout, s => s.GetRequiredService<WallClock>().Time);
+}

@@ -1,0 +1,94 @@
+using System.Security.Cryptography;
+using Cavra.Actors.Workers.Channel;
+
+namespace Cavra.Actors.WorkerAgent.Assignments;
+
+/// <summary>
+/// Retains the work folders of sessions that left the worker while waiting for a person or a target, so that the session's next assignment
+/// on this worker can reuse its folder. Count and age are limited because the worker is not notified when such a session ends.
+/// </summary>
+internal sealed partial class WorkFolderManager
+{
+    private const string RetainedPrefix = ".run-";
+    private const int MaxRetainedFolders = 256;
+    private static readonly TimeSpan RetainedFolderLifetime = TimeSpan.FromDays(1);
+
+    /// <summary>Retains the work folder of a finished assignment, if it has one, for the session's next assignment.</summary>
+    internal void RetainFolder(AssignFrame assignment)
+    {
+        try
+        {
+            if (Directory.Exists(GetWorkFolderPath(assignment.AssignmentId)))
+            {
+                var retainedPath = GetRetainedFolderPath(assignment);
+                if (Directory.Exists(retainedPath))
+                    DeleteRecursively(retainedPath);
+                Directory.Move(GetWorkFolderPath(assignment.AssignmentId), retainedPath);
+                TouchFolder(retainedPath);
+                PruneRetainedFolders();
+            }
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // The session's next assignment starts with an empty folder, as it would on another worker.
+        }
+
+        DeleteAssignmentFolders(assignment.AssignmentId);
+    }
+
+    /// <summary>Moves the session's retained work folder, if there is one, to its new assignment.</summary>
+    internal void RestoreRetainedFolder(AssignFrame assignment)
+    {
+        try
+        {
+            if (Directory.Exists(GetRetainedFolderPath(assignment)) && !Directory.Exists(GetWorkFolderPath(assignment.AssignmentId)))
+                Directory.Move(GetRetainedFolderPath(assignment), GetWorkFolderPath(assignment.AssignmentId));
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // The assignment starts with an empty folder, as it would on another worker.
+        }
+    }
+
+    /// <summary>Deletes the retained work folder of a session that did not return to this worker.</summary>
+    internal void DeleteRetainedFolder(AssignFrame assignment)
+    {
+        try
+        {
+            if (Directory.Exists(GetRetainedFolderPath(assignment)))
+                DeleteRecursively(GetRetainedFolderPath(assignment));
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // The folder is pruned later.
+        }
+    }
+
+    // Updates the folder's modification time and returns it. The time comes from the file system, like the timestamps it is compared with,
+    // because the worker never reads the wall clock.
+    private static DateTime TouchFolder(string folder)
+    {
+        var markerFile = Path.Combine(folder, $".cavra-{Guid.NewGuid():n}");
+        File.Create(markerFile).Dispose();
+        File.Delete(markerFile);
+        return Directory.GetLastWriteTimeUtc(folder);
+    }
+
+    private void PruneRetainedFolders()
+    {
+        var retainedFolders = new DirectoryInfo(_root).EnumerateDirectories(RetainedPrefix + "*").OrderByDescending(f => f.LastWriteTimeUtc).ToList();
+        var cutoff = TouchFolder(_root) - RetainedFolderLifetime;
+        foreach (var folder in retainedFolders.Where((f, index) => index >= MaxRetainedFolders || f.LastWriteTimeUtc < cutoff))
+            DeleteRecursively(folder.FullName);
+    }
+
+    /// <summary>
+    /// Returns the path of the session's retained folder. The name hashes all values that are constant within a session, because another
+    /// orchestrator may reuse the session ID.
+    /// </summary>
+    private string GetRetainedFolderPath(AssignFrame frame)
+    {
+        var text = $"{frame.SessionId}\n{frame.TenantId}\n{frame.TicketId}\n{frame.RunbookDigest}\n{frame.PlanDigest}\n{frame.Traceparent}";
+        return Path.Combine(_root, RetainedPrefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..32]);
+    }
+}

@@ -1,0 +1,178 @@
+using System.Data.Common;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepConnectors.Sql;
+
+namespace Cavra.Actors.WorkerAgent.Connectors.Sql;
+
+/// <summary>
+/// Runs the statements of a <c>connector: sql</c> step. Rows go to standard output, and counts and errors to standard error. When the step
+/// is stopped, the running statement is canceled on the server.
+/// </summary>
+internal sealed class SqlConnectorProgram
+{
+    private readonly SqlStepRequest _call;
+    private readonly StepCancellationMonitor _cancellation;
+    private readonly SqlSession _session;
+
+    private int _completedStatements;
+    private bool _hasSentStatement;
+    private bool _isReading;
+    private bool _isCommitting;
+
+    private SqlConnectorProgram(SqlStepRequest call, StepCancellationMonitor cancellation, SqlSession session) =>
+        (_call, _cancellation, _session) = (call, cancellation, session);
+
+    internal static async Task<int> RunAsync(SqlStepRequest call, StepCancellationMonitor cancellation)
+    {
+        try
+        {
+            await using var session = SqlSession.Create(call);
+            return await new SqlConnectorProgram(call, cancellation, session).ExecuteStatementsAsync();
+        }
+        catch (Exception error) when (error is ArgumentException or FileNotFoundException or DbException)
+        {
+            return await PrintErrorAsync(error.Message, RemoteClientConnector.ExitNotSent);
+        }
+    }
+
+    private async Task<int> ExecuteStatementsAsync()
+    {
+        DbTransaction? transaction = null;
+        try
+        {
+            await _session.OpenAsync(_cancellation.RemainingTime, _cancellation.Token);
+            transaction = _call.InTransaction ? await _session.BeginTransactionAsync(_cancellation.Token) : null;
+            foreach (var statement in _call.Statements)
+            {
+                _cancellation.Token.ThrowIfCancellationRequested();
+                _hasSentStatement = true;
+                await ExecuteStatementAsync(statement, transaction);
+                _completedStatements++;
+            }
+
+            if (_call.IsDryRun)
+                return await RollBackDryRunAsync(transaction!);
+            (_isCommitting, _isReading) = (true, false);
+            if (transaction is not null)
+                // Do not cancel a MySQL commit: it may succeed even though the server reports it as interrupted.
+                await transaction.CommitAsync(_call.IsPostgres ? _cancellation.Token : CancellationToken.None);
+            return RemoteClientConnector.ExitSuccess;
+        }
+        catch (DbException error)
+            when (_call is { IsReadOnly: true, IsDryRun: false } && !_hasSentStatement && _session.IsTransactionUnsupported(error))
+        {
+            await Console.Error.WriteLineAsync("The connection pooler does not allow transactions, so read-only access is not enforced.");
+            return await RunAsync(_call with { IsReadOnly = false, InTransaction = false }, _cancellation);
+        }
+        catch (Exception error) when (error is DbException or TimeoutException or OperationCanceledException or InvalidOperationException)
+        {
+            return await PrintFailureAsync(error, transaction);
+        }
+    }
+
+    private async Task ExecuteStatementAsync(SqlStatement statement, DbTransaction? transaction)
+    {
+        var hasRows = false;
+        _isReading = false;
+        await using (var command = _session.CreateCommand(statement, transaction))
+        {
+            await using var reader = await command.ExecuteReaderAsync(_cancellation.Token);
+            _isReading = true;
+            do
+            {
+                if (reader.FieldCount == 0)
+                    continue;
+                hasRows = true;
+                await PrintResultSetAsync(reader);
+            }
+            while (await reader.NextResultAsync(_cancellation.Token));
+            if (reader.RecordsAffected >= 0)
+                // In a dry run the row count goes to standard output, because it is the result that the next dry run is compared with.
+                await (_call.IsDryRun ? Console.Out : Console.Error).WriteLineAsync($"{reader.RecordsAffected} rows changed");
+        }
+
+        if (hasRows)
+            await _session.PrintWarningsAsync(transaction);
+    }
+
+    /// <summary>Finishes a dry run by raising any errors that a <c>COMMIT</c> would raise and then rolling back.</summary>
+    private async Task<int> RollBackDryRunAsync(DbTransaction transaction)
+    {
+        _isReading = false;
+        await _session.CheckDeferredConstraintsAsync(transaction, _cancellation.Token);
+        return await _session.TryRollBackDryRunAsync(transaction, _call.Statements) ? RemoteClientConnector.ExitSuccess
+            : await PrintErrorAsync(
+                "a statement ended the transaction, or its table does not support transactions; changes that were already committed remain "
+                + "in effect", RemoteClientConnector.ExitFailure);
+    }
+
+    /// <summary>Prints a result set. A formatting error is reported but does not fail the statement.</summary>
+    private async Task PrintResultSetAsync(DbDataReader reader)
+    {
+        try
+        {
+            await SqlRowPrinter.PrintRowsAsync(_session, reader, Console.Out, _call.AsJson, _cancellation.Token);
+        }
+        catch (Exception error) when (error is not (DbException or OperationCanceledException))
+        {
+            await Console.Error.WriteLineAsync($"the remaining rows cannot be shown: {error.Message}");
+        }
+    }
+
+    /// <summary>Prints the error and what the server has confirmed about the statements, and returns the exit code.</summary>
+    private async Task<int> PrintFailureAsync(Exception error, DbTransaction? transaction)
+    {
+        if (!_hasSentStatement)
+            return await PrintErrorAsync(error is OperationCanceledException
+                ? "no statement was started"
+                : error.Message, RemoteClientConnector.ExitNotSent);
+        var wasCanceled = error is OperationCanceledException;
+        var cause = wasCanceled ? error.InnerException ?? error : error;
+        // A client-side error raised before anything was sent leaves the connection open.
+        var wasSent = _isReading || !_session.IsOpen;
+        if (!_session.IsServerError(cause) && wasSent)
+            return await PrintErrorAsync(
+                $"{cause.Message}; no response to {(_isCommitting ? "COMMIT" : $"statement {_completedStatements + 1}")} was received",
+                RemoteClientConnector.ExitNoResponse);
+        var details = _session.GetErrorDetails(cause, _call.Statements[Math.Min(_completedStatements, _call.Statements.Length - 1)]).ToList();
+        var message = cause is not OperationCanceledException ? _session.GetErrorMessage(cause)
+            : _isCommitting ? "COMMIT was not sent"
+            : $"statement {_completedStatements + 1} was not started";
+        var wasInterrupted = wasCanceled || (_session.IsTimeout(cause) && _cancellation.IsTimedOut);
+        // If the client was stopped, print the summary last, because the last line becomes the step's detail. Otherwise print the error
+        // first, as the native database clients do.
+        var summary = (message + await RollBackAndDescribeOutcomeAsync(transaction)).ReplaceLineEndings(" ");
+        return await PrintErrorAsync(wasInterrupted ? [.. details, summary] : [summary, .. details], wasInterrupted
+            ? RemoteClientConnector.ExitAborted
+            : RemoteClientConnector.ExitFailure);
+    }
+
+    /// <summary>Rolls back the transaction, if there is one, and describes which changes of the earlier statements remain in effect.</summary>
+    private async Task<string> RollBackAndDescribeOutcomeAsync(DbTransaction? transaction)
+    {
+        if (transaction is null)
+            return _completedStatements == 0 ? "" : $"; {(_completedStatements == 1 ? "the previous statement remains" : $"the previous {_completedStatements} statements remain")} committed";
+        try
+        {
+            return await _session.RollBackTransactionAsync(transaction, _call.Statements.Take(_completedStatements + 1), _isCommitting) switch
+            {
+                true => "; nothing was changed",
+                false => "; earlier auto-committed changes remain in effect",
+                null => "; the transaction was not committed",
+            };
+        }
+        catch (Exception error) when (error is DbException or InvalidOperationException)
+        {
+            return $"; could not confirm that the transaction was rolled back: {error.Message}";
+        }
+    }
+
+    private static Task<int> PrintErrorAsync(string message, int exitCode) => PrintErrorAsync([message.ReplaceLineEndings(" ")], exitCode);
+
+    private static async Task<int> PrintErrorAsync(IEnumerable<string> lines, int exitCode)
+    {
+        foreach (var line in lines)
+            await Console.Error.WriteLineAsync(line);
+        return exitCode;
+    }
+}

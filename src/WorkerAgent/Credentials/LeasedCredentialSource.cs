@@ -1,0 +1,128 @@
+using Cavra.Actors.Credentials;
+using Cavra.Actors.Credentials.Leases;
+using Cavra.Actors.Credentials.Memory;
+using Cavra.Actors.Credentials.Vault;
+using Cavra.Actors.Identity;
+using Cavra.Actors.Redaction;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.VaultIntegration.Logins;
+using Cavra.Actors.WorkerAgent.Assignments;
+using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Sandbox;
+using Cavra.Actors.Workers.Channel;
+using Microsoft.Extensions.Logging;
+
+namespace Cavra.Actors.WorkerAgent.Credentials;
+
+/// <summary>
+/// Obtains credentials from the orchestrator, which grants either values from its encrypted store or permission to fetch them from Vault.
+/// </summary>
+internal sealed class LeasedCredentialSource(
+    WorkerId worker, IOrchestratorClient server, VaultAuthenticator? vault, TimeProvider time, ILogger<LeasedCredentialSource> log)
+        : ICredentialSource
+{
+    /// <summary>
+    /// How long a step's result waits for its leases to be released. After this timeout, the release continues in the background.
+    /// </summary>
+    internal static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(5);
+
+    /// <inheritdoc/>
+    public async Task<StepCredentials> LeaseCredentialsAsync(
+        CommandFrame command,
+        ImmutableArray<CredentialUse> uses,
+        Redactor redactor,
+        CancellationToken cancellationToken
+    )
+    {
+        if (uses.IsDefaultOrEmpty)
+            return StepCredentials.None;
+        using var span = StepTracing.StartCredentialFetchSpan(uses.Select(use => use.Id));
+        var run = ToCredentialRun(command);
+        GrantedLeaseCollection granted;
+        try
+        {
+            // Not cancelable: credentials are issued only once, so the response must be received or they could never be released.
+            granted = await server.LeaseCredentialsAsync(run, CancellationToken.None);
+        }
+        catch (Exception error) when (error is OrchestratorClientException or SecretMemoryException)
+        {
+            return StepCredentials.CreateRefused($"{FormatCredentialIds(uses)}: {error.Message}");
+        }
+
+        var leaseManager = new CredentialLeaseManager(worker, run, granted, server, vault, time, log);
+        try
+        {
+            await leaseManager.FetchVaultSecretsAsync(cancellationToken);
+            var credentials = BuildStepCredentials(leaseManager, uses, redactor);
+            leaseManager.StartRenewing();
+            return credentials;
+        }
+        catch (Exception error)
+            when (error is VaultException or OrchestratorClientException or SecretMemoryException or SecretRefusedException
+                or OperationCanceledException)
+        {
+            var reason = error is OperationCanceledException ? "the step was stopped while waiting for credentials" : error.Message;
+            await WaitForReleaseAsync(leaseManager.ReleaseLeasesAsync(processesExited: true, reason));
+            return StepCredentials.CreateRefused(reason);
+        }
+    }
+
+    /// <inheritdoc/>
+    public LoginCertificateProvider? CreateCertificateProvider(CommandFrame command, ImmutableArray<PlannedHost> hosts) =>
+        LoginCertificateProvider.CreateIfNeeded(ToCredentialRun(command), hosts, server, time);
+
+    private static CredentialRun ToCredentialRun(CommandFrame command) => new()
+    {
+        SessionId = command.SessionId,
+        AssignmentId = command.AssignmentId,
+        StepNumber = command.StepNumber,
+        Attempt = command.Attempt,
+        IsRollback = command.IsRollback,
+    };
+
+    private StepCredentials BuildStepCredentials(CredentialLeaseManager leaseManager, ImmutableArray<CredentialUse> uses, Redactor redactor)
+    {
+        var files = ImmutableArray.CreateBuilder<CredentialFile>();
+        var variables = ImmutableArray.CreateBuilder<SecretVariable>();
+        foreach (var use in uses)
+        {
+            var lease = leaseManager.Leases.FirstOrDefault(l => l.CredentialId == use.Id)
+                ?? throw new VaultException($"the server did not issue a lease for {use.Id}");
+            var value = leaseManager.GetSecretValue(lease);
+            files.Add(new CredentialFile(use.Id, value.Memory));
+            if (leaseManager.GetDatabaseUser(lease) is { } user)
+                files.Add(new CredentialFile(use.Id + ".username", user.Memory));
+            redactor.RegisterSecret(use.Id, value.GetSpan());
+            if (use.Env is not { } name)
+                continue;
+            if (value.GetSpan().Contains((byte)0))
+                throw new VaultException(
+                    $"{use.Id} contains a NUL byte and cannot be passed as an environment variable. Read it from its file instead");
+            variables.Add(new SecretVariable(name, value.Memory));
+        }
+
+        return files.Select(file => file.Id).Distinct(StringComparer.Ordinal).Count() == files.Count
+            ? new StepCredentials(processesExited => WaitForReleaseAsync(leaseManager.ReleaseLeasesAsync(processesExited, null)))
+            {
+                Files = files.ToImmutable(),
+                Variables = variables.ToImmutable(),
+                Ids = [.. uses.Select(use => use.Id)],
+                DescribeExpiry = leaseManager.DescribeExpiry,
+            }
+            : throw new VaultException($"two of the credentials {FormatCredentialIds(uses)} map to the same file name");
+    }
+
+    private async Task WaitForReleaseAsync(Task releaseTask)
+    {
+        try
+        {
+            await releaseTask.WaitAsync(ReleaseTimeout, time);
+        }
+        catch (TimeoutException)
+        {
+            // The release continues in the background, and each of its calls has its own timeout.
+        }
+    }
+
+    private static string FormatCredentialIds(ImmutableArray<CredentialUse> uses) => string.Join(", ", uses.Select(use => use.Id));
+}

@@ -1,0 +1,201 @@
+using System.Diagnostics;
+using Cavra.Actors.Runbooks.Rollouts;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Sessions;
+
+namespace Cavra.Actors.WorkerAgent.Execution;
+
+/// <summary>Runs a step's command on its hosts in the order and with the concurrency set by its <see cref="RolloutSchedule"/>.</summary>
+internal sealed class RolloutRunner(
+    StepCommandRunner commands, StepExecution step, IStepObserver observer, StepOutputPump pump, PreviewDriftChecker driftChecker)
+{
+    /// <summary>
+    /// The maximum number of concurrent processes, regardless of the runbook's setting. Each needs a sandbox and a connection.
+    /// </summary>
+    internal const int MaxConcurrentHosts = 64;
+
+    private const int MaxListedHosts = 10;
+
+    /// <summary>
+    /// The maximum number of hosts per progress frame when the step saves artifacts, because each host can list up to the artifact limit.
+    /// </summary>
+    private const int MaxHostsPerFrame = 16;
+
+    private readonly Dictionary<Task<StepExecutionResult>, PlannedHost> _running = [];
+    private readonly List<(PlannedHost Host, StepExecutionResult End)> _results = [];
+    private Task? _recordStartTask;
+    private Task _progressReportTask = Task.CompletedTask;
+
+    /// <summary>Whether a single process handles each batch of hosts. The whole batch then finishes before the next one starts.</summary>
+    private readonly bool _isMultiHostProcess = step.Planned is { } planned && StepConnectorRegistry.GetForStep(planned).HandlesMultipleHosts;
+
+    internal async Task<StepExecutionResult> RunAsync(CancellationToken cancellationToken)
+    {
+        var stopwatch = Stopwatch.StartNew();
+        var hosts = step.Hosts.ToDictionary(host => host.Name, StringComparer.Ordinal);
+        var rollout = step.Planned?.Rollout ?? new Rollout(1, 1, 0);
+        if (step.IsRollback)
+            rollout = rollout with { StopAfter = int.MaxValue, Canary = 0 };
+        if (!_isMultiHostProcess)
+            rollout = rollout with { AtOnce = Math.Min(rollout.AtOnce, MaxConcurrentHosts) };
+        var schedule = RolloutSchedule.Create([.. step.Hosts.Select(host => host.Name)], rollout);
+        while (!schedule.IsComplete)
+        {
+            var updates = ImmutableArray.CreateBuilder<HostProgress>();
+            if (_running.Count > 0 && IsAtCapacity(schedule))
+            {
+                await (_isMultiHostProcess ? Task.WhenAll(_running.Keys) : (Task)Task.WhenAny(_running.Keys));
+                foreach (var task in _running.Keys.Where(task => task.IsCompleted).ToList())
+                    schedule = RecordHostResult(schedule, task, await task, updates);
+            }
+
+            if (cancellationToken.IsCancellationRequested || step.IsPauseRequested())
+                schedule = schedule.StopRollout();
+            List<PlannedHost> nextHosts = [];
+            while (schedule.StartNextHost() is (var nextSchedule, { } name))
+            {
+                schedule = nextSchedule;
+                nextHosts.Add(hosts[name]);
+                updates.Add(new HostProgress { Host = name, State = StepState.Running });
+            }
+
+            // Report the hosts before their commands run, so that it is known where a stopped step may have acted. Connecting proceeds in
+            // parallel.
+            var reportTask = updates.Count > 0
+                ? _progressReportTask = ReportProgressAsync(_progressReportTask, updates.DrainToImmutable())
+                : _progressReportTask;
+            StartHosts([.. nextHosts], () => Task.WhenAll(reportTask, RecordStartOnceAsync()), cancellationToken);
+        }
+
+        await _progressReportTask.ContinueWith(
+            static _ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        return AggregateResults(schedule, cancellationToken) with { ExecutionMs = stopwatch.ElapsedMilliseconds };
+    }
+
+    private void StartHosts(ImmutableArray<PlannedHost> hosts, Func<Task> recordStart, CancellationToken cancellationToken)
+    {
+        if (!_isMultiHostProcess)
+        {
+            foreach (var host in hosts)
+                _running.Add(RunOnHostAsync(host, recordStart, cancellationToken), host);
+        }
+        else if (!hosts.IsEmpty)
+        {
+            var batchTask = RunOnHostBatchAsync(hosts, recordStart, cancellationToken);
+            foreach (var host in hosts)
+                _running.Add(GetHostResultAsync(batchTask, host), host);
+        }
+    }
+
+    private async Task<StepExecutionResult> RunOnHostAsync(PlannedHost host, Func<Task> recordStart, CancellationToken cancellationToken) =>
+        await driftChecker.CheckForDriftAsync(host, recordStart, cancellationToken)
+        ?? await commands.RunAsync(step, host, recordStart, observer.WaitForLeaseAsync, pump, cancellationToken);
+
+    private async Task<IReadOnlyDictionary<string, StepExecutionResult>> RunOnHostBatchAsync(
+        ImmutableArray<PlannedHost> hosts, Func<Task> recordStart, CancellationToken cancellationToken) =>
+        await driftChecker.CheckForDriftAsync(hosts, recordStart, cancellationToken)
+        ?? await commands.RunOnMultipleHostsAsync(step, hosts, recordStart, observer.WaitForLeaseAsync, pump, cancellationToken);
+
+    private static async Task<StepExecutionResult> GetHostResultAsync(
+        Task<IReadOnlyDictionary<string, StepExecutionResult>> batchTask, PlannedHost host) => (await batchTask)[host.Name];
+
+    /// <summary>Records the step's start once, for whichever host is ready first. Thread-safe.</summary>
+    private Task RecordStartOnceAsync()
+    {
+        lock (_running)
+            return _recordStartTask ??= observer.OnStartingAsync();
+    }
+
+    /// <summary>
+    /// Reports host progress after the previous report has finished, even if that one failed. A host does not start if its start cannot be
+    /// reported.
+    /// </summary>
+    private async Task ReportProgressAsync(Task previousReport, ImmutableArray<HostProgress> hosts)
+    {
+        await previousReport.ContinueWith(
+            static _ => { }, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
+        foreach (var batch in hosts.Chunk(step.Uploader is null ? hosts.Length : MaxHostsPerFrame))
+            await pump.ReportHostProgressAsync([.. batch]);
+    }
+
+    private static bool IsAtCapacity(RolloutSchedule schedule) => schedule.StartNextHost().Host is null;
+
+    private RolloutSchedule RecordHostResult(
+        RolloutSchedule schedule, Task<StepExecutionResult> task, StepExecutionResult result, ImmutableArray<HostProgress>.Builder updates)
+    {
+        _running.Remove(task, out var host);
+        _results.Add((host!, result));
+        var succeeded = result.Outcome == StepOutcome.Succeeded;
+        updates.Add(new HostProgress
+        {
+            Host = host!.Name,
+            State = succeeded ? StepState.Succeeded : StepState.Failed,
+            Outcome = result.Outcome,
+            Reason = result.Reason,
+            ExitCode = result.ExitCode,
+            ExecutionMs = result.ExecutionMs,
+            Outputs = result.Outputs,
+            KeptFiles = result.Artifacts,
+            Detail = FormatFailureDetail(result) is { Length: > 500 } detail ? detail[..500] : FormatFailureDetail(result),
+        });
+        // Stop the rollout on a changed host key: the host may be an impostor, and the other hosts may be affected too.
+        return schedule.RecordHostResult(succeeded, stopRollout: result.Reason == StepReason.HostKeyChanged);
+    }
+
+    /// <summary>
+    /// Returns the failure detail, followed by the last line of standard error if the command exited with an unexpected code.
+    /// </summary>
+    private static string? FormatFailureDetail(StepExecutionResult result) =>
+        result is { Reason: StepReason.ExitCode, Detail: { } detail }
+        && result.StderrTail.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) is [.., var last]
+            ? $"{detail}: {last}"
+            : result.Detail;
+
+    /// <summary>Returns the failure detail without a leading host name, for messages that already name the host.</summary>
+    private static string? FormatDetailWithoutHost(string host, StepExecutionResult result) =>
+        FormatFailureDetail(result) is { } detail && detail.StartsWith(host + " ", StringComparison.Ordinal)
+            ? detail[(host.Length + 1)..]
+            : FormatFailureDetail(result);
+
+    /// <summary>
+    /// Returns whether the host failed to confirm that the command was terminated. A lost connection is excluded, because the host then
+    /// terminates the command itself.
+    /// </summary>
+    private static bool IsPossiblyStillRunning(StepExecutionResult result) =>
+        result is { Outcome: StepOutcome.Unknown, Reason: StepReason.Timeout or StepReason.Cancelled };
+
+    private StepExecutionResult AggregateResults(RolloutSchedule schedule, CancellationToken cancellationToken)
+    {
+        var failed = _results.Where(e => e.End.Outcome != StepOutcome.Succeeded).ToList();
+        var notStarted = schedule.Hosts.Length - schedule.StartedCount;
+        var processesExited = _results.TrueForAll(e => e.End.AllProcessesExited);
+        if (failed.Count == 0 && notStarted == 0)
+            return new StepExecutionResult { Outcome = StepOutcome.Succeeded, ExitCode = step.Expect.ExitCode, AllProcessesExited = processesExited };
+        if (failed.Count == 0)
+            return new StepExecutionResult
+            {
+                Outcome = _results.Count == 0 ? StepOutcome.NotRun : StepOutcome.Failed,
+                Reason = StepReason.Cancelled,
+                Detail = $"stopped; {notStarted} {(notStarted == 1 ? "host has" : "hosts have")} not started",
+            };
+
+        var first = failed.Find(e => e.End.Reason == StepReason.HostKeyChanged) is { Host: not null } changed ? changed : failed[0];
+        var names = string.Join(", ", failed.Take(MaxListedHosts).Select(e => e.Host.Name)) + (failed.Count > MaxListedHosts ? ", ..." : "");
+        var notStartedText = notStarted == 0 ? "" : $"; {notStarted} not started";
+        return new StepExecutionResult
+        {
+            // If the command ran on no host, there is nothing to roll back. If it may still be running, the outcome is unknown, because a
+            // rollback would race with it.
+            Outcome = _results.TrueForAll(e => e.End.Outcome == StepOutcome.NotRun) ? StepOutcome.NotRun
+                : _results.Exists(e => IsPossiblyStillRunning(e.End)) ? StepOutcome.Unknown
+                : StepOutcome.Failed,
+            Reason = cancellationToken.IsCancellationRequested ? StepReason.Cancelled
+                : _results.Exists(e => IsPossiblyStillRunning(e.End)) ? StepReason.Timeout
+                : first.End.Reason,
+            ExitCode = first.End.ExitCode,
+            Detail = (schedule.Hosts.Length == 1 ? "" : $"failed on {failed.Count} of {schedule.Hosts.Length} hosts ({names}){notStartedText}. ")
+                + $"{first.Host.Name}: {FormatDetailWithoutHost(first.Host.Name, first.End)}",
+            AllProcessesExited = processesExited,
+        };
+    }
+}

@@ -1,0 +1,425 @@
+using System.Security.Cryptography;
+using Cavra.Actors.Hosts;
+using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Runbooks.StepConnectors;
+using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Assignments;
+using Cavra.Actors.WorkerAgent.Channel;
+using Cavra.Actors.WorkerAgent.Connectors;
+using Cavra.Actors.WorkerAgent.Execution.Connections;
+using Cavra.Actors.WorkerAgent.Execution.Keeping;
+using Cavra.Actors.WorkerAgent.Journal;
+using Cavra.Actors.WorkerAgent.Sandbox;
+using Cavra.Actors.WorkerAgent.Sandbox.Egress;
+
+namespace Cavra.Actors.WorkerAgent.Execution;
+
+/// <summary>Runs a step's command once in a sandbox, on the worker or against one host, and evaluates its result.</summary>
+/// <param name="targets">Resolves the network destinations that the process may reach.</param>
+/// <param name="label">Identifies this worker's sandboxes on the machine.</param>
+internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, NetworkTargetResolver targets, TimeProvider time, string label)
+{
+    private readonly SshConnectionPool _connections = new(launcher, time);
+    private const int MaxListedNames = 5;
+
+    /// <summary>How long to wait for a remote command to stop on its host before the connection is closed.</summary>
+    private static readonly TimeSpan RemoteStopTimeout = TimeSpan.FromSeconds(8);
+
+    /// <summary>How long to wait for a multi-host command to finish on its hosts, because it cannot be killed from the worker.</summary>
+    private static readonly TimeSpan MultiHostStopTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>
+    /// How long the client process may outlive its remote command. Background processes started by the command can hold the connection
+    /// open.
+    /// </summary>
+    private static readonly TimeSpan LingerTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>Runs the step's command on one host or on the worker.</summary>
+    /// <param name="host">The target host, or null to run on the worker itself.</param>
+    /// <param name="recordStart">Called when the sandbox is ready. The command runs only after this callback succeeds.</param>
+    /// <param name="ensureLease">Called immediately before the command runs, because connecting to a host may have taken a long time.</param>
+    internal Task<StepExecutionResult> RunAsync(
+        StepExecution step, PlannedHost? host, Func<Task> recordStart, Func<Task> ensureLease, StepOutputPump pump,
+        CancellationToken cancellationToken) =>
+        RunCoreAsync(step, host, null, recordStart, ensureLease, pump, cancellationToken);
+
+    /// <summary>Runs the command for several hosts in one process that reports a result per host.</summary>
+    internal async Task<IReadOnlyDictionary<string, StepExecutionResult>> RunOnMultipleHostsAsync(
+        StepExecution step, ImmutableArray<PlannedHost> hosts, Func<Task> recordStart, Func<Task> ensureLease, StepOutputPump pump,
+        CancellationToken cancellationToken)
+    {
+        using var lines = new MultiHostOutputReader(step, hosts, pump);
+        return lines.GetHostResults(await RunCoreAsync(step, null, lines, recordStart, ensureLease, pump, cancellationToken));
+    }
+
+    private async Task<StepExecutionResult> RunCoreAsync(
+        StepExecution step, PlannedHost? host, MultiHostOutputReader? lines, Func<Task> recordStart, Func<Task> ensureLease, StepOutputPump pump,
+        CancellationToken cancellationToken)
+    {
+        var connector = step.Planned is { } planned ? StepConnectorRegistry.GetForStep(planned) : null;
+        var command = host is null || step.Planned!.HostValues.IsDefault
+            ? step.Command
+            : PerHostOutputResolver.GetCommandForHost(step.Planned, host.Name, step.IsRollback);
+        var call = connector is null
+            ? null
+            : new ConnectorCall(step.Planned!, command, host, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)))
+            {
+                Become = step.IsRollback ? step.Planned!.Rollback?.Become : step.Planned!.Become,
+                Hosts = lines?.Hosts ?? [],
+                PerHostCommands = lines is null || step.Planned!.HostValues.IsDefault ? default
+                    : [.. lines.Hosts.Select(h => PerHostOutputResolver.GetCommandForHost(step.Planned, h.Name, step.IsRollback))],
+            };
+        var launch = connector?.CreateLaunch(call!) ?? new ConnectorLaunch { Argv = step.Command.ExecArgv };
+        ICommandProcess process;
+        long? connectStartedAt = null;
+        try
+        {
+            var network = await targets.ResolveTargetsAsync([.. step.Network, .. launch.Network], cancellationToken);
+            if (!network.UnresolvedNames.IsEmpty && host is not null)
+                return StepExecutionResult.CreateNotRun(
+                    StepReason.Unreachable,
+                    $"{host.Name} cannot be reached: {string.Join(", ", network.UnresolvedNames)} does not resolve on this worker"
+                );
+            if (!network.UnresolvedNames.IsEmpty)
+                await pump.WriteStatusAsync(
+                    $"network: {string.Join(", ", network.UnresolvedNames)} does not resolve on this worker; the step cannot reach it\n");
+            WorkFolderManager.CreateFolder(step.WorkFolder, launcher.User?.Id);
+            if (step.Certificates is { } certificates)
+                launch = await certificates.AddCertificatesAsync(launch, call!, step.IsPreview
+                    ? CertifiedCall.Preview
+                    : CertifiedCall.Step, cancellationToken);
+            var request = BuildSandboxRequest(step, launch, network);
+            request = lines is null ? request : await AddRoutesAsync(request, launch, lines, cancellationToken);
+            if (launch.Connection is { } connection)
+            {
+                // A remote command cannot run until it receives its script, so its start can be persisted while the connection is being
+                // established.
+                var recordStartTask = recordStart();
+                recordStart = () => recordStartTask;
+                connectStartedAt = time.GetTimestamp();
+                process = await StartRemoteCommandAsync(request, connection, step, cancellationToken);
+            }
+            else
+            {
+                process = await launcher.StartSandboxAsync(request, cancellationToken);
+            }
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return StepExecutionResult.CreateNotRun(StepReason.SandboxError, $"work_folder: {error.Message}");
+        }
+        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
+        {
+            return StepExecutionResult.CreateNotRun(StepReason.Cancelled, "the step was stopped before it ran");
+        }
+        catch (OperationCanceledException) when (host is not null)
+        {
+            var timeoutText = $"the step's timeout of {step.Timeout.TotalSeconds:0} s";
+            return StepExecutionResult.CreateNotRun(
+                StepReason.Unreachable, $"{host.Name} cannot be reached: it did not respond within {timeoutText}");
+        }
+        catch (OrchestratorClientException error)
+        {
+            return StepExecutionResult.CreateNotRun(
+                StepReason.CredentialError, $"could not get an SSH certificate for {host?.Name ?? "its hosts"}: {error.Message}");
+        }
+        catch (SandboxException error)
+        {
+            return StepExecutionResult.CreateNotRun(
+                cancellationToken.IsCancellationRequested ? StepReason.Cancelled : StepReason.SandboxError,
+                $"sandbox.{error.Control}: {error.Message}"
+            );
+        }
+
+        if (await RecordStartOrAbortAsync(process, step, recordStart, ensureLease, cancellationToken) is { } refusal)
+            return refusal;
+        var isLocalStep = host is null && lines is null && !step.IsRollback && step.Planned is not null;
+        var filesBefore = isLocalStep ? WorkFolderScanner.FindLargeFiles(step.WorkFolder, LargeFileThresholdBytes) : [];
+        var running = new RunningCommand(
+            step, process, launch, host, connector, call)
+        { ConnectStartedAt = connectStartedAt, HostOutputReader = lines };
+        var result = await RunToCompletionAsync(running, pump, cancellationToken);
+        if (step.Uploader is { } uploader)
+            result = await SaveArtifactsAsync(uploader, step, host, result, pump, cancellationToken);
+        if (isLocalStep)
+            await WarnAboutLeftoverFilesAsync(step, filesBefore, pump);
+        return result;
+    }
+
+    /// <summary>Closes the host connections that a session has kept open.</summary>
+    /// <param name="workFolder">The session's work folder, which identifies its connections.</param>
+    internal Task CloseConnectionsAsync(string workFolder) => _connections.CloseSessionConnectionsAsync(workFolder);
+
+    private async Task<ICommandProcess> StartRemoteCommandAsync(
+        SandboxRequest request,
+        ConnectorConnection connection,
+        StepExecution step,
+        CancellationToken cancellationToken
+    )
+    {
+        using var deadline = new CancellationTokenSource(step.Timeout, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        return await _connections.StartCommandAsync(request, connection, linkedCts.Token);
+    }
+
+    private SandboxRequest BuildSandboxRequest(StepExecution step, ConnectorLaunch launch, ResolvedNetworkTargets network)
+    {
+        var request = BuildBaseSandboxRequest(step, launch, network);
+        if (!launch.UsesWorkerExecutable)
+            return request;
+        var (argv, tools) = WorkerExecutable.BuildSandboxCommand([ConnectorProgram.ModeArgument, step.Planned!.Connector!, .. launch.Argv]);
+        var seconds = ((long)Math.Ceiling(step.Timeout.TotalSeconds)).ToString(CultureInfo.InvariantCulture);
+        return request with
+        {
+            Argv = argv,
+            ReadOnlyMounts = [.. request.ReadOnlyMounts, .. tools],
+            Environment = step.Environment.SetItems(WorkerExecutable.EnvironmentVariables).SetItem(RemoteClientConnector.TimeoutVariable, seconds),
+            HasInput = true,
+        };
+    }
+
+    private SandboxRequest BuildBaseSandboxRequest(StepExecution step, ConnectorLaunch launch, ResolvedNetworkTargets network) =>
+        new()
+        {
+            // The local client of a remote command is not the step's own program, and it needs network access, which the `prod-critical`
+            // profile denies.
+            Profile = launch.Marks is null
+                ? step.Profile
+                : SandboxProfile.FindByName(step.Profile.AllowsNetwork ? step.Profile.Name : "prod-standard")!,
+            Argv = launch.Argv,
+            WorkFolder = step.WorkFolder,
+            // For a remote command, the step's working directory refers to the remote host.
+            Cwd = launch.Marks is null ? step.Cwd : "/work",
+            Writable = step.Writable,
+            ReadOnlyPaths = step.ReadOnlyPaths,
+            Network = network.Pinned,
+            Environment = step.Environment,
+            SecretEnvironment = launch.Marks is null ? step.SecretEnvironment : [],
+            Credentials = launch.Connection is { } connection
+                ? [.. step.Credentials.Where(file => connection.KeyCredentialIds.Contains(file.Id, StringComparer.Ordinal))]
+                : step.Credentials,
+            HoldsConnection = launch.Connection is not null,
+            Label = label,
+            View = launch.View,
+            ReadOnlyMounts = launch.Marks is null ? [.. step.Files.Select(file => new ReadOnlyMount(file.SourcePath, file.Input.Path))] : [],
+            Files = launch.Files,
+            Services = launch.Services,
+            HasInput = launch.InputScript is not null && launch.Connection is null,
+        };
+
+    /// <summary>
+    /// Records the command's start while the process waits at its start barrier. Returns null if the command may run; otherwise kills the
+    /// process and returns the failure. A command never runs before its start is durable.
+    /// </summary>
+    private static async Task<StepExecutionResult?> RecordStartOrAbortAsync(
+        ICommandProcess process, StepExecution step, Func<Task> recordStart, Func<Task> ensureLease, CancellationToken cancellationToken)
+    {
+        if (process is SandboxedProcess { IsWaitingForRelease: false })
+        {
+            using var error = new StreamReader(process.Error);
+            var stderrText = await error.ReadToEndAsync(CancellationToken.None);
+            await KillAndCloseAsync(process);
+            return StepExecutionResult.CreateNotRun(
+                StepReason.SandboxError, $"sandbox.{SandboxControlNames.Namespaces}: {step.Redactor.MaskText(stderrText.Trim())}");
+        }
+
+        try
+        {
+            await recordStart();
+            await ensureLease();
+            if (!cancellationToken.IsCancellationRequested)
+                return null;
+            await KillAndCloseAsync(process);
+            return StepExecutionResult.CreateNotRun(StepReason.Cancelled, "the step was stopped before it ran");
+        }
+        catch (StepJournalException error)
+        {
+            await KillAndCloseAsync(process);
+            return StepExecutionResult.CreateNotRun(StepReason.SandboxError, $"journal: {error.Message}");
+        }
+    }
+
+    private static async Task KillAndCloseAsync(ICommandProcess process)
+    {
+        process.Kill();
+        await process.Completion;
+        await CloseStreamsAsync(process);
+    }
+
+    private static async Task CloseStreamsAsync(ICommandProcess process)
+    {
+        if (process.Input is { } input)
+            await input.DisposeAsync();
+        await process.Output.DisposeAsync();
+        await process.Error.DisposeAsync();
+    }
+
+    private async Task<StepExecutionResult> RunToCompletionAsync(RunningCommand running, StepOutputPump pump, CancellationToken cancellationToken)
+    {
+        var (step, process) = (running.Step, running.Process);
+        var tail = StepOutputExtractor.ShouldExtractOutputs(step)
+            ? StepExpectationEvaluator.MaxSearchedChars
+            : SandboxStepExecutor.ResultTailCharacters;
+        using var plainTail = step.Expect.StdoutMatches is null ? null : new UnredactedTailBuffer(StepExpectationEvaluator.MaxSearchedChars);
+        using var output = new RedactingOutputDecoder("stdout", tail, step.Redactor.OpenStream(), running.Host?.Name, plainTail);
+        using var error = new RedactingOutputDecoder(
+            "stderr", SandboxStepExecutor.ResultTailCharacters, step.Redactor.OpenStream(), running.Host?.Name);
+        var (outSource, errorSource) = OpenOutputStreams(running);
+        using var deadline = new CancellationTokenSource(step.Timeout, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token, cancellationToken);
+        var started = running.ConnectStartedAt ?? time.GetTimestamp();
+        process.Release();
+        var inputTask = WriteScriptToInputAsync(running);
+        var stopTask = StopOnCancellationAsync(running, outSource as RemoteOutputStream, errorSource as RemoteOutputStream, linkedCts.Token);
+        var stdoutTask = running.HostOutputReader is { } lines
+            ? lines.PumpOutputAsync(outSource, output, running.Call!)
+            : pump.PumpStreamAsync(outSource, output);
+        await Task.WhenAll(stdoutTask, pump.PumpStreamAsync(errorSource, error));
+        var exit = await process.Completion;
+        var elapsed = time.GetElapsedTime(started);
+        await inputTask;
+        var stoppedGracefully = await stopTask;
+        await CloseStreamsAsync(process);
+        // Do not warn for Ansible: its leftover processes are persistent connections, not the step's own.
+        if (!exit.LeftoverProcesses.IsEmpty && !running.Launch.ReportsPerHostStatus)
+            await pump.WriteStatusAsync(FormatLeftoverProcessWarning(step, exit));
+
+        var stopReason = cancellationToken.IsCancellationRequested ? StepStopCause.Request
+            : deadline.IsCancellationRequested ? StepStopCause.TimeLimit
+            : StepStopCause.None;
+        var result = CommandResultEvaluator.Evaluate(
+            running, exit, errorSource as RemoteOutputStream, new(stopReason, stoppedGracefully), new(output, error, plainTail));
+        return result with
+        {
+            ExecutionMs = (long)elapsed.TotalMilliseconds,
+            StdoutTail = output.GetTail(SandboxStepExecutor.ResultTailCharacters),
+            StderrTail = error.GetTail(SandboxStepExecutor.ResultTailCharacters),
+        };
+    }
+
+    private static (Stream Output, Stream Error) OpenOutputStreams(RunningCommand running)
+    {
+        var (output, error) = OutputPipeSequencer.WrapStreams(running.Process.Output, running.Process.Error);
+        if (running.Launch.Marks is not { } marks)
+            return (output, error);
+        var marked = new RemoteOutputStream(output, marks);
+        return (marked, new RemoteOutputStream(error, marks, marked));
+    }
+
+    /// <summary>Writes the script to standard input with its files and secrets inserted, and leaves the stream open.</summary>
+    private static async Task WriteScriptToInputAsync(RunningCommand running)
+    {
+        if (running.Process.Input is not { } input || running.Launch.InputScript is not { } script)
+            return;
+        try
+        {
+            if (running.Launch.UsesRemoteLauncher)
+            {
+                await LauncherInputWriter.WriteLauncherInputAsync(input, running.Launch, running.Step);
+                return;
+            }
+
+            if (running.Launch.PasswordCredentialId is { } password)
+            {
+                await input.WriteAsync(GetFirstLine(running.Step.Credentials.Single(c => c.Id == password).Content));
+                await input.WriteAsync("\n"u8.ToArray());
+            }
+
+            var parts = script.Split(ConnectorLaunch.SecretsMarker, 2);
+            var headParts = parts[0].Split(ConnectorLaunch.FilesMarker, 2);
+            await input.WriteAsync(Encoding.UTF8.GetBytes(headParts[0]));
+            foreach (var file in headParts.Length > 1 ? running.Step.Files : [])
+                await file.WriteTransferScriptAsync(input);
+            await input.WriteAsync(Encoding.UTF8.GetBytes(headParts.Length > 1 ? headParts[1] : ""));
+            foreach (var variable in running.Step.SecretEnvironment)
+                await WriteSecretExportAsync(input, variable);
+            await input.WriteAsync(Encoding.UTF8.GetBytes(parts.Length > 1 ? parts[1] : ""));
+            await input.FlushAsync();
+        }
+        catch (Exception error) when (error is IOException or ObjectDisposedException)
+        {
+            // The process exited before reading all input. Its exit status reports the cause.
+        }
+    }
+
+    /// <summary>Returns the first line of a password, dropping the line break that editors add at the end of a file.</summary>
+    internal static ReadOnlyMemory<byte> GetFirstLine(ReadOnlyMemory<byte> secret) =>
+        secret.Span.IndexOfAny((byte)'\n', (byte)'\r') is var length and >= 0 ? secret[..length] : secret;
+
+    /// <summary>
+    /// Writes a POSIX shell assignment that exports the secret. The value passes through a single buffer, which is cleared afterward.
+    /// </summary>
+    private static async Task WriteSecretExportAsync(Stream input, SecretVariable variable)
+    {
+        await input.WriteAsync(Encoding.ASCII.GetBytes($"{variable.Name}='"));
+        var quoted = GC.AllocateUninitializedArray<byte>((variable.Value.Length * 4) + 1, pinned: true);
+        try
+        {
+            var length = 0;
+            foreach (var value in variable.Value.Span)
+            {
+                if (value == (byte)'\'')
+                    "'\\'"u8.CopyTo(quoted.AsSpan((length += 3) - 3));
+                quoted[length++] = value;
+            }
+
+            await input.WriteAsync(quoted.AsMemory(0, length));
+        }
+        finally
+        {
+            Array.Clear(quoted);
+        }
+
+        await input.WriteAsync(Encoding.ASCII.GetBytes($"'\nexport {variable.Name}\n"));
+    }
+
+    /// <summary>
+    /// Stops the process when the step is canceled or times out. Remote work is stopped first by closing standard input, which the remote
+    /// command or the local client detects. The process is killed if that takes too long, or shortly after a finished command whose
+    /// background processes hold the connection open.
+    /// </summary>
+    /// <returns>True if the process exited without being killed.</returns>
+    private async Task<bool> StopOnCancellationAsync(
+        RunningCommand running, RemoteOutputStream? output, RemoteOutputStream? error, CancellationToken cancellationToken)
+    {
+        var process = running.Process;
+        var stopRequested = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var registration = cancellationToken.UnsafeRegister(
+            static source => ((TaskCompletionSource)source!).TrySetResult(), stopRequested);
+        if (output is null || error is null)
+        {
+            if (await Task.WhenAny(process.Completion, stopRequested.Task) == process.Completion)
+                return false;
+            if (running.Launch.UsesWorkerExecutable || running.Launch.ReportsPerHostStatus)
+                return await TryStopGracefullyAsync(process, running.Launch.UsesWorkerExecutable
+                    ? RemoteClientConnector.StopTimeout
+                    : MultiHostStopTimeout);
+            process.Kill();
+            return false;
+        }
+
+        // Wait for the output too. The exit code can arrive long before the last output, which is not read while the receiver applies
+        // backpressure.
+        if (await Task.WhenAny(process.Completion, stopRequested.Task, Task.WhenAll(output.OutputRead, error.ExitReceived)) == process.Completion)
+            return true;
+        return await TryStopGracefullyAsync(process, stopRequested.Task.IsCompleted ? RemoteStopTimeout : LingerTimeout);
+    }
+
+    /// <summary>Closes the process's input and waits for it to exit. Kills the process and returns false if the timeout expires.</summary>
+    private async Task<bool> TryStopGracefullyAsync(ICommandProcess process, TimeSpan timeout)
+    {
+        await process.Input!.DisposeAsync();
+        if (await Task.WhenAny(process.Completion, Task.Delay(timeout, time, CancellationToken.None)) == process.Completion)
+            return true;
+        process.Kill();
+        return false;
+    }
+
+    private static string FormatLeftoverProcessWarning(StepExecution step, SandboxExitStatus exit)
+    {
+        var names = string.Join(", ", exit.LeftoverProcesses.Take(MaxListedNames)) + (exit.LeftoverProcesses.Length > MaxListedNames ? ", ..." : "");
+        return $"background processes were terminated when the step finished: {step.Redactor.MaskText(names)}. Use a service manager for processes that "
+            + "must outlive a step\n";
+    }
+}

@@ -1,0 +1,119 @@
+using Cavra.Actors.Policy.Sandbox;
+using Cavra.Actors.Redaction;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Credentials;
+using Cavra.Actors.WorkerAgent.Execution.Keeping;
+using Cavra.Actors.WorkerAgent.Sandbox;
+
+namespace Cavra.Actors.WorkerAgent.Execution;
+
+/// <summary>A step or its rollback that has passed all checks and is ready to run.</summary>
+internal sealed record StepExecution
+{
+    internal required StepCommand Command { get; init; }
+
+    /// <summary>The step as defined in the plan, or null for the worker's own commands.</summary>
+    internal PlannedStep? Planned { get; init; }
+
+    /// <summary>Whether this is the step's rollback. A rollback runs on every host, even if it fails on some.</summary>
+    internal bool IsRollback { get; init; }
+
+    /// <summary>Whether this is the step's preview, which is rerun immediately before the step.</summary>
+    internal bool IsPreview { get; init; }
+
+    /// <summary>The target hosts in rollout order. Empty if the step runs on the worker.</summary>
+    internal ImmutableArray<PlannedHost> Hosts { get; init; } = [];
+
+    internal required SandboxProfile Profile { get; init; }
+
+    /// <summary>
+    /// The folder on the worker that is mounted as <c>/work</c>. It is created on demand and persists between the steps of a session.
+    /// </summary>
+    internal required string WorkFolder { get; init; }
+
+    internal string Cwd { get; init; } = "/work";
+
+    /// <summary>The time after which the process tree is killed.</summary>
+    internal required TimeSpan Timeout { get; init; }
+
+    internal ImmutableArray<string> Writable { get; init; } = [];
+
+    /// <summary>The paths of <see cref="Writable"/> that are mounted read-only, because the step is read-only.</summary>
+    internal ImmutableArray<string> ReadOnlyPaths { get; init; } = [];
+
+    internal ImmutableArray<string> Network { get; init; } = [];
+
+    internal StepExpectation Expect { get; init; } = new(0, null);
+
+    internal ImmutableDictionary<string, string> Environment { get; init; } = ImmutableDictionary<string, string>.Empty;
+
+    /// <summary>Environment variables whose values are secrets.</summary>
+    internal ImmutableArray<SecretVariable> SecretEnvironment { get; init; } = [];
+
+    internal ImmutableArray<CredentialFile> Credentials { get; init; } = [];
+
+    /// <summary>Provides the SSH certificates for the step's logins. Null if its hosts use stored keys.</summary>
+    internal LoginCertificateProvider? Certificates { get; init; }
+
+    /// <summary>The step's input files, each made available at the path that its command refers to.</summary>
+    internal ImmutableArray<StepInputFile> Files { get; init; } = [];
+
+    /// <summary>Uploads the step's artifacts. Null if the step saves none.</summary>
+    internal ArtifactUploader? Uploader { get; init; }
+
+    /// <summary>Returns whether the session is pausing, in which case no further host is started.</summary>
+    internal Func<bool> IsPauseRequested { get; init; } = static () => false;
+
+    /// <summary>The steps that follow this one in the plan.</summary>
+    internal ImmutableArray<PlannedStep> LaterSteps { get; init; } = [];
+
+    /// <summary>Masks secrets in the output. The step's credentials are registered with it.</summary>
+    internal Redactor Redactor { get; init; } = new(RedactionRules.BuiltIn);
+
+    /// <summary>Returns the sandbox profile name only, so that secrets are never printed.</summary>
+    public override string ToString() => $"{nameof(StepExecution)} {{ {Profile.Name} }}";
+}
+
+/// <summary>The result of one step execution.</summary>
+internal sealed record StepExecutionResult
+{
+    internal required StepOutcome Outcome { get; init; }
+
+    internal StepReason? Reason { get; init; }
+
+    internal int? ExitCode { get; init; }
+
+    /// <summary>Whether all of the step's processes have exited. Only then are its credential leases confirmed as ended.</summary>
+    internal bool AllProcessesExited { get; init; } = true;
+
+    /// <summary>The IDs of the credentials that the step held.</summary>
+    internal ImmutableArray<string> CredentialIds { get; init; } = [];
+
+    /// <summary>The time from releasing the start barrier until the process tree exited.</summary>
+    internal long ExecutionMs { get; init; }
+
+    /// <summary>A human-readable explanation of the result. It never contains a secret.</summary>
+    internal string? Detail { get; init; }
+
+    internal bool Truncated { get; init; }
+
+    internal long LastStreamSeq { get; init; }
+
+    /// <summary>The redacted tail of standard output.</summary>
+    internal string StdoutTail { get; init; } = "";
+
+    /// <summary>The redacted tail of standard error.</summary>
+    internal string StderrTail { get; init; } = "";
+
+    /// <summary>The redacted output values for later steps, or a default array if there are none.</summary>
+    internal ImmutableArray<NamedValue> Outputs { get; init; }
+
+    /// <summary>The artifacts that the step saved, or a default array if there are none.</summary>
+    internal ImmutableArray<KeptFile> Artifacts { get; init; }
+
+    /// <summary>The number of redactions made in the step's output.</summary>
+    internal ImmutableArray<RedactionCount> Redactions { get; init; } = [];
+
+    internal static StepExecutionResult CreateNotRun(StepReason reason, string detail) =>
+        new() { Outcome = StepOutcome.NotRun, Reason = reason, Detail = detail };
+}

@@ -1,0 +1,89 @@
+using System.ComponentModel;
+using Cavra.Actors.Runbooks.StepData;
+using Cavra.Actors.Sessions;
+using Cavra.Actors.WorkerAgent.Sandbox.Native;
+
+namespace Cavra.Actors.WorkerAgent.Execution;
+
+/// <summary>
+/// Extracts the declared outputs of a successful step. The values are redacted like the step's logs, so a secret is never passed on as an
+/// output.
+/// </summary>
+internal static class StepOutputExtractor
+{
+    private const int MaxFileBytes = 1024 * 1024;
+
+    internal static bool ShouldExtractOutputs(StepExecution step) => !step.IsRollback && step.Planned is { Outputs.IsDefaultOrEmpty: false };
+
+    /// <summary>
+    /// Returns the step's outputs in declaration order. Returns a default array if the step declares none or if extraction fails.
+    /// </summary>
+    /// <param name="step">The step. All of its processes must have exited.</param>
+    /// <param name="getStdout">Returns the redacted tail of standard output.</param>
+    /// <param name="failureReason">The reason why extraction failed. It never contains a secret.</param>
+    internal static ImmutableArray<NamedValue> ExtractOutputs(StepExecution step, Func<string> getStdout, out string? failureReason)
+    {
+        failureReason = null;
+        if (!ShouldExtractOutputs(step))
+            return default;
+        var outputs = ImmutableArray.CreateBuilder<NamedValue>();
+        foreach (var rule in step.Planned!.Outputs)
+        {
+            var text = rule.File is { } file ? ReadOutputFile(step, file, out failureReason) : getStdout();
+            if (!rule.Ignore.IsDefault && text?.Length >= StepExpectationEvaluator.MaxSearchedChars - 1)
+            {
+                // Only the tail of the output is available, but an approval must cover all of it.
+                failureReason = "the step printed more than 1 MiB, which is too much to compare";
+                return default;
+            }
+
+            if (text is not null && StepOutputReader.ExtractValue(rule, text, out failureReason) is { } value)
+            {
+                if (!step.Hosts.IsEmpty && value.Length > PerHostOutputResolver.MaxLength)
+                {
+                    failureReason =
+                        $"the output {rule.Name} has {value.Length} characters, but the limit for host outputs is {PerHostOutputResolver.MaxLength}";
+                    return default;
+                }
+
+                outputs.Add(new NamedValue(rule.Name, value));
+                continue;
+            }
+
+            failureReason = $"the output {rule.Name} was not found: {failureReason}";
+            return default;
+        }
+
+        return outputs.DrainToImmutable();
+    }
+
+    private static string? ReadOutputFile(StepExecution step, string name, out string? problem)
+    {
+        problem = null;
+        var path = Path.Combine(step.WorkFolder, name);
+        try
+        {
+            // There is no race between this check and the read, because all of the step's processes have exited.
+            if (!LinuxFileStatus.FromPath(path).IsRegularFile)
+            {
+                problem = $"{name} is not a regular file";
+                return null;
+            }
+
+            using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
+            if (file.Length > MaxFileBytes)
+            {
+                problem = $"{name} is larger than 1 MiB";
+                return null;
+            }
+
+            using var reader = new StreamReader(file, Encoding.UTF8);
+            return step.Redactor.MaskText(reader.ReadToEnd());
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or Win32Exception)
+        {
+            problem = $"the step did not create a readable file {name}";
+            return null;
+        }
+    }
+}

@@ -1,0 +1,79 @@
+using Cavra.Actors.Runbooks.Model;
+using Cavra.Actors.Wire;
+
+namespace Cavra.Actors.WorkerAgent.Hosting;
+
+/// <summary>
+/// Documents one worker-only option for the options reference page. Options shared with the server are listed with the server's.
+/// </summary>
+/// <param name="Variable">The environment variable.</param>
+/// <param name="Argument">The command-line argument, or empty if there is none.</param>
+/// <param name="Default">The default value, or empty if there is none.</param>
+/// <param name="AllowedValues">A description of the allowed values.</param>
+/// <param name="Description">A description of what the option does.</param>
+public sealed record WorkerOptionDescriptor(string Variable, string Argument, string Default, string AllowedValues, string Description);
+
+/// <summary>Lists every worker-only option for the documentation and the usage text.</summary>
+public static class WorkerOptionCatalog
+{
+    private static readonly WorkerAgentOptions Defaults = WorkerAgentOptions.Default;
+
+    /// <summary>All worker-only options, in documentation order.</summary>
+    public static IReadOnlyList<WorkerOptionDescriptor> All { get; } =
+    [
+        new("CAVRA_WORKER__NAME", "--name", "", "the common name (CN) of the worker's certificate", "The worker's ID."),
+        new("CAVRA_WORKER__API", "--api", "", "an https URL", "The URL of the server's worker port. Separate multiple servers with commas."),
+        new("CAVRA_WORKER__TRANSPORT", "--transport", TransportSettingsReader.WebSocket, "websocket or orleans",
+            "How the worker connects. With orleans, it connects directly to the silos; use this on trusted machines only (docs/guides/workers.md)."),
+        new("CAVRA_WORKER__GATEWAY", "--gateway", "", "HOST:PORT, separated by commas", "The silos' gateway addresses, for the orleans transport."),
+        new("CAVRA_WORKER__CERT", "--cert", "workers/NAME/worker.crt", "a path", "The worker's certificate (PEM file)."),
+        new("CAVRA_WORKER__KEY", "--key", "workers/NAME/worker.key", "a path", "The worker's private key (PEM file)."),
+        new("CAVRA_WORKER__CA", "--ca", "workers/NAME/ca.crt", "a path",
+            "The CA certificate of the server's worker port (PEM file). No other CA is trusted."),
+        new("CAVRA_WORKER__DATA", "--data", "workers/NAME/data", "a path",
+            "The directory for the journal and working directories. It must persist across restarts."),
+        new("CAVRA_WORKER__CAPABILITIES", "--capabilities", "", "names, separated by commas",
+            "The capabilities that this worker offers to runbooks."),
+        new(
+            "CAVRA_WORKER__ENVIRONMENTS",
+            "--environments",
+            string.Join(',', Defaults.Environments.Select(e => e.ToWireName())),
+            "dev, staging, prod, separated by commas",
+            "The environments whose runs this worker accepts."
+        ),
+        new("CAVRA_WORKER__SEGMENT", "--segment", Defaults.Segment, "text", "The worker's network segment."),
+        new("CAVRA_WORKER__MAX_CONCURRENCY", "--max-concurrency", FormatNumber(Defaults.MaxConcurrency), "a number from 1 to 256",
+            "The maximum number of concurrent runs and steps."),
+        new(
+            "CAVRA_WORKER__MAX_WAITING",
+            "--max-waiting",
+            FormatNumber(Defaults.MaxWaiting),
+            "a number from 0 to 256",
+            "The maximum number of runs that stay assigned to this worker while they wait for a person, if other runs need the worker."
+        ),
+        new(
+            "CAVRA_WORKER__HOST_ACCESS",
+            "--host-access",
+            Defaults.HostAccess.ToWireName(),
+            "none, read or services",
+            "The access that steps with `connector: host` have to the worker's machine."
+        ),
+        new("CAVRA_WORKER__LOG", "--log", "", "a path", "The log file. Default: standard output."),
+        new(
+            "CAVRA_OUTPUT__LIMIT",
+            "",
+            FormatNumber(Defaults.OutputLimitBytes),
+            "bytes",
+            "The maximum output stored per step. Longer output keeps its beginning and end, with a truncation marker between them."
+        ),
+        new(
+            "CAVRA_SANDBOX__PROOF_MAX_AGE",
+            "",
+            DurationFormat.Format(Defaults.ProofMaxAge),
+            "a duration from 1s to 24h",
+            "How recently the sandbox must have been verified for a production step to start."
+        ),
+    ];
+
+    private static string FormatNumber(long number) => number.ToString(CultureInfo.InvariantCulture);
+}
