@@ -51,7 +51,8 @@ public sealed partial class ClusterWorkerService(
     /// </param>
     public async Task DrainWorkerAsync(CancellationToken cancellationToken)
     {
-        if (_worker is not { } worker) return;
+        if (_worker is not { } worker)
+            return;
         LogWorkerDraining(serverInfo.Name);
         await worker.DrainAsync(cancellationToken);
     }

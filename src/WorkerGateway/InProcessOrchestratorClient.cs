@@ -148,7 +148,8 @@ internal sealed class InProcessOrchestratorClient(
 
     private static void ThrowIfRefused(WorkerReply reply)
     {
-        if (reply.Refusal is { } refusal) throw new OrchestratorClientException(refusal.Code, refusal.Detail);
+        if (reply.Refusal is { } refusal)
+            throw new OrchestratorClientException(refusal.Code, refusal.Detail);
     }
 
     private static async Task<T> CallOrchestratorAsync<T>(Func<Task<T>> call)

@@ -53,7 +53,8 @@ internal sealed partial class ApiServer : IAsyncDisposable
     public async Task WaitForShutdownAsync()
     {
         await _host.WaitForShutdownAsync();
-        if (Services.GetService<ClusterWorkerService>()?.Refusal is { } refusal) throw refusal;
+        if (Services.GetService<ClusterWorkerService>()?.Refusal is { } refusal)
+            throw refusal;
     }
 
     /// <inheritdoc/>

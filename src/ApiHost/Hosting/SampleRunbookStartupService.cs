@@ -14,7 +14,8 @@ internal sealed class SampleRunbookStartupService(SampleRunbookLoader loader, Ap
     /// </summary>
     public async Task StartedAsync(CancellationToken cancellationToken)
     {
-        if (!settings.IsDevelopment || FindSampleFolder() is not { } folder) return;
+        if (!settings.IsDevelopment || FindSampleFolder() is not { } folder)
+            return;
         await loader.LoadSamplesAsync(folder, [.. DevelopmentFileWriter.Users.Select(p => p.Tenant).Distinct()], settings.Data, cancellationToken);
     }
 

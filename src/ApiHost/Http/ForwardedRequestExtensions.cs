@@ -39,7 +39,8 @@ internal static class ForwardedRequestExtensions
     /// </summary>
     private static void UsePublicPathBase(WebApplication app, ApiSettings settings)
     {
-        if (settings.PublicPath is not { Length: > 0 } path) return;
+        if (settings.PublicPath is not { Length: > 0 } path)
+            return;
         var authority = new Uri(settings.PublicUrl!).Authority;
         app.Use((context, next) =>
         {

@@ -143,7 +143,8 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
     public JsonElement? ReadElement(string name, ValueShape shape, bool required = false)
     {
         RecordField(name, () => shape, required);
-        if (!TryRead(name, required, out var value)) return null;
+        if (!TryRead(name, required, out var value))
+            return null;
         var isList = shape is ListShape;
         if (value.ValueKind == (isList ? JsonValueKind.Array : JsonValueKind.Object)) return value;
         Fail(name, isList ? "must be a list" : "must be an object");
@@ -157,7 +158,8 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
         where T : class
     {
         var itemShape = IsRecording ? InferShape(inner => read(inner)) : new ObjectShape("");
-        if (ReadElement(name, new ListShape(description, itemShape, 0, int.MaxValue), required) is not { } list) return [];
+        if (ReadElement(name, new ListShape(description, itemShape, 0, int.MaxValue), required) is not { } list)
+            return [];
         return [.. list.EnumerateArray().Select((value, index) => ReadNestedObject($"{name}[{index}]", value, read)).OfType<T>()];
     }
 
@@ -215,8 +217,10 @@ internal sealed class JsonBody : JsonObjectReader, IDisposable
 
     private string? ReadStringCore(string name, int maxLength, bool required)
     {
-        if (!TryRead(name, required, out var value)) return null;
-        if (ToText(value) is not { } text) return Fail<string>(name, "must be a string");
+        if (!TryRead(name, required, out var value))
+            return null;
+        var text = ToText(value);
+        if (text is null) return Fail<string>(name, "must be a string");
         if (text.Length > maxLength) return Fail<string>(name, $"must have at most {maxLength} characters");
         return required && string.IsNullOrWhiteSpace(text) ? Fail<string>(name, "must not be empty") : text;
     }

@@ -23,7 +23,8 @@ internal sealed class RequestTrace
     /// <summary>Returns the request's trace context, creating it on first use.</summary>
     public static RequestTrace GetOrCreate(HttpContext context)
     {
-        if (context.Features.Get<RequestTrace>() is { } existing) return existing;
+        var existing = context.Features.Get<RequestTrace>();
+        if (existing is not null) return existing;
         var trace = CreateForRequest(context);
         context.Features.Set(trace);
         return trace;
@@ -35,7 +36,8 @@ internal sealed class RequestTrace
     /// </summary>
     public static void EnrichCurrentSpan(HttpContext context)
     {
-        if (Activity.Current is not { IsAllDataRequested: true } span) return;
+        if (Activity.Current is not { IsAllDataRequested: true } span)
+            return;
         // The root route of a group ends with a slash that clients don't send.
         var route = (context.GetEndpoint() as RouteEndpoint)?.RoutePattern.RawText ?? "";
         if (route.Length > 1) route = route.TrimEnd('/');

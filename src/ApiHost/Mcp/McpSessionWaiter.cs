@@ -116,8 +116,10 @@ internal sealed class McpSessionWaiter(InProcessApiClient api, IGrainFactory gra
         foreach (var step in session["steps"]!.AsArray())
         {
             var stepNumber = step!["step_number"]!.ToString();
-            if (step["hosts"] is not JsonArray { Count: > 1 and <= MaxPrefixedHosts } hosts) continue;
-            if (session["outputs"]?[stepNumber] is not JsonObject stepOutput || stepOutput["bytes"]!.GetValue<long>() > MaxPrefixedBytes) continue;
+            if (step["hosts"] is not JsonArray { Count: > 1 and <= MaxPrefixedHosts } hosts)
+                continue;
+            if (session["outputs"]?[stepNumber] is not JsonObject stepOutput || stepOutput["bytes"]!.GetValue<long>() > MaxPrefixedBytes)
+                continue;
             var lines = new StringBuilder();
             foreach (var host in hosts.Select(h => h!["host"]!.ToString()))
             {

@@ -89,13 +89,15 @@ internal static class ToolSchemaValidator
     /// </summary>
     private static (string Name, string Problem)? FindInvalidListItem(string name, JsonElement list, JsonNode schema)
     {
-        if (list.ValueKind != JsonValueKind.Array || schema["items"]?["properties"] is not JsonObject properties) return null;
+        if (list.ValueKind != JsonValueKind.Array || schema["items"]?["properties"] is not JsonObject properties)
+            return null;
         var required = schema["items"]!["required"]?.AsArray().Select(r => r!.GetValue<string>()) ?? [];
         foreach (var (index, item) in list.EnumerateArray().Index())
         {
             var itemPath = string.Create(CultureInfo.InvariantCulture, $"{name}[{index}]");
             if (item.ValueKind != JsonValueKind.Object) return (itemPath, "must be an object");
-            if (required.FirstOrDefault(r => !item.TryGetProperty(r, out _)) is { } missing) return ($"{itemPath}.{missing}", "is required");
+            var missing = required.FirstOrDefault(r => !item.TryGetProperty(r, out _));
+            if (missing is not null) return ($"{itemPath}.{missing}", "is required");
             foreach (var field in item.EnumerateObject())
             {
                 var fieldPath = $"{itemPath}.{field.Name}";

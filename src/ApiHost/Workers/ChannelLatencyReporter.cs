@@ -19,7 +19,8 @@ internal sealed class ChannelLatencyReporter(HttpContext context, WorkerChannelL
     /// <summary>Reports the round-trip time periodically until the channel closes.</summary>
     public async Task RunAsync(CancellationToken channelClosed)
     {
-        if (context.Features.Get<IConnectionSocketFeature>()?.Socket is not { } socket) return;
+        if (context.Features.Get<IConnectionSocketFeature>()?.Socket is not { } socket)
+            return;
         using var timer = new PeriodicTimer(interval, time);
         try
         {

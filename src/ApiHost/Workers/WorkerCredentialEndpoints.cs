@@ -32,7 +32,8 @@ internal sealed class WorkerCredentialEndpoints(CredentialLeaseService leases, L
     /// </summary>
     public async Task LeaseCredentialsAsync(HttpContext context)
     {
-        if (await GetIdentityOrWriteProblemAsync(context) is not { } identity) return;
+        var identity = await GetIdentityOrWriteProblemAsync(context);
+        if (identity is null) return;
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null) return;
         var attempt = ReadStepAttempt(body);
@@ -55,7 +56,8 @@ internal sealed class WorkerCredentialEndpoints(CredentialLeaseService leases, L
     /// <summary>Records lease status updates. The response is the same whether or not a lease was still open, so retries are safe.</summary>
     public async Task RecordLeaseUpdatesAsync(HttpContext context)
     {
-        if (await GetIdentityOrWriteProblemAsync(context) is not { } identity) return;
+        var identity = await GetIdentityOrWriteProblemAsync(context);
+        if (identity is null) return;
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null) return;
         var (attempt, updates) = ReadLeaseUpdateRequest(body);
@@ -84,7 +86,8 @@ internal sealed class WorkerCredentialEndpoints(CredentialLeaseService leases, L
     /// <summary>Returns the SSH certificates for one login of a step attempt.</summary>
     public async Task IssueSshCertificatesAsync(HttpContext context)
     {
-        if (await GetIdentityOrWriteProblemAsync(context) is not { } identity) return;
+        var identity = await GetIdentityOrWriteProblemAsync(context);
+        if (identity is null) return;
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null) return;
         var request = ReadCertificateRequest(body);
@@ -120,7 +123,8 @@ internal sealed class WorkerCredentialEndpoints(CredentialLeaseService leases, L
 
     private static ImmutableArray<LeaseNote> ReadLeaseUpdates(JsonBody body)
     {
-        if (body.ReadElement("notes", UpdatesShape, required: true) is not { } items) return [];
+        if (body.ReadElement("notes", UpdatesShape, required: true) is not { } items)
+            return [];
         var updates = ImmutableArray.CreateBuilder<LeaseNote>();
         foreach (var item in items.EnumerateArray().Take(MaxUpdates + 1))
         {

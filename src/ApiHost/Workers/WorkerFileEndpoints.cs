@@ -15,7 +15,8 @@ internal sealed class WorkerFileEndpoints(WorkerGrainClientFactory clients, Sess
     /// <summary>Handles <c>GET /api/v1/agent/{worker_id}/sessions/{id}/files/{sha256}</c>.</summary>
     public async Task DownloadInputFileAsync(HttpContext context)
     {
-        if (await ResolveTargetOrWriteProblemAsync(context) is not var (client, session)) return;
+        if (await ResolveTargetOrWriteProblemAsync(context) is not var (client, session))
+            return;
         if (await files.LoadInputFileAsync(client, session, GetRouteDigest(context), context.RequestAborted) is { } content)
             await ApiResponseWriter.WriteBytesAsync(context, StatusCodes.Status200OK, "application/octet-stream", content);
         else
@@ -25,7 +26,8 @@ internal sealed class WorkerFileEndpoints(WorkerGrainClientFactory clients, Sess
     /// <summary>Handles <c>GET /api/v1/agent/{worker_id}/sessions/{id}/kept-files</c>.</summary>
     public async Task GetArtifactSizeLimitAsync(HttpContext context)
     {
-        if (await ResolveTargetOrWriteProblemAsync(context) is not var (client, session)) return;
+        if (await ResolveTargetOrWriteProblemAsync(context) is not var (client, session))
+            return;
         var (bytes, limit, refusal) = await files.GetAvailableArtifactSpaceAsync(client, session, context.RequestAborted);
         if (refusal is not null)
             await ProblemResponseWriter.WriteAsync(context, refusal);
@@ -47,8 +49,10 @@ internal sealed class WorkerFileEndpoints(WorkerGrainClientFactory clients, Sess
         var offset = query.GetInteger("offset", 0, 0, long.MaxValue)!.Value;
         if (size is null) query.Fail<string>("size", "is required and must be the total file size in bytes");
         if (!InputFile.IsValidDigest(GetRouteDigest(context))) query.Fail<string>("sha256", "must be a SHA-256 digest in lowercase hex");
-        if (!await query.ValidateOrWriteProblemAsync() || await ResolveTargetOrWriteProblemAsync(context) is not var (client, session)) return;
-        if (await FileUploadReader.ReadOrWriteProblemAsync(context, KeptFile.ChunkBytes, ApiError.FileTooLarge) is not { } content) return;
+        if (!await query.ValidateOrWriteProblemAsync() || await ResolveTargetOrWriteProblemAsync(context) is not var (client, session))
+            return;
+        var content = await FileUploadReader.ReadOrWriteProblemAsync(context, KeptFile.ChunkBytes, ApiError.FileTooLarge);
+        if (content is null) return;
         var (progress, refusal) = await files.StoreArtifactChunkAsync(
             client, session, new(GetRouteDigest(context), size!.Value, offset, content), context.RequestAborted);
         if (refusal is not null)

@@ -137,7 +137,8 @@ internal sealed class WorkerRegistrationEndpoints(WorkerGrainClientFactory clien
     private static ImmutableSortedDictionary<string, string> ReadLabels(JsonBody body)
     {
         var labels = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
-        if (body.ReadElement("labels", LabelShape) is not { } element) return labels.ToImmutable();
+        if (body.ReadElement("labels", LabelShape) is not { } element)
+            return labels.ToImmutable();
         foreach (var label in element.EnumerateObject())
         {
             if (label.Value.ValueKind != JsonValueKind.String || label.Name.Length > MaxNameLength || label.Value.GetString()!.Length > MaxNameLength)
@@ -152,7 +153,8 @@ internal sealed class WorkerRegistrationEndpoints(WorkerGrainClientFactory clien
 
     private static ImmutableArray<HeldSession> ReadHeldSessions(JsonBody body)
     {
-        if (body.ReadElement("sessions", HeldSessionsShape) is not { } items) return [];
+        if (body.ReadElement("sessions", HeldSessionsShape) is not { } items)
+            return [];
         if (items.GetArrayLength() > MaxHeldSessions)
         {
             body.Fail("sessions", $"must have at most {MaxHeldSessions} items");

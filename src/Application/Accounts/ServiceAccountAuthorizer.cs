@@ -26,8 +26,10 @@ public sealed class ServiceAccountAuthorizer(IAccountDirectory directory, IAccou
     /// </summary>
     public Refusal? CheckScope(Actor actor, string? runbook, TargetEnvironment? environment)
     {
-        if (ServiceAccount.GetAccountName(actor) is not { } name) return null;
-        if (!directory.GetItems(actor.Tenant).TryGetValue(name, out var account)) return CreateDeletedRefusal(name);
+        var name = ServiceAccount.GetAccountName(actor);
+        if (name is null) return null;
+        if (!directory.GetItems(actor.Tenant).TryGetValue(name, out var account))
+            return CreateDeletedRefusal(name);
         return ServiceAccountRules.CheckAccountStatus(account, directory.GetAiAgentStop(actor.Tenant), clock.Time.GetUtcNow())
             ?? ServiceAccountRules.CheckAccountScope(account, runbook, environment);
     }
@@ -81,11 +83,14 @@ public sealed class ServiceAccountAuthorizer(IAccountDirectory directory, IAccou
     /// <returns>The reservation ID to release if no run is started, or the refusal. Both are null for an actor without budgets.</returns>
     public async Task<(long? Start, Refusal? Refusal)> ReserveStartBudgetAsync(Actor actor, SessionPlan plan)
     {
-        if (ServiceAccount.GetAccountName(actor) is not { } name) return default;
-        if (!directory.GetItems(actor.Tenant).TryGetValue(name, out var account)) return (null, CreateDeletedRefusal(name));
+        var name = ServiceAccount.GetAccountName(actor);
+        if (name is null) return default;
+        if (!directory.GetItems(actor.Tenant).TryGetValue(name, out var account))
+            return (null, CreateDeletedRefusal(name));
         var start = await store.ReserveSessionStartAsync(account, GetTargetHostNames(plan), clock.Time.GetUtcNow());
         if (start.Id is not null) return (start.Id, null);
-        if (start.AvailableAt is not { } availableAt) return (null, CreateDeletedRefusal(name));
+        if (start.AvailableAt is not { } availableAt)
+            return (null, CreateDeletedRefusal(name));
         var limitText = start.Host is null ? $"{account.StartsPerDay} runs" : $"{account.StartsPerHostPerDay} runs on {start.Host}";
         return (
             null,

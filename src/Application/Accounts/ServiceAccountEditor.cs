@@ -55,7 +55,8 @@ public sealed class ServiceAccountEditor(IAccountStore store, IAccountDirectory 
         UpdateItemAsync(name, author, "account.token.rotate", a =>
         {
             var now = Time.GetUtcNow();
-            if (a.Tokens.FirstOrDefault(t => t.Id == tokenId) is not { } oldToken) return CreateTokenNotFound(a, tokenId);
+            var oldToken = a.Tokens.FirstOrDefault(t => t.Id == tokenId);
+            if (oldToken is null) return CreateTokenNotFound(a, tokenId);
             if (!oldToken.IsActive(now)) return EditResult<ServiceAccount>.FromRefusal(ApiError.TokenEnded,
                 $"Token {tokenId} has expired or was revoked. Create a new token.");
             var until = now + overlap;
@@ -68,7 +69,8 @@ public sealed class ServiceAccountEditor(IAccountStore store, IAccountDirectory 
     public Task<EditResult<ServiceAccount>> RevokeTokenAsync(string name, string tokenId, ChangeAuthor author) =>
         UpdateItemAsync(name, author, "account.token.revoke", a =>
     {
-        if (a.Tokens.FirstOrDefault(t => t.Id == tokenId) is not { } oldToken) return CreateTokenNotFound(a, tokenId);
+        var oldToken = a.Tokens.FirstOrDefault(t => t.Id == tokenId);
+        if (oldToken is null) return CreateTokenNotFound(a, tokenId);
         return new(oldToken.RevokedAt is null ? a with { Tokens = a.Tokens.Replace(oldToken, MarkRevoked(oldToken, Time.GetUtcNow(), author)) } : a);
     }, _ => tokenId);
 

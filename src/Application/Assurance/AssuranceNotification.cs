@@ -36,7 +36,8 @@ internal sealed record AssuranceNotification(
             ? []
             : await assurance.FindRecoveriesAsync(tenant, delivery, row, Source, GeneratedBy, RecoversSameSubjectOnly ? Subject : null);
         var recoveryRows = recovered.Select(r => EvidenceRowMapper.FromRecovery(r, Subject, ("plan_id", PlanId)));
-        if (await assurance.SaveEvidenceAsync(audit, row is null ? [PlanRow] : [PlanRow, row, .. recoveryRows]) is { } failure) return failure;
+        var failure = await assurance.SaveEvidenceAsync(audit, row is null ? [PlanRow] : [PlanRow, row, .. recoveryRows]);
+        if (failure is not null) return failure;
         response["delivery"] = AssuranceJsonSerializer.SerializeToNode(delivery);
         response["plan_metadata"] = AssuranceService.ToJsonNode(PlanRow);
         response["metadata"] = AssuranceService.ToJsonNode(row);

@@ -49,7 +49,8 @@ public sealed partial class LeaseCleanupService(
 
     private async Task EndLeaseAsync(CredentialLease lease, LeaseState state, string detail)
     {
-        if (await ledger.EndLeaseAsync(lease.LeaseId, state, SystemSubject, detail, Time.GetUtcNow()) is not { } row) return;
+        var row = await ledger.EndLeaseAsync(lease.LeaseId, state, SystemSubject, detail, Time.GetUtcNow());
+        if (row is null) return;
         if (state == LeaseState.Revoked) await leases.NotifySessionAsync(row, revoked: true);
         else if (state == LeaseState.Expired)
             LogRevocationUnconfirmed(row.LeaseId, row.WorkerId.Value, row.SessionId.Value.ToString(CultureInfo.InvariantCulture));

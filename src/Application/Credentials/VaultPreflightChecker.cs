@@ -19,7 +19,8 @@ public sealed class VaultPreflightChecker(IConfiguration configuration, IRegistr
         if (needs.Count == 0) return [];
         try
         {
-            if (VaultOptions.FromSettings(name => configuration["VAULT:" + name], needsLogin: false) is not { } options) return [];
+            var options = VaultOptions.FromSettings(name => configuration["VAULT:" + name], needsLogin: false);
+            if (options is null) return [];
             using var vault = new VaultClient(options with { Timeout = CheckTimeout }, time);
             using var correlation = VaultCorrelation.BeginPurposeScope("preview");
             await vault.CheckHealthAsync(cancellationToken);

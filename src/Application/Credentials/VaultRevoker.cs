@@ -13,7 +13,8 @@ public sealed partial class VaultRevoker(ServerVaultIdentities vault, ILogger<Va
     /// <returns>The lease's new state, or why Vault did not revoke it. Both are null if the server may not revoke leases.</returns>
     public async Task<(LeaseState? State, string? Problem)> RevokeAbandonedLeaseAsync(CredentialLease lease, CancellationToken cancellationToken)
     {
-        if (vault.Revoker is not { } identity) return (null, null);
+        if (vault.Revoker is not { } identity)
+            return (null, null);
         try
         {
             return (await identity.CallWithTokenAsync(

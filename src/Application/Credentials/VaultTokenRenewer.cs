@@ -27,7 +27,8 @@ public sealed partial class VaultTokenRenewer(ServerVaultIdentities vault, TimeP
     /// <summary>Logs out after all services have stopped, because the last checkpoint still needs the token.</summary>
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
-        if (vault.Login is not { } login) return;
+        if (vault.Login is not { } login)
+            return;
         using var correlation = VaultCorrelation.BeginPurposeScope("server-logout");
         using var timeout = new CancellationTokenSource(LogoutTimeout);
         try

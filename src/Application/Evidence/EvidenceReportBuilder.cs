@@ -64,7 +64,8 @@ public sealed class EvidenceReportBuilder(
     {
         // The manifest claims to be complete, so a service account needs access to every requested environment.
         var environments = filter.Environment is { } one ? [one] : Enum.GetValues<TargetEnvironment>();
-        if (environments.Select(e => accounts.CheckScope(actor, null, e)).FirstOrDefault(r => r is not null) is { } outOfScope) return outOfScope;
+        var outOfScope = environments.Select(e => accounts.CheckScope(actor, null, e)).FirstOrDefault(r => r is not null);
+        if (outOfScope is not null) return outOfScope;
 
         var counts = await sessions.CountByStateAsync(actor.Tenant, filter, cancellationToken);
         return counts.Complete && counts.Items.Sum(c => c.Count) <= MaxSessions
@@ -114,7 +115,8 @@ public sealed class EvidenceReportBuilder(
             var page = await sessions.ListSessionsAsync(tenant, filter, cancellationToken);
             foreach (var session in page.Items)
             {
-                if (await evidence.GetEvidenceHeadAsync(tenant, session.SessionId, cancellationToken) is not { } head) continue;
+                var head = await evidence.GetEvidenceHeadAsync(tenant, session.SessionId, cancellationToken);
+                if (head is null) continue;
                 var bundle = await exporter.AddBundleAsync(author, archive, head, cancellationToken);
                 runs.Add(new(session.SessionId.Value, bundle.File));
                 AppendSessionRow(table, await AddEmergencyDeclarationAsync(session, cancellationToken), bundle);

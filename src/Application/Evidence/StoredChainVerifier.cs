@@ -35,7 +35,8 @@ public sealed class StoredChainVerifier(ISessionReader sessions, IRetentionStore
             if (page.IsEmpty) break;
             foreach (var stored in page)
             {
-                if (walk.VerifyNext(stored) is { } chainBreak) return CreateView(chainBreak, walk.LastEventId);
+                var chainBreak = walk.VerifyNext(stored);
+                if (chainBreak is not null) return CreateView(chainBreak, walk.LastEventId);
             }
         }
 

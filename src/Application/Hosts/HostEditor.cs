@@ -35,7 +35,8 @@ public sealed class HostEditor(
             return EditResult<InventoryHost>.FromRefusal(ApiError.ClusterUpgrading,
                 "certificate: upgrade all servers and workers first. Some still run an earlier release.");
         var next = host with { Source = before?.Source, MissingSince = before?.MissingSince };
-        if (ValidateHost(next, inventory) is { } problem) return problem;
+        var problem = ValidateHost(next, inventory);
+        if (problem is not null) return problem;
         return new(before is not null && InventoryHostDiff.GetChangedFields(before, next).IsEmpty ? before : next);
     }, (before, after) => HostAuditFormatter.FormatChange(
         AppendKeyFingerprints(after, before is null ? "added" : string.Join(", ", InventoryHostDiff.GetChangedFields(before, after))),

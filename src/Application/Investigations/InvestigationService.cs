@@ -49,7 +49,8 @@ public sealed class InvestigationService(
         {
             if (await investigations.FindOpenByTicketAsync(author.Actor.Tenant, request.Ticket, cancellationToken) is { } open)
                 return await JoinInvestigationAsync(author, open, request, cancellationToken);
-            if (await TryCreateAsync(author, request, cancellationToken) is { } created) return created;
+            var created = await TryCreateAsync(author, request, cancellationToken);
+            if (created is not null) return created;
         }
 
         return EditResult<Investigation>.FromRefusal(
@@ -87,7 +88,8 @@ public sealed class InvestigationService(
         ChangeAuthor author, StoredInvestigation stored, InvestigationRequest request, CancellationToken cancellationToken)
     {
         var profile = stored.Investigation.EnvironmentProfile;
-        if (CheckScope(author.Actor, profile) is { } outOfScope) return new(null, outOfScope);
+        if (CheckScope(author.Actor, profile) is { } outOfScope)
+            return new(null, outOfScope);
         if (request.Profile is not null && request.Profile != profile)
         {
             return EditResult<Investigation>.ForInvalidField(
@@ -110,7 +112,8 @@ public sealed class InvestigationService(
     {
         if (request.Profile is not { } profile)
             return EditResult<Investigation>.ForInvalidField("environment_profile", "is required because no investigation of this ticket is open");
-        if (CheckScope(author.Actor, profile) is { } outOfScope) return new(null, outOfScope);
+        var outOfScope = CheckScope(author.Actor, profile);
+        if (outOfScope is not null) return new(null, outOfScope);
 
         var created = new Investigation
         {

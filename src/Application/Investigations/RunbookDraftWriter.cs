@@ -46,8 +46,10 @@ public sealed class RunbookDraftWriter(ISessionReader sessions, ISessionCommentS
         var filter = new SessionFilter { TicketId = ticket, Source = SessionSource.Hook, Limit = 1, IncludeSteps = false };
         var none = ImmutableDictionary<string, string>.Empty;
         if ((await sessions.ListSessionsAsync(tenant, filter, cancellationToken)).Items is not [var session]
-            || !accounts.CanViewEnvironment(actor, session.Environment)) return none;
-        if (await sessions.GetViewAtEventAsync(tenant, session.SessionId, 1, cancellationToken) is not { Inputs: { } inputs }) return none;
+            || !accounts.CanViewEnvironment(actor, session.Environment))
+            return none;
+        if (await sessions.GetViewAtEventAsync(tenant, session.SessionId, 1, cancellationToken) is not { Inputs: { } inputs })
+            return none;
         return inputs.Json.Select(i => (i.Key, Value: ReadString(i.Value))).Where(i => i.Value is not null)
             .ToDictionary(i => i.Key, i => i.Value!, StringComparer.Ordinal);
     }
@@ -56,7 +58,8 @@ public sealed class RunbookDraftWriter(ISessionReader sessions, ISessionCommentS
     {
         var inputs = session.Inputs?.Json ?? ImmutableSortedDictionary<string, string>.Empty;
         yield return ReadCommand(session, session.Steps[0], inputs);
-        if (session.RunbookId != AdHocCommand.RunbookId || !inputs.TryGetValue("then", out var then)) yield break;
+        if (session.RunbookId != AdHocCommand.RunbookId || !inputs.TryGetValue("then", out var then))
+            yield break;
         using var document = JsonDocument.Parse(then);
         foreach (var (index, element) in document.RootElement.EnumerateArray().Index())
         {
@@ -83,7 +86,8 @@ public sealed class RunbookDraftWriter(ISessionReader sessions, ISessionCommentS
 
     private static ImmutableArray<string> ReadHosts(ImmutableSortedDictionary<string, string> inputs)
     {
-        if (inputs.GetValueOrDefault("hosts") is not { } json) return [];
+        var json = inputs.GetValueOrDefault("hosts");
+        if (json is null) return [];
         using var document = JsonDocument.Parse(json);
         return [.. document.RootElement.EnumerateArray().Select(h => h.GetString()!)];
     }

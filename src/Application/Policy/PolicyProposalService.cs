@@ -30,7 +30,8 @@ public sealed class PolicyProposalService(
     {
         if (proposed.Revision == policy.GetForTenant(author.Actor.Tenant).Revision) return EditResult<PolicyProposal>.ForInvalidField("data",
             "is identical to the active policy");
-        if (RefuseIfPolicyIsInFile() is { } refusal) return new(null, refusal);
+        var refusal = RefuseIfPolicyIsInFile();
+        if (refusal is not null) return new(null, refusal);
         var proposal = await proposer.CreateProposalAsync(author.Actor, proposed, reason, author.TraceId, skipIfDeclined: false, cancellationToken);
         return proposal is null ? RefuseTooManyProposals(PolicyProposal.MaxOpenPerTenant) : new(proposal) { IsNew = true };
     }

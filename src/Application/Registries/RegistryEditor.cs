@@ -40,7 +40,8 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
         ApplyChangeAsync(author, registry =>
         {
             var before = registry.Items.GetValueOrDefault(name);
-            if (CheckVersionConflict(name, before, author) is { } conflict) return (null, conflict);
+            var conflict = CheckVersionConflict(name, before, author);
+            if (conflict is not null) return (null, conflict);
             if (before is null && registry.Items.Count >= messages.MaxItems)
                 return (null, EditResult<T>.FromRefusal(messages.LimitReached.Code, messages.LimitReached.Detail));
             return BuildSaveChange(
@@ -52,8 +53,10 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
         string name, ChangeAuthor author, string action, Func<T, EditResult<T>> update, Func<T, string?> formatDetail) =>
         ApplyChangeAsync(author, registry =>
         {
-            if (!registry.Items.TryGetValue(name, out var before)) return (null, _notFound);
-            if (CheckVersionConflict(name, before, author) is { } conflict) return (null, conflict);
+            if (!registry.Items.TryGetValue(name, out var before))
+                return (null, _notFound);
+            var conflict = CheckVersionConflict(name, before, author);
+            if (conflict is not null) return (null, conflict);
             return BuildSaveChange(before, update(before), registry, author, after => CreateAuditEntry(author, action, after, formatDetail(after)));
         });
 
@@ -62,9 +65,12 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
         string name, ChangeAuthor author, string action, Func<T, string?> formatDetail, Func<T, Registry<T>, EditResult<T>?>? validate = null) =>
         ApplyChangeAsync(author, registry =>
         {
-            if (!registry.Items.TryGetValue(name, out var item)) return (null, _notFound);
-            if (CheckVersionConflict(name, item, author) is { } conflict) return (null, conflict);
-            if (validate?.Invoke(item, registry) is { } refused) return (null, refused);
+            if (!registry.Items.TryGetValue(name, out var item))
+                return (null, _notFound);
+            var conflict = CheckVersionConflict(name, item, author);
+            if (conflict is not null) return (null, conflict);
+            if (validate?.Invoke(item, registry) is { } refused)
+                return (null, refused);
             return (new(registry.Tenant,
                 registry.Revision)
             { Removed = [item], Audit = [CreateAuditEntry(author, action, item, formatDetail(item))] }, new(item));
@@ -94,7 +100,8 @@ public abstract class RegistryEditor<T>(IRegistryStore<T> store, IRegistryDirect
     private (RegistryChange<T>?, EditResult<T>) BuildSaveChange(
         T? before, EditResult<T> edit, Registry<T> registry, ChangeAuthor author, Func<T, AuditEntry> createAudit)
     {
-        if (edit.Item is not { } item || ReferenceEquals(item, before)) return (null, edit);
+        if (edit.Item is not { } item || ReferenceEquals(item, before))
+            return (null, edit);
         item = WithUpdateMetadata(item, before, registry, author);
         return (new(registry.Tenant, registry.Revision) { Saved = [item], Audit = [createAudit(item)] },
             edit with { Item = item, IsNew = before is null });

@@ -81,7 +81,8 @@ public sealed class RetentionService(IRetentionStore store, IEvidenceReader evid
 
         async Task<int> CountDueAsync(ImmutableSortedDictionary<TargetEnvironment, TimeSpan> ages, params RetentionStage?[] stages)
         {
-            if (!ages.TryGetValue(environment, out var age)) return 0;
+            if (!ages.TryGetValue(environment, out var age))
+                return 0;
             var count = 0;
             foreach (var stage in stages)
                 count += await store.CountDueSessionsAsync(tenant, environment, stage, now - age, MaxCounted, cancellationToken);

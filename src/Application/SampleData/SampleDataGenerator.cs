@@ -81,7 +81,8 @@ public sealed class SampleDataGenerator(
             {
                 var playback = new SampleSessionSimulator(
                     item.Id, item.Run, new DeterministicRandom((ulong)seed, (ulong)(item.Number + sessionCount)));
-                if (playback.Simulate() is not { } commit) return;
+                var commit = playback.Simulate();
+                if (commit is null) return;
                 var result = await journal.AppendCommitAsync(commit);
                 if (result.Outcome != AppendOutcome.Committed) throw new StoreUnavailableException($"Could not save a sample run: {result.Outcome}");
                 foreach (var (task, audit) in playback.Approvals) await approvals.SaveApprovalAsync(task, audit, []);

@@ -55,7 +55,8 @@ internal sealed class SampleRelatedDataWriter(IScheduleStore schedules, IHookSto
 
     private async Task WriteAlertsAsync(IEnumerable<StoredSampleSession> sessions)
     {
-        if (!(await hooks.LoadRegistryAsync(Tenant, CancellationToken.None)).Items.TryGetValue(SampleDataGenerator.HookName, out var hook)) return;
+        if (!(await hooks.LoadRegistryAsync(Tenant, CancellationToken.None)).Items.TryGetValue(SampleDataGenerator.HookName, out var hook))
+            return;
         foreach (var session in sessions.OrderBy(r => r.StartedAt).TakeLast(200))
         {
             var alert = new DeliveredAlert

@@ -36,7 +36,8 @@ internal sealed partial class SampleSessionSimulator
         }
 
         _approvals.Add((task with { Version = 1 }, audit));
-        if (!ApplyInput(new SessionInput.ApprovalUpdated(task), task.Votes is [.., var last] ? last.By : "system")) return false;
+        if (!ApplyInput(new SessionInput.ApprovalUpdated(task), task.Votes is [.., var last] ? last.By : "system"))
+            return false;
         return task.State != ApprovalState.Expired || ApplyCommand(new CancelSession("No eligible approver is available") { Actor = spec.Requester });
     }
 

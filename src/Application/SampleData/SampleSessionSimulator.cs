@@ -108,7 +108,8 @@ internal sealed partial class SampleSessionSimulator(SessionId id, SampleSession
     private bool ApplyInput(SessionInput input, string subject, string? action = null)
     {
         var context = new DecisionContext(id, _now, subject, Options) { Targets = new TargetReply { Taken = true } };
-        if (SessionMachine.HandleInput(_session, input, context) is not SessionDecision.Accepted accepted) return false;
+        if (SessionMachine.HandleInput(_session, input, context) is not SessionDecision.Accepted accepted)
+            return false;
         var before = _session;
         _session = accepted.Session;
         if (accepted.Events.Count == 0) return true;

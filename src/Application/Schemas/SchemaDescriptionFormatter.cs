@@ -11,8 +11,10 @@ public static class SchemaDescriptionFormatter
     /// <summary>Returns a phrase that describes the values that the schema accepts.</summary>
     public static string DescribeSchema(JsonNode schema)
     {
-        if (schema["const"] is { } constant) return $"{constant}";
-        if (schema["oneOf"] is JsonArray shapes) return string.Join(", or ", shapes.Select(s => DescribeSchema(s!)));
+        if (schema["const"] is { } constant)
+            return $"{constant}";
+        if (schema["oneOf"] is JsonArray shapes)
+            return string.Join(", or ", shapes.Select(s => DescribeSchema(s!)));
         var kinds = schema["type"] switch
         {
             JsonArray several => several.Select(k => (string)k!).ToList(),

@@ -26,7 +26,8 @@ internal static class StandaloneSchemaBuilder
 
     private static JsonNode AnnotateNode(JsonSchemaExporterContext context, JsonNode node, Func<MemberInfo, string?>? getDescription)
     {
-        if (node is not JsonObject schema) return node;
+        if (node is not JsonObject schema)
+            return node;
         if (context.PropertyInfo?.AttributeProvider is MemberInfo member && getDescription?.Invoke(member) is { } description)
             schema["description"] = description;
         // The exporter marks every constructor parameter as required, but the deserializer defaults a missing one to null, false or 0.
@@ -45,7 +46,8 @@ internal static class StandaloneSchemaBuilder
             return;
         }
 
-        if (node is not JsonObject schema) return;
+        if (node is not JsonObject schema)
+            return;
         // A recursive type stays a reference.
         if ((string?)schema["$ref"] is { } reference && !path.StartsWith(reference, StringComparison.Ordinal))
         {

@@ -25,7 +25,8 @@ public static class WireSchemaGenerator
     public static JsonNode TransformSchemaNode(JsonSchemaExporterContext context, JsonNode schema)
     {
         var type = context.TypeInfo.Type;
-        if (GetCustomSchema(Nullable.GetUnderlyingType(type) ?? type, Nullable.GetUnderlyingType(type) is not null) is { } custom) return custom;
+        var custom = GetCustomSchema(Nullable.GetUnderlyingType(type) ?? type, Nullable.GetUnderlyingType(type) is not null);
+        if (custom is not null) return custom;
         // The exporter omits a list's item schema if the item type has a custom converter.
         if (
             schema is JsonObject list

@@ -23,18 +23,21 @@ public sealed class SessionStarter(IGrainFactory grains, ISessionIdGenerator ids
     {
         var (request, tenant) = (startRequest.Request with { Origin = startRequest.Origin }, startRequest.Request.Actor.Tenant);
         var planned = await grains.GetGrain<IRunbookCatalog>(tenant.Value).PlanSessionAsync(request);
-        if (accounts.CheckScope(request, planned.Plan) is { } scopeRefusal) return new() { Refusal = scopeRefusal };
+        var scopeRefusal = accounts.CheckScope(request, planned.Plan);
+        if (scopeRefusal is not null) return new() { Refusal = scopeRefusal };
         var breakGlassId = await FindBreakGlassOverrideAsync(grains, request, planned);
         if (planned.Plan is null || (planned.Problems.Length > 0 && breakGlassId is null))
             return new() { Refusal = planned.Problems[0], IsPlanned = false };
-        if (startRequest.IsReadOnly && RefuseIfMutating(planned.Plan) is { } lockRefusal) return new() { Refusal = lockRefusal, IsPlanned = false };
+        if (startRequest.IsReadOnly && RefuseIfMutating(planned.Plan) is { } lockRefusal)
+            return new() { Refusal = lockRefusal, IsPlanned = false };
 
         var (reservationId, budgetRefusal) = await accounts.ReserveStartBudgetAsync(request.Actor, planned.Plan);
         if (budgetRefusal is not null) return new() { Refusal = budgetRefusal };
         var useWorkers = await IsOrchestrationEnabledAsync(tenant);
         var id = await ids.GetNextIdAsync(cancellationToken);
         var emergency = await DeclareEmergencyAsync(startRequest, planned, id);
-        if (emergency is { Refusal: { } emergencyRefusal }) return new() { Refusal = emergencyRefusal };
+        if (emergency is { Refusal: { } emergencyRefusal })
+            return new() { Refusal = emergencyRefusal };
         var reply = await grains.GetGrain<IExecutionSession>(id.Value).ExecuteCommandAsync(new CreateSession
         {
             Actor = request.Actor,
@@ -92,7 +95,8 @@ public sealed class SessionStarter(IGrainFactory grains, ISessionIdGenerator ids
     private async Task<BreakGlassReply?> DeclareEmergencyAsync(SessionStartRequest startRequest, PlanReply planned, SessionId id)
     {
         var request = startRequest.Request;
-        if (request.Emergency is not { } reason) return null;
+        if (request.Emergency is not { } reason)
+            return null;
         var bypassedGates = planned.Plan!.Gates.Index().Where(g => g.Item.Rules.Any(r => r.Id == EmergencyEvaluator.RuleId))
             .Select(g => g.Index).ToList();
         if (bypassedGates.Count == 0) return null;

@@ -47,7 +47,8 @@ public sealed class FrameMessageCodec(WorkerChannelLink link, bool isBatched)
     /// <summary>Writes the next message into an empty buffer. Returns false if no frame is waiting.</summary>
     public bool TryWriteMessage(ArrayBufferWriter<byte> buffer)
     {
-        if (!link.TryDequeueOutbound(out var frame)) return false;
+        if (!link.TryDequeueOutbound(out var frame))
+            return false;
         using var json = new Utf8JsonWriter(buffer, WriterOptions);
         while (true)
         {

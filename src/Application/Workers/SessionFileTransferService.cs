@@ -38,7 +38,8 @@ public sealed class SessionFileTransferService(IInputFileStore inputFiles, IArti
             return await artifacts.AppendChunkAsync(session, chunk.Sha256, client.Worker, chunk.Offset, chunk.Content, cancellationToken) is { } added
                 ? (added, null)
                 : (null, Refusal.Create(ApiError.NotFound, "The worker has not started an upload for this file."));
-        if (await client.FindTenantForArtifactsAsync(session) is not { } tenant) return (null, Refusal.Create(ApiError.NotFound, NotAssignedMessage));
+        if (await client.FindTenantForArtifactsAsync(session) is not { } tenant)
+            return (null, Refusal.Create(ApiError.NotFound, NotAssignedMessage));
         var file = new ArtifactId(tenant, session, chunk.Sha256);
         if (await artifacts.StartUploadAsync(file, chunk.Size, client.Worker, settings.Limits, cancellationToken) is not { } status)
             return (null, Refusal.Create(ApiError.FilesFull, $"There is not enough storage for an artifact of {chunk.Size} bytes."));

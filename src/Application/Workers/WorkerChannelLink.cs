@@ -270,7 +270,8 @@ public sealed partial class WorkerChannelLink : IAgentChannel, IDisposable
         lock (_lock)
         {
             _isAckTimerSet = false;
-            if (!_acks.TryDequeue(out var ack)) return;
+            if (!_acks.TryDequeue(out var ack))
+                return;
             EnqueueOutbound(ack);
             if (_acks.Count > 0) SetAckTimer();
         }

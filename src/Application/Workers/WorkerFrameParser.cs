@@ -23,7 +23,8 @@ public static class WorkerFrameParser
         if (utf8.Length > MaxFrameBytes) return (null, new("$", $"a frame of at most {MaxFrameBytes} bytes"), null);
         try
         {
-            if (JsonSerializer.Deserialize(utf8, FrameJson.TypeInfo) is not { } frame) return (null, new("$", "an object"), null);
+            var frame = JsonSerializer.Deserialize(utf8, FrameJson.TypeInfo);
+            if (frame is null) return (null, new("$", "an object"), null);
             return ValidateFrame(frame) is { } fault
                 ? (null, fault, DiscardIfTooLong(frame.MessageId))
                 : (SanitizeFrame(frame), null, frame.MessageId);

@@ -13,7 +13,8 @@ internal static class LifetimeOptionHelper
         HelpName = "DURATION",
         CustomParser = result =>
         {
-            if (CliDurationParser.TryParse(result.Tokens[0].Value, out var duration) && duration >= TimeSpan.Zero) return duration;
+            if (CliDurationParser.TryParse(result.Tokens[0].Value, out var duration) && duration >= TimeSpan.Zero)
+                return duration;
             result.AddError($"'{result.Tokens[0].Value}' is not a valid duration. Use a value such as 90d, 12h or 30m.");
             return null;
         },

@@ -134,7 +134,8 @@ internal static class ApprovalCommands
         foreach (var (step, command) in approval.GetItems("step_numbers").Select(ApiJsonExtensions.ToDisplayString)
             .Zip(approval.GetItems("commands")))
         {
-            if (!sheets.TryGetValue(step, out var sheet) && sheets.Count > 0) continue;
+            if (!sheets.TryGetValue(step, out var sheet) && sheets.Count > 0)
+                continue;
             var account = StepDetailsPrinter.GetBecomeUser(sheet);
             printer.PrintLine($"  step {step} runs{(account.Length > 0 ? " as " + account : "")}:");
             printer.PrintIndented(command.GetCommandText(""));
@@ -149,7 +150,8 @@ internal static class ApprovalCommands
 
     private static string FormatTimeLeft(JsonElement approval)
     {
-        if (approval.GetInt64OrNull("seconds_left") is not { } seconds) return "";
+        if (approval.GetInt64OrNull("seconds_left") is not { } seconds)
+            return "";
         var remaining = TimeSpan.FromSeconds(seconds);
         return remaining < TimeSpan.Zero
             ? "over"

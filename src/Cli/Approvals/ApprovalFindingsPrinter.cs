@@ -7,7 +7,8 @@ internal static class ApprovalFindingsPrinter
 {
     internal static void PrintFindings(CliOutputPrinter printer, JsonElement approval, DateTimeOffset now)
     {
-        if (approval.GetByPath("findings") is not { ValueKind: JsonValueKind.Object } findings) return;
+        if (approval.GetByPath("findings") is not { ValueKind: JsonValueKind.Object } findings)
+            return;
         var steps = findings.GetItems("steps").ToList();
         foreach (var preview in steps.Where(IsPreview).Reverse())
         {
@@ -37,7 +38,8 @@ internal static class ApprovalFindingsPrinter
 
     private static string FormatTimeSinceEnd(JsonElement step, DateTimeOffset now)
     {
-        if (!step.TryGetProperty("ended_at", out var property) || !property.TryGetDateTimeOffset(out var endedAt)) return "";
+        if (!step.TryGetProperty("ended_at", out var property) || !property.TryGetDateTimeOffset(out var endedAt))
+            return "";
         var elapsed = now - endedAt;
         return elapsed.TotalMinutes < 1 ? $"{Math.Max(0, (int)elapsed.TotalSeconds)} s ago"
             : elapsed.TotalHours < 1 ? $"{(int)elapsed.TotalMinutes} min ago"

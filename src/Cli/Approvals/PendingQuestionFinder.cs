@@ -24,7 +24,8 @@ internal static class PendingQuestionFinder
         foreach (var run in candidates.Take(MaxSessionsFetched))
         {
             var session = await call.Api.GetAsync(RunCommands.GetSessionPath(run.GetInt64OrNull("session_id") ?? 0), call.CancellationToken);
-            if (RunAnswerCommand.FindStepAwaitingAnswer(session) is not { } step) continue;
+            if (RunAnswerCommand.FindStepAwaitingAnswer(session) is not { } step)
+                continue;
             var id = session.GetText("session_id");
             lines.Add($"run {id} is waiting for an answer at step {step.GetText("step_number")} {step.GetText("name")}: {CliExecutable.Name} run show {id}, "
                 + $"then {RunAnswerCommand.FormatAnswerCommand(session, step)}");

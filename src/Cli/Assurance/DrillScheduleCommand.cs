@@ -33,7 +33,8 @@ internal static class DrillScheduleCommand
                         if (call.GetValue(option) is { } text) json.WriteString(name, text);
                     }
 
-                    if (call.GetValue(providers) is not { } types) return;
+                    var types = call.GetValue(providers);
+                    if (types is null) return;
                     json.WriteStartArray("providers");
                     foreach (var type in types.Split(',')) json.WriteStringValue(type);
                     json.WriteEndArray();

@@ -43,7 +43,8 @@ internal sealed record ApiNameCompleter(string ListPath, string NameField, param
     internal static async Task<IEnumerable<(string Word, string About)>> GetCompletionsAsync(
         CliContext context, ParseResult parsed, Symbol symbol, string prefix, CancellationToken cancellationToken)
     {
-        if (!CompletersByKeyword.TryGetValue(GetKeyword(parsed, symbol), out var completer)) return [];
+        if (!CompletersByKeyword.TryGetValue(GetKeyword(parsed, symbol), out var completer))
+            return [];
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeout.CancelAfter(RequestTimeout);
         try

@@ -41,7 +41,8 @@ internal sealed record ApiConnectionSettings(Uri BaseUrl, string Token)
     /// </summary>
     internal static DataDirectory FindDataDirectory(CliContext context)
     {
-        if (context.GetVariable("CAVRA_DATA") is { } configured) return DataDirectory.FromConfiguredPath(configured, context.CurrentDirectory);
+        var configured = context.GetVariable("CAVRA_DATA");
+        if (configured is not null) return DataDirectory.FromConfiguredPath(configured, context.CurrentDirectory);
         for (var folder = context.CurrentDirectory; folder is not null; folder = Path.GetDirectoryName(folder))
         {
             var candidate = DataDirectory.FromConfiguredPath(null, folder);

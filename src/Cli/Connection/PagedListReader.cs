@@ -18,7 +18,8 @@ internal static class PagedListReader
             for (var page = first; ;)
             {
                 foreach (var item in page.GetItems("items")) item.WriteTo(json);
-                if (page.GetText("next_cursor") is not { Length: > 0 } cursor) break;
+                if (page.GetText("next_cursor") is not { Length: > 0 } cursor)
+                    break;
                 page = await call.Api.GetAsync($"{path}&cursor={Uri.EscapeDataString(cursor)}", call.CancellationToken);
             }
 

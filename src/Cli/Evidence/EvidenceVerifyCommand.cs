@@ -42,7 +42,8 @@ internal static class EvidenceVerifyCommand
         if (result.Manifest is { } manifest)
             yield return $"run {manifest.SessionId} of tenant {manifest.TenantId}, {manifest.State}{(manifest.Ended ? "" : " (still active)")}, "
                 + $"created {manifest.CreatedAt:yyyy-MM-dd HH:mm:ss} UTC for {manifest.CreatedBy}";
-        if (result.Archive is { } archive) yield return ArchiveManifestFormatter.FormatSummary(archive);
+        if (result.Archive is { } archive)
+            yield return ArchiveManifestFormatter.FormatSummary(archive);
         foreach (var note in result.Notes) yield return note;
         foreach (var warning in result.Warnings) yield return "warning: " + warning;
         foreach (var finding in result.Findings) yield return $"{finding.Location}: {finding.Description}";

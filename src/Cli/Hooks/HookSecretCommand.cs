@@ -35,7 +35,8 @@ internal static class HookSecretCommand
     /// <summary>Prints the webhook's secret if the response includes one and the output format is not JSON.</summary>
     internal static void PrintNewSecret(ApiCommandContext call, JsonElement saved)
     {
-        if (call.Printer.IsJson || saved.GetText("secret") is not { Length: > 0 } secret) return;
+        if (call.Printer.IsJson || saved.GetText("secret") is not { Length: > 0 } secret)
+            return;
         call.Printer.PrintLine($"secret       {secret}");
         call.Printer.PrintStatus("The secret will not be shown again. Add it to your alert provider as described in docs/guides/webhooks.md.");
     }

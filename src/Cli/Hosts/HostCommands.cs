@@ -113,7 +113,8 @@ internal static class HostCommands
 
     private static string FormatLabels(JsonElement host)
     {
-        if (host.GetByPath("labels") is not { ValueKind: JsonValueKind.Object } labels) return "";
+        if (host.GetByPath("labels") is not { ValueKind: JsonValueKind.Object } labels)
+            return "";
         return string.Join(", ", labels.EnumerateObject().Select(l => $"{l.Name}={ApiJsonExtensions.ToDisplayString(l.Value)}"));
     }
 

@@ -66,7 +66,8 @@ internal static class HostScanCommand
     {
         foreach (var field in PreservedFields)
         {
-            if (host.GetByPath(field) is not { ValueKind: not JsonValueKind.Undefined } value) continue;
+            if (host.GetByPath(field) is not { ValueKind: not JsonValueKind.Undefined } value)
+                continue;
             json.WritePropertyName(field);
             value.WriteTo(json);
         }

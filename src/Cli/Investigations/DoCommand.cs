@@ -168,7 +168,8 @@ internal sealed class DoCommand
 
         await view.CloseAsync();
         var isOutputDamaged = view is RemoteCommandView commandView && commandView.WarnIfOutputAltered();
-        if (watched.Steps.Select(s => s.ExitCode).FirstOrDefault(c => c is > 0) is { } code) return code;
+        if (watched.Steps.Select(s => s.ExitCode).FirstOrDefault(c => c is > 0) is { } code)
+            return code;
         if (watched.State != "completed") call.Printer.PrintStatus(watched.FormatSummary());
         return isInputDropped || (isOutputDamaged && watched.State == "completed") ? ExitCodes.Failed : ExitCodes.FromSessionState(watched.State);
     }

@@ -59,10 +59,12 @@ internal static class InvestigateCommand
         });
         return command.WithApiHandler(context, "operator", async call =>
         {
-            if (call.GetValue(ticket) is not { Length: > 0 } ticketId) return await ListOpenInvestigationsAsync(call);
+            if (call.GetValue(ticket) is not { Length: > 0 } ticketId)
+                return await ListOpenInvestigationsAsync(call);
             if (call.GetValue(evidence) is { } evidenceFile)
                 return await InvestigationEvidenceDownloader.SaveEvidenceAsync(call, ticketId, evidenceFile);
-            if (call.GetValue(close) is { } outcome) return await CloseInvestigationAsync(call, ticketId, outcome);
+            var outcome = call.GetValue(close);
+            if (outcome is not null) return await CloseInvestigationAsync(call, ticketId, outcome);
             var profileName = call.GetValue(profile)
                 ?? (call.GetValue(environment) is { } environmentName ? ProfilesByEnvironment[environmentName] : null);
             return await OpenOrJoinInvestigationAsync(call, ticketId, profileName, call.GetValue(reason), call.GetValue(page));

@@ -58,7 +58,8 @@ internal static partial class StdinEmbedder
 
     private static bool IgnoresInput(string command)
     {
-        if (PlainCommandParser.Parse(command) is not [var path, ..] words) return false;
+        if (PlainCommandParser.Parse(command) is not [var path, ..] words)
+            return false;
         if (words.Any(word => word == "-" || word.EndsWith("=-", StringComparison.Ordinal) || StdinDeviceRegex().IsMatch(word))) return false;
         var program = Path.GetFileName(path);
         return NonReaders.Contains(program) || (FileReaders.Contains(program) && words.Skip(1).Any(word => word.StartsWith('/')));

@@ -41,7 +41,8 @@ internal static class OnCallCheckCommand
 
     private static string DescribeCurrentShifts(OnCallSource schedule, DateTimeOffset now)
     {
-        if (schedule.PagerDuty is { } source) return $"PagerDuty schedule {source.Id} at {source.Url.Host} (not contacted)";
+        if (schedule.PagerDuty is { } source)
+            return $"PagerDuty schedule {source.Id} at {source.Url.Host} (not contacted)";
         var shifts = schedule.Rotation?.GetShiftAt(now) is { } shift ? [shift] : schedule.Shifts.Where(s => s.IsActiveAt(now)).ToList();
         return shifts.Count == 0
             ? "nobody is on call now"

@@ -18,7 +18,8 @@ internal static class PolicyTryCommand
             DefaultValueFactory = _ => TimeSpan.FromDays(90),
             CustomParser = result =>
             {
-                if (CliDurationParser.TryParse(result.Tokens[0].Value, out var duration) && duration > TimeSpan.Zero) return duration;
+                if (CliDurationParser.TryParse(result.Tokens[0].Value, out var duration) && duration > TimeSpan.Zero)
+                    return duration;
                 result.AddError($"'{result.Tokens[0].Value}' is not a valid duration. Use a value such as 90d or 12h.");
                 return default;
             },

@@ -73,7 +73,8 @@ internal sealed class LocalRunbookResolver(
     public VersionedRunbook? FindLatestVersion(string runbookId, out string? problem)
     {
         problem = null;
-        if (!_files.TryGetValue(runbookId, out var file)) return _stored.GetValueOrDefault(runbookId);
+        if (!_files.TryGetValue(runbookId, out var file))
+            return _stored.GetValueOrDefault(runbookId);
         if (!_loaded.TryGetValue(runbookId, out var result)) result = LoadLocalRunbook(runbookId, file);
         problem = result.Problem;
         return result.Runbook;

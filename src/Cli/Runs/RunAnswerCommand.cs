@@ -54,7 +54,8 @@ internal static class RunAnswerCommand
     /// <returns>Whether the run has an open question.</returns>
     internal static bool PrintOpenQuestion(CliOutputPrinter printer, JsonElement session)
     {
-        if (FindStepAwaitingAnswer(session) is not { } step) return false;
+        if (FindStepAwaitingAnswer(session) is not { } step)
+            return false;
         var (question, label) = HasPendingRollback(step) ? (step.GetByPath("rollback.ask"), "rollback of step") : (step.GetByPath("ask"), "step");
         printer.PrintLine(
             $"--- {label} {step.GetText("step_number")} asks{(question.GetText("by") is { Length: > 0 } assignee ? " " + assignee : "")}");
@@ -88,7 +89,8 @@ internal static class RunAnswerCommand
     internal static JsonElement? FindStepAwaitingAnswer(JsonElement session)
     {
         if (session.GetText("state") != "paused") return null;
-        if (session.GetItems("steps").FirstOrDefault(HasPendingRollback) is { ValueKind: JsonValueKind.Object } rollbackStep) return rollbackStep;
+        if (session.GetItems("steps").FirstOrDefault(HasPendingRollback) is { ValueKind: JsonValueKind.Object } rollbackStep)
+            return rollbackStep;
         if (session.GetText("reason") is { Length: > 0 }) return null;
         var next = session.GetItems("steps").FirstOrDefault(step =>
             step.GetInt64OrNull("step_number") >= (session.GetInt64OrNull("current_step") ?? 1)

@@ -134,7 +134,8 @@ internal static class StepDetailsPrinter
 
     private static string FormatActionBudget(JsonElement budget)
     {
-        if (budget.GetInt64OrNull("max") is not { } max || budget.GetInt64OrNull("per_seconds") is not { } seconds) return "";
+        if (budget.GetInt64OrNull("max") is not { } max || budget.GetInt64OrNull("per_seconds") is not { } seconds)
+            return "";
         var used = budget.GetItems("used").Select(u => u.GetInt64OrNull("count") ?? 0).DefaultIfEmpty().Max();
         var suffix = budget.IsTrue("exhausted") ? ", so approval is required" : "";
         return string.Create(CultureInfo.InvariantCulture, $" ({used} of {max} actions used in the last {TimeSpan.FromSeconds(seconds):c}{suffix})");

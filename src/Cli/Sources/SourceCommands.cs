@@ -63,7 +63,8 @@ internal static class SourceCommands
                 $"a policy change is waiting for an admin to accept it: {proposalId}" : source.GetText("policy")),
             ("skipped", string.Join(", ", skipped.Select(ApiJsonExtensions.ToDisplayString))),
             ("updated", $"{source.GetLocalTimeText("updated_at")} by {source.GetText("updated_by")}"));
-        if (source.GetByPath("state.problem") is not { ValueKind: JsonValueKind.Object } problem) return;
+        if (source.GetByPath("state.problem") is not { ValueKind: JsonValueKind.Object } problem)
+            return;
         var summary = problem.GetText("commit.id") is { Length: > 0 } ? $"commit {FormatCommit(problem, "commit")} was rejected" : "sync failed";
         call.Printer.PrintLine($"{summary} (since {problem.GetLocalTimeText("since")}); the last synced content is still in use:");
         var files = problem.GetItems("files")

@@ -16,7 +16,8 @@ internal static class TimeArgumentParser
         HelpName = "TIME",
         CustomParser = result =>
         {
-            if (TryParse(result.Tokens[0].Value, context.Time.GetUtcNow(), out var time)) return time;
+            if (TryParse(result.Tokens[0].Value, context.Time.GetUtcNow(), out var time))
+                return time;
             result.AddError($"'{result.Tokens[0].Value}' is not a valid time for {name}. Use {AcceptedFormats}.");
             return null;
         },

@@ -82,7 +82,8 @@ internal static class WorkerEnrollCommand
     // Explains which URL to pass as the worker's `--api`. TLS accepts only the host names in the worker port's certificate.
     private static string? FormatConnectionHint(DevFile? devFile)
     {
-        if (devFile is null || !Uri.TryCreate(devFile.Agent, UriKind.Absolute, out var workerUrl)) return null;
+        if (devFile is null || !Uri.TryCreate(devFile.Agent, UriKind.Absolute, out var workerUrl))
+            return null;
         return devFile.AgentHosts is { Length: > 0 } hosts
             ? $"Start the worker with --api https://HOST:{workerUrl.Port}, where HOST is one of: {hosts.Replace(",", ", ", StringComparison.Ordinal)}. "
                 + "To add a name, set CAVRA_AGENT_TLS__NAMES."
@@ -99,7 +100,8 @@ internal static class WorkerEnrollCommand
     // controls what can be signed.
     private static string? ReadTenantClaim(string? token)
     {
-        if (token?.Split('.') is not [_, var claims, _]) return null;
+        if (token?.Split('.') is not [_, var claims, _])
+            return null;
         try
         {
             using var document = JsonDocument.Parse(Base64Url.DecodeFromChars(claims));

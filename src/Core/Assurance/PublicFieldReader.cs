@@ -62,7 +62,8 @@ public sealed class PublicFieldReader(JsonElement body, string pathPrefix = "") 
     public string ReadLabel(string name, string description, string? defaultValue = null)
     {
         RecordField(name, () => new TextShape(description, MaxLabelLength), defaultValue is null);
-        if (!TryGetProperty(name, out var value)) return defaultValue ?? HandleMissingField(name, "");
+        if (!TryGetProperty(name, out var value))
+            return defaultValue ?? HandleMissingField(name, "");
         if (value.ValueKind != JsonValueKind.String) throw CreateViolation(name, "must be a string");
         var text = value.GetString()!.Trim();
         if (text.Length == 0)
@@ -122,7 +123,8 @@ public sealed class PublicFieldReader(JsonElement body, string pathPrefix = "") 
     public double ReadNumber(string name, string description, double defaultValue, double min, double max)
     {
         RecordField(name, () => new NumberShape(description, min, max));
-        if (!TryGetProperty(name, out var value)) return defaultValue;
+        if (!TryGetProperty(name, out var value))
+            return defaultValue;
         return value.ValueKind == JsonValueKind.Number && value.TryGetDouble(out var number) && number >= min && number <= max
             ? number
             : throw CreateViolation(name, string.Create(CultureInfo.InvariantCulture, $"must be a number from {min} to {max}"));
@@ -139,7 +141,8 @@ public sealed class PublicFieldReader(JsonElement body, string pathPrefix = "") 
     public DateTimeOffset? ReadTimestamp(string name, string description)
     {
         RecordField(name, () => new TimestampShape(description));
-        if (!TryGetNonNull(name, out var value)) return null;
+        if (!TryGetNonNull(name, out var value))
+            return null;
         return ParseTime(name, ToText(value) ?? "") is { Year: >= 2000 and < 9000 } time
             ? time.AddTicks(-(time.UtcTicks % TimeSpan.TicksPerMillisecond))
             : throw CreateViolation(name, InvalidTimeMessage);
@@ -152,7 +155,8 @@ public sealed class PublicFieldReader(JsonElement body, string pathPrefix = "") 
     public ImmutableArray<string> ReadLabels(string name, string description, ImmutableArray<string>? defaultValue = null)
     {
         RecordField(name, () => new ListShape(description, new TextShape("", MaxLabelLength), defaultValue is null ? 0 : 1, MaxItems));
-        if (!TryGetProperty(name, out var value)) return defaultValue ?? [];
+        if (!TryGetProperty(name, out var value))
+            return defaultValue ?? [];
         if (value.ValueKind == JsonValueKind.Null && defaultValue is null) return [];
         if (value.ValueKind != JsonValueKind.Array || value.GetArrayLength() > MaxItems || (defaultValue is not null && value.GetArrayLength() == 0))
             throw CreateViolation(name, $"must be a {(defaultValue is null ? "" : "non-empty ")}list of at most {MaxItems} strings");
@@ -180,7 +184,8 @@ public sealed class PublicFieldReader(JsonElement body, string pathPrefix = "") 
             return inner;
         }
 
-        if (!TryGetNonNull(name, out var value)) return new(EmptyObject, GetFieldPath(name));
+        if (!TryGetNonNull(name, out var value))
+            return new(EmptyObject, GetFieldPath(name));
         return value.ValueKind == JsonValueKind.Object
             ? CreateNestedReader(value, GetFieldPath(name))
             : throw CreateViolation(name, "must be an object");
@@ -199,7 +204,8 @@ public sealed class PublicFieldReader(JsonElement body, string pathPrefix = "") 
         }
 
         var members = ImmutableSortedDictionary.CreateBuilder<string, T>(StringComparer.Ordinal);
-        if (!TryGetNonNull(name, out var value)) return members.ToImmutable();
+        if (!TryGetNonNull(name, out var value))
+            return members.ToImmutable();
         if (value.ValueKind != JsonValueKind.Object || value.EnumerateObject().Count() > MaxItems)
             throw CreateViolation(name, $"must be an object with at most {MaxItems} entries");
         foreach (var member in value.EnumerateObject())

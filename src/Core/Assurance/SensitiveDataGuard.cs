@@ -55,7 +55,8 @@ public static class SensitiveDataGuard
             case JsonValueKind.Object:
                 foreach (var field in value.EnumerateObject())
                 {
-                    if (FindViolationInField(field, path) is { } problem) return problem;
+                    var problem = FindViolationInField(field, path);
+                    if (problem is not null) return problem;
                 }
 
                 return null;
@@ -63,7 +64,8 @@ public static class SensitiveDataGuard
                 var index = 0;
                 foreach (var item in value.EnumerateArray())
                 {
-                    if (FindViolationInValue(item, $"{path}[{index++}]") is { } problem) return problem;
+                    var problem = FindViolationInValue(item, $"{path}[{index++}]");
+                    if (problem is not null) return problem;
                 }
 
                 return null;

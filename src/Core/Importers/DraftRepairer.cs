@@ -46,7 +46,8 @@ internal static partial class DraftRepairer
     /// <summary>Tries to fix a loader problem by changing the draft. Returns whether the draft changed.</summary>
     private static bool TryFixProblem(RunbookDraft draft, RunbookProblem problem, HashSet<int> repairedSteps)
     {
-        if (ProblemPathRegex().Match(problem.Path) is not { Success: true } location) return false;
+        if (ProblemPathRegex().Match(problem.Path) is not { Success: true } location)
+            return false;
         var index = int.Parse(location.Groups["index"].ValueSpan);
         if (location.Groups["list"].Value == "inputs")
             return TryRemoveInputField(draft, draft.Inputs[index], location.Groups["field"].Value, problem.Message);
@@ -93,8 +94,10 @@ internal static partial class DraftRepairer
         var isRestricted = false;
         foreach (Match reference in InputReferenceRegex().Matches(message))
         {
-            if (draft.Inputs.Find(i => i.Name == reference.Groups["name"].Value) is not { Type: null, Pattern: null, Enum.Count: 0 } input) continue;
-            if (input.Default is { } value && !Regex.IsMatch(value, $"\\A{SafeValuePattern}\\z", RegexOptions.NonBacktracking)) continue;
+            if (draft.Inputs.Find(i => i.Name == reference.Groups["name"].Value) is not { Type: null, Pattern: null, Enum.Count: 0 } input)
+                continue;
+            if (input.Default is { } value && !Regex.IsMatch(value, $"\\A{SafeValuePattern}\\z", RegexOptions.NonBacktracking))
+                continue;
             input.Pattern = SafeValuePattern;
             draft.ReportMissing(
                 input.Line,

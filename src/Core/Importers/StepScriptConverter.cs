@@ -31,7 +31,8 @@ internal static class StepScriptConverter
         }
 
         var rewritten = ScriptReferenceRewriter.RewriteReferences(text, referenceRegex, resolve, ScriptInputStyle.Quoted);
-        if (rewritten.UnresolvedReference is { } unknown) return unknown;
+        if (rewritten.UnresolvedReference is { } unknown)
+            return unknown;
         if (rewritten.Secrets.Count == 0 && PlainCommandParser.Parse(rewritten.Text) is { } words)
         {
             step.Arguments = words;
@@ -47,7 +48,8 @@ internal static class StepScriptConverter
         ScriptInputStyle style)
     {
         var rewritten = ScriptReferenceRewriter.RewriteReferences(text, referenceRegex, resolve, style);
-        if (rewritten.UnresolvedReference is { } unknown) return unknown;
+        if (rewritten.UnresolvedReference is { } unknown)
+            return unknown;
         IReadOnlyList<string> assignments = [.. rewritten.Inputs.Select(
             i => $"{ScriptReferenceRewriter.GetInputVariableName(i)}={{{{inputs.{i}}}}}")];
         step.Arguments = assignments.Count == 0 ? [.. program, rewritten.Text] : ["env", .. assignments, .. program, rewritten.Text];

@@ -50,7 +50,8 @@ public sealed record CommandSecretFinding(int Line, int Column, string Rule)
             var readsPassword = isChpasswd || consumer is ["sudo", "-S" or "-kS" or "-Sk" or "--stdin", ..] || consumer.Contains("--password-stdin")
                 || (consumer.Contains("passwd") && consumer.Contains("--stdin"));
             var words = stage[(stage.LastIndexOfAny([';', '&', '\n']) + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
-            if (!readsPassword || words is not ["echo" or "printf", .., var last] || stage.Contains("$(", StringComparison.Ordinal)) continue;
+            if (!readsPassword || words is not ["echo" or "printf", .., var last] || stage.Contains("$(", StringComparison.Ordinal))
+                continue;
             var value = (isChpasswd ? last[(last.IndexOf(':', StringComparison.Ordinal) + 1)..] : last).Trim('"', '\'');
             if (value.Length == 0) continue;
             var valueStart = start + stage.LastIndexOf(value, StringComparison.Ordinal);

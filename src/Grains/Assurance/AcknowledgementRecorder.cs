@@ -71,7 +71,8 @@ internal static class AcknowledgementRecorder
         {
             var delivery = grains.GetGrain<IAuditDelivery>(AssuranceGrainKey.Create(actor.Tenant, decision.DeliveryId));
             var reviewed = await delivery.RecordRetryReviewAsync(actor, decision.Provider, decision.RetryCount, request.State, traceId, request.Id);
-            if (reviewed.Refusal is { } refusal) return new(null, refusal);
+            if (reviewed.Refusal is { } refusal)
+                return new(null, refusal);
         }
 
         return reply;
@@ -84,7 +85,8 @@ internal static class AcknowledgementRecorder
     {
         foreach (var decision in decisions)
         {
-            if (await assurance.Store.LoadStateAsync(tenant, StoredAssuranceState.AuditDelivery, decision.DeliveryId) is not { } stored) continue;
+            var stored = await assurance.Store.LoadStateAsync(tenant, StoredAssuranceState.AuditDelivery, decision.DeliveryId);
+            if (stored is null) continue;
             using var json = JsonDocument.Parse(stored.Json);
             var state = AssuranceJsonSerializer.Deserialize<AuditDeliveryState>(json.RootElement)
                 .FailAbandonedRetries(assurance.GetTruncatedUtcNow());

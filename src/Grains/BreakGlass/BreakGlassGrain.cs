@@ -110,7 +110,8 @@ internal sealed partial class BreakGlassGrain(IBreakGlassStore store, IAuditLog 
             return new(_items.GetValueOrDefault(id)?.ExpireIfDue(now), refusal);
         }
 
-        if (decision is not { Change: { } change, UpdatedItem: { } updated }) return new(decision.UpdatedItem);
+        if (decision is not { Change: { } change, UpdatedItem: { } updated })
+            return new(decision.UpdatedItem);
         var version = _versions.GetValueOrDefault(id) + 1;
         var auditEntry = new AuditEntry(
             now,

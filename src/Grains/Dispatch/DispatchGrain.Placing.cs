@@ -33,8 +33,10 @@ internal sealed partial class DispatchGrain
             for (var attempt = 0; attempt < MaxReserveAttempts && !needs.IsWithdrawn; attempt++)
             {
                 var approved = attempt == 0 ? _roster.FindApprovedWorker(needs, time.GetUtcNow()) : null;
-                if ((approved ?? _roster.SelectWorker(needs, time.GetUtcNow())) is not { } slot) return null;
-                if (await ReserveSlotAsync(slot, needs) is not { Reserved: true } reply) continue;
+                if ((approved ?? _roster.SelectWorker(needs, time.GetUtcNow())) is not { } slot)
+                    return null;
+                if (await ReserveSlotAsync(slot, needs) is not { Reserved: true } reply)
+                    continue;
                 if (!needs.IsWithdrawn) return _offers.Add(needs, slot.Id, reply, time.GetUtcNow());
                 ReleaseReservation(slot.Id, needs, reply.Reservation);
             }

@@ -75,7 +75,8 @@ internal sealed partial class DispatchGrain(
                 : CreateQueuedReply(request.Session);
         }
 
-        if (await PlaceSessionAsync(needs) is { } newOffer) return HandOutOffer(newOffer);
+        var newOffer = await PlaceSessionAsync(needs);
+        if (newOffer is not null) return HandOutOffer(newOffer);
         if (needs.IsWithdrawn) return CreateQueuedReply(request.Session);
         _queue.Add(needs);
 

@@ -17,7 +17,8 @@ internal sealed partial class HookReceiverGrain
     public async Task<bool> ProcessPendingWorkAsync()
     {
         var now = time.GetUtcNow();
-        if (await store.GetPendingWorkAsync(HookId, now - HookTimeouts.AlertSilenceTimeout, MaxAlertsPerBatch) is not { } work) return false;
+        var work = await store.GetPendingWorkAsync(HookId, now - HookTimeouts.AlertSilenceTimeout, MaxAlertsPerBatch);
+        if (work is null) return false;
         var received = HookRequestFactory.CreateReceivedAlerts(work.Hook, ip: null, [], "");
         var history = await LoadHistoryAsync(received, work.Waiting.Select(w => w.Alert), now);
         var (sessions, ended) = (new AlertSessionTracker(history, received.StartsPerMinute, received.LiveRuns), new List<DequeuedAlert>());

@@ -30,7 +30,8 @@ internal sealed partial class HookReceiverGrain(
     {
         var now = time.GetUtcNow();
         var history = await LoadHistoryAsync(received, received.Alerts, now);
-        if (history.OriginalDelivery is { } original) return original with { Repeated = true, Body = null };
+        if (history.OriginalDelivery is { } original)
+            return original with { Repeated = true, Body = null };
         var (sessions, queue) = (new AlertSessionTracker(history, received.StartsPerMinute, received.LiveRuns), new AlertQueue(history));
         var record = new HookDeliveryBuilder();
         foreach (var alert in received.Alerts) record.Add(await HandleAlertAsync(received, alert, sessions, queue, now));
@@ -66,7 +67,8 @@ internal sealed partial class HookReceiverGrain(
         if (queue.IsAlreadyResolved(alert))
             return record with { Outcome = AlertOutcome.Resolved, Detail = "the alert was already reported as resolved" };
         if (alert.Run is null) return record with { Outcome = alert.Problem ?? AlertOutcome.NoRule, Detail = alert.Detail };
-        if (queue.GetExpiryTime(alert, now) is { } until) return record with { Outcome = AlertOutcome.HeldBack, WaitsUntil = until };
+        if (queue.GetExpiryTime(alert, now) is { } until)
+            return record with { Outcome = AlertOutcome.HeldBack, WaitsUntil = until };
         if ((queue.BlockingReason ?? sessions.BlockingReason ?? _attempts.RecordAttemptAndCheckLimit(received.StartsPerMinute, now)) is { } limit)
             return EnqueueAlert(alert, record, limit, queue, now);
         var started = await StartSessionAsync(received, alert, sessions, record, now);
@@ -137,7 +139,8 @@ internal sealed partial class HookReceiverGrain(
         // An earlier start for the same alert can itself cause a refusal. In that case, use the session from the earlier start.
         var session = result.View?.SessionId ?? result.ExistingSessionId
             ?? (await idempotency.FindByKeyAsync(received.Actor.Tenant, mark.Key, CancellationToken.None))?.Session;
-        if (session is not { } started) return WithRefusal(record, result.Refusal!);
+        if (session is not { } started)
+            return WithRefusal(record, result.Refusal!);
         sessions.Add(new(alert.Fingerprint, alert.StartsAt, started, now)
         {
             LastReportedAt = received.Repeats && alert.OnResolved == OnResolved.Cancel ? now : null,

@@ -63,10 +63,12 @@ internal sealed class FeatureFlagsGrain(IFeatureFlagStore store, FeatureFlagDefa
 
     private FeatureFlagView? ResolveFlag(string name, TenantId tenant)
     {
-        if (!defaults.Values.TryGetValue(name, out var defaultValue)) return null;
+        if (!defaults.Values.TryGetValue(name, out var defaultValue))
+            return null;
         if (_rows.TryGetValue((name, tenant), out var tenantRow))
             return new(name, tenantRow.Enabled, "tenant", tenantRow.UpdatedBy, tenantRow.UpdatedAt);
-        if (_rows.TryGetValue((name, null), out var global)) return new(name, global.Enabled, "global", global.UpdatedBy, global.UpdatedAt);
+        if (_rows.TryGetValue((name, null), out var global))
+            return new(name, global.Enabled, "global", global.UpdatedBy, global.UpdatedAt);
         return new(name, defaultValue, "global", null, null);
     }
 }

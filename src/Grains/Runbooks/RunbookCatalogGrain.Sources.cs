@@ -77,7 +77,8 @@ internal sealed partial class RunbookCatalogGrain
         var file = commitFile.File;
         FileProblem CreateFileProblem(string message) => new(file.Path, 1, 1, message);
         var loaded = RunbookLoader.Load(file.Text, RunbookLoader.GetFormatForContentType(file.ContentType), pending.Usable);
-        if (loaded.Runbook is not { } runbook) return [.. loaded.Problems.Select(p => FileProblem.FromRunbookProblem(file.Path, p))];
+        if (loaded.Runbook is not { } runbook)
+            return [.. loaded.Problems.Select(p => FileProblem.FromRunbookProblem(file.Path, p))];
         if (format is not null && loaded.RequiredFormat.Level > format.Level)
             return [CreateFileProblem(CatalogEntry.CreateFormatTooNewRefusal(loaded.RequiredFormat, format.Level).Detail)];
         (runbook, var folderRefusal) = await ResolveFoldersAsync(runbook, file.Folders);
@@ -109,7 +110,8 @@ internal sealed partial class RunbookCatalogGrain
     /// <summary>Returns the origin for a new plan. A signature counts only while the source has the signers that it was verified against.</summary>
     private RunbookOrigin? GetPlanOrigin(RunbookDocument document)
     {
-        if (document.Origin is not { Signed: true } origin) return document.Origin;
+        if (document.Origin is not { Signed: true } origin)
+            return document.Origin;
         var current = sources?.GetItems(Tenant).GetValueOrDefault(origin.Source)?.ComputeSignersDigest();
         return origin with { Signed = current is not null && current == origin.SignersDigest, SignersDigest = null };
     }

@@ -87,7 +87,8 @@ internal sealed partial class RunbookCatalogGrain(
 
     public async Task<RunbookDocument?> GetRunbookAsync(string runbookId, int? version)
     {
-        if (FindLatestDocument(runbookId) is not { } newest) return null;
+        var newest = FindLatestDocument(runbookId);
+        if (newest is null) return null;
         return version is null || version == newest.Version ? newest : await store.LoadVersionAsync(Tenant, runbookId, version);
     }
 
@@ -105,7 +106,8 @@ internal sealed partial class RunbookCatalogGrain(
     public async Task<PutRunbookReply> SaveRunbookAsync(PutRunbook command)
     {
         var loaded = RunbookLoader.Load(command.Text, RunbookLoader.GetFormatForContentType(command.ContentType), Usable);
-        if (loaded.Runbook is not { } runbook) return CreateRefusedReply([.. loaded.Problems], null);
+        if (loaded.Runbook is not { } runbook)
+            return CreateRefusedReply([.. loaded.Problems], null);
         if (runbook.RunbookId != command.RunbookId)
             return CreateRefusedReply(
                 [new(1, 1, "runbook_id", $"The runbook_id in the document ({runbook.RunbookId}) does not match the ID in the "
@@ -122,7 +124,8 @@ internal sealed partial class RunbookCatalogGrain(
                 : $"The runbook has changed: the latest version is {current.Version} (digest {current.Digest}). Reload it and try again."));
         var digest = CanonicalRunbookSerializer.ComputeDigest(runbook);
         if (current?.Digest == digest) return CreateStoredReply(current, isNew: false, isUnchanged: true);
-        if (RefuseIfSynced(current) is { } syncRefusal) return CreateRefusedReply([], syncRefusal);
+        var syncRefusal = RefuseIfSynced(current);
+        if (syncRefusal is not null) return CreateRefusedReply([], syncRefusal);
         if (format is not null && loaded.RequiredFormat.Level > format.Level)
             return CreateRefusedReply([], CatalogEntry.CreateFormatTooNewRefusal(loaded.RequiredFormat, format.Level));
 
@@ -201,7 +204,8 @@ internal sealed partial class RunbookCatalogGrain(
     private async Task<PlanReply> BuildPlanAsync(PlanRequest request)
     {
         var (found, refusal) = await FindEntryAsync(request);
-        if (found is not { } entry) return new PlanReply { Problems = [refusal!] };
+        if (found is not { } entry)
+            return new PlanReply { Problems = [refusal!] };
         if (request.Draft is not null)
         {
             var (resolved, folderRefusal) = await ResolveFoldersAsync(entry.Runbook, null);
@@ -234,7 +238,8 @@ internal sealed partial class RunbookCatalogGrain(
         var canCachePlan = secondEvaluator is null && request is { Shadow: false, Draft: null, Command: null, Emergency: null, OnlyReads: false };
         // Policy requirements depend on the current time and the requester, so those replies are not cached.
         var canCacheReply = canCachePlan && request.InputsJson.IsEmpty && !policyData.HasRequirements;
-        if (canCacheReply && plans.FindReply(key) is { } cached) return cached;
+        if (canCacheReply && plans.FindReply(key) is { } cached)
+            return cached;
         var compileRequest = new CompileRequest
         {
             Runbook = request.Shadow ? ShadowRunbookBuilder.CreateNoOpCopy(entry.Runbook) : entry.Runbook,
@@ -264,7 +269,8 @@ internal sealed partial class RunbookCatalogGrain(
     private async Task<(Runbook Runbook, Refusal? Lacking)> ResolveFoldersAsync(Runbook runbook, ImmutableSortedDictionary<string, string>? uploaded)
     {
         uploaded ??= ImmutableSortedDictionary<string, string>.Empty;
-        if (StepFolder.GetUnstoredPaths(runbook) is not { Count: > 0 } unresolved) return (runbook, null);
+        if (StepFolder.GetUnstoredPaths(runbook) is not { Count: > 0 } unresolved)
+            return (runbook, null);
         var stored = _latest.GetValueOrDefault(runbook.RunbookId) is { } newest
             ? StepFolder.GetStoredFoldersByPath(newest.Runbook).ToDictionary()
             : [];
@@ -338,7 +344,8 @@ internal sealed partial class RunbookCatalogGrain(
                 return null;
             }
 
-            if (_latest.TryGetValue(id, out var entry)) return entry;
+            if (_latest.TryGetValue(id, out var entry))
+                return entry;
             refusal = _outdated.TryGetValue(id, out var outdated)
                 ? Refusal.Create(
                     ApiError.RunbookNotFound,

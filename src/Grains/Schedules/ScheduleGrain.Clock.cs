@@ -69,8 +69,10 @@ internal sealed partial class ScheduleGrain
     /// </summary>
     private async Task<bool> PauseIfOwnerIneligibleAsync()
     {
-        if (_stored is not { Schedule: { Paused: null } schedule } stored) return true;
-        if (await owners.GetDenialReasonAsync(stored.Tenant, schedule.Owner) is not { } objection) return true;
+        if (_stored is not { Schedule: { Paused: null } schedule } stored)
+            return true;
+        var objection = await owners.GetDenialReasonAsync(stored.Tenant, schedule.Owner);
+        if (objection is null) return true;
         var (now, system) = (GetTruncatedUtcNow(), Actor.ForSystem(stored.Tenant));
         var reason = ScheduleRecordFactory.FormatPauseReason(objection);
         var paused = WithUpdateMetadata(schedule with { Paused = new(system.Subject, now, reason) }, system, now, stored.RowVersion + 1);
@@ -86,7 +88,8 @@ internal sealed partial class ScheduleGrain
     /// </summary>
     private async Task<bool> CompletePendingStartAsync()
     {
-        if (_stored is not { StartingOccurrence: { } due } stored) return true;
+        if (_stored is not { StartingOccurrence: { } due } stored)
+            return true;
         var (schedule, now) = (stored.Schedule, GetTruncatedUtcNow());
         var entry = new ScheduleRun { At = now, Outcome = ScheduleOutcome.Started, DueAt = due };
         if (await store.FindSessionByIdempotencyKeyAsync(stored.Tenant, schedule.Name, FormatIdempotencyKey(due)) is { } existingSession)
@@ -129,7 +132,8 @@ internal sealed partial class ScheduleGrain
             return null;
         }
 
-        if ((result.View?.SessionId ?? result.ExistingSessionId) is { } session) return entry with { SessionId = session };
+        if ((result.View?.SessionId ?? result.ExistingSessionId) is { } session)
+            return entry with { SessionId = session };
         if (!ApiError.IsAnyOf(result.Refusal!.Code, ApiError.Unavailable, ApiError.Overloaded))
             return ScheduleRecordFactory.CreateRefusedEntry(due, result.Refusal, entry.At);
         LogStartFailed(null, schedule.Name, result.Refusal.Detail);

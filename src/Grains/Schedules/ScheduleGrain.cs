@@ -38,7 +38,8 @@ internal sealed partial class ScheduleGrain(
         // Start any run that is due under the old definition before replacing it.
         if (_stored is not null) await ProcessDueTimesAsync();
         var (now, before) = (GetTruncatedUtcNow(), _stored);
-        if (CheckVersionConflict(before, version) is { } conflict) return conflict;
+        var conflict = CheckVersionConflict(before, version);
+        if (conflict is not null) return conflict;
         if (before is null && await store.CountSchedulesAsync(Key.Tenant) >= Schedule.MaxPerTenant)
             return CreateRefusedReply(
                 ApiError.SchedulesFull, $"Schedule limit reached ({Schedule.MaxPerTenant}). Delete a schedule before you add another.");
@@ -61,8 +62,10 @@ internal sealed partial class ScheduleGrain(
 
     public async Task<ScheduleReply> DeleteScheduleAsync(Actor actor, string? traceId, long? version = null)
     {
-        if (_stored is not { } stored) return NotFoundReply;
-        if (CheckVersionConflict(stored, version) is { } conflict) return conflict;
+        if (_stored is not { } stored)
+            return NotFoundReply;
+        var conflict = CheckVersionConflict(stored, version);
+        if (conflict is not null) return conflict;
         var entry = CreateAuditEntry(actor, "schedule.remove", stored.Schedule.RunbookId, traceId, GetTruncatedUtcNow());
         if (await store.DeleteScheduleAsync(stored, entry) != AppendOutcome.Committed) return CreateSaveFailedReply();
         _stored = null;
@@ -72,8 +75,10 @@ internal sealed partial class ScheduleGrain(
 
     public async Task<ScheduleReply> PauseAsync(Actor actor, string reason, string? traceId, long? version = null)
     {
-        if (_stored is not { } stored) return NotFoundReply;
-        if (CheckVersionConflict(stored, version) is { } conflict) return conflict;
+        if (_stored is not { } stored)
+            return NotFoundReply;
+        var conflict = CheckVersionConflict(stored, version);
+        if (conflict is not null) return conflict;
         if (stored.Schedule.Paused is not null) return new(stored.Schedule);
         var now = GetTruncatedUtcNow();
         var paused = WithUpdateMetadata(stored.Schedule with { Paused = new(actor.Subject, now, reason) }, actor, now, stored.RowVersion + 1);
@@ -83,8 +88,10 @@ internal sealed partial class ScheduleGrain(
 
     public async Task<ScheduleReply> ResumeAsync(Actor actor, string? traceId, long? version = null)
     {
-        if (_stored is not { } stored) return NotFoundReply;
-        if (CheckVersionConflict(stored, version) is { } conflict) return conflict;
+        if (_stored is not { } stored)
+            return NotFoundReply;
+        var conflict = CheckVersionConflict(stored, version);
+        if (conflict is not null) return conflict;
         if (stored.Schedule.Paused is null) return new(stored.Schedule);
         var now = GetTruncatedUtcNow();
         // If the owner may no longer run it, the person who resumes it becomes the owner.
@@ -109,7 +116,8 @@ internal sealed partial class ScheduleGrain(
 
     public async Task<ScheduleReply> RunNowAsync(Actor actor, string key, string? traceId)
     {
-        if (_stored is not { } stored) return NotFoundReply;
+        if (_stored is not { } stored)
+            return NotFoundReply;
         var (schedule, now) = (stored.Schedule, GetTruncatedUtcNow());
         var entry = new ScheduleRun { At = now, Outcome = ScheduleOutcome.Started, By = actor.Subject };
         var mark = new IdempotencyMark($"schedule {schedule.Name} by hand {key}", Route, Route);
@@ -127,7 +135,8 @@ internal sealed partial class ScheduleGrain(
             Idempotency = mark,
             TraceId = traceId,
         });
-        if ((result.View?.SessionId ?? result.ExistingSessionId) is not { } session) return new(null, result.Refusal);
+        if ((result.View?.SessionId ?? result.ExistingSessionId) is not { } session)
+            return new(null, result.Refusal);
         entry = entry with { SessionId = session };
         var next = stored.WithHistoryEntries(entry) with { Schedule = schedule with { LastRun = entry, RefusedInARow = 0 } };
         // The run has already started. If this save fails, the run is only missing from the schedule's history.

@@ -109,7 +109,8 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
         // A worker permanently drops refused frames, so refuse only on the basis of the latest stored state, never a stale activation.
         if (frames.Any(f => _stored.Current?.IsCurrentAssignment(worker, f.AssignmentId) != true) && !await _stored.TryReloadIfChangedAsync())
             return CreateResendReceipts(frames);
-        if (_stored.Current is not { } session) return [.. frames.Select(_ => new FrameReceipt(false, false, ApiError.NotFound))];
+        if (_stored.Current is not { } session)
+            return [.. frames.Select(_ => new FrameReceipt(false, false, ApiError.NotFound))];
         _targets.RecordOrphanResults(frames);
         var decisionContext = _stored.CreateDecisionContext("worker:" + worker.Value);
         var batch = ReportedFrameBatch.FromFrames(session, worker, decisionContext, session.TraceId, frames);
@@ -128,7 +129,8 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
     public async Task<CredentialPermit> AuthorizeCredentialsAsync(WorkerId worker, CredentialRun run)
     {
         if (!await _stored.TryEnsureLoadedAsync()) return new() { Refusal = SessionCommandHandler.StoreUnavailableRefusal };
-        if (_stored.Current is not { } session) return new() { Refusal = Refusal.Create(ApiError.NotFound, "run not found") };
+        if (_stored.Current is not { } session)
+            return new() { Refusal = Refusal.Create(ApiError.NotFound, "run not found") };
         // A step is sent to a worker only after policy checks and approvals, so the current attempt has passed both.
         var key = new RunKey(run.AssignmentId, run.StepNumber, run.Attempt, run.IsRollback);
         if (!session.IsCurrentAssignment(worker, run.AssignmentId) || session.Run is not { Started: false, Stop: null } attempt || attempt.Key != key)
@@ -139,7 +141,8 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
     public async Task<LoginPermit> AuthorizeLoginAsync(WorkerId worker, CredentialRun run, string host)
     {
         if (!await _stored.TryEnsureLoadedAsync()) return new() { Refusal = SessionCommandHandler.StoreUnavailableRefusal };
-        if (_stored.Current is not { } session) return new() { Refusal = Refusal.Create(ApiError.NotFound, "run not found") };
+        if (_stored.Current is not { } session)
+            return new() { Refusal = Refusal.Create(ApiError.NotFound, "run not found") };
         var key = new RunKey(run.AssignmentId, run.StepNumber, run.Attempt, run.IsRollback);
         // This is the same check as for credentials, except that the attempt may have started: a step on many hosts logs in long after it
         // starts.
@@ -186,7 +189,8 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
 
     public async Task<WhyView?> ExplainWaitAsync()
     {
-        if (await GetLastKnownSessionAsync() is not { } session) return null;
+        var session = await GetLastKnownSessionAsync();
+        if (session is null) return null;
         var explanation = session.Placement.Kind == PlacementKind.Seeking ? await _dispatch.ExplainRequestAsync(session) : null;
         var (locks, holders) = session.TargetsWaitSince is null ? ([], []) : await _targets.DescribeBlockingLocksAsync(session);
         var isQueued = await _queue.IsStepQueuedAsync(session) == true;
@@ -197,7 +201,8 @@ internal sealed class ExecutionSession : Grain, IExecutionSession, IRunPublisher
     /// <summary>Returns a message if the worker that is running a command has stopped responding; otherwise null.</summary>
     private async Task<string?> DescribeWorkerSilenceAsync(Session session)
     {
-        if (session is not { Run: not null, Placement.Worker: { } workerId }) return null;
+        if (session is not { Run: not null, Placement.Worker: { } workerId })
+            return null;
         WorkerView? worker = null;
         await _context.TryApplyEffectAsync(async () => worker = await GrainFactory.GetGrain<IAgentWorker>(workerId.Value).GetWorkerViewAsync());
         return worker is null ? null : WorkerSilenceFormatter.FormatSilenceWarning(session, worker, _stored.CreateDecisionContext("system"));

@@ -32,7 +32,8 @@ internal sealed class QueuedStepChecker(SessionContext context, SessionWorkerLin
     /// </summary>
     public async ValueTask<bool> ShouldExtendDeadlineAsync(Session session)
     {
-        if (session.Run is not { Started: false, Stop: null, Key.IsRollback: false } run || run.Since + MaxQueueTime <= context.UtcNow) return false;
+        if (session.Run is not { Started: false, Stop: null, Key.IsRollback: false } run || run.Since + MaxQueueTime <= context.UtcNow)
+            return false;
         var isQueued = await IsStepQueuedAsync(session);
         if (_lateAttempt != run.Key)
         {

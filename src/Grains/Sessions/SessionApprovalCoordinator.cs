@@ -38,7 +38,8 @@ internal sealed class SessionApprovalCoordinator(SessionContext context, StoredS
     /// </summary>
     public async Task<bool> SyncOpenApprovalAsync()
     {
-        if (stored.Current is not { State: SessionState.WaitingForApproval, OpenApproval: { } open } session) return true;
+        if (stored.Current is not { State: SessionState.WaitingForApproval, OpenApproval: { } open } session)
+            return true;
         var request = open.Request with { RemindAt = context.Options.GetApprovalReminderTime(open.Request.RequestedAt, open.Request.ExpiresAt) };
         Approval? task = null;
         var isReached = await context.TryApplyEffectAsync(async () =>

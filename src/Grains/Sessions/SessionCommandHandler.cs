@@ -29,7 +29,8 @@ internal sealed class SessionCommandHandler(
         if (span is not null) command = command with { Traceparent = span.Id };
         var decisionContext = stored.CreateDecisionContext(command.Actor.Subject, command.Actor.Tenant);
         var decision = SessionMachine.HandleInput(stored.Current, new SessionInput.CommandReceived(command), decisionContext);
-        if (decision is not SessionDecision.Accepted created) return await CommitDecisionAsync(command, decision);
+        if (decision is not SessionDecision.Accepted created)
+            return await CommitDecisionAsync(command, decision);
         var (session, events) = (created.Session, created.Events);
         if (
             session.Placement.Kind == PlacementKind.Seeking

@@ -111,7 +111,8 @@ internal sealed class SessionDeadlineScheduler(
         }
 
         var now = context.UtcNow;
-        if (GetNextDeadline(session) is not { } deadline || HasReminder(deadline)) return;
+        if (GetNextDeadline(session) is not { } deadline || HasReminder(deadline))
+            return;
         if (now < _lastCommitAt + context.Options.DurableReminderThreshold || now < _reminderRetryAt) return;
         _reminderRetryAt = now + context.Options.EffectRetryDelay;
         await context.TryApplyEffectAsync(async () =>
@@ -141,7 +142,8 @@ internal sealed class SessionDeadlineScheduler(
         var due = context.IsRetryDue ? now + context.Options.EffectRetryDelay : DateTimeOffset.MaxValue;
         var isWaiting = session.Placement.Kind == PlacementKind.Seeking || session.TargetsWaitSince is not null;
         if (isWaiting && context.NextRequestAt > now && context.NextRequestAt < due) due = context.NextRequestAt;
-        if (GetNextDeadline(session) is not { } deadline) return due;
+        if (GetNextDeadline(session) is not { } deadline)
+            return due;
 
         // A deadline can pass without effect, for example when an approval task has not expired yet. Check it again after the retry delay
         // instead of immediately.
@@ -157,7 +159,8 @@ internal sealed class SessionDeadlineScheduler(
     /// </summary>
     private DateTimeOffset? GetNextDeadline(Session session)
     {
-        if (SessionMachine.GetNextDeadline(session) is not { } deadline) return null;
+        if (SessionMachine.GetNextDeadline(session) is not { } deadline)
+            return null;
         var dueAt = deadline.At;
         if (session.Placement.Kind == PlacementKind.Offered && GetAckTime(session) is { } acked) dueAt = acked + context.Options.PreflightTimeout;
         if (deadline.IsWorkerDeadline) return dueAt > _graceUntil ? dueAt : _graceUntil;

@@ -17,7 +17,8 @@ internal sealed class SessionDispatchClient(SessionContext context, StoredSessio
         // Do not hold a worker while the session waits for target locks.
         if (session is { TargetsWaitSince: not null, State: SessionState.Queued } && await targets.RequestLocksAsync(session) is not { Taken: true })
             return false;
-        if (await RequestWorkerAsync(session) is not { } offer) return false;
+        var offer = await RequestWorkerAsync(session);
+        if (offer is null) return false;
         if (await stored.TryCommitDecisionAsync(SessionMachine.HandleInput(session, offer, stored.CreateDecisionContext("system")))) return true;
         ScheduleWithdrawal(session);
         context.IsRetryDue = true;
@@ -32,7 +33,8 @@ internal sealed class SessionDispatchClient(SessionContext context, StoredSessio
         DispatchReply? reply = null;
         await context.TryApplyEffectAsync(async () => reply = await GetDispatcher(SessionFrameFactory.GetDispatcherKey(session))
             .RequestWorkerAsync(SessionFrameFactory.CreateDispatchRequest(session)));
-        if (reply is { Worker: { } worker }) return new(worker, reply.Transport, reply.StopsBetweenHosts);
+        if (reply is { Worker: { } worker })
+            return new(worker, reply.Transport, reply.StopsBetweenHosts);
         context.NextRequestAt = context.UtcNow + context.Options.DispatchRefreshInterval;
         return null;
     }

@@ -103,7 +103,8 @@ internal sealed class SessionEffectRunner(
     /// </summary>
     private void HandleReconnect(SessionInput.WorkerReconnected back)
     {
-        if (stored.Current is not { } session) return;
+        if (stored.Current is not { } session)
+            return;
         if (session.IsCurrentAssignment(back.Worker, back.Assignment)) worker.ResetSentFrames();
         else worker.ReleaseStaleAssignment(back.Worker, back.Assignment);
     }

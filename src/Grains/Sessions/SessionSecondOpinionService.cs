@@ -15,7 +15,8 @@ internal sealed class SessionSecondOpinionService(StoredSession stored, IExterna
     /// <summary>Evaluates the step that is waiting for a second opinion. Returns true if the result was committed to the session.</summary>
     public async ValueTask<bool> EvaluatePendingStepAsync(Session session)
     {
-        if (session.Steps.FirstOrDefault(s => s is { AwaitsOpinion: true, IsAhead: true }) is not { } progress) return false;
+        var progress = session.Steps.FirstOrDefault(s => s is { AwaitsOpinion: true, IsAhead: true });
+        if (progress is null) return false;
         var opinion = secondEvaluator is null
             ? null
             : await GetStrictestDecisionAsync(secondEvaluator, session, session.Plan.Steps[progress.Number - 1]);

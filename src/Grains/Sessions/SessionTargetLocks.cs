@@ -31,7 +31,8 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
     /// <summary>Returns whether the session may still act on the targets that it has locked.</summary>
     public async Task<bool> AreLocksHeldAsync()
     {
-        if (stored.Current is not { } session) return false;
+        if (stored.Current is not { } session)
+            return false;
         if (!session.Ended) return _isAcquiring || !SessionTargetRules.CanReleaseAllLocks(session);
         return await HasActiveOrphanAsync(session);
     }
@@ -123,7 +124,8 @@ internal sealed class SessionTargetLocks(SessionContext context, StoredSession s
     /// </summary>
     public void RecordOrphanResults(IEnumerable<SessionFrame> frames)
     {
-        if (stored.Current is not { Ended: true, Orphans.IsEmpty: false } session) return;
+        if (stored.Current is not { Ended: true, Orphans.IsEmpty: false } session)
+            return;
         foreach (var frame in frames.OfType<StepResultFrame>())
             if (_finishedOrphans.Add(new(frame.AssignmentId, frame.StepNumber, frame.Attempt, frame.IsRollback)))
                 _releaseDue = SessionTargetRules.HasTargets(session.Plan);

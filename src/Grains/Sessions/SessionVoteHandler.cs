@@ -88,7 +88,8 @@ internal sealed class SessionVoteHandler(
     /// </summary>
     private async Task<bool> WasVoteCountedAsync(DecideStep vote)
     {
-        if (ComputeIdempotencyHash(vote) is not { } mark || stored.Current is not { } session) return false;
+        if (ComputeIdempotencyHash(vote) is not { } mark || stored.Current is not { } session)
+            return false;
         var voted = session.Approvals.Where(a => a.Request.StepNumbers.Contains(vote.StepNumber) && a.Votes.Any(v => v.By == vote.Actor.Subject));
         foreach (var approval in voted.Reverse())
         {

@@ -48,7 +48,8 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
     /// <summary>Queues a release if the commit ended the session's worker assignment.</summary>
     public void HandleCommit(Session? before, Session after)
     {
-        if (before?.Placement is not { HasWorker: true } previous || previous.Assignment == after.Placement.Assignment) return;
+        if (before?.Placement is not { HasWorker: true } previous || previous.Assignment == after.Placement.Assignment)
+            return;
         var reason = after.Ended ? $"run {after.State.ToWireName()}" : "the run is no longer assigned to this worker";
         _pendingReleases.Enqueue((previous.Worker!.Value, previous.Assignment!.Value, reason));
     }
@@ -59,7 +60,8 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
     /// </summary>
     public void ReleaseStaleAssignment(WorkerId worker, AssignmentId assignment)
     {
-        if (stored.Current is not { } session || session.IsCurrentAssignment(worker, assignment)) return;
+        if (stored.Current is not { } session || session.IsCurrentAssignment(worker, assignment))
+            return;
         if (session.Placement.Kind == PlacementKind.Seeking && assignment == SessionFrameFactory.CreateDispatchRequest(session).Assignment) return;
         _pendingReleases.Enqueue((worker, assignment, "the run is no longer assigned to this worker"));
     }
@@ -82,8 +84,10 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
     /// </summary>
     public async ValueTask SendAssignmentUpdateAsync(Session session)
     {
-        if (session.Placement is not { Worker: { } worker, Assignment: { } assignment }) return;
-        if (session.Run is { } run && !await targets.TryRecordBudgetUseAsync(session, run)) return;
+        if (session.Placement is not { Worker: { } worker, Assignment: { } assignment })
+            return;
+        if (session.Run is { } run && !await targets.TryRecordBudgetUseAsync(session, run))
+            return;
         var frames = GetUnsentFrames(session);
         var awaitsPeople = session is { State: SessionState.WaitingForApproval or SessionState.Paused, Placement.Kind: PlacementKind.Held };
         var hasFiles = awaitsPeople && session.Steps.Any(s => s.Settled.Any(run => run.Assignment == assignment));
@@ -108,7 +112,8 @@ internal sealed class SessionWorkerLink(SessionContext context, StoredSession st
         if (session.State == SessionState.WaitingForApproval) return [];
         if (session.Placement.Kind == PlacementKind.Offered)
             return _sentAssignFence == session.Placement.Fence ? [] : [SessionFrameFactory.CreateAssignFrame(session, context.Options)];
-        if (session.Run is not { } run) return [];
+        if (session.Run is not { } run)
+            return [];
         var isSent = _commandSent == (run.Key, SessionFrameFactory.ShouldHoldCommand(session, run));
         ImmutableArray<SessionFrame> frames = isSent ? [] : [SessionFrameFactory.CreateCommandFrame(session, run)];
         return run.Stop is { } stop && _stopSent != run.Key

@@ -48,7 +48,8 @@ internal sealed partial class StoredSession(
     public ValueTask<bool> TryEnsureLoadedAsync()
     {
         if (!IsStale) return new(true);
-        if (_loading is { } pending) return new(pending);
+        if (_loading is { } pending)
+            return new(pending);
         var loading = LoadFromJournalAsync();
         if (!loading.IsCompleted) _loading = loading;
         return new(loading);

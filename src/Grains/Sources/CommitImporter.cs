@@ -61,7 +61,8 @@ public sealed class CommitImporter(
         if (inventory is not null)
         {
             var plan = await hosts.ImportHostsAsync(inventory, CreateHostImportOptions(source), isDryRun: false, author);
-            if (plan.Problems is [var problem, ..]) throw new SourceException(ApiError.HostsNotImported, problem, content.Commit);
+            if (plan.Problems is [var problem, ..])
+                throw new SourceException(ApiError.HostsNotImported, problem, content.Commit);
             hostCount = plan.Added.Length + plan.Changed.Length + plan.UnchangedCount;
         }
 
@@ -76,7 +77,8 @@ public sealed class CommitImporter(
 
     private (PolicyData? Data, ImmutableArray<FileProblem> Problems) ReadPolicy(RunbookSource source, CommitContent content)
     {
-        if (content.Policy is not { } text) return (null, []);
+        if (content.Policy is not { } text)
+            return (null, []);
         if (policy.FilePath is { } file)
         {
             return (

@@ -149,7 +149,8 @@ internal sealed partial class SourceFollowerGrain(
 
     private async Task RecordSyncProblemAsync(RunbookSource source, SourceProblem problem)
     {
-        if (SourceSyncUpdate.ForFailedSync(source, problem) is not { } update) return;
+        var update = SourceSyncUpdate.ForFailedSync(source, problem);
+        if (update is null) return;
         LogCommitRejected(source.Name, source.Tenant.Value, problem.Code, problem.Detail);
         await store.SaveSyncStateAsync(source, update.State, update.Audit, update.Notifications);
     }

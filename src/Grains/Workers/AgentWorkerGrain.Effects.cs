@@ -153,7 +153,8 @@ internal sealed partial class AgentWorkerGrain
 
     private void CloseChannelInBackground(string reason)
     {
-        if (_channel is not { } channel) return;
+        if (_channel is not { } channel)
+            return;
         _channel = null;
         _ = AwaitAndLogFailureAsync(channel.Close(reason));
     }

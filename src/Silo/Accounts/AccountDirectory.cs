@@ -33,7 +33,8 @@ internal sealed class AccountDirectory(SiloStorage storage, TimeProvider time, W
 
     public async ValueTask<TokenHolder?> FindByTokenHashAsync(string hash, CancellationToken cancellationToken)
     {
-        if (FindCachedByTokenHash(hash) is { } known) return known;
+        var known = FindCachedByTokenHash(hash);
+        if (known is not null) return known;
         // Anyone can send a well-formed but invalid token, so unknown tokens trigger at most one database read per second.
         if (Time.GetElapsedTime(Volatile.Read(ref _lastReadTimestamp)) < MinReloadInterval) return null;
         await RefreshAsync(cancellationToken);

@@ -28,7 +28,8 @@ public sealed class ChangeOutbox
     {
         foreach (var (tenant, pending) in _tenants)
         {
-            if (pending.DequeueAll() is { IsEmpty: false } changes) yield return (tenant, changes);
+            if (pending.DequeueAll() is { IsEmpty: false } changes)
+                yield return (tenant, changes);
         }
     }
 }

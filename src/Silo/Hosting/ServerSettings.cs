@@ -116,7 +116,8 @@ public record ServerSettings
 
     private static IPEndPoint? ReadMetricsAddress(IConfiguration configuration)
     {
-        if (ServerSettingTable.MetricsAddress.GetText(configuration) is not { } text) return null;
+        var text = ServerSettingTable.MetricsAddress.GetText(configuration);
+        if (text is null) return null;
         return IPEndPoint.TryParse(text, out var address) ? address : throw ServerSettingTable.MetricsAddress.CreateInvalidValueException(text);
     }
 
@@ -130,7 +131,8 @@ public record ServerSettings
 
     private static RedactionRules ReadRedactionRules(IConfiguration configuration, string currentDirectory)
     {
-        if (ServerSettingTable.RedactionPatterns.GetText(configuration) is not { } path) return RedactionRules.BuiltIn;
+        var path = ServerSettingTable.RedactionPatterns.GetText(configuration);
+        if (path is null) return RedactionRules.BuiltIn;
         try
         {
             return RedactionRules.Load(Path.GetFullPath(path, currentDirectory));

@@ -69,7 +69,8 @@ public sealed record HostSource
         if (Url is null == Program is null) return "must set either the 'url' field or the 'program' field, but not both";
         if (Program is { } program && (program.IsDefaultOrEmpty || !Path.IsPathRooted(program[0])))
             return "must set 'program' to an absolute path followed by its arguments";
-        if (Url is { } url && !IsHttpsOrLoopback(url)) return "must use an https URL; http is only allowed for localhost";
+        if (Url is { } url && !IsHttpsOrLoopback(url))
+            return "must use an https URL; http is only allowed for localhost";
         return Interval >= TimeSpan.FromSeconds(10) && Interval <= TimeSpan.FromDays(7) ? null : "must set 'every' to an interval from 10s to 7d";
     }
 

@@ -17,7 +17,8 @@ internal sealed partial class ReminderMigrationService(
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         var legacyStore = storage.Storage.LegacyReminders;
-        if (await legacyStore.ListRemindersAsync(cancellationToken) is not { Count: > 0 } reminders) return;
+        if (await legacyStore.ListRemindersAsync(cancellationToken) is not { Count: > 0 } reminders)
+            return;
         await table.StartAsync(cancellationToken);
         var options = new ParallelOptions { MaxDegreeOfParallelism = MaxParallelism, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(reminders, options, async (reminder, ct) =>

@@ -15,8 +15,10 @@ internal static class ApprovalDetailsLoader
     public static async Task<ApprovalNotificationDetails?> LoadDetailsAsync(
         IApprovalStore approvals, IApprovalReader reader, JsonElement payload, DateTimeOffset now)
     {
-        if (!payload.TryGetProperty("approval_id", out var id) || id.GetString() is not { } approvalId) return null;
-        if (await approvals.LoadApprovalAsync(new ApprovalId(approvalId)) is not { } task || !task.State.IsOpen()) return null;
+        if (!payload.TryGetProperty("approval_id", out var id) || id.GetString() is not { } approvalId)
+            return null;
+        if (await approvals.LoadApprovalAsync(new ApprovalId(approvalId)) is not { } task || !task.State.IsOpen())
+            return null;
         var request = task.Request;
         var steps = request.StepNumbers.Select((number, index) =>
         {

@@ -84,7 +84,8 @@ public sealed record NotificationSettings
 
     private static Uri? ReadPublicUrl(IConfiguration configuration)
     {
-        if (SiloSettingTable.PublicUrl.GetText(configuration) is not { } text) return null;
+        var text = SiloSettingTable.PublicUrl.GetText(configuration);
+        if (text is null) return null;
         return Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https"
             ? uri
             : throw SiloSettingTable.PublicUrl.CreateInvalidValueException(text);

@@ -60,7 +60,8 @@ internal sealed partial class OnCallScheduleService(
 
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
-        if (settings.OnCallFilePath is not { } path) return;
+        if (settings.OnCallFilePath is not { } path)
+            return;
         try
         {
             LoadScheduleFile(path);
@@ -128,7 +129,8 @@ internal sealed partial class OnCallScheduleService(
         CachedSchedule schedule, DateTimeOffset now, CancellationToken cancellationToken)
     {
         var source = schedule.Source.PagerDuty!;
-        if (await pagerDuty.ReadOnCallsAsync(source, now, now + LookaheadPeriod, cancellationToken) is { IsEmpty: false } shifts) return shifts;
+        if (await pagerDuty.ReadOnCallsAsync(source, now, now + LookaheadPeriod, cancellationToken) is { IsEmpty: false } shifts)
+            return shifts;
         try
         {
             return await pagerDuty.ReadScheduleAsync(source, now, now + LookaheadPeriod, cancellationToken);

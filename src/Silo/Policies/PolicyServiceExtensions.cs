@@ -16,7 +16,8 @@ internal static class PolicyServiceExtensions
             s.GetRequiredService<TimeProvider>(),
             PolicyReloadLogger.CreateReloadCallback(s.GetRequiredService<ILoggerFactory>()),
             data => PolicyReloadLogger.LogWarnings(s.GetRequiredService<ILoggerFactory>().CreateLogger("Policy"), data, data.Source)));
-        if (settings.Opa is not { } opa) return services;
+        if (settings.Opa is not { } opa)
+            return services;
         OpaPolicyEvaluator.AddHttpClient(services, opa);
         return services.AddSingleton<IExternalPolicyEngine>(
             s => ActivatorUtilities.CreateInstance<OpaPolicyEvaluator>(s, s.CreateHttpClient(nameof(OpaPolicyEvaluator)), opa));

@@ -67,7 +67,8 @@ internal sealed class FolderEvidenceArchive(string root) : IEvidenceArchive
 
     public Task<bool> TryDeleteBundleAsync(string location, CancellationToken cancellationToken)
     {
-        if (ResolvePathInRoot(location) is not { } path || IsReadOnlyFile(path)) return Task.FromResult(false);
+        if (ResolvePathInRoot(location) is not { } path || IsReadOnlyFile(path))
+            return Task.FromResult(false);
         try
         {
             // If the server died before it created the bundle's folder, there is nothing to delete.

@@ -50,7 +50,8 @@ public sealed record RetentionSettings
     private static ImmutableSortedDictionary<TargetEnvironment, TimeSpan> ReadRetentionPeriods(IConfiguration configuration, Setting setting)
     {
         var periods = ImmutableSortedDictionary.CreateBuilder<TargetEnvironment, TimeSpan>();
-        if (setting.GetText(configuration) is not { } text) return periods.ToImmutable();
+        var text = setting.GetText(configuration);
+        if (text is null) return periods.ToImmutable();
         if (ParseRetentionPeriod(text) is { } commonPeriod)
             return Enum.GetValues<TargetEnvironment>().ToImmutableSortedDictionary(e => e, _ => commonPeriod);
         foreach (var part in text.Split(',', StringSplitOptions.TrimEntries))

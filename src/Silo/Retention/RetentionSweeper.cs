@@ -97,7 +97,8 @@ internal sealed partial class RetentionSweeper(
 
     private async Task<bool> SweepEnvironmentAsync(TenantSweepProgress progress, TargetEnvironment environment)
     {
-        if (rules.GetArchiveDelay(environment) is not { } archiveAfter) return true;
+        if (rules.GetArchiveDelay(environment) is not { } archiveAfter)
+            return true;
         if (!await ForEachDueSessionAsync(progress, environment, null, archiveAfter, ArchiveSessionAsync)) return false;
         if (
             rules.Output.TryGetValue(environment, out var outputRetention)
@@ -105,7 +106,8 @@ internal sealed partial class RetentionSweeper(
                 progress, environment, RetentionStage.Archived, outputRetention, (p, s) => DeleteSessionDataAsync(p, s, deleteEvents: false))
         )
             return false;
-        if (!rules.Events.TryGetValue(environment, out var eventRetention)) return true;
+        if (!rules.Events.TryGetValue(environment, out var eventRetention))
+            return true;
         foreach (var stage in new[] { RetentionStage.RemovingEvents, RetentionStage.OutputRemoved, RetentionStage.Archived })
         {
             if (!await ForEachDueSessionAsync(

@@ -35,7 +35,8 @@ internal sealed partial class SessionArchiver(
     /// <exception cref="IOException">The archive rejected the bundle, or the evidence failed verification.</exception>
     public async Task<bool> TryArchiveSessionAsync(TenantId tenant, DueSession session, CancellationToken cancellationToken)
     {
-        if (await evidence.GetEvidenceHeadAsync(tenant, session.SessionId, cancellationToken) is not { Session.Ended: true } head) return false;
+        if (await evidence.GetEvidenceHeadAsync(tenant, session.SessionId, cancellationToken) is not { Session.Ended: true } head)
+            return false;
         // Take the timestamp before reading the evidence. A comment added in the meantime is not in the bundle, so its time must be later
         // than the archive's.
         var archivedAt = time.GetUtcNow();

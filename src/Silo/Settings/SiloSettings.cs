@@ -115,7 +115,8 @@ public sealed record SiloSettings
 
     private static Policies.OpaSettings? ReadOpa(IConfiguration configuration)
     {
-        if (SiloSettingTable.OpaUrl.GetText(configuration) is not { } text) return null;
+        var text = SiloSettingTable.OpaUrl.GetText(configuration);
+        if (text is null) return null;
         // Reject a URL with a path. The decision path is fixed, so that configuration cannot query another OPA endpoint.
         if (
             !Uri.TryCreate(text, UriKind.Absolute, out var url)

@@ -92,7 +92,8 @@ internal sealed class GitSourceRepository(SiloSettings settings, SiloIdentity id
             .Split('\n').Select(line => line.Split('\t')).Where(line => line.Length == 2).ToDictionary(line => line[1], line => line[0]);
         foreach (var name in refNames)
         {
-            if ((commitsByRef.GetValueOrDefault(name + "^{}") ?? commitsByRef.GetValueOrDefault(name)) is { } commit) return (commit, name);
+            if ((commitsByRef.GetValueOrDefault(name + "^{}") ?? commitsByRef.GetValueOrDefault(name)) is { } commit)
+                return (commit, name);
         }
 
         throw new SourceException("ref_missing", $"The repository has no branch or tag named {source.Ref}.");

@@ -24,7 +24,8 @@ internal sealed class StreamDeliveryCache : IQueueCache
         _lastRead = messages;
         foreach (var message in messages)
         {
-            if (!_cursors.TryGetValue(message.StreamId, out var cursors)) continue;
+            if (!_cursors.TryGetValue(message.StreamId, out var cursors))
+                continue;
             foreach (var cursor in cursors) cursor.Pending.Add((StreamMessage)message);
         }
     }

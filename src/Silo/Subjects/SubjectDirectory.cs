@@ -46,7 +46,8 @@ internal sealed partial class SubjectDirectory(
     {
         var (key, now) = ((actor.Tenant, actor.Subject), time.GetUtcNow());
         if (_lastSeen.TryGetValue(key, out var last) && now - last.At < WriteInterval && last.Owner == actor.Owner
-            && (last.Roles == actor.Roles || last.Roles.SequenceEqual(actor.Roles))) return;
+            && (last.Roles == actor.Roles || last.Roles.SequenceEqual(actor.Roles)))
+            return;
         _lastSeen[key] = (actor.Roles, actor.Owner, now);
         var subject = new Subject(actor.Subject, actor.Roles) { Owner = actor.Owner };
         AddOrUpdateSubject(actor.Tenant, subject);

@@ -19,9 +19,11 @@ internal sealed class ClientPreamble
     /// <summary>Reads the client id and leaves the preamble in the pipe for Orleans. Returns null if the id is missing or not allowed.</summary>
     public static async Task<GrainId?> PeekClientIdAsync(PipeReader input, Serializer<ClientPreamble> serializer, CancellationToken cancellationToken)
     {
-        if (await PeekBytesAsync(input, sizeof(int), cancellationToken) is not { } prefix) return null;
+        var prefix = await PeekBytesAsync(input, sizeof(int), cancellationToken);
+        if (prefix is null) return null;
         var length = BinaryPrimitives.ReadInt32LittleEndian(prefix);
-        if (length is < 1 or > MaxBytes || await PeekBytesAsync(input, sizeof(int) + length, cancellationToken) is not { } bytes) return null;
+        if (length is < 1 or > MaxBytes || await PeekBytesAsync(input, sizeof(int) + length, cancellationToken) is not { } bytes)
+            return null;
         var client = serializer.Deserialize(bytes[sizeof(int)..])?.Client;
         // Each silo has a built-in client with a predictable id. External clients have random GUIDs.
         return client is { } id && id.IsClient() && Guid.TryParseExact(id.Key.ToString(), "N", out _) ? id : null;

@@ -22,7 +22,8 @@ internal sealed partial class WorkerAdmissionMiddleware(
 
     public async Task HandleConnectionAsync(ConnectionContext context, ConnectionDelegate next)
     {
-        if (context.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate is not { } certificate) return;
+        if (context.Features.Get<ITlsConnectionFeature>()?.RemoteCertificate is not { } certificate)
+            return;
         if (certificates.IsClusterMember(certificate))
         {
             await next(context);
@@ -30,7 +31,8 @@ internal sealed partial class WorkerAdmissionMiddleware(
         }
 
         if (context.Features.Get<ITlsHandshakeFeature>()?.HostName == ClusterTlsConfigurator.ServerName) return;
-        if (!certificates.IsWorker(certificate) || WorkerCertificateSubject.FromCertificate(certificate) is not { } subject) return;
+        if (!certificates.IsWorker(certificate) || WorkerCertificateSubject.FromCertificate(certificate) is not { } subject)
+            return;
         var identity = WorkerIdentity.FromCertificate(certificate, subject.WorkerId, subject.Tenant);
         using var closed = CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping);
         var client = clients.CreateForWorker(identity);

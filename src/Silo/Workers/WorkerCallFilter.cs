@@ -14,7 +14,8 @@ internal sealed partial class WorkerCallFilter(WorkerConnectionRegistry connecti
 
     public Task Invoke(IIncomingGrainCallContext context)
     {
-        if (context.SourceId is not { } source || !source.IsClient() || !connections.IsWorker(source)) return context.Invoke();
+        if (context.SourceId is not { } source || !source.IsClient() || !connections.IsWorker(source))
+            return context.Invoke();
         var calledInterface = context.InterfaceMethod.DeclaringType;
         if (calledInterface == typeof(IWorkerEndpoint) || calledInterface?.FullName == ManifestInterface) return context.Invoke();
         LogRejected(connections.FindConnection(source)?.Identity.Worker.Value ?? source.ToString(), context.InterfaceName, context.MethodName);

@@ -26,7 +26,8 @@ internal sealed class WorkerConnection(
     public async Task<EndpointReply<string>> OpenChannelAsync()
     {
         var channel = createChannel();
-        if (await channel.OpenAsync(closed) is { } refusal) return new(null, refusal);
+        var refusal = await channel.OpenAsync(closed);
+        if (refusal is not null) return new(null, refusal);
         if (Interlocked.Exchange(ref _channel, channel) is { } previous) await previous.CloseAsync(ChannelCloseReasons.Replaced);
         return new(channel.Id);
     }

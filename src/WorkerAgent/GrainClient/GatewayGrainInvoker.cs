@@ -87,18 +87,21 @@ internal sealed class GatewayGrainInvoker(GrainClientOptions options) : IAsyncDi
             throw new GatewayException(ApiError.Unreachable, $"the call to {connection.Address} failed: {e.Message}", e);
         }
 
-        if (reply.Refusal is not { } refusal) return reply.Value!;
+        if (reply.Refusal is not { } refusal)
+            return reply.Value!;
         if (refusal.Code == ApiError.Unreachable) connection.Abort();
         throw new GatewayException(refusal.Code, refusal.Detail);
     }
 
     private async Task<ConnectedEndpoint> EnsureConnectedAsync(CancellationToken cancellationToken)
     {
-        if (_target is { Connection.Closed.IsCompleted: false } open) return open;
+        if (_target is { Connection.Closed.IsCompleted: false } open)
+            return open;
         await _connectLock.WaitAsync(cancellationToken);
         try
         {
-            if (_target is { Connection.Closed.IsCompleted: false } opened) return opened;
+            if (_target is { Connection.Closed.IsCompleted: false } opened)
+                return opened;
             if (Interlocked.Exchange(ref _target, null) is { } lost) await lost.Connection.DisposeAsync();
             var address = await _rotation.GetNextGatewayAsync(cancellationToken);
             var connection = await GatewayConnection.OpenAsync(address, options, cancellationToken);

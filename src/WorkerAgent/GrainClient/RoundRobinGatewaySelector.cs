@@ -23,7 +23,8 @@ internal sealed class RoundRobinGatewaySelector(ImmutableArray<DnsEndPoint> gate
     /// <exception cref="GatewayException">The next name does not resolve.</exception>
     public async Task<GatewayAddress> GetNextGatewayAsync(CancellationToken cancellationToken)
     {
-        if (_resolved.TryDequeue(out var address)) return address;
+        if (_resolved.TryDequeue(out var address))
+            return address;
         var gateway = gateways[_nextIndex];
         _nextIndex = (_nextIndex + 1) % gateways.Length;
         var addresses = await ResolveAddressesAsync(gateway.Host, cancellationToken);

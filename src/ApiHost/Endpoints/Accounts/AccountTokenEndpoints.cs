@@ -88,7 +88,8 @@ internal sealed class AccountTokenEndpoints(ServiceAccountEditor editor, WallClo
 
     private static Task WriteNewTokenResponseAsync(HttpContext context, EditResult<ServiceAccount> edit)
     {
-        if (edit.Item is not { } account) return ProblemResponseWriter.WriteAsync(context, edit.Refusal!);
+        if (edit.Item is not { } account)
+            return ProblemResponseWriter.WriteAsync(context, edit.Refusal!);
         context.Response.Headers.CacheControl = "no-store";
         var newToken = account.Tokens[0];
         return ApiResponseWriter.WriteJsonAsync(

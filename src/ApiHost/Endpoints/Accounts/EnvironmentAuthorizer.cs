@@ -41,7 +41,8 @@ internal sealed class EnvironmentAuthorizer(ServiceAccountAuthorizer accountLimi
     public async Task<bool> CanReadAsync(Actor actor, EnvironmentProfile? profile, string? runbookId)
     {
         if (!IsLimited(actor)) return true;
-        if (profile is { } knownProfile) return CanRead(actor, EnvironmentProfileCatalog.GetRules(knownProfile).Environment);
+        if (profile is { } knownProfile)
+            return CanRead(actor, EnvironmentProfileCatalog.GetRules(knownProfile).Environment);
         if (runbookId is null || await grains.GetGrain<IRunbookCatalog>(actor.Tenant.Value).GetRunbookAsync(runbookId, null) is not { } runbook)
             return false;
         return JsonNode.Parse(runbook.CanonicalJson)?["environments"] is JsonArray { Count: > 0 } environmentNames
@@ -92,7 +93,8 @@ internal sealed class EnvironmentAuthorizer(ServiceAccountAuthorizer accountLimi
     /// <summary>Writes a 403 response and returns true if the caller may not read the environment.</summary>
     public async Task<bool> RejectIfOutOfScopeAsync(HttpContext context, TargetEnvironment environment)
     {
-        if (accountLimits.CheckScope(AuthenticatedCaller.FromContext(context).Actor, null, environment) is not { } refusal) return false;
+        var refusal = accountLimits.CheckScope(AuthenticatedCaller.FromContext(context).Actor, null, environment);
+        if (refusal is null) return false;
         await ProblemResponseWriter.WriteAsync(context, refusal);
         return true;
     }

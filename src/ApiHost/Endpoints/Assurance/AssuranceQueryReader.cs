@@ -48,7 +48,8 @@ internal sealed class AssuranceQueryReader(HttpContext context) : TextFieldReade
 
     protected override string? FindText(string name)
     {
-        if (context.Request.Query[name] is not { Count: > 0 } values || string.IsNullOrWhiteSpace(values[0])) return null;
+        if (context.Request.Query[name] is not { Count: > 0 } values || string.IsNullOrWhiteSpace(values[0]))
+            return null;
         var text = values[0]!.Trim();
         return values.Count == 1 && text.Length <= PublicFieldReader.MaxLabelLength && !text.Any(char.IsControl)
             ? text

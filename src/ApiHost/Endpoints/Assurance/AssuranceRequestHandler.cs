@@ -58,7 +58,8 @@ internal sealed class AssuranceRequestHandler(IdempotentRequestExecutor idempote
         if (body is null) return;
         try
         {
-            if (SensitiveDataGuard.FindViolationInBody(body.Root) is { } secretError) throw new ContractViolationException(secretError);
+            var secretError = SensitiveDataGuard.FindViolationInBody(body.Root);
+            if (secretError is not null) throw new ContractViolationException(secretError);
             var idempotency = ReadIdempotencyKey(context) is { } key
                 ? new IdempotencyMark(key, body.ComputeDigest(), $"{context.Request.Method} {context.Request.Path}")
                 : null;

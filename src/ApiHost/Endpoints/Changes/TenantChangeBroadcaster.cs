@@ -53,7 +53,8 @@ internal sealed class TenantChangeBroadcaster(DateTimeOffset now)
         {
             foreach (var change in changes)
             {
-                if (_delivered.TryGetValue((change.Type, change.Id), out var lastChangedAt) && lastChangedAt >= change.At) continue;
+                if (_delivered.TryGetValue((change.Type, change.Id), out var lastChangedAt) && lastChangedAt >= change.At)
+                    continue;
                 _delivered[(change.Type, change.Id)] = change.At;
                 foreach (var reader in _readers) reader.Add(change);
             }

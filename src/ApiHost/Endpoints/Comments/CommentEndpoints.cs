@@ -76,7 +76,8 @@ internal sealed class CommentEndpoints(
     {
         var query = new QueryParameterReader(context);
         var (limit, cursor) = (query.Limit, query.Cursor);
-        if (!await query.ValidateOrWriteProblemAsync() || await target.ResolveId(context, false) is not { } id) return;
+        if (!await query.ValidateOrWriteProblemAsync() || await target.ResolveId(context, false) is not { } id)
+            return;
         await PaginationHelper.WritePageAsync(context,
             () => comments.ListCommentsAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, id, limit, cursor, context.RequestAborted));
     }
@@ -88,7 +89,8 @@ internal sealed class CommentEndpoints(
         if (body is null) return;
         var key = IdempotencyKeyReader.ReadFromRequest(context, body);
         var text = ReadCommentText(body);
-        if (!await body.ValidateOrWriteProblemAsync(context) || await target.ResolveId(context, true) is not { } sessionId) return;
+        if (!await body.ValidateOrWriteProblemAsync(context) || await target.ResolveId(context, true) is not { } sessionId)
+            return;
         var idempotency = key is null ? null : new IdempotencyMark(key, body.ComputeDigest(), $"POST {context.Request.Path}");
         await idempotentRequests.ExecuteOrReplayAsync(context, actor.Tenant, idempotency, checkStoreFirst: true, async _ =>
         {
@@ -106,7 +108,8 @@ internal sealed class CommentEndpoints(
 
     private async Task WithdrawCommentAsync(HttpContext context, CommentTarget target)
     {
-        if (await target.ResolveId(context, true) is not { } sessionId) return;
+        if (await target.ResolveId(context, true) is not { } sessionId)
+            return;
         var commentId = context.Request.RouteValues["comment"] as string ?? "";
         await NamedResourceHelper.WriteEditResultAsync(context, await editor.WithdrawCommentAsync(
             NamedResourceHelper.GetAuthor(context), target.AuditObjectType, sessionId, commentId, context.RequestAborted));
@@ -118,7 +121,8 @@ internal sealed class CommentEndpoints(
     private async ValueTask<SessionId?> ResolveSessionIdAsync(HttpContext context, bool isWrite)
     {
         if (!isWrite) return (await sessionResolver.GetHeadOrWriteNotFoundAsync(context))?.SessionId;
-        if (await sessionResolver.GetViewOrWriteNotFoundAsync(context) is not { } session) return null;
+        var session = await sessionResolver.GetViewOrWriteNotFoundAsync(context);
+        if (session is null) return null;
         if (accountLimits.CheckScope(AuthenticatedCaller.FromContext(context).Actor, session.RunbookId, session.Environment) is not { } refusal)
             return session.SessionId;
         await ProblemResponseWriter.WriteAsync(context, refusal);

@@ -116,7 +116,8 @@ internal sealed class CredentialEndpoints(
 
     private async Task PutCredentialAsync(HttpContext context)
     {
-        if (!await RequireSecureTransportAsync(context) || await ReadCredentialOrWriteProblemAsync(context) is not { } credential) return;
+        if (!await RequireSecureTransportAsync(context) || await ReadCredentialOrWriteProblemAsync(context) is not { } credential)
+            return;
         SecretBuffer? value = null;
         try
         {
@@ -165,7 +166,8 @@ internal sealed class CredentialEndpoints(
     // response.
     internal static async ValueTask<bool> RequireSecureTransportAsync(HttpContext context)
     {
-        if (context.Request.IsHttps || context.Connection.RemoteIpAddress is not { } peer || IPAddress.IsLoopback(peer)) return true;
+        if (context.Request.IsHttps || context.Connection.RemoteIpAddress is not { } peer || IPAddress.IsLoopback(peer))
+            return true;
         await ProblemResponseWriter.WriteAsync(
             context, ApiError.InsecureTransport, "Credentials can be sent only over TLS or from the server's own machine.");
         return false;

@@ -37,7 +37,8 @@ internal static class SecretBodyReader
         }
 
         buffer.Truncate(length);
-        if (GetValidationError(buffer.GetSpan()) is not { } problem) return buffer;
+        var problem = GetValidationError(buffer.GetSpan());
+        if (problem is null) return buffer;
         buffer.Wipe();
         await ProblemResponseWriter.WriteValidationErrorAsync(context, "value", problem);
         return null;

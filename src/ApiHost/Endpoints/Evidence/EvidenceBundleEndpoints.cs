@@ -35,7 +35,8 @@ internal sealed class EvidenceBundleEndpoints(
 
     private async Task DownloadEvidenceAsync(HttpContext context)
     {
-        if (await RequestSessionResolver.ParseIdOrWriteNotFoundAsync(context) is not { } id) return;
+        if (await RequestSessionResolver.ParseIdOrWriteNotFoundAsync(context) is not { } id)
+            return;
         var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
         if (await evidenceReader.GetEvidenceHeadAsync(actor.Tenant, id, context.RequestAborted) is not { } head)
         {
@@ -50,7 +51,8 @@ internal sealed class EvidenceBundleEndpoints(
             return;
         }
 
-        if (await AnchorChainOrWriteProblemAsync(head, context) is not { } anchor) return;
+        var anchor = await AnchorChainOrWriteProblemAsync(head, context);
+        if (anchor is null) return;
         await AuditAndSetDownloadHeadersAsync(context, id, head.Session.LastEventSeq);
         try
         {

@@ -20,7 +20,8 @@ internal sealed class HashChainEndpoints(IEvidenceReader evidenceReader, StoredC
 
     private async Task VerifyHashChainAsync(HttpContext context)
     {
-        if (await RequestSessionResolver.ParseIdOrWriteNotFoundAsync(context) is not { } id) return;
+        if (await RequestSessionResolver.ParseIdOrWriteNotFoundAsync(context) is not { } id)
+            return;
         if (await evidenceReader.GetEvidenceHeadAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, id,
             context.RequestAborted) is not { } head) await RequestSessionResolver.WriteNotFoundOrArchivedAsync(context);
         else await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, await chainVerifier.VerifyAsync(head, context.RequestAborted));

@@ -32,7 +32,8 @@ internal sealed class ActionBudgetCalculator(ImmutableArray<TargetAction> action
     /// <summary>Returns the step's budget and its usage on each target, or null if the step has no budget.</summary>
     public PreviewBudget? GetBudgetUsage(PlannedStep step)
     {
-        if (step.ActionBudget is not { } budget) return null;
+        if (step.ActionBudget is not { } budget)
+            return null;
         var since = now - TimeSpan.FromSeconds(budget.PerSeconds);
         var used = step.Targets.Select(target => new UsedBudget(target, actions.Count(a => a.Target == target && a.At > since))).ToImmutableArray();
         return new(budget.PerSeconds, budget.Max, used.Any(u => u.Count >= budget.Max), used);

@@ -46,7 +46,8 @@ internal sealed class ArtifactEndpoints(
     {
         var query = new QueryParameterReader(context);
         var (name, host) = (query.ReadText("name"), query.ReadText("host"));
-        if (!await query.ValidateOrWriteProblemAsync() || await sessionResolver.GetViewOrWriteNotFoundAsync(context) is not { } view) return;
+        if (!await query.ValidateOrWriteProblemAsync() || await sessionResolver.GetViewOrWriteNotFoundAsync(context) is not { } view)
+            return;
         var digest = context.Request.RouteValues["sha256"] as string;
         var file = EnumerateArtifacts(view).FirstOrDefault(f => f.Sha256 == digest && (name ?? f.Name) == f.Name && (host ?? f.Host) == f.Host);
         if (file is null)
@@ -117,9 +118,11 @@ internal sealed class ArtifactEndpoints(
         var headers = context.Request.GetTypedHeaders();
         var isETagMismatch = headers.IfRange is { } condition && condition.EntityTag?.Tag != $"\"{id.Sha256}\"";
         // HTTP allows a server to respond to a multi-range request with the whole file.
-        if (isETagMismatch || headers.Range is not { Unit.Value: "bytes", Ranges: { Count: 1 } ranges }) return (0, size);
+        if (isETagMismatch || headers.Range is not { Unit.Value: "bytes", Ranges: { Count: 1 } ranges })
+            return (0, size);
         var range = ranges.First();
-        if (range.From is not { } from) return range.To is > 0 and { } suffixLength ? (Math.Max(0, size - suffixLength), size) : null;
+        if (range.From is not { } from)
+            return range.To is > 0 and { } suffixLength ? (Math.Max(0, size - suffixLength), size) : null;
         return from < size ? (from, Math.Min(size, (range.To ?? long.MaxValue - 1) + 1)) : null;
     }
 

@@ -47,7 +47,8 @@ internal static class PlanRequestReader
     /// <summary>Reads the <c>inputs</c> object and returns each value as raw JSON text.</summary>
     public static ImmutableSortedDictionary<string, string> ReadInputs(JsonBody body)
     {
-        if (body.ReadElement("inputs", InputShape) is not { } inputs) return ImmutableSortedDictionary<string, string>.Empty;
+        if (body.ReadElement("inputs", InputShape) is not { } inputs)
+            return ImmutableSortedDictionary<string, string>.Empty;
         var values = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
         foreach (var input in inputs.EnumerateObject()) values[input.Name] = input.Value.GetRawText();
         if (values.Count > MaxInputs) body.Fail("inputs", $"must have at most {MaxInputs} entries");

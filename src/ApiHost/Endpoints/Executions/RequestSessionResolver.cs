@@ -33,7 +33,8 @@ internal sealed class RequestSessionResolver(IGrainFactory grains, ISessionReade
     /// <summary>Returns the session's current state from its grain, or null after writing a not-found response.</summary>
     public async ValueTask<SessionView?> GetViewOrWriteNotFoundAsync(HttpContext context)
     {
-        if (await ParseIdOrWriteNotFoundAsync(context) is not { } id) return null;
+        if (await ParseIdOrWriteNotFoundAsync(context) is not { } id)
+            return null;
         var view = await grains.GetGrain<IExecutionSession>(id.Value).GetViewAsync();
         if (view is not null && view.TenantId == AuthenticatedCaller.FromContext(context).Actor.Tenant) return view;
         await WriteNotFoundOrArchivedAsync(context);
@@ -43,7 +44,8 @@ internal sealed class RequestSessionResolver(IGrainFactory grains, ISessionReade
     /// <summary>Returns the session's head record from the database, or null after writing a not-found response.</summary>
     public async ValueTask<SessionHead?> GetHeadOrWriteNotFoundAsync(HttpContext context)
     {
-        if (await ParseIdOrWriteNotFoundAsync(context) is not { } id) return null;
+        if (await ParseIdOrWriteNotFoundAsync(context) is not { } id)
+            return null;
         var head = await reader.GetSessionHeadAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, id, context.RequestAborted);
         if (head is null) await WriteNotFoundOrArchivedAsync(context);
         return head;

@@ -75,7 +75,8 @@ internal sealed class SessionCommandRequestHandler(
         var command = readCommand(body, actor) with { Idempotency = idempotency, TraceId = trace.TraceId, Traceparent = trace.Traceparent };
         if (!await body.ValidateOrWriteProblemAsync(context)) return;
         // Enforce tenant isolation here as well, before the command reaches the session grain.
-        if (await sessionResolver.GetViewOrWriteNotFoundAsync(context) is not { } session) return;
+        var session = await sessionResolver.GetViewOrWriteNotFoundAsync(context);
+        if (session is null) return;
         if (accountLimits.CheckScope(actor, session.RunbookId, session.Environment) is { } outside)
         {
             await ProblemResponseWriter.WriteAsync(context, outside);
@@ -84,7 +85,8 @@ internal sealed class SessionCommandRequestHandler(
 
         if (command is DecideStep vote)
         {
-            if (await AuthorizeOrWriteProblemAsync(context, vote, session) is not { } authorizedVote) return;
+            var authorizedVote = await AuthorizeOrWriteProblemAsync(context, vote, session);
+            if (authorizedVote is null) return;
             command = authorizedVote;
         }
 
@@ -111,7 +113,8 @@ internal sealed class SessionCommandRequestHandler(
     private async ValueTask<DecideStep?> AuthorizeOrWriteProblemAsync(HttpContext context, DecideStep vote, SessionView session)
     {
         var outcome = await voteAuthorizer.AuthorizeVoteAsync(vote, session);
-        if (outcome.Refusal is not { } refusal) return outcome.Item;
+        if (outcome.Refusal is not { } refusal)
+            return outcome.Item;
         // Audit self-approval explicitly. DeniedRequestAuditor skips this error code because the session normally records it.
         if (refusal.Code == ApiError.SelfApproval) await audit.RecordForbiddenAsync(context, vote.Actor, refusal.Code);
         await ProblemResponseWriter.WriteAsync(context, refusal);
@@ -121,7 +124,8 @@ internal sealed class SessionCommandRequestHandler(
     private static ImmutableSortedDictionary<string, string> ReadAnswerValues(JsonBody body)
     {
         var values = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
-        if (body.ReadElement("values", ValueShape) is not { } valuesObject) return values.ToImmutable();
+        if (body.ReadElement("values", ValueShape) is not { } valuesObject)
+            return values.ToImmutable();
         foreach (var value in valuesObject.EnumerateObject())
         {
             if (value.Value.ValueKind is JsonValueKind.String or JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False)

@@ -20,7 +20,8 @@ internal static class SessionEnvironmentGuard
     public static void ApplyToEndpoint(EndpointBuilder endpoint)
     {
         if (endpoint is not RouteEndpointBuilder { RoutePattern.RawText: { } pattern, RequestDelegate: { } next }
-            || !$"/{pattern.Trim('/')}/".StartsWith(SessionRoutePrefix + "/", StringComparison.Ordinal)) return;
+            || !$"/{pattern.Trim('/')}/".StartsWith(SessionRoutePrefix + "/", StringComparison.Ordinal))
+            return;
         endpoint.RequestDelegate = async context =>
         {
             if (await CheckEnvironmentAccessAsync(context) is { } refusal) await ProblemResponseWriter.WriteAsync(context, refusal);

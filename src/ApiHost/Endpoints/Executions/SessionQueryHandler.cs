@@ -81,7 +81,8 @@ internal sealed class SessionQueryHandler(
         if (!await query.ValidateOrWriteProblemAsync()) return;
         if (atEventId is not null)
         {
-            if (await sessionResolver.GetHeadOrWriteNotFoundAsync(context) is not { } head) return;
+            var head = await sessionResolver.GetHeadOrWriteNotFoundAsync(context);
+            if (head is null) return;
             var pastView = await reader.GetViewAtEventAsync(head.TenantId, head.SessionId, atEventId.Value, context.RequestAborted);
             if (pastView is null) await ProblemResponseWriter.WriteAsync(context, ApiError.NoSuchEvent,
                 $"The event was not found. This run has events 1 to {head.LastEventSeq}.");
@@ -90,7 +91,8 @@ internal sealed class SessionQueryHandler(
             return;
         }
 
-        if (await sessionResolver.GetViewOrWriteNotFoundAsync(context) is not { } view) return;
+        var view = await sessionResolver.GetViewOrWriteNotFoundAsync(context);
+        if (view is null) return;
         view = await leaseGaps.AddLeaseGapsAsync(view, context.RequestAborted);
         await ApiResponseWriter.WriteJsonAsync(
             context, StatusCodes.Status200OK, await sessionResolver.AddOutputTailsAsync(view, context.RequestAborted));
@@ -99,7 +101,8 @@ internal sealed class SessionQueryHandler(
     /// <summary>Handles <c>GET /api/v1/executions/{id}/why</c>, which explains why a session is blocked.</summary>
     public async Task GetBlockedReasonAsync(HttpContext context)
     {
-        if (await RequestSessionResolver.ParseIdOrWriteNotFoundAsync(context) is not { } id) return;
+        if (await RequestSessionResolver.ParseIdOrWriteNotFoundAsync(context) is not { } id)
+            return;
         var explanation = await grains.GetGrain<IExecutionSession>(id.Value).ExplainWaitAsync();
         if (explanation is null || explanation.TenantId != AuthenticatedCaller.FromContext(context).Actor.Tenant)
             await RequestSessionResolver.WriteNotFoundOrArchivedAsync(context);

@@ -87,7 +87,8 @@ internal sealed class HookDeliveryHandler(
             return;
         }
 
-        if (await RequestBodyReader.ReadJsonBytesAsync(context, optional: false, RejectDeliveryAsync) is not { } body) return;
+        if (await RequestBodyReader.ReadJsonBytesAsync(context, optional: false, RejectDeliveryAsync) is not { } body)
+            return;
         var verification = usesSignature ? verifier.VerifySignature(context.Request, hook, body.Span) : default;
         if (verification.Problem is { } signatureError)
         {

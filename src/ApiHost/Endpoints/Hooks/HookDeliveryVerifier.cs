@@ -51,7 +51,8 @@ internal sealed class HookDeliveryVerifier(HookSecretProtector secrets, TimeProv
             .Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (signatures.Length == 0) return new($"The delivery is not signed: the {signatureHeader} header is missing.");
         var signedAt = timestampHeader is null ? null : request.Headers[timestampHeader].ToString();
-        if (signedAt is not null && GetTimestampError(signedAt, timestampHeader!) is { } timestampError) return new(timestampError);
+        if (signedAt is not null && GetTimestampError(signedAt, timestampHeader!) is { } timestampError)
+            return new(timestampError);
         var expected = secrets.ComputeSignature(hook, Encoding.UTF8.GetBytes(signedAt + (signedAt is null ? "" : separator)), body);
         return signatures.Any(s => MatchesSignature(s, signaturePrefix, expected))
             ? new(null, Convert.ToHexStringLower(expected), signedAt)
@@ -84,7 +85,8 @@ internal sealed class HookDeliveryVerifier(HookSecretProtector secrets, TimeProv
         if (header.StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase)) return header[7..].Trim();
         if (!header.StartsWith("Basic ", StringComparison.OrdinalIgnoreCase)) return null;
         var bytes = new byte[header.Length];
-        if (!Convert.TryFromBase64String(header[6..].Trim(), bytes, out var length)) return null;
+        if (!Convert.TryFromBase64String(header[6..].Trim(), bytes, out var length))
+            return null;
         var userAndPassword = Encoding.UTF8.GetString(bytes.AsSpan(0, length));
         var colonIndex = userAndPassword.IndexOf(':', StringComparison.Ordinal);
         return colonIndex < 0 ? null : userAndPassword[(colonIndex + 1)..];

@@ -114,7 +114,8 @@ internal sealed class HookEndpoints(
     {
         var query = new QueryParameterReader(context);
         var (limit, cursor) = (query.Limit, query.Cursor);
-        if (!await query.ValidateOrWriteProblemAsync() || await FindHookOrWriteProblemAsync(context) is not { } hook) return;
+        if (!await query.ValidateOrWriteProblemAsync() || await FindHookOrWriteProblemAsync(context) is not { } hook)
+            return;
         await PaginationHelper.WritePageAsync(context, async () =>
         {
             var page = await store.ListWaitingAlertsAsync(hook.Tenant, hook.HookId, limit, cursor, context.RequestAborted);
@@ -124,7 +125,8 @@ internal sealed class HookEndpoints(
 
     private async Task DiscardWaitingAlertsAsync(HttpContext context)
     {
-        if (await FindHookOrWriteProblemAsync(context) is not { } hook) return;
+        var hook = await FindHookOrWriteProblemAsync(context);
+        if (hook is null) return;
         var discardedCount = await grains.GetGrain<IHookReceiver>(hook.HookId)
             .DropWaitingAlertsAsync(AuthenticatedCaller.GetActorWithIpAddress(context), RequestTrace.GetOrCreate(context).TraceId);
         await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, new DroppedAlerts(discardedCount));
@@ -134,7 +136,8 @@ internal sealed class HookEndpoints(
     {
         var query = new QueryParameterReader(context);
         var (limit, cursor) = (query.Limit, query.Cursor);
-        if (!await query.ValidateOrWriteProblemAsync() || await FindHookOrWriteProblemAsync(context) is not { } hook) return;
+        if (!await query.ValidateOrWriteProblemAsync() || await FindHookOrWriteProblemAsync(context) is not { } hook)
+            return;
         await PaginationHelper.WritePageAsync(
             context, () => store.ListDeliveriesAsync(hook.Tenant, hook.HookId, limit, cursor, context.RequestAborted));
     }

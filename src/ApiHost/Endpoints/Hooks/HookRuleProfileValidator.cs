@@ -21,7 +21,8 @@ internal static class HookRuleProfileValidator
         {
             // Skip rules that set a profile, and rules whose runbook is known only when an alert arrives (from a placeholder or the
             // ticket).
-            if (rule.EnvironmentProfile is not null || rule.Runbook is not { } runbook || runbook.Contains("{{", StringComparison.Ordinal)) continue;
+            if (rule.EnvironmentProfile is not null || rule.Runbook is not { } runbook || runbook.Contains("{{", StringComparison.Ordinal))
+                continue;
             var request = new PlanRequest
             {
                 Actor = actor,

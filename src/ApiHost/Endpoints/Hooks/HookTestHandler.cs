@@ -17,7 +17,8 @@ internal sealed class HookTestHandler(HookDeliveryHandler deliveryHandler, IGrai
     /// <summary>Responds with 200 and the predicted outcome of each alert.</summary>
     public async Task TestDeliveryAsync(HttpContext context, Hook hook)
     {
-        if (await RequestBodyReader.ReadJsonBytesAsync(context, optional: false) is not { } body) return;
+        if (await RequestBodyReader.ReadJsonBytesAsync(context, optional: false) is not { } body)
+            return;
         using var document = RequestBodyReader.ParseStrictJson(body, out var problem);
         var signedAt = time.GetUtcNow().ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
         var parseResult = document is null ? null : AlertParser.Parse(hook.Kind, document.RootElement, signedAt);
@@ -50,7 +51,8 @@ internal sealed class HookTestHandler(HookDeliveryHandler deliveryHandler, IGrai
             AlsoFits = alert.AlsoFits,
         };
         if (alert.Status != AlertStatus.Firing) return result;
-        if (alert.Run is not { } sessionRequest) return result with { Outcome = alert.Problem ?? AlertOutcome.NoRule, Detail = alert.Detail };
+        if (alert.Run is not { } sessionRequest)
+            return result with { Outcome = alert.Problem ?? AlertOutcome.NoRule, Detail = alert.Detail };
         var request = new PlanRequest
         {
             Actor = HookRequestFactory.CreateActor(hook, null),

@@ -61,7 +61,8 @@ internal static class HostRequestReader
     private static ImmutableSortedDictionary<string, string> ReadLabels(JsonBody body)
     {
         var labels = ImmutableSortedDictionary.CreateBuilder<string, string>(StringComparer.Ordinal);
-        if (body.ReadElement("labels", LabelShape) is not { } labelsJson) return labels.ToImmutable();
+        if (body.ReadElement("labels", LabelShape) is not { } labelsJson)
+            return labels.ToImmutable();
         foreach (var label in labelsJson.EnumerateObject())
         {
             if (label.Value.ValueKind == JsonValueKind.String) labels[label.Name] = label.Value.GetString()!;

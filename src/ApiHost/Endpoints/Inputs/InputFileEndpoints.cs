@@ -33,7 +33,8 @@ internal sealed class InputFileEndpoints(IInputFileStore files)
         if (!InputFile.IsValidFileName(name)) query.Fail<string>("name",
             $"must be a file name of at most {InputFile.MaxNameLength} characters, without a directory");
         if (!await query.ValidateOrWriteProblemAsync()
-            || await FileUploadReader.ReadOrWriteProblemAsync(context, InputFile.MaxBytes, ApiError.FileTooLarge) is not { } bytes) return;
+            || await FileUploadReader.ReadOrWriteProblemAsync(context, InputFile.MaxBytes, ApiError.FileTooLarge) is not { } bytes)
+            return;
         var digest = Convert.ToHexStringLower(SHA256.HashData(bytes));
         if (await files.TrySaveAsync(AuthenticatedCaller.FromContext(context).Actor.Tenant, digest, bytes, context.RequestAborted))
             await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status201Created, new InputFileAnswer(name, bytes.Length, digest));

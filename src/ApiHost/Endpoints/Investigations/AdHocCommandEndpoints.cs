@@ -120,8 +120,10 @@ internal sealed class AdHocCommandEndpoints(
         var request = ReadRequest(body);
         var key = IdempotencyKeyReader.ReadFromRequest(context, body, request.IdempotencyKeyValue);
         if (!await body.ValidateOrWriteProblemAsync(context) || await RejectIfContainsSecretAsync(context, request)
-            || await findParent(context, true) is not { } parent) return;
-        if (await BuildPlanRequestOrWriteProblemAsync(context, actor, parent, request) is not { } planRequest) return;
+            || await findParent(context, true) is not { } parent)
+            return;
+        var planRequest = await BuildPlanRequestOrWriteProblemAsync(context, actor, parent, request);
+        if (planRequest is null) return;
         var startRequest = new SessionStartRequest(planRequest)
         {
             Origin = CreateSessionHandler.CreateOrigin(actor, request.Reason),
@@ -147,7 +149,8 @@ internal sealed class AdHocCommandEndpoints(
 
     private async ValueTask<bool> RejectIfContainsSecretAsync(HttpContext context, CommandRequestBody request)
     {
-        if (request.Command is null || CommandSecretValidator.CheckForSecrets(request.Command, redaction) is not { } refusal) return false;
+        if (request.Command is null || CommandSecretValidator.CheckForSecrets(request.Command, redaction) is not { } refusal)
+            return false;
         await ProblemResponseWriter.WriteAsync(context, refusal);
         return true;
     }
@@ -183,7 +186,8 @@ internal sealed class AdHocCommandEndpoints(
 
     private async ValueTask<CommandParent?> FindInvestigationParentAsync(HttpContext context, bool isStarting)
     {
-        if (await investigations.FindOpenOrWriteProblemAsync(context) is not { } stored) return null;
+        var stored = await investigations.FindOpenOrWriteProblemAsync(context);
+        if (stored is null) return null;
         var actor = AuthenticatedCaller.GetActorWithIpAddress(context);
         if (isStarting) await service.AddParticipantAsync(actor, stored, context.RequestAborted);
         var investigation = stored.Investigation;
@@ -192,7 +196,8 @@ internal sealed class AdHocCommandEndpoints(
 
     private async ValueTask<CommandParent?> FindPausedSessionParentAsync(HttpContext context, bool isStarting)
     {
-        if (await sessions.GetViewOrWriteNotFoundAsync(context) is not { } session) return null;
+        var session = await sessions.GetViewOrWriteNotFoundAsync(context);
+        if (session is null) return null;
         if (PausedSessionCommandRules.RefuseUnlessPaused(session) is not { } refusal)
             return new(session.SessionId, session.TicketId, session.EnvironmentProfile, PausedSessionCommandRules.ListHosts(session));
         await ProblemResponseWriter.WriteAsync(context, refusal);

@@ -27,7 +27,8 @@ internal static class CommandSecretValidator
 
     private static Refusal? CheckFieldForSecret(string field, string? text, RedactionRules rules)
     {
-        if (text is null || CommandSecretFinding.FindFirstSecret(text, rules) is not { } secret) return null;
+        if (text is null || CommandSecretFinding.FindFirstSecret(text, rules) is not { } secret)
+            return null;
         var problem = $"contains a secret at line {secret.Line}, column {secret.Column} (redaction rule '{secret.Rule}')";
         return Refusal.Create(ApiError.SecretInCommand, $"{field} {problem}. {RemediationHint}") with
         {

@@ -103,7 +103,8 @@ internal sealed class InvestigationEndpoints(
 
     private async Task ListRunbookFindingsAsync(HttpContext context)
     {
-        if (await resolver.FindOrWriteProblemAsync(context) is not { Investigation: var investigation }) return;
+        if (await resolver.FindOrWriteProblemAsync(context) is not { Investigation: var investigation })
+            return;
         await ApiResponseWriter.WriteJsonAsync(
             context, StatusCodes.Status200OK, new Page<PageFinding>(MarkdownCommandScanner.Scan(investigation.Page ?? ""), null));
     }
@@ -124,14 +125,16 @@ internal sealed class InvestigationEndpoints(
         using var body = await RequestBodyReader.ReadJsonObjectAsync(context);
         if (body is null) return;
         var outcome = ReadOutcome(body);
-        if (!await body.ValidateOrWriteProblemAsync(context) || await resolver.FindOpenOrWriteProblemAsync(context) is not { } stored) return;
+        if (!await body.ValidateOrWriteProblemAsync(context) || await resolver.FindOpenOrWriteProblemAsync(context) is not { } stored)
+            return;
         await NamedResourceHelper.WriteEditResultAsync(
             context, await service.CloseInvestigationAsync(NamedResourceHelper.GetAuthor(context), stored, outcome, context.RequestAborted));
     }
 
     private async Task DownloadEvidenceAsync(HttpContext context)
     {
-        if (await resolver.FindOrWriteProblemAsync(context) is not { Investigation: var investigation }) return;
+        if (await resolver.FindOrWriteProblemAsync(context) is not { Investigation: var investigation })
+            return;
         var now = time.GetUtcNow();
         var commentPage = await comments.ListCommentsAsync(
             AuthenticatedCaller.FromContext(context).Actor.Tenant, investigation.InvestigationId, RunComment.MaxPerSession, null,

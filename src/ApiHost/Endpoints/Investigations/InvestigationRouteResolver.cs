@@ -26,7 +26,8 @@ internal sealed class InvestigationRouteResolver(IInvestigationStore investigati
             return null;
         }
 
-        if (service.CheckScope(actor, stored.Investigation.EnvironmentProfile) is not { } refusal) return stored;
+        var refusal = service.CheckScope(actor, stored.Investigation.EnvironmentProfile);
+        if (refusal is null) return stored;
         await ProblemResponseWriter.WriteAsync(context, refusal);
         return null;
     }
@@ -34,8 +35,10 @@ internal sealed class InvestigationRouteResolver(IInvestigationStore investigati
     /// <summary>Returns the investigation if it is accessible and still open. Otherwise, writes an error response and returns null.</summary>
     public async ValueTask<StoredInvestigation?> FindOpenOrWriteProblemAsync(HttpContext context)
     {
-        if (await FindOrWriteProblemAsync(context) is not { } stored) return null;
-        if (InvestigationService.RefuseIfClosed(stored.Investigation) is not { } refusal) return stored;
+        var stored = await FindOrWriteProblemAsync(context);
+        if (stored is null) return null;
+        var refusal = InvestigationService.RefuseIfClosed(stored.Investigation);
+        if (refusal is null) return stored;
         await ProblemResponseWriter.WriteAsync(context, refusal);
         return null;
     }

@@ -22,7 +22,8 @@ internal sealed class RunbookDraftEndpoints(InvestigationRouteResolver resolver,
 
     private async Task GetRunbookDraftAsync(HttpContext context)
     {
-        if (await resolver.FindOrWriteProblemAsync(context) is not { Investigation: var investigation }) return;
+        if (await resolver.FindOrWriteProblemAsync(context) is not { Investigation: var investigation })
+            return;
         var markdown = await writer.BuildMarkdownDraftAsync(AuthenticatedCaller.FromContext(context).Actor, investigation, context.RequestAborted);
         await ApiResponseWriter.WriteBytesAsync(context, StatusCodes.Status200OK, "text/markdown; charset=utf-8", Encoding.UTF8.GetBytes(markdown));
     }

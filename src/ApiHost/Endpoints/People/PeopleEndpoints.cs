@@ -48,7 +48,8 @@ internal sealed class PeopleEndpoints(ISubjectDirectory directory, ApiSettings s
     private async Task ListSessionPermissionsAsync(HttpContext context)
     {
         if (!await new QueryParameterReader(context).ValidateOrWriteProblemAsync()
-            || await sessions.GetViewOrWriteNotFoundAsync(context) is not { } view) return;
+            || await sessions.GetViewOrWriteNotFoundAsync(context) is not { } view)
+            return;
         var openApproval = view.Approvals.LastOrDefault(a => a.State.IsOpen());
         var approvalTasks = openApproval is null ? [] : await approvals.ListBySessionAsync(view.TenantId, view.SessionId, context.RequestAborted);
         var suppliers = approvalTasks.FirstOrDefault(task => task.ApprovalId == openApproval?.ApprovalId)?.ValuesSuppliedBy ?? [];

@@ -104,7 +104,8 @@ internal sealed class WorkerEndpoints(IGrainFactory grains, IdempotentRequestExe
 
     private async Task GetWorkerAsync(HttpContext context)
     {
-        if (await FindWorkerOrWriteNotFoundAsync(context) is not { } worker) return;
+        var worker = await FindWorkerOrWriteNotFoundAsync(context);
+        if (worker is null) return;
         if (scope.CanRead(AuthenticatedCaller.FromContext(context).Actor, worker))
             await ApiResponseWriter.WriteJsonAsync(context, StatusCodes.Status200OK, worker);
         else await scope.WriteOutOfScopeProblemAsync(context, $"Worker {worker.WorkerId}");
@@ -128,7 +129,8 @@ internal sealed class WorkerEndpoints(IGrainFactory grains, IdempotentRequestExe
         var key = IdempotencyKeyReader.ReadFromRequest(context, body);
         var reason = ReadReason(body);
         if (!await body.ValidateOrWriteProblemAsync(context)) return;
-        if (await FindWorkerOrWriteNotFoundAsync(context) is not { } worker) return;
+        var worker = await FindWorkerOrWriteNotFoundAsync(context);
+        if (worker is null) return;
         var mark = key is null ? null : new IdempotencyMark(key, body.ComputeDigest(), $"POST {context.Request.Path}");
         await requests.ExecuteOrReplayAsync(context, actor.Tenant, mark, checkStoreFirst: true, async _ =>
         {

@@ -56,7 +56,8 @@ internal sealed partial class ConsoleAssetStore
         long totalBytes = 0;
         foreach (var path in Directory.EnumerateFiles(folder, "*", SearchOption.AllDirectories))
         {
-            if (!ContentTypesByExtension.TryGetValue(Path.GetExtension(path), out var contentType)) continue;
+            if (!ContentTypesByExtension.TryGetValue(Path.GetExtension(path), out var contentType))
+                continue;
             totalBytes += new FileInfo(path).Length;
             if (totalBytes > MaxTotalBytes)
                 throw new InvalidDataException($"{folder} is larger than {MaxTotalBytes >> 20} MiB, so it is not a valid console build");

@@ -13,7 +13,8 @@ internal sealed class AccessAuthorizationHandler(AccountTokenValidator accounts,
 {
     public async Task HandleAsync(AuthorizationHandlerContext context)
     {
-        if (context.User.FindCaller()?.Actor is not { } actor) return;
+        if (context.User.FindCaller()?.Actor is not { } actor)
+            return;
         var denial = CheckCallerKind(context.Requirements, actor) ?? await CheckRolesAsync(context.Requirements, actor);
         if (denial is not null)
         {
@@ -32,7 +33,8 @@ internal sealed class AccessAuthorizationHandler(AccountTokenValidator accounts,
         // Check here whether AI agents are stopped. A tool call can use a person's own token, which still passes authentication while AI
         // agents are stopped.
         var isToolCall = requirements.Any(requirement => requirement is ToolCallRequirement);
-        if (isToolCall && accounts.GetAiAgentStopError(actor) is { } stopFault) return new(this, stopFault.Code, stopFault.Problem);
+        if (isToolCall && accounts.GetAiAgentStopError(actor) is { } stopFault)
+            return new(this, stopFault.Code, stopFault.Problem);
 
         if (!(isToolCall || actor.IsProgram) || !requirements.Any(requirement => requirement is HumanCallerRequirement)) return null;
         return new(this, ApiError.PersonRequired, isToolCall

@@ -52,7 +52,8 @@ internal sealed class DashboardCookieManager(IDataProtectionProvider protection,
 
     private string? ReadTokenFromCookie(HttpContext context)
     {
-        if (_cookies.GetRequestCookie(context, CookieName) is not { Length: > 0 } cookieValue) return null;
+        if (_cookies.GetRequestCookie(context, CookieName) is not { Length: > 0 } cookieValue)
+            return null;
         try
         {
             var parts = _protector.Unprotect(cookieValue).Split(' ', 2);

@@ -61,7 +61,8 @@ internal sealed class RequestRateLimiterCache(TimeProvider time, int perSecond, 
 
     public RequestRateLimiter GetOrCreateLimiter(string tenant, string subject)
     {
-        if (_limiters.TryGetValue((tenant, subject), out var existing)) return existing;
+        if (_limiters.TryGetValue((tenant, subject), out var existing))
+            return existing;
         if (_limiters.Count >= EvictionThreshold)
         {
             foreach (var (key, limiter) in _limiters)

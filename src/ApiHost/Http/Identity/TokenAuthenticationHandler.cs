@@ -23,7 +23,8 @@ internal sealed class TokenAuthenticationHandler(
     public static string? ReadBearerToken(HttpRequest request)
     {
         var header = request.Headers.Authorization;
-        if (header.Count != 1 || header[0] is not { } value || !value.StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase)) return null;
+        if (header.Count != 1 || header[0] is not { } value || !value.StartsWith("Bearer ", StringComparison.OrdinalIgnoreCase))
+            return null;
         return value[7..].Trim();
     }
 

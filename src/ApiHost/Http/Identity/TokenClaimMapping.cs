@@ -35,10 +35,12 @@ internal sealed record TokenClaimMapping
     public static JsonElement? FindClaim(JsonElement claims, string path)
     {
         if (claims.ValueKind != JsonValueKind.Object) return null;
-        if (claims.TryGetProperty(path, out var exactMatch)) return exactMatch;
+        if (claims.TryGetProperty(path, out var exactMatch))
+            return exactMatch;
         for (var dot = path.IndexOf('.', StringComparison.Ordinal); dot >= 0; dot = path.IndexOf('.', dot + 1))
         {
-            if (claims.TryGetProperty(path[..dot], out var parent)) return FindClaim(parent, path[(dot + 1)..]);
+            if (claims.TryGetProperty(path[..dot], out var parent))
+                return FindClaim(parent, path[(dot + 1)..]);
         }
 
         return null;

@@ -49,10 +49,12 @@ internal sealed class TokenClaimsValidator(
     {
         if (!result.IsValid) return CreateFailureFromException(claims, result.Exception);
         // Check `exp` and `nbf` again, because the JWT library also accepts numbers in quotes.
-        if (ReadTimestampClaim(claims, "exp") is not { } expires) return CreateClaimFailure("exp", InvalidExpiryMessage);
+        if (ReadTimestampClaim(claims, "exp") is not { } expires)
+            return CreateClaimFailure("exp", InvalidExpiryMessage);
         if (claims.TryGetProperty("nbf", out _) && ReadTimestampClaim(claims, "nbf") is null)
             return CreateClaimFailure("nbf", InvalidNotBeforeMessage);
-        if (ReadNameClaim(claims, claimMapping.SubjectClaim) is not { } subject) return CreateClaimFailure(
+        var subject = ReadNameClaim(claims, claimMapping.SubjectClaim);
+        if (subject is null) return CreateClaimFailure(
             claimMapping.SubjectClaim, $"does not identify a user: {FormatClaimValue(claims, claimMapping.SubjectClaim)} (CAVRA_CLAIMS__SUBJECT)");
         if (ServiceAccountRules.IsReservedSubject(subject))
             return CreateClaimFailure(claimMapping.SubjectClaim, FormatReservedNameError(claims, claimMapping.SubjectClaim));
@@ -106,8 +108,10 @@ internal sealed class TokenClaimsValidator(
             invalidClaim = path;
             // Entra ID omits the claim if the user is in too many groups. Reject the token instead of treating the user as having no roles.
             if (claims.TryGetProperty("_claim_names", out var externalClaims) && externalClaims.ValueKind == JsonValueKind.Object
-                && externalClaims.TryGetProperty(path, out _)) return null;
-            if (TokenClaimMapping.FindClaim(claims, path) is not { } value) continue;
+                && externalClaims.TryGetProperty(path, out _))
+                return null;
+            if (TokenClaimMapping.FindClaim(claims, path) is not { } value)
+                continue;
             if (value.ValueKind == JsonValueKind.String) claimValues.AddRange(
                 path is "scp" or "scope" ? value.GetString()!.Split(' ') : [value.GetString()!]);
             else if (value.ValueKind != JsonValueKind.Array || value.GetArrayLength() > MaxRoles

@@ -43,7 +43,8 @@ internal sealed partial class TokenValidator(
         if (!_callerCache.TryGetValue(hash, out var caller))
         {
             var verdict = await jwtVerifier.VerifyTokenAsync(token, cancellationToken);
-            if (verdict.Actor is not { } actor) return RejectToken(verdict.Error!);
+            if (verdict.Actor is not { } actor)
+                return RejectToken(verdict.Error!);
             caller = new AuthenticatedCaller(
                 actor, verdict.ExpiresAt, budgets.GetOrCreateLimiter(actor.Tenant.Value, actor.Subject))
             { ClientId = verdict.ClientId };
@@ -57,7 +58,8 @@ internal sealed partial class TokenValidator(
             return RejectToken(new TokenValidationError("exp", $"shows that it expired at {caller.TokenExpiresAt:u}"));
         }
 
-        if (caller.Actor.IsProgram && accountTokens.GetAiAgentStopError(caller.Actor) is { } stopFault) return (null, stopFault);
+        if (caller.Actor.IsProgram && accountTokens.GetAiAgentStopError(caller.Actor) is { } stopFault)
+            return (null, stopFault);
         if (caller.ShouldReportActivity(now)) directory.RecordSeen(caller.Actor);
         return (caller.WithActor(OnCallRole.AddOnCallRoles(caller.Actor, onCall)), null);
     }
@@ -99,7 +101,8 @@ internal sealed partial class TokenValidator(
     {
         Span<byte> bytes = stackalloc byte[JwtVerifier.MaxTokenLength];
         // A valid JWT is ASCII and fits in the buffer. Any other token fails verification, so its hash never matches a cached token.
-        if (!Encoding.UTF8.TryGetBytes(token, bytes, out var length)) return default;
+        if (!Encoding.UTF8.TryGetBytes(token, bytes, out var length))
+            return default;
         var hash = default(TokenHash);
         SHA256.HashData(bytes[..length], MemoryMarshal.AsBytes(MemoryMarshal.CreateSpan(ref hash, 1)));
         return hash;

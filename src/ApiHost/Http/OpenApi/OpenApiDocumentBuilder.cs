@@ -31,7 +31,8 @@ internal static class OpenApiDocumentBuilder
         var paths = new SortedDictionary<string, JsonObject>(StringComparer.Ordinal);
         foreach (var endpoint in endpoints.OfType<RouteEndpoint>())
         {
-            if (endpoint.Metadata.GetMetadata<RouteDoc>() is not { } doc) continue;
+            var doc = endpoint.Metadata.GetMetadata<RouteDoc>();
+            if (doc is null) continue;
             var path = "/" + endpoint.RoutePattern.RawText!.Trim('/');
             if (!paths.TryGetValue(path, out var item)) paths[path] = item = [];
             foreach (var method in endpoint.Metadata.GetMetadata<IHttpMethodMetadata>()!.HttpMethods)

@@ -32,7 +32,8 @@ internal sealed class OpenApiSchemaRegistry
     /// </summary>
     public JsonObject GetOrAddSchema(RequestBodyDoc body)
     {
-        if (body.Schema is not { } createSchema) return new JsonObject { ["type"] = "object" };
+        if (body.Schema is not { } createSchema)
+            return new JsonObject { ["type"] = "object" };
         var schema = createSchema();
         if (!Definitions.TryAdd(body.Name, schema) && !JsonNode.DeepEquals(Definitions[body.Name], schema))
             throw new InvalidOperationException($"Two request bodies have the same schema name, {body.Name}");

@@ -43,7 +43,8 @@ internal sealed class BrowserSessionManager(TokenValidator validator, OidcTokenR
     {
         var (accessToken, idToken) = (properties.GetTokenValue(OpenIdConnectParameterNames.AccessToken),
             properties.GetTokenValue(OpenIdConnectParameterNames.IdToken));
-        if (await FindFirstValidTokenAsync(accessToken, idToken, cancellationToken) is not var (caller, token)) return null;
+        if (await FindFirstValidTokenAsync(accessToken, idToken, cancellationToken) is not var (caller, token))
+            return null;
         SetTokens(properties, token, properties.GetTokenValue(OpenIdConnectParameterNames.RefreshToken), idToken);
         var now = clock.Time.GetUtcNow();
         SetExpiration(properties, properties.GetTokenValue(OpenIdConnectParameterNames.RefreshToken) is null
@@ -56,11 +57,13 @@ internal sealed class BrowserSessionManager(TokenValidator validator, OidcTokenR
     public async ValueTask<BrowserToken> GetOrRefreshTokenAsync(HttpContext context)
     {
         var properties = (await context.AuthenticateAsync(ConsoleAuthentication.CookieScheme)).Properties;
-        if (properties?.GetTokenValue(OpenIdConnectParameterNames.AccessToken) is not { } token) return default;
+        if (properties?.GetTokenValue(OpenIdConnectParameterNames.AccessToken) is not { } token)
+            return default;
         if (GetCookieOwner(context) != (properties.GetString(CookieOwnerKey) ?? "")) return default;
         var caller = await validator.FindCallerAsync(token, context.RequestAborted);
         if (properties.GetTokenValue(OpenIdConnectParameterNames.RefreshToken) is not { } refreshToken || settings.ConsoleClientId is null
-            || (caller is not null && caller.TokenExpiresAt - clock.Time.GetUtcNow() > RefreshMargin)) return new BrowserToken(caller, token);
+            || (caller is not null && caller.TokenExpiresAt - clock.Time.GetUtcNow() > RefreshMargin))
+            return new BrowserToken(caller, token);
         var (tokens, isRefused) = await tokenRefresher.RefreshTokensAsync(refreshToken, context.RequestAborted);
         if (tokens is not null
             && await FindFirstValidTokenAsync(tokens.AccessToken, tokens.IdToken, context.RequestAborted) is var (renewedCaller, renewedToken))
@@ -89,7 +92,8 @@ internal sealed class BrowserSessionManager(TokenValidator validator, OidcTokenR
     {
         foreach (var token in new[] { accessToken, idToken })
         {
-            if (await validator.FindCallerAsync(token, cancellationToken) is { } caller) return (caller, token!);
+            var caller = await validator.FindCallerAsync(token, cancellationToken);
+            if (caller is not null) return (caller, token!);
         }
 
         return null;

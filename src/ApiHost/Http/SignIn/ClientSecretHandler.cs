@@ -19,7 +19,8 @@ internal sealed class ClientSecretHandler(
     /// <inheritdoc/>
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
-        if (request.Content is not FormUrlEncodedContent form) return await base.SendAsync(request, cancellationToken);
+        if (request.Content is not FormUrlEncodedContent form)
+            return await base.SendAsync(request, cancellationToken);
         var fields = QueryHelpers.ParseQuery(await form.ReadAsStringAsync(cancellationToken))
             .ToDictionary(f => f.Key, f => f.Value.ToString(), StringComparer.Ordinal);
         var secret = await ReadClientSecretAsync(cancellationToken);

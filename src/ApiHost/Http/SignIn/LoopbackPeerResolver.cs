@@ -20,7 +20,8 @@ internal static class LoopbackPeerResolver
     /// <summary>Returns the peer's user ID, or null if the peer is not on this machine or is not in the kernel's tables.</summary>
     public static uint? FindPeerUserId(ConnectionInfo connection)
     {
-        if (connection is not { RemoteIpAddress: { } remote, LocalIpAddress: { } local }) return null;
+        if (connection is not { RemoteIpAddress: { } remote, LocalIpAddress: { } local })
+            return null;
         if (!IPAddress.IsLoopback(remote)) return null;
         // Look up the peer's socket, whose local endpoint is this connection's remote endpoint.
         var (peerLocal, peerRemote) = (new IPEndPoint(remote, connection.RemotePort), new IPEndPoint(local, connection.LocalPort));

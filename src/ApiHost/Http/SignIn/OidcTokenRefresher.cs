@@ -26,7 +26,8 @@ internal sealed partial class OidcTokenRefresher(IOptionsMonitor<OpenIdConnectOp
             };
             using var response = await options.Backchannel.SendAsync(request, cancellationToken);
             var text = await response.Content.ReadAsStringAsync(cancellationToken);
-            if (response.IsSuccessStatusCode && ParseTokenResponse(text) is { } tokens) return new TokenRefreshResult(tokens, IsRefused: false);
+            if (response.IsSuccessStatusCode && ParseTokenResponse(text) is { } tokens)
+                return new TokenRefreshResult(tokens, IsRefused: false);
             // Only `invalid_grant` means that the refresh token is no longer valid. Any other failure might be transient.
             var error = ParseTokenResponse(text)?.Error;
             var isRefused = response.StatusCode == HttpStatusCode.BadRequest && error == "invalid_grant";

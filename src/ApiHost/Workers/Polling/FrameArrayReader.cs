@@ -9,9 +9,11 @@ internal static class FrameArrayReader
     /// <summary>Returns the raw frames, or null after writing an error response. A missing body is treated as an empty array.</summary>
     public static async ValueTask<List<ReadOnlyMemory<byte>>?> ReadFramesOrWriteProblemAsync(HttpContext context)
     {
-        if (await RequestBodyReader.ReadJsonBytesAsync(context, optional: true) is not { } body) return null;
+        if (await RequestBodyReader.ReadJsonBytesAsync(context, optional: true) is not { } body)
+            return null;
         if (body.IsEmpty) return [];
-        if (SplitJsonArray(body) is { } frames) return frames;
+        var frames = SplitJsonArray(body);
+        if (frames is not null) return frames;
         await ProblemResponseWriter.WriteAsync(context, ApiError.MalformedBody, "The body must be a JSON array of frames.");
         return null;
     }

@@ -63,8 +63,10 @@ internal sealed class LongPollEndpoints : IHostedService
         var channelId = query.ReadText("channel");
         var since = query.GetInteger("since", 0, 0, long.MaxValue)!.Value;
         var wait = TimeSpan.FromSeconds(query.GetInteger("wait", 0, 0, MaxWaitSeconds)!.Value);
-        if (!await query.ValidateOrWriteProblemAsync() || await FrameArrayReader.ReadFramesOrWriteProblemAsync(context) is not { } frames) return;
-        if (await FindOrOpenConnectionAsync(context, identity, channelId) is not { } connection) return;
+        if (!await query.ValidateOrWriteProblemAsync() || await FrameArrayReader.ReadFramesOrWriteProblemAsync(context) is not { } frames)
+            return;
+        var connection = await FindOrOpenConnectionAsync(context, identity, channelId);
+        if (connection is null) return;
         var (channel, link) = (connection.Channel, connection.Channel.Link);
         if (channelId is not null && since > channel.LastSequence)
         {
@@ -120,7 +122,8 @@ internal sealed class LongPollEndpoints : IHostedService
     private async Task<LongPollConnection?> FindOrOpenConnectionAsync(HttpContext context, WorkerConnectionIdentity identity, string? channelId)
     {
         if (channelId is null) return await OpenConnectionAsync(context, identity);
-        if (_connections.TryGetValue(identity.Worker, out var connection) && connection.Channel.Link.ChannelId == channelId) return connection;
+        if (_connections.TryGetValue(identity.Worker, out var connection) && connection.Channel.Link.ChannelId == channelId)
+            return connection;
         await WriteChannelClosedAsync(context, ChannelCloseReasons.UnknownChannel);
         return null;
     }

@@ -52,7 +52,8 @@ public sealed partial class LoginCertificateIssuer(
         {
             var session = grains.GetGrain<IExecutionSession>(request.StepAttempt.SessionId.Value);
             var permit = await session.AuthorizeLoginAsync(worker, request.StepAttempt, request.Host);
-            if (permit.Refusal is { } refused) return ([], refused);
+            if (permit.Refusal is { } refused)
+                return ([], refused);
             var host = permit.Step!.Hosts[0];
             if (host.ConnectionChain.FirstOrDefault(h => h.Name == request.Login) is not { Certificate: true } login)
                 return ([], Refusal.Create(ApiError.NoSuchHost,

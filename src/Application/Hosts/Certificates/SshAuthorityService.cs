@@ -39,7 +39,8 @@ public sealed class SshAuthorityService(SealedValueService values) : ISshCertifi
     /// <summary>Removes the older of two CAs. Returns false unless the tenant has exactly two.</summary>
     public async Task<bool> TryRetireOldAuthorityAsync(TenantId tenant)
     {
-        if (await LoadAuthorityRowsAsync(tenant, CancellationToken.None) is not [_, var older]) return false;
+        if (await LoadAuthorityRowsAsync(tenant, CancellationToken.None) is not [_, var older])
+            return false;
         await values.RemoveUpToVersionAsync(older.Name);
         return true;
     }

@@ -20,7 +20,8 @@ public sealed class VaultSshCertificateSigner : ISshCertificateSigner
     /// <exception cref="VaultSettingException">A setting is missing or invalid.</exception>
     public static VaultSshCertificateSigner? FromConfiguration(IConfiguration configuration, ServerVaultIdentities vault)
     {
-        if (configuration["VAULT:SSH_ROLE"] is not { Length: > 0 } role) return null;
+        if (configuration["VAULT:SSH_ROLE"] is not { Length: > 0 } role)
+            return null;
         if (role.Trim('/').LastIndexOf('/') < 1) throw new VaultSettingException("SSH_ROLE", "must be MOUNT/ROLE, such as ssh/cavra");
         if (string.IsNullOrWhiteSpace(configuration["VAULT:ADDRESS"])) throw new VaultSettingException("ADDRESS", "is required when SSH_ROLE is set");
         var identity = vault.SshSigner

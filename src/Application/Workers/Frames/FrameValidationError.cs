@@ -66,7 +66,8 @@ public sealed partial record FrameValidationError(string Path, string Expected)
         foreach (Match part in PathSegmentRegex().Matches(path))
         {
             var isItem = part.Groups["at"].Success;
-            if ((isItem ? schema["items"] : schema["properties"]?[part.Groups["name"].Value]) is not { } inner) break;
+            if ((isItem ? schema["items"] : schema["properties"]?[part.Groups["name"].Value]) is not { } inner)
+                break;
             var index = isItem ? int.Parse(part.Groups["at"].ValueSpan, System.Globalization.CultureInfo.InvariantCulture) : 0;
             value = value.ValueKind switch
             {

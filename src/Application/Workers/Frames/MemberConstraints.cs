@@ -126,7 +126,8 @@ internal sealed class MemberConstraints<T> : IMemberConstraints
     private string? FindInvalidMember(T value)
     {
         foreach (var check in _checks)
-            if (check(value) is { } fault) return fault;
+            if (check(value) is { } fault)
+                return fault;
         return null;
     }
 
@@ -147,7 +148,8 @@ internal sealed class MemberConstraints<T> : IMemberConstraints
         if (items.IsDefaultOrEmpty) return null;
         if (items.Length > maxItems) return name;
         for (var index = 0; index < items.Length; index++)
-            if (validateItem(items[index]) is { } itemPath) return $"{name}[{index}]{itemPath}";
+            if (validateItem(items[index]) is { } itemPath)
+                return $"{name}[{index}]{itemPath}";
         return null;
     }
 }

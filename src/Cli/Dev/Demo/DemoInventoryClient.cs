@@ -40,7 +40,8 @@ internal sealed class DemoInventoryClient(ApiClient api)
         await api.SendAsync(HttpMethod.Put, $"{CredentialPath}?scope={environment}", key, cancellationToken);
         foreach (var machine in machines)
         {
-            if (existingHosts.TryGetValue(machine.Name, out var host) && IsUpToDate(host, machine, environment)) continue;
+            if (existingHosts.TryGetValue(machine.Name, out var host) && IsUpToDate(host, machine, environment))
+                continue;
             using var body = CreateHttpContent(Encoding.UTF8.GetBytes(BuildHostRequestBody(machine, environment).ToJsonString()), "application/json");
             await api.SendAsync(HttpMethod.Put, "/api/v1/hosts/" + machine.Name, body, cancellationToken);
         }

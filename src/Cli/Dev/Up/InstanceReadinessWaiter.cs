@@ -66,7 +66,8 @@ internal static class InstanceReadinessWaiter
         CancellationToken cancellationToken
     )
     {
-        if (workers == 0 || !devFile.Tokens.TryGetValue("viewer", out var viewerToken)) return true;
+        if (workers == 0 || !devFile.Tokens.TryGetValue("viewer", out var viewerToken))
+            return true;
         var started = context.Time.GetTimestamp();
         using var api = new ApiClient(new ApiConnectionSettings(new Uri(devFile.Api), viewerToken));
         while (context.Time.GetElapsedTime(started) < timeout)

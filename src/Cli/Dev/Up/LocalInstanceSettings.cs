@@ -60,7 +60,8 @@ internal sealed record LocalInstanceSettings
 
     private static int ParseIntSetting(Dictionary<string, string?> values, string name, int defaultValue, int max)
     {
-        if (values[name] is not { Length: > 0 } text) return defaultValue;
+        if (values[name] is not { Length: > 0 } text)
+            return defaultValue;
         return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) && number <= max
             ? number
             : throw new CliFailureException($"CAVRA_{name} is '{text}'; it must be an integer from 0 to {max}.", ExitCodes.Usage);

@@ -25,7 +25,8 @@ internal static class ProcessOwnershipChecker
     {
         try
         {
-            if (FindPgDataDirectory(data) is not { } pgData) return 0;
+            var pgData = FindPgDataDirectory(data);
+            if (pgData is null) return 0;
             var firstLine = File.ReadLines(Path.Combine(pgData, "postmaster.pid")).FirstOrDefault();
             return int.TryParse(firstLine, NumberStyles.None, CultureInfo.InvariantCulture, out var pid)
                 && IsPostgresRunningIn(pid, pgData) ? pid : 0;
@@ -58,7 +59,8 @@ internal static class ProcessOwnershipChecker
 
     private static bool HasOpenFileUnder(int pid, string root)
     {
-        if (FileIdentity.FromPath(root) is not { } rootIdentity) return false;
+        if (FileIdentity.FromPath(root) is not { } rootIdentity)
+            return false;
         try
         {
             // Compare file identities instead of paths, because the process may have opened the directory through another path.

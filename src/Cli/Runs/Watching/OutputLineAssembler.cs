@@ -39,7 +39,8 @@ internal sealed class OutputLineAssembler
     {
         foreach (var key in _partialLines.Keys.Where(k => k.Step == step).ToList())
         {
-            if (_partialLines.Remove(key, out var line) && line.Length > 0) yield return (key.Stream, line.ToString(), key.Host);
+            if (_partialLines.Remove(key, out var line) && line.Length > 0)
+                yield return (key.Stream, line.ToString(), key.Host);
         }
     }
 }

@@ -92,7 +92,8 @@ internal sealed class WatchedSession
         _awaitsManualRollback = session.GetItems("steps").Any(s => s.GetText("rollback.state") == "pending");
         foreach (var item in session.GetItems("steps"))
         {
-            if (item.GetInt64OrNull("step_number") is not { } number) continue;
+            if (item.GetInt64OrNull("step_number") is not { } number)
+                continue;
             _steps[(int)number] = new WatchedStep
             {
                 Number = (int)number,
@@ -117,7 +118,8 @@ internal sealed class WatchedSession
     /// <summary>Applies an event. Returns false if the event was already applied.</summary>
     internal bool TryApplyEvent(JsonElement envelope)
     {
-        if (envelope.GetInt64OrNull("event_id") is not { } id || id <= LastEventId) return false;
+        if (envelope.GetInt64OrNull("event_id") is not { } id || id <= LastEventId)
+            return false;
         LastEventId = id;
         var kind = envelope.GetText("event");
         var payload = envelope.GetByPath("payload");
@@ -125,7 +127,8 @@ internal sealed class WatchedSession
         if (envelope.GetInt64OrNull("step_number") is { } number) ApplyToStep(GetOrAddStep((int)number), kind, envelope, payload);
         foreach (var stepNumber in kind is "approval.requested" or "approval.resolved" ? payload.GetItems("step_numbers") : [])
         {
-            if (!stepNumber.TryGetInt32(out var step)) continue;
+            if (!stepNumber.TryGetInt32(out var step))
+                continue;
             GetOrAddStep(step).State = kind == "approval.requested" ? "awaiting_approval" : payload.IsTrue("approved") ? "approved" : "pending";
         }
         return true;

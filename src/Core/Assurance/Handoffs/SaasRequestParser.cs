@@ -76,7 +76,8 @@ public static class SaasRequestParser
 
         foreach (var name in nestedNames)
         {
-            if (!element.TryGetProperty(name, out var inner) || inner.ValueKind == JsonValueKind.Null) continue;
+            if (!element.TryGetProperty(name, out var inner) || inner.ValueKind == JsonValueKind.Null)
+                continue;
             if (inner.ValueKind != JsonValueKind.Object) throw CreateViolation(pathPrefix + name, "must be an object");
             CollectFields(inner, $"{pathPrefix}{name}.", name switch { Request or Response => [Payload], Payload => [Summary], _ => [] }, collected);
         }

@@ -41,7 +41,8 @@ public static class ChangeTypes
     public static Change? FromAuditColumns(string action, string auditObject, DateTimeOffset at)
     {
         var dot = action.IndexOf('.', StringComparison.Ordinal);
-        if (dot < 0 || !TypeByActionPrefix.TryGetValue(action[..dot], out var type)) return null;
+        if (dot < 0 || !TypeByActionPrefix.TryGetValue(action[..dot], out var type))
+            return null;
         // The audit object is a name with an optional type prefix or version suffix, such as `session:12` or `disk-full@3`.
         var colon = type == Worker ? -1 : auditObject.IndexOf(':', StringComparison.Ordinal);
         var name = auditObject[(colon + 1)..];

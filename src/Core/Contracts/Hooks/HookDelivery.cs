@@ -117,7 +117,8 @@ public sealed record HookDelivery
     public HookDelivery WithFinalOutcome(DeliveredAlert processed)
     {
         var counts = Counts.ToDictionary(c => c.Outcome, c => c.Count);
-        if (!counts.TryGetValue(AlertOutcome.HeldBack, out var queuedCount)) return this;
+        if (!counts.TryGetValue(AlertOutcome.HeldBack, out var queuedCount))
+            return this;
         counts[AlertOutcome.HeldBack] = queuedCount - 1;
         counts[processed.Outcome] = counts.GetValueOrDefault(processed.Outcome) + 1;
         var queuedAlert = Alerts.FirstOrDefault(a => a.Fingerprint == processed.Fingerprint && a.Outcome == AlertOutcome.HeldBack);

@@ -101,7 +101,8 @@ public static class EventChain
         var verifier = new IncrementalChainVerifier(tenant, session, isArchived);
         foreach (var stored in events)
         {
-            if (verifier.VerifyNext(stored) is { } chainBreak) return chainBreak;
+            var chainBreak = verifier.VerifyNext(stored);
+            if (chainBreak is not null) return chainBreak;
         }
         return head is { } expectedHead ? verifier.VerifyHead(expectedHead) : null;
     }

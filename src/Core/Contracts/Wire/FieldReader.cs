@@ -68,7 +68,8 @@ public abstract class FieldReader<TValue>(StringComparer nameComparer)
     protected T? ReadValue<T>(string name, Func<TValue, T?> convert, string message, bool required = false)
         where T : struct
     {
-        if (!TryRead(name, required, out var value)) return null;
+        if (!TryRead(name, required, out var value))
+            return null;
         var converted = convert(value);
         if (converted is null) Fail(name, message);
         return converted;
@@ -95,7 +96,8 @@ public abstract class FieldReader<TValue>(StringComparer nameComparer)
     protected DateTimeOffset? ParseTime(string name, string? text)
     {
         if (text is null) return null;
-        if (DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)) return time.ToUniversalTime();
+        if (DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time))
+            return time.ToUniversalTime();
         Fail(name, InvalidTimeMessage);
         return null;
     }

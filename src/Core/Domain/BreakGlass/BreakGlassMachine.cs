@@ -85,7 +85,8 @@ internal static class BreakGlassMachine
 
     private static BreakGlassDecision HandleRequest(ImmutableDictionary<string, BreakGlassItem> items, BreakGlassCommand.RequestAccess request)
     {
-        if (RefuseIfReviewPending(items, request.Now) is { } refusal) return refusal;
+        if (RefuseIfReviewPending(items, request.Now) is { } refusal)
+            return refusal;
         var item = new BreakGlassItem
         {
             BreakGlassId = request.Id,
@@ -141,7 +142,8 @@ internal static class BreakGlassMachine
 
         if (IsSamePerson(confirm.Actor, item.RequestedBy, item.RequestedByOwner))
             return CreateRefusal(ApiError.SelfConfirm, "You cannot confirm your own break-glass request. Ask another admin.");
-        if (RefuseIfReviewPending(items, confirm.Now) is { } refusal) return refusal;
+        if (RefuseIfReviewPending(items, confirm.Now) is { } refusal)
+            return refusal;
         var active = item with
         {
             State = BreakGlassState.Active,
@@ -178,7 +180,8 @@ internal static class BreakGlassMachine
 
     private static BreakGlassDecision HandleTick(BreakGlassItem item, DateTimeOffset now)
     {
-        if (GetNextDeadline(item) is not { } deadline || deadline > now) return new(item, null);
+        if (GetNextDeadline(item) is not { } deadline || deadline > now)
+            return new(item, null);
         return item.State == BreakGlassState.Expired
             ? new(item with { ReviewOverdue = true }, BreakGlassChange.ReviewOverdue)
             : new(item with { State = BreakGlassState.Expired }, BreakGlassChange.Expired);

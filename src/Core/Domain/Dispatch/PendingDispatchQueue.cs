@@ -41,7 +41,8 @@ internal sealed class PendingDispatchQueue
 
     public PendingDispatch? Remove(SessionId session)
     {
-        if (!_bySession.Remove(session, out var pending)) return null;
+        if (!_bySession.Remove(session, out var pending))
+            return null;
         _all.Remove(pending);
         var group = _byMatchKey[pending.MatchKey];
         group.Remove(pending);
@@ -66,7 +67,8 @@ internal sealed class PendingDispatchQueue
     /// <summary>Returns the session's 1-based queue position, or null if it is not queued.</summary>
     public int? GetPosition(SessionId session)
     {
-        if (!_bySession.TryGetValue(session, out var pending)) return null;
+        if (!_bySession.TryGetValue(session, out var pending))
+            return null;
         if (ReferenceEquals(_all.Max, pending)) return _all.Count;
         var position = 0;
         foreach (var other in _all)

@@ -58,7 +58,8 @@ internal sealed class WorkerOfferCache(WorkerTimingOptions timing)
 
     private bool RemoveIfCurrent(WorkerOffer offer)
     {
-        if (!_offers.TryGetValue(offer.Pending.Session, out var current) || !ReferenceEquals(current, offer)) return false;
+        if (!_offers.TryGetValue(offer.Pending.Session, out var current) || !ReferenceEquals(current, offer))
+            return false;
         return _offers.Remove(offer.Pending.Session);
     }
 }

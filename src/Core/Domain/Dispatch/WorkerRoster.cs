@@ -77,7 +77,8 @@ internal sealed class WorkerRoster
     /// </summary>
     public TrackedWorker? FindApprovedWorker(PendingDispatch pending, DateTimeOffset now)
     {
-        if (pending.Request.ApprovedFor is not { } worker) return null;
+        if (pending.Request.ApprovedFor is not { } worker)
+            return null;
         var matches = GetMatchingWorkers(pending, now);
         return matches.Preferred.Concat(matches.Avoided).FirstOrDefault(s => s.Id == worker);
     }
@@ -103,7 +104,8 @@ internal sealed class WorkerRoster
 
     private CachedWorkerMatches GetMatchingWorkers(PendingDispatch pending, DateTimeOffset now)
     {
-        if (_matchCache.TryGetValue(pending.MatchKey, out var cached) && now < cached.ExpiresAt) return cached;
+        if (_matchCache.TryGetValue(pending.MatchKey, out var cached) && now < cached.ExpiresAt)
+            return cached;
         if (_matchCache.Count >= MaxCachedMatches) _matchCache.Clear();
         var expiresAt = DateTimeOffset.MaxValue;
         List<TrackedWorker> preferred = [], avoided = [];

@@ -77,9 +77,11 @@ internal sealed class OnCallFieldReader(JsonElement item, string location, List<
     public DateTime? ReadTime(string name)
     {
         const string Example = "2026-12-21T09:00";
-        if (ReadText(name, Example) is not { } text) return null;
+        var text = ReadText(name, Example);
+        if (text is null) return null;
         using var iso = JsonDocument.Parse($"\"{JsonEncodedText.Encode(text.Replace(' ', 'T'))}\"");
-        if (iso.RootElement.TryGetDateTime(out var time)) return time;
+        if (iso.RootElement.TryGetDateTime(out var time))
+            return time;
         AddFieldError(name, $"is not a valid date and time. Use year-month-day format and a 24-hour time, such as \"{Example}\".");
         return null;
     }
@@ -87,7 +89,8 @@ internal sealed class OnCallFieldReader(JsonElement item, string location, List<
     /// <summary>Reads a list; returns null if it is not one or is too long.</summary>
     public JsonElement[]? ReadList(string name, int maxLength)
     {
-        if (FindField(name) is { ValueKind: JsonValueKind.Array } list && list.GetArrayLength() <= maxLength) return [.. list.EnumerateArray()];
+        if (FindField(name) is { ValueKind: JsonValueKind.Array } list && list.GetArrayLength() <= maxLength)
+            return [.. list.EnumerateArray()];
         AddFieldError(name, $"must be a list in square brackets with at most {maxLength} entries.");
         return null;
     }

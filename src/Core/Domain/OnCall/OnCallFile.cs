@@ -67,7 +67,8 @@ public sealed record OnCallFile(ImmutableArray<OnCallSource> Schedules, Immutabl
                 ? $" ({OnCallFieldReader.FormatValue(value)})"
                 : "";
             var fields = new OnCallFieldReader(item, $"schedule {index + 1}{name}", errors, warnings);
-            if (OnCallScheduleReader.Read(fields) is not { } schedule) continue;
+            var schedule = OnCallScheduleReader.Read(fields);
+            if (schedule is null) continue;
             if (schedules.Exists(s => (s.Tenant, s.Name) == (schedule.Tenant, schedule.Name)))
                 fields.AddFieldError("name", $"is used twice in the tenant '{schedule.Tenant}'. Rename or merge the schedules.");
             schedules.Add(schedule);

@@ -59,8 +59,10 @@ internal static class OnCallScheduleReader
 
     private static TimeZoneInfo ReadZone(OnCallFieldReader fields)
     {
-        if (fields.FindField("zone") is null || fields.ReadText("zone", "Europe/Berlin") is not { } name) return TimeZoneInfo.Utc;
-        if (IanaTimeZoneResolver.FindTimeZone(name, out var problem) is { } zone) return zone;
+        if (fields.FindField("zone") is null || fields.ReadText("zone", "Europe/Berlin") is not { } name)
+            return TimeZoneInfo.Utc;
+        var zone = IanaTimeZoneResolver.FindTimeZone(name, out var problem);
+        if (zone is not null) return zone;
         fields.AddFieldError("zone", problem);
         return TimeZoneInfo.Utc;
     }
@@ -126,12 +128,14 @@ internal static class OnCallScheduleReader
     private static ImmutableDictionary<string, string> ReadPeople(OnCallFieldReader schedule)
     {
         var people = ImmutableDictionary.Create<string, string>(StringComparer.OrdinalIgnoreCase);
-        if (schedule.FindField("people") is not { } map) return people;
+        if (schedule.FindField("people") is not { } map)
+            return people;
         var fields = schedule.CreateChildReader(map, "people");
         if (!fields.ValidateObject(knownFields: null)) return people;
         foreach (var entry in map.EnumerateObject())
         {
-            if (fields.ReadText(entry.Name, "ann") is not { } subject) continue;
+            var subject = fields.ReadText(entry.Name, "ann");
+            if (subject is null) continue;
             if (people.TryGetValue(entry.Name.Trim(), out var other) && other != subject)
                 fields.AddFieldError(entry.Name, $"conflicts with \"{other}\": email addresses are case-insensitive. Keep one entry.");
             people = people.SetItem(entry.Name.Trim(), subject);

@@ -29,7 +29,8 @@ public sealed class QuietHours
         var end = start;
         for (var steps = 0; steps < MaxChainedPeriods; steps++)
         {
-            if (FindContainingPeriodEnd(end) is not { } next) return end == start ? time : IanaTimeZoneResolver.ToUtcInstant(end, _zone, time);
+            if (FindContainingPeriodEnd(end) is not { } next)
+                return end == start ? time : IanaTimeZoneResolver.ToUtcInstant(end, _zone, time);
             end = next;
         }
 

@@ -28,8 +28,10 @@ public sealed record QuietPeriod
         if (parts.Length == 2 && times is null) return null;
         var (from, to) = times ?? (TimeSpan.Zero, TimeSpan.FromDays(1));
         if (times is not null && parts.Length == 1) return new(null, null, from, to);
-        if (ParseWeekdays(parts[0]) is { } weekdays) return new(weekdays, null, from, to);
-        if (ParseDateRange(parts[0]) is not { } dates) return null;
+        var weekdays = ParseWeekdays(parts[0]);
+        if (weekdays is not null) return new(weekdays, null, from, to);
+        if (ParseDateRange(parts[0]) is not { } dates)
+            return null;
         if (dates.First <= dates.Last) return new(null, dates, from, to);
         error = $"'{TruncateForDisplay(text)}' ends before it starts";
         return null;
@@ -38,7 +40,8 @@ public sealed record QuietPeriod
     /// <summary>Returns the local start and end of the period that starts on the given day, or null if none does.</summary>
     internal (DateTime Start, DateTime End)? GetRangeForDay(DateOnly day)
     {
-        if (_weekdays?.Contains(day.DayOfWeek) == false || (_dates is { } dates && (day < dates.First || day > dates.Last))) return null;
+        if (_weekdays?.Contains(day.DayOfWeek) == false || (_dates is { } dates && (day < dates.First || day > dates.Last)))
+            return null;
         var midnight = day.ToDateTime(TimeOnly.MinValue);
         return (midnight + _from, midnight + (_to > _from ? _to : _to + TimeSpan.FromDays(1)));
     }

@@ -54,7 +54,8 @@ public sealed class ScheduleCalculator
         var date = GetNextIgnoringQuietHours(after);
         for (var tries = 0; tries < MaxQuietPeriodsToSkip && date is { } occurrence; tries++)
         {
-            if (_quiet.FindQuietEnd(occurrence) is not { } end) return null;
+            if (_quiet.FindQuietEnd(occurrence) is not { } end)
+                return null;
             if (end == occurrence) return occurrence;
             date = GetNextIgnoringQuietHours(end, inclusive: true);
         }

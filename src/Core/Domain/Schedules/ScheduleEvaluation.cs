@@ -16,14 +16,16 @@ public sealed record ScheduleEvaluation(DateTimeOffset? Due, DateTimeOffset Proc
     /// <param name="maxLateness">The maximum delay with which a session may still start.</param>
     public static ScheduleEvaluation EvaluateAt(ScheduleCalculator times, DateTimeOffset processedThrough, DateTimeOffset now, TimeSpan maxLateness)
     {
-        if (times.GetNextOccurrence(processedThrough) is not { } first || times.GetStartTime(first) > now) return new(null, processedThrough, []);
+        if (times.GetNextOccurrence(processedThrough) is not { } first || times.GetStartTime(first) > now)
+            return new(null, processedThrough, []);
         // Skip ahead: earlier occurrences are too late even with maximum jitter, and there can be very many.
         var from = now - maxLateness - times.Jitter;
         if (from < processedThrough) from = processedThrough;
         DateTimeOffset? newest = null;
         for (var date = times.GetNextOccurrence(from); date is { } occurrence
             && times.GetStartTime(occurrence) <= now; date = times.GetNextOccurrence(occurrence)) newest = occurrence;
-        if (newest is { } candidate && IsDeferredByQuietHours(times, candidate, now)) return new(null, processedThrough, []);
+        if (newest is { } candidate && IsDeferredByQuietHours(times, candidate, now))
+            return new(null, processedThrough, []);
         if (newest is { } due && now - times.GetStartTime(due) <= maxLateness)
             return new(due, due, CountSkippedOccurrences(times, processedThrough, due, ScheduleSkipReasons.Late, includeEnd: false));
         var through = newest ?? from;

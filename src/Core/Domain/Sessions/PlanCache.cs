@@ -28,7 +28,8 @@ internal sealed class PlanCache
     internal Task<CompiledPlan> GetOrCompileAsync(CompileRequest request, Func<CompileRequest, Task<CompiledPlan>> compile)
     {
         var cacheKey = request.ComputeCacheKey();
-        if (_plans.TryGetValue(cacheKey, out var cached) && cached is { IsFaulted: false, IsCanceled: false }) return cached;
+        if (_plans.TryGetValue(cacheKey, out var cached) && cached is { IsFaulted: false, IsCanceled: false })
+            return cached;
         if (_plans.Count >= MaxEntries) _plans.Clear();
         return _plans[cacheKey] = compile(request);
     }

@@ -16,7 +16,8 @@ public sealed partial record RepositoryAddress(bool IsSsh, string Host, int Port
     /// <summary>Parses a repository URL, or returns null if it is invalid.</summary>
     public static RepositoryAddress? ParseUrl(string text)
     {
-        if (RepositoryUrlRegex().Match(text) is not { Success: true } match) return null;
+        if (RepositoryUrlRegex().Match(text) is not { Success: true } match)
+            return null;
         var isSsh = !match.Groups["https"].Success;
         var port = match.Groups["port"] is { Success: true } portGroup ? int.Parse(portGroup.ValueSpan, CultureInfo.InvariantCulture)
             : isSsh ? SshPort : HttpsPort;

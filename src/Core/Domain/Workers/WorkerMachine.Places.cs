@@ -134,7 +134,8 @@ internal static partial class WorkerMachine
     private static WorkerDecision HandleTick(WorkerStatus status, WorkerCommand.Tick command, WorkerTimingOptions timing)
     {
         var now = command.Now;
-        if (GetNextDeadline(status, timing) is not { } due || due > now) return WorkerDecision.NoOp;
+        if (GetNextDeadline(status, timing) is not { } due || due > now)
+            return WorkerDecision.NoOp;
         var events = ImmutableArray.CreateBuilder<WorkerEvent>();
         // Sort so that the event order does not depend on per-process string hashing.
         foreach (var slot in status.Slots.Values.Where(p => !p.IsUsed && p.ReservedAt + timing.ReservationTimeout <= now)

@@ -12,7 +12,8 @@ internal static class WorkerProjection
 
     public static WorkerView? ToView(WorkerId id, WorkerStatus status, WorkerTimingOptions timing)
     {
-        if (status.Registration is not { } registration) return null;
+        if (status.Registration is not { } registration)
+            return null;
         return new WorkerView
         {
             WorkerId = id,

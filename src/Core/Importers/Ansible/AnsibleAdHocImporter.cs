@@ -95,7 +95,8 @@ internal static class AnsibleAdHocImporter
             var (name, value) = word.StartsWith("--", StringComparison.Ordinal)
                 && word.IndexOf('=', StringComparison.Ordinal) is > 0 and var equalsIndex
                 ? (word[..equalsIndex], word[(equalsIndex + 1)..]) : (word, null);
-            if (ToShortOptionName(name) is not { } shortName) return null;
+            var shortName = ToShortOptionName(name);
+            if (shortName is null) return null;
             if (shortName != "-b" && value is null && ++i >= words.Count) return null;
             options[shortName] = shortName == "-b" ? "" : value ?? words[i];
         }

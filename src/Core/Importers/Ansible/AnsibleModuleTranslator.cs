@@ -142,7 +142,8 @@ internal static class AnsibleModuleTranslator
 
     private static IEnumerable<string> BuildPermissionCommands(ModuleArguments arguments, string path)
     {
-        if (arguments.ConsumeString("mode") is { } mode) yield return $"chmod {QuoteWord(mode)} {QuotePath(path)}";
+        var mode = arguments.ConsumeString("mode");
+        if (mode is not null) yield return $"chmod {QuoteWord(mode)} {QuotePath(path)}";
         var (owner, group) = (arguments.ConsumeString("owner"), arguments.ConsumeString("group"));
         if (owner is not null || group is not null)
             yield return $"chown {QuoteWord($"{owner}{(group is null ? "" : ":" + group)}")} {QuotePath(path)}";
@@ -150,7 +151,8 @@ internal static class AnsibleModuleTranslator
 
     private static string? TranslateUri(ModuleArguments arguments)
     {
-        if (arguments.ConsumeString("url") is not { } url) return null;
+        var url = arguments.ConsumeString("url");
+        if (url is null) return null;
         arguments.ConsumeString("return_content");
         var bodyText = arguments.ConsumeString("body");
         var requestedMethod = arguments.ConsumeString("method") ?? "GET";
@@ -222,7 +224,8 @@ internal static class AnsibleModuleTranslator
 
     private static string? TranslateGetUrl(ModuleArguments arguments)
     {
-        if (arguments.ConsumeString("url") is not { } url || arguments.ConsumeString("dest") is not { } path || path.EndsWith('/')) return null;
+        if (arguments.ConsumeString("url") is not { } url || arguments.ConsumeString("dest") is not { } path || path.EndsWith('/'))
+            return null;
         return JoinCommands([$"curl -fsSL -o {QuotePath(path)} {QuoteWord(url)}", .. BuildPermissionCommands(arguments, path)]);
     }
 

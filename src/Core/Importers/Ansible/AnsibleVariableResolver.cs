@@ -87,12 +87,14 @@ internal sealed partial class AnsibleVariableResolver(RunbookDraft draft)
         if (SimpleReferenceRegex().Match(match.Value) is not { Success: true } simple)
             return new UnknownReference(match.Value, "use a literal value, or compute it in the command");
         var name = simple.Groups["name"].Value;
-        if (_references.TryGetValue(name, out var known)) return known;
+        if (_references.TryGetValue(name, out var known))
+            return known;
         if (MagicVariables.Contains(name) || name.StartsWith("ansible_", StringComparison.Ordinal))
             return new UnknownReference(match.Value, "read the value on the host, for example with $(hostname)");
         if (SecretFieldDetector.IsLikelySecret(name, "")) return _references[name] = SecretReferenceFactory.CreateAndReport(name, CurrentLine, draft);
         var hasDefault = simple.Groups["default"].Success;
-        if (AddInputIfNew(name, CurrentLine) is not { } input) return _references[name];
+        var input = AddInputIfNew(name, CurrentLine);
+        if (input is null) return _references[name];
         (input.IsRequired, input.Default) = (!hasDefault, hasDefault ? simple.Groups["default"].Value : null);
         if (!hasDefault)
             draft.ReportMissing(

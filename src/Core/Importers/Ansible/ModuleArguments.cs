@@ -18,7 +18,8 @@ internal sealed partial class ModuleArguments
     internal ModuleArguments(RawNode value, RawNode? taskArgs, bool isCommand)
     {
         foreach (var field in GetFields(value).Concat(GetFields(taskArgs))) _values.TryAdd(field.Name, field.Value);
-        if (value is not RawScalar { Text: var text }) return;
+        if (value is not RawScalar { Text: var text })
+            return;
         if (isCommand)
         {
             foreach (Match option in CommandOptionRegex().Matches(text))
@@ -46,7 +47,8 @@ internal sealed partial class ModuleArguments
     {
         foreach (var name in names)
         {
-            if (_values.TryGetValue(name, out var value) && value is RawScalar text && _values.Remove(name)) return text.Text;
+            if (_values.TryGetValue(name, out var value) && value is RawScalar text && _values.Remove(name))
+                return text.Text;
         }
 
         return null;
@@ -57,7 +59,8 @@ internal sealed partial class ModuleArguments
     {
         foreach (var name in names)
         {
-            if (_values.GetValueOrDefault(name) is not RawList list || !list.Items.All(i => i is RawScalar)) continue;
+            if (_values.GetValueOrDefault(name) is not RawList list || !list.Items.All(i => i is RawScalar))
+                continue;
             _values.Remove(name);
             return [.. list.Items.Cast<RawScalar>().Select(i => i.Text)];
         }
@@ -70,7 +73,8 @@ internal sealed partial class ModuleArguments
     /// <summary>Removes a mapping argument and returns its names and values.</summary>
     internal IReadOnlyList<(string Name, string Value)> ConsumeMap(string name)
     {
-        if (_values.GetValueOrDefault(name) is not RawMap map || !map.Fields.All(f => f.Value is RawScalar)) return [];
+        if (_values.GetValueOrDefault(name) is not RawMap map || !map.Fields.All(f => f.Value is RawScalar))
+            return [];
         _values.Remove(name);
         return [.. map.Fields.Select(f => (f.Name, ((RawScalar)f.Value).Text))];
     }

@@ -46,7 +46,8 @@ internal sealed partial class AwxExportImporter
             throw new ImportException(e.Code, e.Line, "invalid YAML");
         }
 
-        if (root is not RawMap { Fields.Count: > 0 } map) return null;
+        if (root is not RawMap { Fields.Count: > 0 } map)
+            return null;
         // Other AWX versions may export additional lists, so allow unknown keys when `job_templates` is present.
         if (map["job_templates"] is not RawList && !map.Fields.All(f => TopLevelKeys.Contains(f.Name))) return null;
         return new AwxExportImporter(map, file).ImportAll(now);

@@ -17,7 +17,8 @@ internal static partial class AwxFilterTranslator
 
     private static string? TranslateCondition(string condition, IReadOnlyList<AwxInventory> inventories)
     {
-        if (ConditionRegex().Match(condition) is not { Success: true } match) return null;
+        if (ConditionRegex().Match(condition) is not { Success: true } match)
+            return null;
         var (field, lookup, values) = (match.Groups["field"].Value, match.Groups["how"].Value, match.Groups["value"].Value.Split(','));
         if (lookup != "in" && values.Length > 1) return null;
         switch (field)

@@ -136,7 +136,8 @@ internal sealed class AwxInventoryResolver
     /// </summary>
     private AwxHost? FindConflictingHost(AwxInventory inventory)
     {
-        if (_conflictingHosts.TryGetValue(inventory, out var cached)) return cached;
+        if (_conflictingHosts.TryGetValue(inventory, out var cached))
+            return cached;
         return _conflictingHosts[inventory] = inventory.Hosts.FirstOrDefault(h =>
             !h.IsLocal && _inventories.Exists(i => !i.IsComputed && i.HostsByName.TryGetValue(h.Name, out var other) && !other.HasSameDefinition(h)));
     }

@@ -57,7 +57,8 @@ internal static class AwxJobTemplateImporter
 
     private static List<RawField> ReadExtraVars(RawMap template, RunbookDraft draft)
     {
-        if (AwxVariableParser.ParseVariables(template["extra_vars"]) is { } variables) return [.. variables];
+        var variables = AwxVariableParser.ParseVariables(template["extra_vars"]);
+        if (variables is not null) return [.. variables];
         draft.AddOpenPoint(template["extra_vars"]!.Line, "extra_vars that cannot be parsed", "pass each variable with -e NAME=VALUE");
         return [];
     }

@@ -20,11 +20,13 @@ internal sealed class AwxProjectResolver(RawMap export)
     /// <summary>Returns the folder for a template's playbook, or null if the template has no project.</summary>
     internal AwxProjectFolder? GetOrAddFolder(RawMap template)
     {
-        if (AwxKey.FromReference(template["project"]) is not { } key) return null;
+        var key = AwxKey.FromReference(template["project"]);
+        if (key is null) return null;
         var (projectKey, project) = _projects.Find(p => p.Key.Matches(key));
         var branch = template.GetText("scm_branch") ?? "";
         if (project?.GetText("scm_branch") == branch) branch = "";
-        if (_folders.TryGetValue((projectKey ?? key, branch), out var folder)) return folder;
+        if (_folders.TryGetValue((projectKey ?? key, branch), out var folder))
+            return folder;
         var name = ImportedRunbook.CreateIdFromTitle($"{key.Name} {branch}")["rb-".Length..];
         var uniqueName = name;
         for (var i = 2; _folders.Values.Any(f => f.Path == uniqueName); i++) uniqueName = $"{name}-{i}";
@@ -34,7 +36,8 @@ internal sealed class AwxProjectResolver(RawMap export)
     /// <summary>Returns the command or instruction that fetches a project's files into the folder.</summary>
     private static string BuildFetchInstruction(RawMap? project, string branch, string folder)
     {
-        if (project?.GetText("scm_url") is not { } url) return $"copy them to {folder}";
+        if (project?.GetText("scm_url") is not { } url)
+            return $"copy them to {folder}";
         var address = AwxSecretDetector.RemoveUrlCredentials(url);
         if (project.GetText("scm_type") is not "git") return $"copy them from {address} to {folder}";
         branch = branch.Length > 0 ? branch : project.GetText("scm_branch") ?? "";

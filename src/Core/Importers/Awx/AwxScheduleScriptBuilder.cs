@@ -72,7 +72,8 @@ internal sealed class AwxScheduleScriptBuilder(DateTimeOffset now, AwxInventoryR
         if (schedule.GetText("limit")?.Trim() is { Length: > 0 } limit)
         {
             unsupportedName = "limit";
-            if (inventories.ConvertLimitToInput(draft, limit) is not { } hosts) return null;
+            var hosts = inventories.ConvertLimitToInput(draft, limit);
+            if (hosts is null) return null;
             text.Append(" --input ").Append(ShellQuoting.Quote(hosts));
         }
 
@@ -86,7 +87,8 @@ internal sealed class AwxScheduleScriptBuilder(DateTimeOffset now, AwxInventoryR
             if (draft.Steps.Exists(s => s.Credentials.Any(c => c.Credential == AwxPlaybookCommandBuilder.GetCredentialName(answer.Name)))) continue;
             if (AwxSecretDetector.IsLikelySecret(answer.Name, answer.Value)) return null;
             if (AwxVariableParser.HasTemplate(answer.Value)) return null;
-            if (draft.Inputs.Find(i => i.Name == DraftInput.SanitizeName(answer.Name)) is not { } input) return null;
+            var input = draft.Inputs.Find(i => i.Name == DraftInput.SanitizeName(answer.Name));
+            if (input is null) return null;
             List<RawScalar?> values = answer.Value is RawList list && input.Type == "list" ? [.. list.Items.Select(i => i as RawScalar)]
                 : [answer.Value as RawScalar];
             if (values.Contains(null)) return null;

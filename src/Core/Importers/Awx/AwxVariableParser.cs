@@ -12,8 +12,10 @@ internal static partial class AwxVariableParser
     /// <summary>Returns the variables, or null if they cannot be parsed.</summary>
     internal static IReadOnlyList<RawField>? ParseVariables(RawNode? node)
     {
-        if (node is RawMap variableMap) return variableMap.Fields;
-        if (node is not RawScalar { Text: var text } || string.IsNullOrWhiteSpace(text)) return [];
+        if (node is RawMap variableMap)
+            return variableMap.Fields;
+        if (node is not RawScalar { Text: var text } || string.IsNullOrWhiteSpace(text))
+            return [];
         try
         {
             return ImportDialect.Read(text) switch

@@ -71,7 +71,8 @@ internal static class AwxWorkflowImporter
         if (chain.Count != 1) return null;
         while (successors[chain[^1]] is [var successorId] && chain.Count <= nodes.Count)
         {
-            if (nodes.Find(n => GetNodeId(n) == successorId) is not { } node) return null;
+            var node = nodes.Find(n => GetNodeId(n) == successorId);
+            if (node is null) return null;
             chain.Add(node);
         }
 

@@ -117,7 +117,8 @@ internal sealed class RRuleCronConverter
 
     private bool TrySetNthWeekday(string position, string day)
     {
-        if (Array.IndexOf(DayCodes, day) is not (>= 0 and var dayNumber)) return false;
+        if (Array.IndexOf(DayCodes, day) is not (>= 0 and var dayNumber))
+            return false;
         var ordinal = position.TrimStart('+');
         if (ordinal is not ("1" or "2" or "3" or "4" or "5" or "-1")) return false;
         _weekdays = ordinal == "-1" ? $"{dayNumber}L" : $"{dayNumber}#{ordinal}";

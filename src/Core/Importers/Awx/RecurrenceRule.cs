@@ -21,11 +21,13 @@ internal sealed partial record RecurrenceRule(string Cron, string Zone, bool Req
     {
         var parts = text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         problem = "the schedule has multiple recurrence rules or exceptions";
-        if (parts is not [var first, var second] || !second.StartsWith("RRULE:", StringComparison.Ordinal)) return null;
+        if (parts is not [var first, var second] || !second.StartsWith("RRULE:", StringComparison.Ordinal))
+            return null;
         problem = "the schedule's start time cannot be parsed";
         if (DtStartRegex().Match(first) is not { Success: true } startMatch
             || !DateTime.TryParseExact(startMatch.Groups["at"].Value, "yyyyMMdd'T'HHmmss",
-            CultureInfo.InvariantCulture, DateTimeStyles.None, out var start)) return null;
+            CultureInfo.InvariantCulture, DateTimeStyles.None, out var start))
+            return null;
         var zone = startMatch.Groups["zone"] is { Success: true, Value: var name } ? name : "UTC";
         if (IanaTimeZoneResolver.FindTimeZone(zone, out problem) is not { } timeZone)
         {

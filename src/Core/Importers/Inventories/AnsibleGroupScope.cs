@@ -45,7 +45,8 @@ internal sealed class AnsibleGroupScope
         if (!IsLabelVariable(key)) return _connectionVariables.GetValueOrDefault(key);
         for (var i = _variables.Count - 1; i >= 0; i--)
         {
-            if (_variables[i].TryGetValue(key, out var value)) return value;
+            if (_variables[i].TryGetValue(key, out var value))
+                return value;
         }
 
         return null;

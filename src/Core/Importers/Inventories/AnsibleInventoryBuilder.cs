@@ -69,7 +69,8 @@ internal sealed class AnsibleInventoryBuilder(HostFileBuilder builder)
         var pending = new Stack<string>(directGroups.Append(AllGroup));
         while (pending.TryPop(out var group))
         {
-            if (!_groups.TryGetValue(group, out var definition) || !groups.Add(group)) continue;
+            if (!_groups.TryGetValue(group, out var definition) || !groups.Add(group))
+                continue;
             CountInheritedOrThrow(1 + definition.Variables.Count, host);
             foreach (var parent in parents[group]) pending.Push(parent);
         }
@@ -95,7 +96,8 @@ internal sealed class AnsibleInventoryBuilder(HostFileBuilder builder)
 
     private InventoryGroupEntry GetOrAddGroup(string name, int line)
     {
-        if (_groups.TryGetValue(name, out var group)) return group;
+        if (_groups.TryGetValue(name, out var group))
+            return group;
         if (_groups.Count >= MaxGroups) throw new HostFileException(line, $"The file has more than {MaxGroups} groups.");
         return _groups[name] = new InventoryGroupEntry(line);
     }

@@ -13,9 +13,11 @@ internal static class AnsibleTreeInventoryReader
     /// <summary>Reads an inventory tree. Hosts and child groups are either a mapping (YAML) or a list of names (JSON).</summary>
     public static void Read(RawNode root, AnsibleInventoryBuilder groups, HostFileBuilder builder)
     {
-        if (root is not RawMap map) throw new HostFileException(root.Mark.Line, "An Ansible inventory must be a mapping of groups, such as 'all:'.");
+        if (root is not RawMap map)
+            throw new HostFileException(root.Mark.Line, "An Ansible inventory must be a mapping of groups, such as 'all:'.");
         foreach (var group in map.Fields.Where(f => f.Name != MetaKey)) ReadGroup(group, groups, builder);
-        if (map[MetaKey] is not RawMap meta || meta["hostvars"] is not RawMap hosts) return;
+        if (map[MetaKey] is not RawMap meta || meta["hostvars"] is not RawMap hosts)
+            return;
         // A host that appears only under `hostvars` belongs to no group.
         foreach (var host in hosts.Fields) ReadHost("ungrouped", host, groups, builder);
     }

@@ -27,7 +27,8 @@ internal static class CsvHostReader
         try
         {
             using var rows = CsvReader.FromText(text, Options);
-            if (!TryReadNonEmptyRow(rows, out var names)) return;
+            if (!TryReadNonEmptyRow(rows, out var names))
+                return;
             var fields = HostFieldMapper.FromFieldNames(names) ?? throw CreateMissingHeaderError(rows, names);
             var duplicate = names.Where(n => n.Length > 0).GroupBy(n => n, StringComparer.OrdinalIgnoreCase).FirstOrDefault(g => g.Count() > 1);
             if (duplicate is not null)

@@ -40,7 +40,8 @@ public sealed class EnvironmentAliasMap
         foreach (var pair in pairs)
         {
             var equalsIndex = pair.LastIndexOf('=');
-            if (equalsIndex <= 0 || !BuiltInAliases.TryGetValue(pair[(equalsIndex + 1)..].Trim(), out var environment)) return null;
+            if (equalsIndex <= 0 || !BuiltInAliases.TryGetValue(pair[(equalsIndex + 1)..].Trim(), out var environment))
+                return null;
             aliases = aliases.SetItem(pair[..equalsIndex].Trim(), environment);
         }
 

@@ -123,7 +123,8 @@ internal sealed class HostFieldMapper
     // Virtual machine exports list all of a machine's addresses in one field.
     private static string? SelectFirstAddress(string? addresses, string name, HostFileBuilder builder)
     {
-        if (addresses?.Split([' ', ',', ';', '\n'], StringSplitOptions.RemoveEmptyEntries) is not [var first, _, ..]) return addresses;
+        if (addresses?.Split([' ', ',', ';', '\n'], StringSplitOptions.RemoveEmptyEntries) is not [var first, _, ..])
+            return addresses;
         builder.AddWarning($"{HostSelector.SanitizeForMessage(name)} has multiple addresses; using {HostSelector.SanitizeForMessage(first)}.");
         return first;
     }

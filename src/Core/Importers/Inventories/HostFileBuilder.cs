@@ -66,7 +66,8 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
         // Spreadsheets may write integers as `22.0`.
         var number = text.Trim();
         if (number.EndsWith(".0", StringComparison.Ordinal)) number = number[..^2];
-        if (int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port is > 0 and < 65536) return port;
+        if (int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port is > 0 and < 65536)
+            return port;
         AddProblem(line, $"'{HostSelector.SanitizeForMessage(text)}' is not a valid port. Use an integer from 1 to 65535.");
         return null;
     }
@@ -76,7 +77,8 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
     {
         if (string.IsNullOrWhiteSpace(text)) return null;
         var name = text.Trim();
-        if (WireNames<BecomeMethod>.TryParse(name[(name.LastIndexOf('.') + 1)..], out var method)) return method;
+        if (WireNames<BecomeMethod>.TryParse(name[(name.LastIndexOf('.') + 1)..], out var method))
+            return method;
         AddWarning($"The privilege escalation method {HostSelector.SanitizeForMessage(name)} is not supported (only sudo and doas are); using sudo.");
         return null;
     }
@@ -85,7 +87,8 @@ internal sealed class HostFileBuilder(EnvironmentAliasMap environments)
     public TargetEnvironment? ParseEnvironment(string? text, int line)
     {
         if (string.IsNullOrWhiteSpace(text)) return null;
-        if (environments.FindEnvironment(text.Trim()) is { } environment) return environment;
+        if (environments.FindEnvironment(text.Trim()) is { } environment)
+            return environment;
         if (_unknownEnvironments.Add(text.Trim()))
             AddProblem(line, $"'{HostSelector.SanitizeForMessage(text)}' is not a valid environment (dev, staging or prod). {EnvironmentAliasMap.FormatMappingHint(text.Trim())}");
         return null;

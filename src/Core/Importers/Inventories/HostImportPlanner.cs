@@ -63,7 +63,8 @@ public sealed class HostImportPlanner
             return;
         }
 
-        if (MergeHost(existing, listed) is not { } host) return;
+        var host = MergeHost(existing, listed);
+        if (host is null) return;
         var problems = InventoryHostValidator.Validate(host).ToList();
         foreach (var (field, message) in problems) AddProblem(listed, $"{field} {message}.");
         if (problems.Count > 0) return;

@@ -50,7 +50,8 @@ internal sealed class JumpChainResolver
     private string ResolveHopName(ListedHost hop, string? previousHop, ListedHost target, int depth)
     {
         var key = (hop.Name, hop.Address, hop.User, hop.Port, previousHop, (object?)target.Environment);
-        if (_resolvedHops.TryGetValue(key, out var name)) return name;
+        if (_resolvedHops.TryGetValue(key, out var name))
+            return name;
         return _resolvedHops[key] = FindListedJumpHost(hop, previousHop, depth)
             ?? AddImpliedJumpHost(
                 hop with { Line = target.Line, JumpHost = previousHop ?? "", Environment = target.Environment, FallbackUser = target.User });

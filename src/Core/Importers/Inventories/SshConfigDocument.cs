@@ -42,7 +42,8 @@ internal sealed class SshConfigDocument
     /// <summary>Returns the effective options for a host.</summary>
     public Dictionary<string, string> GetHostOptions(string name)
     {
-        if (_optionsCache.TryGetValue(name, out var options)) return options;
+        if (_optionsCache.TryGetValue(name, out var options))
+            return options;
         _optionsCache[name] = options = new(StringComparer.Ordinal);
         List<int> namedBlocks = _blocksByName.TryGetValue(name, out var indexes) ? indexes : [];
         for (int i = 0, k = 0; i < namedBlocks.Count || k < _wildcardBlocks.Count;)

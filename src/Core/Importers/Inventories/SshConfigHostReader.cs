@@ -62,7 +62,8 @@ internal sealed class SshConfigHostReader
     /// </summary>
     private ImmutableArray<ListedHost>? BuildJumpChain(string name, Dictionary<string, string> options, int depth)
     {
-        if (options.GetValueOrDefault(SshConfigDocument.ProxyKey) is not { } proxy) return [];
+        var proxy = options.GetValueOrDefault(SshConfigDocument.ProxyKey);
+        if (proxy is null) return [];
         var isJump = proxy.StartsWith("jump ", StringComparison.Ordinal);
         if ((isJump ? SshJumpHop.ParseList(proxy[5..]) : SshJumpHop.FromProxyCommand(proxy[8..])) is not { } hops
             || depth > JumpHostValidator.MaxChainLength)

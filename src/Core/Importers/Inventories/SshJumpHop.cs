@@ -48,7 +48,8 @@ internal sealed record SshJumpHop(string Host, string? User, int? Port)
     public static ImmutableArray<SshJumpHop>? FromProxyCommand(string command)
     {
         if (command.Trim().Equals("none", StringComparison.OrdinalIgnoreCase)) return [];
-        if (HostFileLineTokenizer.Tokenize(command) is not { } words) return null;
+        var words = HostFileLineTokenizer.Tokenize(command);
+        if (words is null) return null;
         if (words is ["exec", ..]) words.RemoveAt(0);
         if (words.Count < 2 || (words[0] != "ssh" && !words[0].EndsWith("/ssh", StringComparison.Ordinal))) return null;
         var options = new Dictionary<char, string>();

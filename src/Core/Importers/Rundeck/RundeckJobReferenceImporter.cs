@@ -48,7 +48,8 @@ internal static partial class RundeckJobReferenceImporter
         var translated = RundeckOptionImporter.ReferenceRegex().Replace(text, match =>
         {
             var reference = options.ResolveReference(match);
-            if (reference is InputReference input) return $"{{{{inputs.{input.Name}}}}}";
+            if (reference is InputReference input)
+                return $"{{{{inputs.{input.Name}}}}}";
             firstUnknown ??= reference as UnknownReference
                 ?? new("a secret", "reference the credential in that runbook's steps, because secrets are not passed between runbooks");
             return "";

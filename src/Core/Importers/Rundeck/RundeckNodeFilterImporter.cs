@@ -45,7 +45,8 @@ internal static class RundeckNodeFilterImporter
         var filters = parts.Where(f => f.Name is "filter" or "filterExclude" || (!hasModernFilter && f.Name is "include" or "exclude")).ToList();
         var isTranslated = filters.TrueForAll(f => GetFilterText(f.Value) is { } text
             && (f.Name is "filter" or "include" ? selector.TryAddIncludeFilter(text) : selector.TryAddExcludeFilter(text)));
-        if (isTranslated && selector.BuildSelector() is { } hosts) return hosts;
+        if (isTranslated && selector.BuildSelector() is { } hosts)
+            return hosts;
         var description = string.Join(
             " and ", filters.Select(f => $"{(f.Name == "filter" ? "" : f.Name + " ")}{GetFilterText(f.Value) ?? "(a list)"}".Trim()));
         draft.AddOpenPoint(

@@ -73,7 +73,8 @@ internal sealed partial class RundeckSelectorBuilder(RundeckOptionImporter optio
         var isName = key == "name";
         if (OptionReferenceRegex().Match(value) is { Success: true } option)
         {
-            if (options.ResolveReference(option) is not InputReference input) return false;
+            if (options.ResolveReference(option) is not InputReference input)
+                return false;
             if (isName && !isNegated && draft.Inputs.Find(i => i.Name == input.Name) is { } declared) _inputs.Add(declared);
             value = $"{{{{inputs.{input.Name}}}}}";
         }

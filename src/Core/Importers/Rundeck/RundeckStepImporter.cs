@@ -119,7 +119,8 @@ internal static partial class RundeckStepImporter
 
     private static string DeriveStepName(RawMap command, string? script)
     {
-        if (command["jobref"] is RawMap job) return $"Job {job.GetText("uuid")}";
+        if (command["jobref"] is RawMap job)
+            return $"Job {job.GetText("uuid")}";
         var lines = (script ?? command.GetText("type") ?? "Step").Split('\n').Select(l => l.Trim());
         var line = lines.FirstOrDefault(l => l.Length > 0 && l[0] != '#' && !l.StartsWith("set -", StringComparison.Ordinal)) ?? "Script";
         return line.Length > 60 ? line[..57] + "..." : line;
@@ -131,7 +132,8 @@ internal static partial class RundeckStepImporter
     private static string? BuildScript(RawMap command, out UnknownReference? problem)
     {
         problem = null;
-        if (command.GetText("exec") is { } exec) return exec;
+        var exec = command.GetText("exec");
+        if (exec is not null) return exec;
         if (command.GetText("script") is { } script)
         {
             script = script.ReplaceLineEndings("\n").TrimStart();

@@ -33,7 +33,8 @@ internal sealed class TrialPolicyEvaluator(PolicyData data)
     public TrialVerdict? EvaluateSession(PastSession run, SessionPlan plan)
     {
         var key = _keyBuilder.BuildKey(run);
-        if (_verdicts.TryGetValue(key, out var cached)) return cached;
+        if (_verdicts.TryGetValue(key, out var cached))
+            return cached;
         if (_verdicts.Count >= MaxCachedVerdicts) _verdicts.Clear();
         return _verdicts[key] = ComputeVerdict(run, plan);
     }
@@ -77,7 +78,8 @@ internal sealed class TrialPolicyEvaluator(PolicyData data)
 
     private EvaluatedPlan GetEvaluatedPlan(SessionPlan plan)
     {
-        if (_plans.TryGetValue(plan.Digest, out var cached)) return cached;
+        if (_plans.TryGetValue(plan.Digest, out var cached))
+            return cached;
         if (_plans.Count >= MaxCachedPlans) _plans.Clear();
         ImmutableArray<bool> reads = [.. plan.Steps.Select(s => ReadOnlyStepAnalyzer.IsProvenReadOnly(s, plan.EnvironmentProfile, data))];
         return _plans[plan.Digest] = new(

@@ -66,7 +66,8 @@ internal sealed class LineBasedCredentialReader(CredentialFieldSelector fields)
     private bool TryReadField(ReadOnlySpan<byte> field, int indent)
     {
         var nameLength = field.IndexOfAnyExcept(NameBytes);
-        if (nameLength <= 0 || CredentialFieldSelector.DecodeNameIfSafe(field[..nameLength]) is not { } name) return false;
+        if (nameLength <= 0 || CredentialFieldSelector.DecodeNameIfSafe(field[..nameLength]) is not { } name)
+            return false;
         var rest = field[nameLength..].TrimStart(" \t"u8);
         var isYaml = rest is [(byte)':'] or [(byte)':', (byte)' ' or (byte)'\t', ..];
         // Two equals signs are base64 padding rather than an assignment.

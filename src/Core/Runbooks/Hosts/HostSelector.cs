@@ -33,7 +33,8 @@ public static class HostSelector
         var labels = new List<LabelSelectorTerm>();
         foreach (var part in parts.Where(IsLabelTerm))
         {
-            if (LabelSelectorTerm.Parse(part) is not { } term) return CreateFailure(
+            var term = LabelSelectorTerm.Parse(part);
+            if (term is null) return CreateFailure(
                 $"'{SanitizeForMessage(part)}' is not a valid label selector. Use a form such as role=web or site=fra|ams.");
             labels.Add(term);
         }
@@ -42,7 +43,8 @@ public static class HostSelector
         var names = nameParts.Where(p => !IsNamePattern(p)).ToList();
         if (names.Count > 0 && labels.Count > 0)
             return CreateFailure($"'{SanitizeForMessage(selector)}' mixes names and labels. Use either names or labels.");
-        if (scope.ValidateNames(names) is { } nameError) return CreateFailure(nameError);
+        var nameError = scope.ValidateNames(names);
+        if (nameError is not null) return CreateFailure(nameError);
         var found = names.Select(n => scope.FindByNameOrAlias(n)!).ToHashSet<InventoryHost>(ReferenceEqualityComparer.Instance);
         foreach (var pattern in nameParts.Where(IsNamePattern))
         {

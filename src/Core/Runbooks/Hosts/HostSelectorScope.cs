@@ -20,7 +20,8 @@ internal sealed class HostSelectorScope(IReadOnlyDictionary<string, InventoryHos
     /// <summary>Returns the selectable host with this name or alias, or null.</summary>
     public InventoryHost? FindByNameOrAlias(string name)
     {
-        if (inventory.TryGetValue(name, out var host) && host.Environment == environment && host.MissingSince is null) return host;
+        if (inventory.TryGetValue(name, out var host) && host.Environment == environment && host.MissingSince is null)
+            return host;
         // Build the alias lookup lazily: an environment can have thousands of hosts, and few selectors use aliases.
         _aliases ??= Hosts.Where(h => h.Labels.ContainsKey(LabelSelectorTerm.AliasKey))
             .SelectMany(h => h.Labels[LabelSelectorTerm.AliasKey].Split(' ').Select(a => (Alias: a, Host: h)))
@@ -34,7 +35,8 @@ internal sealed class HostSelectorScope(IReadOnlyDictionary<string, InventoryHos
         var seen = new HashSet<string>(StringComparer.Ordinal);
         foreach (var name in names)
         {
-            if (ValidateName(name) is { } problem) return problem;
+            var problem = ValidateName(name);
+            if (problem is not null) return problem;
             if (!seen.Add(name)) return $"Host {name} is listed twice.";
         }
 

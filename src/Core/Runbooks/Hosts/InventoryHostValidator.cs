@@ -45,9 +45,11 @@ public static class InventoryHostValidator
         if (!IsValidUserName(host.User))
             yield return ("user",
                 $"must be a user name (letters, digits, . _ - + @, and an optional domain as in {DomainUserExample}) of at most {MaxUserNameLength} characters");
-        if (host.JumpHost is { } jump && !InventoryHost.IsValidName(jump)) yield return ("jump_host", "must be the name of an inventory host");
+        if (host.JumpHost is { } jump && !InventoryHost.IsValidName(jump))
+            yield return ("jump_host", "must be the name of an inventory host");
         if (host.JumpHost == host.Name) yield return ("jump_host", "must be a different host");
-        if (host.KeyCredential is { } key && !Credential.IsValidId(key)) yield return ("key_credential", "must be a credential ID");
+        if (host.KeyCredential is { } key && !Credential.IsValidId(key))
+            yield return ("key_credential", "must be a credential ID");
         if (host is { LoginFrom: not null, Certificate: false }) yield return ("login_from", "can only be set when 'certificate' is true");
         if (host.LoginFrom is { } from && (from.Length > MaxLoginFromLength || !from.Split(',').All(IsValidAddressOrNetwork)))
             yield return ("login_from", "must be a comma-separated list of IP addresses or networks, such as 192.0.2.7,198.51.100.0/24");
@@ -59,7 +61,8 @@ public static class InventoryHostValidator
         if (host.Labels.Count > MaxLabels) yield return ("labels", $"must have at most {MaxLabels} entries");
         foreach (var (name, value) in host.Labels)
         {
-            if (ValidateLabel(name, value) is { } problem) yield return ("labels", $"{HostSelector.SanitizeForMessage(name)}: {problem}");
+            var problem = ValidateLabel(name, value);
+            if (problem is not null) yield return ("labels", $"{HostSelector.SanitizeForMessage(name)}: {problem}");
         }
     }
 

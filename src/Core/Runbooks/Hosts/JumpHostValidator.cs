@@ -17,7 +17,8 @@ public static class JumpHostValidator
             if (chain.Contains(name, StringComparer.Ordinal))
                 return $"The jump hosts of {host.Name} form a cycle: {string.Join(" -> ", chain)} -> {name}.";
             if (chain.Count > MaxChainLength) return $"Host {host.Name} is behind more than {MaxChainLength} jump hosts.";
-            if (!inventory.TryGetValue(name, out var next)) return $"The jump host {name} of {current.Name} is not in the inventory.";
+            if (!inventory.TryGetValue(name, out var next))
+                return $"The jump host {name} of {current.Name} is not in the inventory.";
             if (next.MissingSince is not null)
                 return $"The jump host {name} of {current.Name} is no longer listed by its inventory source {next.Source}.";
             // Logging in to a jump host counts as an action on that host, so it must be in the same environment as the target.

@@ -27,7 +27,8 @@ public static class SshPublicKeyParser
         if (parts.Length < 2) return "must look like 'ssh-ed25519 AAAA...'";
         if (!IsSupportedKeyType(parts[0])) return $"has an unknown key type; supported types are {SupportedTypes}";
         var bytes = new byte[MaxLength];
-        if (!Convert.TryFromBase64String(parts[1], bytes, out var length)) return "is truncated or corrupted: the key data is not valid base64";
+        if (!Convert.TryFromBase64String(parts[1], bytes, out var length))
+            return "is truncated or corrupted: the key data is not valid base64";
         var blob = new SshKeyBlobReader(bytes.AsSpan(0, length));
         if (!blob.ReadField().SequenceEqual(Encoding.ASCII.GetBytes(parts[0]))) return "is corrupted: the key data does not match the key type";
         if (!IsValidKeyData(parts[0], ref blob))

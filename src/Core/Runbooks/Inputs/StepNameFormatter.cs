@@ -46,8 +46,10 @@ internal static class StepNameFormatter
 
     private static string? GetDisplayValue(string input, InputValidationResult inputs)
     {
-        if (!inputs.Values.TryGetValue(input, out var value)) return null;
-        if (inputs.Files.FirstOrDefault(f => f.Input == input) is { } file) return file.Name;
+        if (!inputs.Values.TryGetValue(input, out var value))
+            return null;
+        var file = inputs.Files.FirstOrDefault(f => f.Input == input);
+        if (file is not null) return file.Name;
         return ListInputExpander.IsList(input, inputs.Values) ? string.Join(", ", ListInputExpander.ParseItems(value)!) : value;
     }
 }

@@ -14,7 +14,8 @@ public static class IanaTimeZoneResolver
     {
         problem = "must be an IANA time zone such as Europe/Berlin or UTC";
         if (name.Length is 0 or > MaxNameLength) return null;
-        if (IsValidZoneName(name) && TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone)) return zone;
+        if (IsValidZoneName(name) && TimeZoneInfo.TryFindSystemTimeZoneById(name, out var zone))
+            return zone;
         var knownIds = TimeZoneInfo.GetSystemTimeZones().Select(z => z.Id).Where(IsValidZoneName).ToList();
         var word = name.Replace(' ', '_');
         var suggestion = knownIds.Find(id => ("/" + id).EndsWith("/" + word, StringComparison.OrdinalIgnoreCase))

@@ -138,7 +138,8 @@ public static partial class RunbookLoader
     /// </summary>
     public static IReadOnlyList<RunbookProblem> FindSecretLikeInputs(string text, RunbookFormat format = RunbookFormat.Yaml)
     {
-        if (ParseTree(text, format, new RunbookProblemCollector()) is not RawMap map) return [];
+        if (ParseTree(text, format, new RunbookProblemCollector()) is not RawMap map)
+            return [];
         var inputNodes = map.Fields.FirstOrDefault(f => f.Name == "inputs")?.Value is RawList list ? list.Items : [];
         return
         [

@@ -43,7 +43,8 @@ public sealed class RunbookSearchQuery
         {
             if (ContainsIgnoreCase(runbook.Title, text) || ContainsIgnoreCase(runbook.RunbookId, text) || ContainsIgnoreCase(runbook.Owner, text)
                 || runbook.EnumerateAllSteps().Any(s => HasMatchingHostTarget(s.Step, text))) continue;
-            if (hosts.Value.Select(h => GetHostMatchDistance(runbook, h)).Min() is not { } distance) return null;
+            if (hosts.Value.Select(h => GetHostMatchDistance(runbook, h)).Min() is not { } distance)
+                return null;
             sum += distance;
         }
 

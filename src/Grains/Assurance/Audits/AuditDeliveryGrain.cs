@@ -24,7 +24,8 @@ internal sealed class AuditDeliveryGrain(IAssuranceStore store, IAssuranceReader
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        if (await _assurance.Store.LoadStateAsync(Key.Tenant, StoredAssuranceState.AuditDelivery, Key.Name) is not { } stored) return;
+        var stored = await _assurance.Store.LoadStateAsync(Key.Tenant, StoredAssuranceState.AuditDelivery, Key.Name);
+        if (stored is null) return;
         using var json = JsonDocument.Parse(stored.Json);
         (_state, _version) = (AssuranceJsonSerializer.Deserialize<AuditDeliveryState>(json.RootElement), stored.Version);
     }
@@ -34,7 +35,8 @@ internal sealed class AuditDeliveryGrain(IAssuranceStore store, IAssuranceReader
         var (providers, refusal) = _assurance.SelectProviders(command.Order);
         if (refusal is not null) return refusal;
         if (_state is not null) return await LoadStoredReplyAsync(_state);
-        if (await _assurance.CheckScheduleExistsAsync(Key.Tenant, command.Filter.ScheduleId) is { } notFound) return notFound;
+        var notFound = await _assurance.CheckScheduleExistsAsync(Key.Tenant, command.Filter.ScheduleId);
+        if (notFound is not null) return notFound;
         var now = _assurance.GetTruncatedUtcNow();
         var package = await AuditPackageExporter.ExportPackageAsync(
             _assurance.Reader, Key.Tenant, command.AuditId, command.Request.GeneratedBy, command.Filter, now);

@@ -33,7 +33,8 @@ internal sealed partial class DrillScheduleGrain(
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        if (await _assurance.Store.LoadStateAsync(Key.Tenant, StoredAssuranceState.DrillSchedule, Key.Name) is not { } stored) return;
+        var stored = await _assurance.Store.LoadStateAsync(Key.Tenant, StoredAssuranceState.DrillSchedule, Key.Name);
+        if (stored is null) return;
         using var json = JsonDocument.Parse(stored.Json);
         (_schedule, _version) = (AssuranceJsonSerializer.Deserialize<DrillSchedule>(json.RootElement), stored.Version);
     }

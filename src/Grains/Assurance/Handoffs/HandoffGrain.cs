@@ -36,7 +36,8 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIdGene
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        if (await store.LoadStateAsync(Key.Tenant, StoredAssuranceState.Handoff, Key.Name) is not { } stored) return;
+        var stored = await store.LoadStateAsync(Key.Tenant, StoredAssuranceState.Handoff, Key.Name);
+        if (stored is null) return;
         using var json = JsonDocument.Parse(stored.Json);
         (_state, _version) = (AssuranceJsonSerializer.Deserialize<HandoffState>(json.RootElement), stored.Version);
         StartWatchingSessions();

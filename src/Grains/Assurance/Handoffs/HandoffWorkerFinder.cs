@@ -24,7 +24,8 @@ internal static class HandoffWorkerFinder
             InProcess = !useWorkers,
             QueuedAt = now,
         });
-        if (explanation.Workers.FirstOrDefault(w => w.Fits || w.Rule == "full") is { } match) return (match.WorkerId.Value, null);
+        var match = explanation.Workers.FirstOrDefault(w => w.Fits || w.Rule == "full");
+        if (match is not null) return (match.WorkerId.Value, null);
         return explanation.Workers is [var closest, ..]
             ? (null, $"No worker can run the check. Closest match: {closest.WorkerId} ({closest.Detail}).")
             : (null, "No worker is available.");

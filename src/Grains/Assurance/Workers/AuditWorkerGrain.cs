@@ -47,7 +47,8 @@ internal sealed partial class AuditWorkerGrain(
         var deliveries = await LoadDeliveriesAsync(RetryWorkerPlanner.GetWindowStart(command.IntervalMinutes, now));
         var plan = BuildRetryPlan(deliveries, command.Request.GeneratedBy, command.Policy, now);
         var run = RetryWorkerPlanner.PlanRun(command, plan, deliveries, now, await FindLatestWorkerRunAsync());
-        if (await FindStoredReplyAsync(run.RunId) is { } replay) return replay;
+        var replay = await FindStoredReplyAsync(run.RunId);
+        if (replay is not null) return replay;
         var results = new JsonArray();
         try
         {
@@ -76,7 +77,8 @@ internal sealed partial class AuditWorkerGrain(
         );
         var outcome = await _assurance.Store.AppendEvidenceAsync([runRow, planRow], audit);
         if (outcome == AppendOutcome.Unavailable) return AssuranceService.UnavailableReply;
-        if (outcome == AppendOutcome.Conflict && await FindStoredReplyAsync(run.RunId) is { } concurrentReply) return concurrentReply;
+        if (outcome == AppendOutcome.Conflict && await FindStoredReplyAsync(run.RunId) is { } concurrentReply)
+            return concurrentReply;
         await UpdateScheduleAsync(command);
         return CreateWorkerRunReply(runRow.Json, planRow.Json, replayed: false);
     }
@@ -117,7 +119,8 @@ internal sealed partial class AuditWorkerGrain(
 
     public async Task<AssuranceReply> ExportAuditAsync(AssuranceRequest request, string auditId, AuditFilter filter)
     {
-        if (await _assurance.CheckScheduleExistsAsync(Tenant, filter.ScheduleId) is { } refusal) return refusal;
+        var refusal = await _assurance.CheckScheduleExistsAsync(Tenant, filter.ScheduleId);
+        if (refusal is not null) return refusal;
         var now = _assurance.GetTruncatedUtcNow();
         var package = await AuditPackageExporter.ExportPackageAsync(_assurance.Reader, Tenant, auditId, request.GeneratedBy, filter, now);
         var row = EvidenceRowMapper.FromAuditPackage(package);

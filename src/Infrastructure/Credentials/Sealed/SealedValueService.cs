@@ -24,7 +24,8 @@ public sealed class SealedValueService(ISealedRowStore rows, InstallationKeyRing
     public async Task VerifyActiveKeyAsync(IEnumerable<string> requiredKinds, CancellationToken cancellationToken)
     {
         if (keyRing.FileExists) keyRing.LoadKeys();
-        if (await rows.GetActiveKeyIdAsync(cancellationToken) is not { } activeKeyId || keyRing.HasKey(activeKeyId)) return;
+        if (await rows.GetActiveKeyIdAsync(cancellationToken) is not { } activeKeyId || keyRing.HasKey(activeKeyId))
+            return;
         if (keyRing.FileExists) throw keyRing.CreateUnknownKeyException(activeKeyId);
         foreach (var kind in requiredKinds)
             if ((await rows.ListByKindAsync(kind, cancellationToken)).Count > 0) throw keyRing.CreateUnknownKeyException(activeKeyId);
@@ -39,7 +40,8 @@ public sealed class SealedValueService(ISealedRowStore rows, InstallationKeyRing
         for (var attempt = 0; attempt < MaxAttempts; attempt++)
         {
             // Retry only if the active key changed since the previous attempt.
-            if (await GetOrCreateActiveKeyAsync(canCreateKey) is var activeKeyId && activeKeyId == lastKeyId) return false;
+            if (await GetOrCreateActiveKeyAsync(canCreateKey) is var activeKeyId && activeKeyId == lastKeyId)
+                return false;
             lastKeyId = activeKeyId;
             if (await rows.TryAddAsync(keyRing.Encrypt(lastKeyId, name, value.Span))) return true;
         }

@@ -82,7 +82,8 @@ internal sealed class VaultConnection : IDisposable
         }
         catch (Exception error)
         {
-            if (_handler.TranslateFailure(error, operation, cancellationToken) is not { } failure) throw;
+            var failure = _handler.TranslateFailure(error, operation, cancellationToken);
+            if (failure is null) throw;
             throw failure;
         }
     }

@@ -43,7 +43,8 @@ public sealed class AnchorFile : IDisposable
         {
             var path = GetFilePath(data, number);
             PrivateFile.CreateFolder(Path.GetDirectoryName(path)!);
-            if (AppendOnlyFile.AcquireLockIfFree(path + ".lock") is not { } lockHandle) continue;
+            var lockHandle = AppendOnlyFile.AcquireLockIfFree(path + ".lock");
+            if (lockHandle is null) continue;
             SafeFileHandle? handle = null;
             try
             {

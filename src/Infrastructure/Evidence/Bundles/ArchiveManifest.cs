@@ -57,7 +57,8 @@ public sealed record ArchiveManifest
     public static ArchiveManifest? ReadFromArchive(string path)
     {
         using var zip = ZipFile.OpenRead(path);
-        if (zip.GetEntry(EvidenceMemberNames.Manifest) is not { } entry) return null;
+        var entry = zip.GetEntry(EvidenceMemberNames.Manifest);
+        if (entry is null) return null;
         using var content = entry.Open();
         using var bytes = new MemoryStream();
         content.CopyTo(bytes);

@@ -64,7 +64,8 @@ public abstract class AuditControl
     /// <summary>Completes the evaluation after the last session, adding the findings that depend on the whole archive.</summary>
     public virtual void CompleteEvaluation(EvidenceVerificationResult archive)
     {
-        if (archive.Archive is not { } manifest) return;
+        if (archive.Archive is not { } manifest)
+            return;
         foreach (var session in manifest.Runs.Where(r => r.File != EvidenceMemberNames.GetBundleName(r.SessionId)))
             AddUnreadEvidence($"run {session.SessionId}: its bundle is not in the archive. Get it from {session.File} and check it separately.");
     }

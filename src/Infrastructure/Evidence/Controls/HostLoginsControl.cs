@@ -105,7 +105,8 @@ public sealed class HostLoginsControl : AuditControl, IExternalLogConsumer
             .ToDictionary(s => s.GetProperty("number").GetInt32());
         foreach (var command in session.Commands)
         {
-            if (!steps.TryGetValue(command.Step, out var step)) continue;
+            if (!steps.TryGetValue(command.Step, out var step))
+                continue;
             var until = GetCommandEndTime(session.SessionEvidence.Events, command);
             foreach (var host in SessionAuditTrail.GetJsonArray(step, "hosts"))
             {
@@ -149,7 +150,8 @@ public sealed class HostLoginsControl : AuditControl, IExternalLogConsumer
     // If the log has no logout for a session's login, do not attribute every later sudo command by that user to the login.
     private static IEnumerable<HostLogin> SplitOffLaterCommands(HostLogin login)
     {
-        if (login is not { EndedAt: null, MatchedSession.Run: { } session }) return [login];
+        if (login is not { EndedAt: null, MatchedSession.Run: { } session })
+            return [login];
         var latestEnd = login.StartedAt + (session.SessionEvidence.Events[^1].CreatedAt - session.RequestedAt) + TimeTolerance;
         var later = login.Commands.FindAll(c => c.At > latestEnd);
         login.Commands.RemoveAll(c => c.At > latestEnd);

@@ -93,7 +93,8 @@ public sealed class VaultReadsControl(IReadOnlyList<string> pathPrefixes, Action
         foreach (var issuedEvent in session.SessionEvidence.Events.Where(issuedEvent => issuedEvent.EventType == EventTypes.CertificateIssued))
         {
             using var payload = JsonDocument.Parse(issuedEvent.Payload);
-            if (SessionAuditTrail.GetJsonString(payload.RootElement, "vault_request_id") is not { Length: > 0 } id) continue;
+            if (SessionAuditTrail.GetJsonString(payload.RootElement, "vault_request_id") is not { Length: > 0 } id)
+                continue;
             var proof = SessionAuditTrail.CreateEventProof(
                 issuedEvent, $"Vault signed certificate {SessionAuditTrail.GetJsonString(payload.RootElement, "serial")} for this run");
             _byRequestId[id] = new(session.SessionId, session.RunbookId, session.TicketId, issuedEvent.StepNumber ?? 0, issuedEvent.CreatedAt, proof);

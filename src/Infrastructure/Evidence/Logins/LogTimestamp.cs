@@ -22,7 +22,8 @@ internal readonly partial record struct LogTimestamp(DateTimeOffset At, bool Has
     /// <param name="zone">The time zone for timestamps that do not specify one.</param>
     public static LogTimestamp? Parse(string line, DateTimeOffset referenceTime, TimeZoneInfo zone)
     {
-        if (TimestampRegex().Match(line) is not { Success: true } match) return null;
+        if (TimestampRegex().Match(line) is not { Success: true } match)
+            return null;
         var fraction = TimeSpan.FromTicks(ParseNumber(match.Groups["fraction"].Value.PadRight(7, '0')[..7]));
         if (match.Groups["unix"] is { Success: true } unix)
             return new(DateTimeOffset.FromUnixTimeSeconds(ParseNumber(unix.Value)) + fraction, HasZone: true, match.Length);
@@ -33,7 +34,8 @@ internal readonly partial record struct LogTimestamp(DateTimeOffset At, bool Has
         foreach (var date in GetCandidateDates(match, TimeZoneInfo.ConvertTime(referenceTime, zone).Year))
         {
             var text = $"{date} {match.Groups["clock"].Value}";
-            if (!DateTime.TryParseExact(text, Formats, CultureInfo.InvariantCulture, DateTimeStyles.None, out var local)) continue;
+            if (!DateTime.TryParseExact(text, Formats, CultureInfo.InvariantCulture, DateTimeStyles.None, out var local))
+                continue;
             var utcTime = new DateTimeOffset(local + fraction - (offset ?? zone.GetUtcOffset(local)), TimeSpan.Zero);
             if (hasYear || utcTime <= referenceTime) return new(utcTime, offset is not null, match.Length);
         }
@@ -43,7 +45,8 @@ internal readonly partial record struct LogTimestamp(DateTimeOffset At, bool Has
 
     private static string[] GetCandidateDates(Match match, int currentYear)
     {
-        if (match.Groups["date"] is { Success: true } date) return [date.Value.Replace('/', '-')];
+        if (match.Groups["date"] is { Success: true } date)
+            return [date.Value.Replace('/', '-')];
         var day = $"{match.Groups["month"].Value} {match.Groups["day"].Value}";
         return match.Groups["year"] is { Success: true } year ? [$"{year.Value} {day}"] : [$"{currentYear} {day}", $"{currentYear - 1} {day}"];
     }

@@ -49,7 +49,8 @@ internal sealed class LoginLogCollector(DateTimeOffset referenceTime, TimeZoneIn
             // A carriage return without a line feed also ends a line.
             foreach (var part in text.Split('\r', StringSplitOptions.RemoveEmptyEntries))
             {
-                if (ReadLine(source, index + 1, part, host) is not var (log, lineTime)) continue;
+                if (ReadLine(source, index + 1, part, host) is not var (log, lineTime))
+                    continue;
                 hasLogLine = true;
                 log.ExtendCoverage(onLine?.Invoke(index, log, lineTime) ?? lineTime);
             }
@@ -69,7 +70,8 @@ internal sealed class LoginLogCollector(DateTimeOffset referenceTime, TimeZoneIn
     /// <summary>Returns the logs for an inventory host, matched by name or address.</summary>
     public IEnumerable<HostLog> FindHostLogs(string name, string address)
     {
-        if (_hosts.TryGetValue(name, out var log) || _hosts.TryGetValue(address, out log)) return [log];
+        if (_hosts.TryGetValue(name, out var log) || _hosts.TryGetValue(address, out log))
+            return [log];
         // Fall back to short names, because the log may say `web-1` where the inventory says `web-1.example.com`, or vice versa.
         return _hosts.Values.Where(h => GetShortName(h.Name).Equals(GetShortName(name), StringComparison.OrdinalIgnoreCase));
     }

@@ -16,7 +16,8 @@ internal static partial class LoginMessageParser
     /// <summary>Parses a message; returns null if it is irrelevant to the audit.</summary>
     public static LoginMessage? Parse(SyslogLine line)
     {
-        if (RepeatedMessageRegex().Match(line.Text) is not { Success: true } repeated) return ParseSingleMessage(line);
+        if (RepeatedMessageRegex().Match(line.Text) is not { Success: true } repeated)
+            return ParseSingleMessage(line);
         var message = ParseSingleMessage(line with { Text = repeated.Groups["text"].Value.Trim() });
         return message?.Kind is LoginMessageKind.Login or LoginMessageKind.Sudo
             ? message with { Description = $"{message.Description} (repeated {repeated.Groups["count"].Value} times)" }
@@ -29,10 +30,14 @@ internal static partial class LoginMessageParser
     // Classify by the message text, because containers and log relays can change the program name.
     private static LoginMessage? ParseSingleMessage(SyslogLine line)
     {
-        if (PamSessionRegex().Match(line.Text) is { Success: true } session) return ParsePamSession(session, line.ProcessId);
-        if (SshAcceptedRegex().Match(line.Text) is { Success: true } accepted) return ParseLogin(accepted, line.ProcessId);
-        if (DropbearLoginRegex().Match(line.Text) is { Success: true } dropbear) return ParseLogin(dropbear, line.ProcessId);
-        if (SudoCommandRegex().Match(line.Text) is { Success: true } sudo) return ParseSudo(sudo);
+        if (PamSessionRegex().Match(line.Text) is { Success: true } session)
+            return ParsePamSession(session, line.ProcessId);
+        if (SshAcceptedRegex().Match(line.Text) is { Success: true } accepted)
+            return ParseLogin(accepted, line.ProcessId);
+        if (DropbearLoginRegex().Match(line.Text) is { Success: true } dropbear)
+            return ParseLogin(dropbear, line.ProcessId);
+        if (SudoCommandRegex().Match(line.Text) is { Success: true } sudo)
+            return ParseSudo(sudo);
         if (DisconnectRegex().Match(line.Text) is { Success: true } disconnect)
             return new(LoginMessageKind.Logout) { Origin = disconnect.Groups["from"].Value, Port = ParsePort(disconnect) };
         if (line.Program is "sudo" or "sudo-rs" or "sudoedit" or "sudo.ws") return SudoDiagnosticRegex().IsMatch(line.Text) ? null : UnparsedMessage;

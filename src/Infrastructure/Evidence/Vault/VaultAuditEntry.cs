@@ -42,7 +42,8 @@ internal sealed record VaultAuditEntry(string RequestId, DateTimeOffset At, bool
         try
         {
             using var document = JsonDocument.Parse(line.AsMemory(start), new JsonDocumentOptions { MaxDepth = 512 });
-            if (FindProblem(document.RootElement) is not { } found) return Parse(document.RootElement);
+            var found = FindProblem(document.RootElement);
+            if (found is null) return Parse(document.RootElement);
             problem = found;
             return null;
         }

@@ -28,7 +28,8 @@ internal sealed class VaultAuditLogReader(Func<VaultAuditEntry, bool> shouldIncl
         foreach (var line in lines)
         {
             lineNumber++;
-            if (ReadLine(line) is not { } problem) continue;
+            var problem = ReadLine(line);
+            if (problem is null) continue;
             if (listable == 0)
             {
                 unlisted++;
@@ -52,7 +53,8 @@ internal sealed class VaultAuditLogReader(Func<VaultAuditEntry, bool> shouldIncl
     {
         if (line is null) return "the line is too long";
         if (string.IsNullOrWhiteSpace(line)) return null;
-        if (VaultAuditEntry.Parse(line, out var problem) is not { } entry) return problem;
+        var entry = VaultAuditEntry.Parse(line, out var problem);
+        if (entry is null) return problem;
         AddEntry(entry);
         return null;
     }

@@ -39,7 +39,8 @@ internal sealed class AnchorFileVerifier(IReadOnlyCollection<AnchoredChain> chai
         {
             lineNumber++;
             // Skip lines left incomplete by a crash. They have no valid signature.
-            if (text is null || AnchorLine.Parse(text) is not { } anchor) continue;
+            if (text is null || AnchorLine.Parse(text) is not { } anchor)
+                continue;
             VerifyCheckpoint(anchor, $"{path}, line {lineNumber}", requireSequence: true);
             if (_findings.Count > 0) return [.. _findings];
         }

@@ -73,7 +73,8 @@ internal sealed class EventChainVerifier(TenantId tenant, SessionId session, Ver
     /// <summary>Returns the hex SHA-256 of the output that the events record for a step's stream.</summary>
     public string GetOutputHash(int step, string stream)
     {
-        if (_outputHashes.TryGetValue((step, stream), out var hash)) return Convert.ToHexStringLower(hash.GetCurrentHash());
+        if (_outputHashes.TryGetValue((step, stream), out var hash))
+            return Convert.ToHexStringLower(hash.GetCurrentHash());
         return Convert.ToHexStringLower(SHA256.HashData([]));
     }
 
@@ -91,7 +92,8 @@ internal sealed class EventChainVerifier(TenantId tenant, SessionId session, Ver
 
         Hashes.Add(_previousHash);
         RetainIfObserved(storedEvent);
-        if (storedEvent.EventType != EventTypes.StepOutput || storedEvent.StepNumber is not { } step) return;
+        if (storedEvent.EventType != EventTypes.StepOutput || storedEvent.StepNumber is not { } step)
+            return;
         using var payload = JsonDocument.Parse(storedEvent.Payload);
         var stream = payload.RootElement.GetProperty("chunk_type").GetString();
         if (stream is not ("stdout" or "stderr"))

@@ -70,7 +70,8 @@ internal sealed class SessionBundleVerifier
 
     private void ReadLeases(Manifest manifest)
     {
-        if (_members.ReadAllBytes(EvidenceMemberNames.Credentials, MaxBufferedMemberBytes) is not { } ledger) return;
+        var ledger = _members.ReadAllBytes(EvidenceMemberNames.Credentials, MaxBufferedMemberBytes);
+        if (ledger is null) return;
         try
         {
             _leases = JsonSerializer.Deserialize<ImmutableArray<CredentialLease>>(ledger, WireJson.Options);

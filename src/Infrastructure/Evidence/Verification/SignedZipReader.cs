@@ -83,7 +83,8 @@ internal sealed class SignedZipReader
     /// <param name="maxExtraBytes">The maximum number of bytes to read past the signed length.</param>
     public BoundedHashingReadStream? OpenSignedMember(ManifestMember member, int maxExtraBytes = 1)
     {
-        if (_entries.TryGetValue(member.Name, out var entry)) return new(entry, member.Bytes, maxExtraBytes);
+        if (_entries.TryGetValue(member.Name, out var entry))
+            return new(entry, member.Bytes, maxExtraBytes);
         _findings.Add(new(member.Name, "is missing"));
         return null;
     }

@@ -49,10 +49,12 @@ public sealed record PrivateDatabaseLocation(string HomeDirectory, string? Other
     {
         if (!Directory.Exists(home)) return null;
         // The location is the internal database directory of another data directory.
-        if (Path.GetDirectoryName(home) is { } parent && File.Exists(Path.Combine(parent, LocationFileName))) return parent;
+        if (Path.GetDirectoryName(home) is { } parent && File.Exists(Path.Combine(parent, LocationFileName)))
+            return parent;
         var file = Path.Combine(home, OwnerFileName);
         if (!File.Exists(file)) return IsReferencedByCopy(home, locationFile) ? "another data directory" : null;
-        if (File.ReadAllLines(file) is not [{ Length: > 0 } owner, .. var fingerprints]) return "another data directory";
+        if (File.ReadAllLines(file) is not [{ Length: > 0 } owner, .. var fingerprints])
+            return "another data directory";
         if (FileIdentity.AreSameFile(owner, dataDirectory)) return null;
         // The directory was moved if it has the owner's original location file. A snapshot has that file too, so also require that the old
         // owner no longer references the location.

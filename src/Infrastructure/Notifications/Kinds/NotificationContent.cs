@@ -27,7 +27,8 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
     /// </summary>
     public string GetFieldText(string name)
     {
-        if (!Payload.TryGetProperty(name, out var value)) return "";
+        if (!Payload.TryGetProperty(name, out var value))
+            return "";
         var text = value.ValueKind switch
         {
             JsonValueKind.String => value.GetString()!,
@@ -145,7 +146,8 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
             }
         )
         {
-            if (!Payload.TryGetProperty(field, out var steps) || steps.ValueKind != JsonValueKind.Array || steps.GetArrayLength() == 0) continue;
+            if (!Payload.TryGetProperty(field, out var steps) || steps.ValueKind != JsonValueKind.Array || steps.GetArrayLength() == 0)
+                continue;
             var descriptions = steps.EnumerateArray().Take(MaxSteps).Select(FormatStep);
             var more = steps.GetArrayLength() > MaxSteps ? $" and {steps.GetArrayLength() - MaxSteps} more" : "";
             yield return $"{label}: {string.Join("; ", descriptions)}{more}";
@@ -158,7 +160,8 @@ public sealed record NotificationContent(string Id, string EventType, JsonElemen
 
     private IEnumerable<string> GetAlertMessages()
     {
-        if (!Payload.TryGetProperty("alerts", out var alerts) || alerts.ValueKind != JsonValueKind.Array) yield break;
+        if (!Payload.TryGetProperty("alerts", out var alerts) || alerts.ValueKind != JsonValueKind.Array)
+            yield break;
         foreach (var alert in alerts.EnumerateArray().Take(MaxSteps))
         {
             if (alert.ValueKind == JsonValueKind.Object && alert.TryGetProperty("message", out var message))

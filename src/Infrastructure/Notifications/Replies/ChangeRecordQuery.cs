@@ -23,7 +23,8 @@ internal static class ChangeRecordQuery
     private static ChangeRecord ParseJiraIssue(NotificationProviderSettings settings, string ticket, JsonElement response)
     {
         // Require the key to match, because Jira also resolves an issue's numeric ID and the former key of a moved issue.
-        if (GetText(response, "key") is { } key && !key.Equals(ticket, StringComparison.OrdinalIgnoreCase)) return CreateMismatchRecord(settings);
+        if (GetText(response, "key") is { } key && !key.Equals(ticket, StringComparison.OrdinalIgnoreCase))
+            return CreateMismatchRecord(settings);
         var fields = response.GetProperty("fields");
         var isResolved = fields.TryGetProperty("resolution", out var resolution) && resolution.ValueKind == JsonValueKind.Object
             && !IsApprovedState(settings, GetText(resolution, "name"));

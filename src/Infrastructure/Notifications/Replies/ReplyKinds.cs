@@ -15,7 +15,8 @@ internal sealed class JiraCommentProvider : INotificationProvider
 
     public NotificationRequest? BuildRequest(NotificationProviderSettings settings, NotificationContent notice)
     {
-        if (TicketReplyFormatter.FormatReply(notice) is not { } text) return null;
+        var text = TicketReplyFormatter.FormatReply(notice);
+        if (text is null) return null;
         var issue = TicketReplyFormatter.GetAlertRecordId(notice, Type)
             ?? (IsIssueKey(notice.GetFieldText("ticket_id")) ? notice.GetFieldText("ticket_id") : null);
         if (issue is null) return null;
@@ -55,7 +56,8 @@ internal sealed class ServiceNowWorkNoteProvider : INotificationProvider
 
     public NotificationRequest? BuildRequest(NotificationProviderSettings settings, NotificationContent notice)
     {
-        if (TicketReplyFormatter.FormatReply(notice) is not { } text) return null;
+        var text = TicketReplyFormatter.FormatReply(notice);
+        if (text is null) return null;
         // The webhook may contain only the incident number, but the Table API addresses records by `sys_id`.
         var alertRecordId = TicketReplyFormatter.GetAlertRecordId(notice, Type);
         var (sysId, number) = (IsSysId(alertRecordId) ? alertRecordId : null, alertRecordId ?? notice.GetFieldText("ticket_id"));

@@ -121,7 +121,8 @@ public sealed class NotificationClient : IDisposable
     public async Task<ChangeRecordLookupResult> GetChangeRecordAsync(
         NotificationProviderSettings settings, string ticket, CancellationToken cancellationToken)
     {
-        if (ChangeRecordQuery.BuildUrl(settings, ticket) is not { } url) return new(ChangeRecord.None, null);
+        var url = ChangeRecordQuery.BuildUrl(settings, ticket);
+        if (url is null) return new(ChangeRecord.None, null);
         using var timeoutSource = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         timeoutSource.CancelAfter(_timeout);
         try
@@ -170,7 +171,8 @@ public sealed class NotificationClient : IDisposable
         NotificationProviderSettings settings, Uri url, CancellationToken cancellationToken)
     {
         var response = await SendGetRequestAsync(settings, url, cancellationToken);
-        if (settings.OAuthClient is not { } client || response.StatusCode != HttpStatusCode.Unauthorized) return response;
+        if (settings.OAuthClient is not { } client || response.StatusCode != HttpStatusCode.Unauthorized)
+            return response;
         // The cached token may have been revoked. A lookup is safe to repeat, and a run may be waiting for it.
         response.Dispose();
         _tokens.InvalidateToken(client);
@@ -212,7 +214,8 @@ public sealed class NotificationClient : IDisposable
         foreach (var (name, value) in settings.Headers.Concat(request.Headers)) message.Headers.TryAddWithoutValidation(name, value);
 
         foreach (var (name, value) in GetCredentialHeaders(settings)) message.Headers.TryAddWithoutValidation(name, value);
-        if (!request.IsSigned || settings.SigningSecret is not { } secret) return message;
+        if (!request.IsSigned || settings.SigningSecret is not { } secret)
+            return message;
         var timestamp = _time.GetUtcNow().ToUnixTimeSeconds();
         message.Headers.Add(TimestampHeader, timestamp.ToString(CultureInfo.InvariantCulture));
         message.Headers.Add(SignatureHeader, ComputeSignature(secret, timestamp, request.Body));
@@ -223,9 +226,12 @@ public sealed class NotificationClient : IDisposable
     public static IEnumerable<KeyValuePair<string, string>> GetCredentialHeaders(NotificationProviderSettings settings)
     {
         var provider = NotificationProviderRegistry.FindProvider(settings.Type, settings.PostsReplies);
-        if (settings.Authorization is { } authorization) yield return new("Authorization", authorization);
-        else if (settings.Token is { } token && provider?.FormatAuthorizationHeader(token) is { } header) yield return new("Authorization", header);
-        if (settings.ApiKey is { } key && provider?.TokenScheme is not null) yield return new(settings.ApiKeyHeader, key);
+        if (settings.Authorization is { } authorization)
+            yield return new("Authorization", authorization);
+        else if (settings.Token is { } token && provider?.FormatAuthorizationHeader(token) is { } header)
+            yield return new("Authorization", header);
+        if (settings.ApiKey is { } key && provider?.TokenScheme is not null)
+            yield return new(settings.ApiKeyHeader, key);
     }
 
     private DeliveryOutcome ToDeliveryOutcome(HttpResponseMessage response)

@@ -17,11 +17,13 @@ internal sealed class OAuthAccessTokenCache(HttpClient http, TimeProvider time) 
     /// <exception cref="AccessTokenException">The identity provider did not issue a token.</exception>
     public async Task<string> GetTokenAsync(ClientCredentials client, CancellationToken cancellationToken)
     {
-        if (GetCachedToken(client) is { } cachedToken) return cachedToken;
+        var cachedToken = GetCachedToken(client);
+        if (cachedToken is not null) return cachedToken;
         await _requestLock.WaitAsync(cancellationToken);
         try
         {
-            if (GetCachedToken(client) is { } refreshedToken) return refreshedToken;
+            var refreshedToken = GetCachedToken(client);
+            if (refreshedToken is not null) return refreshedToken;
             var (token, seconds) = await RequestTokenAsync(client, cancellationToken);
             _tokens[client] = (token, time.GetUtcNow() + (TimeSpan.FromSeconds(seconds) * 0.8));
             return token;

@@ -32,7 +32,8 @@ internal sealed class SmtpMailSender(EgressGuard guard, OAuthAccessTokenCache to
         { Timeout = (int)AttemptTimeout.TotalMilliseconds };
         try
         {
-            if (await ConnectAndAuthenticateAsync(client, mail, oauthClient, cancellationToken) is { } failure) return failure;
+            var failure = await ConnectAndAuthenticateAsync(client, mail, oauthClient, cancellationToken);
+            if (failure is not null) return failure;
             using var bytes = new MemoryStream(message);
             var recipients = client.PendingRecipients.Select(MailboxAddress.Parse);
             await client.SendAsync(await MimeMessage.LoadAsync(bytes, cancellationToken), mail.Sender, recipients, cancellationToken);

@@ -192,7 +192,8 @@ public static class NotificationConfigReader
                 : ReadSecretFile(section, fileField, path);
         }
 
-        if (section[field] is not { Length: > 0 } name) return null;
+        if (section[field] is not { Length: > 0 } name)
+            return null;
         var value = getVariable(name);
         if (string.IsNullOrWhiteSpace(value))
             throw CreateSettingException(section, field, $"refers to the environment variable {name}, which is not set");

@@ -32,7 +32,8 @@ internal sealed class DatabaseExecutor(StorageConnections connections) : IDispos
     /// <summary>Notifies the change listener that the audited changes were committed.</summary>
     internal void NotifyChanged(params IReadOnlyList<AuditEntry> audit)
     {
-        if (connections.Options.OnChanged is not { } onChanged) return;
+        if (connections.Options.OnChanged is not { } onChanged)
+            return;
         foreach (var entry in audit)
         {
             if (ChangeTypes.FromAuditEntry(entry) is { } change) onChanged(entry.Tenant, change);

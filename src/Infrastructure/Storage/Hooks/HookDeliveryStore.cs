@@ -132,7 +132,8 @@ internal sealed class HookDeliveryStore(DatabaseExecutor database)
         while (await rows.ReadAsync(cancellationToken))
         {
             (startedCount, activeCount) = ((int)rows.GetInt64(0), (int)rows.GetInt64(1));
-            if (rows.GetStringOrNull(2) is not { } fingerprint) continue;
+            var fingerprint = rows.GetStringOrNull(2);
+            if (fingerprint is null) continue;
             sessions.Add(new(fingerprint, rows.GetString(3), new(rows.GetInt64(4)), new(rows.GetDateTime(5)))
             {
                 ResolvedAt = rows.GetTimestampOrNull(6),

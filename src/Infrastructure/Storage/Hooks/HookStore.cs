@@ -42,7 +42,8 @@ internal sealed class HookStore(DatabaseExecutor database) : RegistryStore<Store
     public override Task<bool> SaveAsync(RegistryChange<StoredHook> change)
     {
         var tenant = change.Tenant.Value;
-        if (change.Removed is [var removed]) return Writer.TrySaveAsync(tenant, DeleteSql, [tenant, removed.Name, removed.Version], change.Audit);
+        if (change.Removed is [var removed])
+            return Writer.TrySaveAsync(tenant, DeleteSql, [tenant, removed.Name, removed.Version], change.Audit);
         var (hook, secret) = change.Saved.Single();
         return Writer.TrySaveAsync(
             tenant, hook.Version > 1 ? UpdateSql : InsertSql,

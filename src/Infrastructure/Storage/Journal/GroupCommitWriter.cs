@@ -64,7 +64,8 @@ internal sealed class GroupCommitWriter : IAsyncDisposable
     // Output-only commits raise no change: output has its own readers (docs/adr/0021) and does not affect any list.
     private void NotifySessionChanged(SessionCommit commit)
     {
-        if (_options.OnChanged is not { } onChanged || commit.Events.All(e => e.EventType == EventTypes.StepOutput)) return;
+        if (_options.OnChanged is not { } onChanged || commit.Events.All(e => e.EventType == EventTypes.StepOutput))
+            return;
         onChanged(commit.Tenant, new(ChangeTypes.Session, commit.Session.ToString(), commit.Row.UpdatedAt));
     }
 

@@ -39,7 +39,8 @@ internal sealed record PostgresFileLayout(string Home, string SocketDirectory, s
             Directory.CreateDirectory(dataDirectory, (UnixFileMode)(identity.RequiresUserSwitch ? 0b111_001_001 : 0b111_000_000));
 
         var location = PrivateDatabaseLocation.FromDataDirectory(dataDirectory);
-        if (location is { OtherOwner: { } owner }) throw CreateForeignDatabaseError(dataDirectory, location.HomeDirectory, owner);
+        if (location is { OtherOwner: { } owner })
+            throw CreateForeignDatabaseError(dataDirectory, location.HomeDirectory, owner);
         var home = location?.HomeDirectory;
         if (home is not null && !Directory.Exists(home)) throw CreateFilesMissingError(dataDirectory, home);
         var isNew = home is null;

@@ -99,7 +99,8 @@ public sealed class PrivatePostgresCluster : IAsyncDisposable
         string dataDirectory, ILogger logger, TimeProvider time, CancellationToken cancellationToken = default)
     {
         dataDirectory = Path.GetFullPath(dataDirectory);
-        if (PrivateDatabaseLocation.FromDataDirectory(dataDirectory) is not { } location) return;
+        var location = PrivateDatabaseLocation.FromDataDirectory(dataDirectory);
+        if (location is null) return;
         if (!Directory.Exists(location.HomeDirectory))
         {
             File.Delete(Path.Combine(dataDirectory, PrivateDatabaseLocation.LocationFileName));

@@ -52,7 +52,8 @@ internal sealed class AuditLogSearcher(DatabaseExecutor database, int maxScanned
 
         public static AuditLogPosition? FromCursor(string? cursor)
         {
-            if (PageCursorCodec.DecodeCursor(cursor, 2) is not [var ticks, var id]) return null;
+            if (PageCursorCodec.DecodeCursor(cursor, 2) is not [var ticks, var id])
+                return null;
             var parsedTicks = PageCursorCodec.ParseNumber(ticks);
             return parsedTicks >= 0 && parsedTicks <= DateTime.MaxValue.Ticks
                 ? new(new(parsedTicks, DateTimeKind.Utc), PageCursorCodec.ParseNumber(id))

@@ -36,7 +36,8 @@ internal class RegistryStore<T>(DatabaseExecutor database, string revisionTable,
             while (await rows.ReadAsync(token))
             {
                 revision = rows.GetInt64(0);
-                if (rows.GetStringOrNull(1) is not { } json) continue;
+                var json = rows.GetStringOrNull(1);
+                if (json is null) continue;
                 var item = ReadItem(json, rows);
                 itemsByName[item.Name] = item.WithUpdateMetadata(tenant, item.Version, item.UpdatedAt, item.UpdatedBy);
             }

@@ -23,7 +23,8 @@ internal static class DatabaseRoleProvisioner
                 : throw CreateMissingPrivilegeError(connection, recorded, recordedError);
         }
 
-        if (await GrantRolesOrGetErrorAsync(connection, defaultLayout, cancellationToken) is not { } error) return defaultLayout;
+        var error = await GrantRolesOrGetErrorAsync(connection, defaultLayout, cancellationToken);
+        if (error is null) return defaultLayout;
         if (await CanAssumeRoleAsync(connection, defaultLayout.WriterRole, cancellationToken) is null)
             throw CreateMissingPrivilegeError(connection, defaultLayout, error);
         // The default roles belong to another instance on this server and can read its data, so create separate roles for this instance.

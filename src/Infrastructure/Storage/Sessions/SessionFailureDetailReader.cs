@@ -87,7 +87,8 @@ internal sealed class SessionFailureDetailReader(DatabaseExecutor database)
     private static string? ExtractFailureDetail(string payload)
     {
         using var json = JsonDocument.Parse(payload);
-        if (!json.RootElement.TryGetProperty("detail", out var detail) || detail.GetString() is not { } text) return null;
+        if (!json.RootElement.TryGetProperty("detail", out var detail) || detail.GetString() is not { } text)
+            return null;
         if (text.StartsWith("exit code ", StringComparison.Ordinal))
         {
             var separatorIndex = text.IndexOf(": ", StringComparison.Ordinal);

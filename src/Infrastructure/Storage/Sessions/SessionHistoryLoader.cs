@@ -35,7 +35,8 @@ internal sealed class SessionHistoryLoader(DatabaseExecutor database, StoredPlan
     {
         // These columns are immutable, so they need not be read in the same snapshot as the events.
         if (await database.QueryAsSystemAsync(
-            DatabaseExecutor.CreateCommand(SelectStaticRowSql, session.Value), ReadStaticRowAsync) is not var (tenant, row)) return null;
+            DatabaseExecutor.CreateCommand(SelectStaticRowSql, session.Value), ReadStaticRowAsync) is not var (tenant, row))
+            return null;
         var plan = await plans.GetPlanAsync(tenant, row.PlanDigest);
         var events = await database.QueryAsSystemAsync(
             DatabaseExecutor.CreateCommand(SelectEventsSql, session.Value, upTo),

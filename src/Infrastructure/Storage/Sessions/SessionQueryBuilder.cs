@@ -145,16 +145,23 @@ internal sealed class SessionQueryBuilder
     {
         var isLive = IsActiveState(filter.State);
         if (isLive) yield return new("live AND state =", WireNames<SessionState>.GetName(filter.State));
-        if (filter.ParentId is { } parent) yield return new("parent_id =", parent.Value);
-        if (filter.TicketId is { } ticket) yield return new("ticket_id =", ticket);
+        if (filter.ParentId is { } parent)
+            yield return new("parent_id =", parent.Value);
+        if (filter.TicketId is { } ticket)
+            yield return new("ticket_id =", ticket);
         if (filter.WorkerId is { } worker)
             yield return new(filter.State is null ? AnyWorkerCondition : isLive ? ActiveWorkerCondition : FinishedWorkerCondition, worker.Value);
-        if (filter.RequestedBy is { } person) yield return new("requested_by =", person);
-        if (filter.RunbookId is { } runbook) yield return new("runbook_id =", runbook);
-        if (filter.State is { } state && !isLive) yield return CreateFinishedStateTerm(state);
+        if (filter.RequestedBy is { } person)
+            yield return new("requested_by =", person);
+        if (filter.RunbookId is { } runbook)
+            yield return new("runbook_id =", runbook);
+        if (filter.State is { } state && !isLive)
+            yield return CreateFinishedStateTerm(state);
         // Sessions started by a user have no source, unless the user gave a reason.
-        if (filter.Source is { } source) yield return new($"{LargeIndexManager.OriginExpression} =", WireNames<SessionSource>.GetName(source));
-        if (filter.Environment is { } environment) yield return new("environment =", WireNames<TargetEnvironment>.GetName(environment));
+        if (filter.Source is { } source)
+            yield return new($"{LargeIndexManager.OriginExpression} =", WireNames<SessionSource>.GetName(source));
+        if (filter.Environment is { } environment)
+            yield return new("environment =", WireNames<TargetEnvironment>.GetName(environment));
     }
 
     private static SessionFilterTerm CreateFinishedStateTerm(SessionState state) => new("ended_state =", WireNames<SessionState>.GetName(state));
@@ -162,7 +169,8 @@ internal sealed class SessionQueryBuilder
     // Escapes LIKE wildcards so that user input is matched literally.
     private static IEnumerable<SessionFilterTerm> GetTextSearchTerms(SessionFilter filter)
     {
-        if (filter.Text is not { } text) yield break;
+        if (filter.Text is not { } text)
+            yield break;
         var escaped = text.Replace("\\", "\\\\", StringComparison.Ordinal)
             .Replace("%", "\\%", StringComparison.Ordinal)
             .Replace("_", "\\_", StringComparison.Ordinal);
@@ -196,7 +204,8 @@ internal readonly record struct SessionCursor(DateTime CreatedAt, long Session)
     /// <exception cref="BadCursorException">The cursor is not valid for a session list.</exception>
     internal static SessionCursor? ParseOrNull(string? cursor)
     {
-        if (PageCursorCodec.DecodeCursor(cursor, 2) is not [var ticksText, var session]) return null;
+        if (PageCursorCodec.DecodeCursor(cursor, 2) is not [var ticksText, var session])
+            return null;
         var ticks = PageCursorCodec.ParseNumber(ticksText);
         return ticks >= 0 && ticks <= DateTime.MaxValue.Ticks
             ? new(new DateTime(ticks, DateTimeKind.Utc), PageCursorCodec.ParseNumber(session))

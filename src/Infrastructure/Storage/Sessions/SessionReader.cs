@@ -89,7 +89,8 @@ internal sealed class SessionReader(
 
     public async Task<SessionView?> GetViewAtEventAsync(TenantId tenant, SessionId session, long eventId, CancellationToken cancellationToken)
     {
-        if (await GetSessionHeadAsync(tenant, session, cancellationToken) is not { } head || eventId < 1 || eventId > head.LastEventSeq) return null;
+        if (await GetSessionHeadAsync(tenant, session, cancellationToken) is not { } head || eventId < 1 || eventId > head.LastEventSeq)
+            return null;
         return await histories.LoadHistoryAsync(session, eventId) is { } history ? replay(history) : null;
     }
 

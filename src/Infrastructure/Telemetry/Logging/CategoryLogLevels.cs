@@ -55,7 +55,8 @@ internal sealed class CategoryLogLevels
     internal LogLevel GetMinimumLevel(string category)
     {
         for (var prefix = NormalizeCategory(category); prefix.Length > 0; prefix = prefix[..Math.Max(prefix.LastIndexOf('.'), 0)])
-            if (_overrides.TryGetValue(prefix, out var level)) return level;
+            if (_overrides.TryGetValue(prefix, out var level))
+                return level;
         return _default >= LogLevel.Information && LibraryCategories.Contains(category.Split('.')[0]) ? LogLevel.Warning : _default;
     }
 

@@ -15,7 +15,8 @@ internal sealed record LogFieldName(string Text, bool IsSecret)
 
     internal static LogFieldName FromPropertyName(string property)
     {
-        if (Cache.TryGetValue(property, out var name)) return name;
+        if (Cache.TryGetValue(property, out var name))
+            return name;
         var text = JsonNamingPolicy.SnakeCaseLower.ConvertName(property);
         // Libraries use names such as {Message}, and many JSON readers reject an object with a duplicate member.
         name = new(

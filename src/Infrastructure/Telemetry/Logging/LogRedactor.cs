@@ -24,7 +24,8 @@ internal sealed class LogRedactor(RedactionRules rules)
     /// <summary>Creates a redactor with the built-in rules and any configured custom patterns.</summary>
     internal static LogRedactor Create(IConfiguration configuration)
     {
-        if (configuration["Redaction:Patterns"]?.Trim() is not { Length: > 0 } path) return new(RedactionRules.BuiltIn);
+        if (configuration["Redaction:Patterns"]?.Trim() is not { Length: > 0 } path)
+            return new(RedactionRules.BuiltIn);
         try
         {
             return new(RedactionRules.Load(path));

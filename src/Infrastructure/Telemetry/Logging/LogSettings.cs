@@ -49,7 +49,8 @@ internal sealed class LogSettings(CategoryLogLevels levels)
     /// <exception cref="InvalidDataException">The file cannot be read, or a setting is unknown or invalid.</exception>
     internal static LogSettings ReloadFromFile(IConfiguration configuration)
     {
-        if (configuration is not IConfigurationRoot root) return FromConfiguration(configuration);
+        if (configuration is not IConfigurationRoot root)
+            return FromConfiguration(configuration);
         var fresh = new ConfigurationBuilder();
         foreach (var provider in root.Providers)
             fresh.AddInMemoryCollection(provider is FileConfigurationProvider file ? ReadJsonFileValues(file) : CopyValues(provider, parent: null));
@@ -61,7 +62,8 @@ internal sealed class LogSettings(CategoryLogLevels levels)
         foreach (var key in provider.GetChildKeys([], parent).Distinct(StringComparer.OrdinalIgnoreCase))
         {
             var path = parent is null ? key : ConfigurationPath.Combine(parent, key);
-            if (provider.TryGet(path, out var value)) yield return new(path, value);
+            if (provider.TryGet(path, out var value))
+                yield return new(path, value);
             foreach (var child in CopyValues(provider, path)) yield return child;
         }
     }

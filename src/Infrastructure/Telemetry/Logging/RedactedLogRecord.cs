@@ -109,12 +109,15 @@ internal sealed class RedactedLogRecord(DateTimeOffset timestamp, LogEventLevel 
     private static object? ConvertValue(string name, LogEventPropertyValue value, LogRedactor? redactor)
     {
         var scalar = value is ScalarValue scalarValue ? scalarValue.Value : value;
-        if (scalar is null or bool or long || (scalar is double real && double.IsFinite(real))) return scalar;
+        if (scalar is null or bool or long || (scalar is double real && double.IsFinite(real)))
+            return scalar;
         if (scalar is int or short) return System.Convert.ToInt64(scalar, CultureInfo.InvariantCulture);
-        if (scalar is Enum enumValue) return LogFieldName.FormatEnumValue(enumValue);
+        if (scalar is Enum enumValue)
+            return LogFieldName.FormatEnumValue(enumValue);
         var text = scalar as string ?? LogMessageRenderer.RenderValue(value) ?? "";
         // Serilog captures typed ids as text.
-        if (name is "session_id" or "step_number" && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id)) return id;
+        if (name is "session_id" or "step_number" && long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id))
+            return id;
         return TruncateText(redactor?.Redact(text) ?? text);
     }
 

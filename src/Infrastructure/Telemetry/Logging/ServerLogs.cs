@@ -63,7 +63,8 @@ public sealed partial class ServerLogs : ILoggerFactory
     /// <inheritdoc/>
     public ILogger CreateLogger(string categoryName)
     {
-        if (_categories.TryGetValue(categoryName, out var logger)) return logger;
+        if (_categories.TryGetValue(categoryName, out var logger))
+            return logger;
         lock (_categories)
             return _categories.GetOrAdd(
                 categoryName, static (name, logs) => new(logs._serilog.CreateLogger(name), logs._settings.Levels.GetMinimumLevel(name)), this);

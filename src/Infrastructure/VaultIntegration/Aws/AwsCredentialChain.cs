@@ -23,7 +23,8 @@ internal sealed class AwsCredentialChain(AwsLoginOptions options, TimeSpan timeo
     /// <exception cref="VaultException">No source is configured, or the source failed.</exception>
     internal async Task<AwsCredentials> GetCredentialsAsync(CancellationToken cancellationToken)
     {
-        if (_cached is { ExpiresAt: { } expiry } cached && time.GetUtcNow() + ExpiryMargin < expiry) return cached;
+        if (_cached is { ExpiresAt: { } expiry } cached && time.GetUtcNow() + ExpiryMargin < expiry)
+            return cached;
         try
         {
             return _cached = await FetchFromFirstSourceAsync(cancellationToken);
@@ -38,9 +39,12 @@ internal sealed class AwsCredentialChain(AwsLoginOptions options, TimeSpan timeo
     {
         if (GetVariable("AWS_ACCESS_KEY_ID") is { } keyId)
             return new(keyId, GetRequiredVariable("AWS_SECRET_ACCESS_KEY"), GetVariable("AWS_SESSION_TOKEN"), null);
-        if (GetVariable(WebIdentityFile) is { } file) return await AssumeRoleAsync(file, cancellationToken);
-        if (FindContainerUrl() is { } container) return await FetchFromContainerAsync(container, cancellationToken);
-        if (FindMetadataUrl() is { } metadata) return await FetchFromInstanceAsync(metadata, cancellationToken);
+        var file = GetVariable(WebIdentityFile);
+        if (file is not null) return await AssumeRoleAsync(file, cancellationToken);
+        var container = FindContainerUrl();
+        if (container is not null) return await FetchFromContainerAsync(container, cancellationToken);
+        var metadata = FindMetadataUrl();
+        if (metadata is not null) return await FetchFromInstanceAsync(metadata, cancellationToken);
         throw AwsCredentialHttpClient.CreateError(
             $"no source is configured. Set AWS_ACCESS_KEY_ID, {WebIdentityFile} or {ContainerFullUri}, or on EC2 CAVRA_VAULT__AWS_METADATA_ENDPOINT");
     }

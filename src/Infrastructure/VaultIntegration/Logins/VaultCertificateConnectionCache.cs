@@ -17,7 +17,8 @@ internal sealed class VaultCertificateConnectionCache(VaultOptions options, Time
     {
         var chain = await VaultSecretFileReader.ReadSecretAsync(
             options.CertificateFile, options.GetLoginVariable("CLIENT_CERT_FILE"), cancellationToken);
-        if (_current is { } unchanged && unchanged.ChainPem == chain) return unchanged;
+        if (_current is { } unchanged && unchanged.ChainPem == chain)
+            return unchanged;
         var key = await VaultSecretFileReader.ReadSecretAsync(options.SecretFile, options.GetLoginVariable("CLIENT_KEY_FILE"), cancellationToken);
         // The previous connection is left to the garbage collector, because running steps still renew their tokens on it.
         lock (_lock) return _current = _current?.ChainPem == chain ? _current : CreateConnection(chain, key);

@@ -39,7 +39,8 @@ internal sealed class VaultLoginIdentity(VaultOptions options, TimeProvider time
     {
         var now = time.GetUtcNow();
         if (now < _grant?.RefreshAt) return null;
-        if (_failure is { } failure && now < failure.RetryAt) return failure.Message;
+        if (_failure is { } failure && now < failure.RetryAt)
+            return failure.Message;
         try
         {
             await RefreshSessionAsync(cancellationToken);

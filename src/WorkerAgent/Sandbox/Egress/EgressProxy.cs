@@ -56,7 +56,8 @@ internal sealed class EgressProxy : IAsyncDisposable
             while (true)
             {
                 relays.RemoveAll(task => task.IsCompleted);
-                if (await AcceptConnectionAsync(listener) is not { } accepted) continue;
+                var accepted = await AcceptConnectionAsync(listener);
+                if (accepted is null) continue;
                 await WaitForConnectionSlotAsync(accepted);
                 relays.Add(ProxyConnectionAsync(accepted, target));
             }

@@ -21,7 +21,8 @@ internal sealed class SessionEventListHandler(
         var limit = (int)query.GetInteger("limit", DefaultLimit, 1, MaxLimit)!.Value;
         var waitSeconds = (int)query.GetInteger("wait", 0, 0, MaxWaitSeconds)!.Value;
         if (!await query.ValidateOrWriteProblemAsync()) return;
-        if (await sessionResolver.GetHeadOrWriteNotFoundAsync(context) is not { } head) return;
+        var head = await sessionResolver.GetHeadOrWriteNotFoundAsync(context);
+        if (head is null) return;
         var events = await reader.ReadEventsAsync(head.TenantId, head.SessionId, since, limit, context.RequestAborted);
         if (events.Length == 0 && waitSeconds > 0 && !head.Ended && since <= head.LastEventSeq)
         {

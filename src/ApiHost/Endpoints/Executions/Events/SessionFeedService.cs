@@ -94,7 +94,8 @@ internal sealed partial class SessionFeedService : BackgroundService
         {
             try
             {
-                if (await _reader.GetSessionHeadAsync(feed.Head.TenantId, feed.Head.SessionId, cancellationToken) is not { } head) continue;
+                var head = await _reader.GetSessionHeadAsync(feed.Head.TenantId, feed.Head.SessionId, cancellationToken);
+                if (head is null) continue;
                 hasMissed |= head.LastEventSeq > feed.LastEventId;
                 feed.AdvanceToEvent(head.LastEventSeq);
             }
@@ -165,7 +166,8 @@ internal sealed partial class SessionFeedService : BackgroundService
         lock (_lock)
         {
             if (--feed.ReaderCount > 0) return;
-            if (!_feeds.TryGetValue(feed.Head.SessionId, out var entry) || entry != feed) return;
+            if (!_feeds.TryGetValue(feed.Head.SessionId, out var entry) || entry != feed)
+                return;
             _feeds.Remove(feed.Head.SessionId);
         }
 

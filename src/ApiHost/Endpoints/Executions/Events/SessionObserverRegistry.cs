@@ -19,7 +19,8 @@ internal sealed class SessionObserverRegistry(IClusterClient cluster)
     /// <summary>Unregisters the feed, if it was ever registered.</summary>
     public Task UnregisterFeedAsync(SessionFeed feed)
     {
-        if (feed.ObserverReference is not { } reference) return Task.CompletedTask;
+        if (feed.ObserverReference is not { } reference)
+            return Task.CompletedTask;
         lock (_lock) _closed.Add(feed);
         return GetSessionGrain(feed).UnsubscribeAsync(reference);
     }

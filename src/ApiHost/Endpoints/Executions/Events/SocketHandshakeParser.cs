@@ -16,7 +16,8 @@ internal static class SocketHandshakeParser
     {
         var origin = request.Headers.Origin;
         if (origin.Count == 0) return true;
-        if (origin.Count > 1 || !Uri.TryCreate(origin[0], UriKind.Absolute, out var uri) || uri.Scheme is not ("http" or "https")) return false;
+        if (origin.Count > 1 || !Uri.TryCreate(origin[0], UriKind.Absolute, out var uri) || uri.Scheme is not ("http" or "https"))
+            return false;
         return settings.IsOwnOrigin(uri, request.Host) || settings.AllowedOrigins.Contains(origin[0]!.TrimEnd('/'), StringComparer.OrdinalIgnoreCase);
     }
 

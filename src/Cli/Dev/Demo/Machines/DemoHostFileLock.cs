@@ -14,7 +14,8 @@ internal static class DemoHostFileLock
         using var timer = new PeriodicTimer(PollInterval);
         while (true)
         {
-            if (TryAcquire(path) is { } handle) return handle;
+            var handle = TryAcquire(path);
+            if (handle is not null) return handle;
             if (TimeProvider.System.GetElapsedTime(started) > AcquireTimeout)
                 throw new DemoHostException(
                     "demo_busy", $"The demo hosts are still locked by another command after {AcquireTimeout.TotalMinutes:0} minutes ({path}).");

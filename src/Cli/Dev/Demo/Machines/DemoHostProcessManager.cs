@@ -118,7 +118,8 @@ internal static class DemoHostProcessManager
     {
         foreach (var folder in Directory.EnumerateDirectories("/proc"))
         {
-            if (!int.TryParse(Path.GetFileName(folder), NumberStyles.None, CultureInfo.InvariantCulture, out var id)) continue;
+            if (!int.TryParse(Path.GetFileName(folder), NumberStyles.None, CultureInfo.InvariantCulture, out var id))
+                continue;
             var arguments = ReadFileOrEmpty(Path.Combine(folder, "cmdline")).Split('\0');
             var scriptIndex = Array.FindIndex(arguments, a => Path.GetFileName(a) == "boot.sh");
             if (Path.GetFileName(arguments[0]) == "unshare" && scriptIndex > 0 && scriptIndex + 3 < arguments.Length)

@@ -21,9 +21,11 @@ public sealed class ChannelPlanCache
     /// </summary>
     public AssignFrame OmitCachedSteps(AssignFrame frame)
     {
-        if (frame.PlanDigest is not { } digest || frame.RunbookSteps.IsDefaultOrEmpty) return frame;
+        if (frame.PlanDigest is not { } digest || frame.RunbookSteps.IsDefaultOrEmpty)
+            return frame;
         // Compare by reference: a plan that was reloaded from the store is simply sent again.
-        if (_plans.TryGetValue(digest, out var sent) && sent == frame.RunbookSteps) return frame with { RunbookSteps = [] };
+        if (_plans.TryGetValue(digest, out var sent) && sent == frame.RunbookSteps)
+            return frame with { RunbookSteps = [] };
         CachePlan(digest, frame.RunbookSteps);
         return frame;
     }
@@ -34,7 +36,8 @@ public sealed class ChannelPlanCache
     /// </summary>
     public AssignFrame RestoreCachedSteps(AssignFrame frame)
     {
-        if (frame.PlanDigest is not { } digest) return frame;
+        if (frame.PlanDigest is not { } digest)
+            return frame;
         if (frame.RunbookSteps.IsDefaultOrEmpty) return _plans.TryGetValue(digest, out var steps) ? frame with { RunbookSteps = steps } : frame;
         CachePlan(digest, frame.RunbookSteps);
         return frame;

@@ -31,7 +31,8 @@ internal static class AlertJsonExtensions
     /// <summary>Returns a time given as Unix milliseconds or as a string. A string without an offset is read as UTC.</summary>
     internal static DateTimeOffset? FindTimestamp(this JsonElement element, params ReadOnlySpan<string> names)
     {
-        if (element.FindText(names) is not { } text) return null;
+        var text = element.FindText(names);
+        if (text is null) return null;
         if (long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds))
             return milliseconds <= MaxUnixMilliseconds ? DateTimeOffset.FromUnixTimeMilliseconds(milliseconds) : null;
         return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var timestamp) ? timestamp : null;

@@ -9,8 +9,10 @@ internal static class JiraAlertParser
     {
         if (body.FindText("webhookEvent") is not { } eventName)
             return AlertParseResult.FromError("webhookEvent: is missing; the body must be a Jira webhook payload");
-        if (body.FindProperty("issue") is not { } issue) return new([]);
-        if (issue.FindText("id") is not { } id) return AlertParseResult.FromError("issue.id: is missing");
+        if (body.FindProperty("issue") is not { } issue)
+            return new([]);
+        var id = issue.FindText("id");
+        if (id is null) return AlertParseResult.FromError("issue.id: is missing");
         var isDone = issue.FindText("fields", "status", "statusCategory", "key") == "done";
         var status = (eventName, isDone) switch
         {

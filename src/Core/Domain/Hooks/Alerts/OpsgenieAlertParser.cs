@@ -10,7 +10,8 @@ internal static class OpsgenieAlertParser
         if (body.FindText("action") is not { } action)
             return AlertParseResult.FromError("action: is missing; the body must be an Opsgenie webhook payload");
         var alert = body.FindProperty("alert") ?? default;
-        if (alert.FindText("alertId") is not { } id) return AlertParseResult.FromError("alert.alertId: is missing");
+        var id = alert.FindText("alertId");
+        if (id is null) return AlertParseResult.FromError("alert.alertId: is missing");
         var status = action switch
         {
             "Create" or "UnAcknowledge" or "Escalate" => AlertStatus.Firing,

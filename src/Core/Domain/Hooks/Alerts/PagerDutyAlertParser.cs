@@ -7,10 +7,12 @@ internal static class PagerDutyAlertParser
 {
     internal static AlertParseResult Parse(JsonElement body)
     {
-        if (body.FindText("event", "event_type") is not { } type) return AlertParseResult.FromError("event: must be a PagerDuty v3 webhook event");
+        var type = body.FindText("event", "event_type");
+        if (type is null) return AlertParseResult.FromError("event: must be a PagerDuty v3 webhook event");
         var data = body.FindProperty("event", "data") ?? default;
         if (data.FindText("type") != "incident") return new([]);
-        if (data.FindText("id") is not { } id) return AlertParseResult.FromError("event.data.id: is missing");
+        var id = data.FindText("id");
+        if (id is null) return AlertParseResult.FromError("event.data.id: is missing");
         var status = type switch
         {
             "incident.triggered" or "incident.reopened" or "incident.unacknowledged" or "incident.escalated" => AlertStatus.Firing,

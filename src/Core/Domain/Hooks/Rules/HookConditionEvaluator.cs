@@ -45,10 +45,14 @@ internal sealed class HookConditionEvaluator
     internal bool IsMatch(JsonObject alert, IDictionary<string, string> groups)
     {
         var found = JsonPointer.FindValue(alert, _condition.Pointer);
-        if (_condition.Exists is { } exists) return exists == found is not null;
-        if (JsonPointer.GetScalarText(found) is not { } text) return false;
-        if (_condition.EqualTo is { } expected) return text == expected;
-        if (_condition.OneOf is { } choices) return choices.Contains(text, StringComparer.Ordinal);
+        if (_condition.Exists is { } exists)
+            return exists == found is not null;
+        var text = JsonPointer.GetScalarText(found);
+        if (text is null) return false;
+        if (_condition.EqualTo is { } expected)
+            return text == expected;
+        if (_condition.OneOf is { } choices)
+            return choices.Contains(text, StringComparer.Ordinal);
         var match = _pattern!.Match(text);
         if (!match.Success) return false;
         foreach (var name in GroupNames) groups[name] = match.Groups[name].Value;
@@ -76,10 +80,12 @@ internal sealed class HookConditionEvaluator
 
     private static (string Member, string Message) GetValidationError(HookCondition condition)
     {
-        if (JsonPointer.GetSyntaxError(condition.Pointer) is { } pointerError) return ("pointer", pointerError);
+        var pointerError = JsonPointer.GetSyntaxError(condition.Pointer);
+        if (pointerError is not null) return ("pointer", pointerError);
         var operatorCount = new object?[] { condition.EqualTo, condition.OneOf, condition.Pattern, condition.Exists }.Count(t => t is not null);
         if (operatorCount != 1) return ("pointer", "requires exactly one of 'equals', 'one_of', 'pattern' or 'exists'");
-        if (condition.OneOf is { } choices && choices.Length is 0 or > MaxChoices) return ("one_of", $"must have 1 to {MaxChoices} values");
+        if (condition.OneOf is { } choices && choices.Length is 0 or > MaxChoices)
+            return ("one_of", $"must have 1 to {MaxChoices} values");
         return condition.Pattern is { Length: > MaxPatternLength } ? ("pattern", $"must have at most {MaxPatternLength} characters") : default;
     }
 }

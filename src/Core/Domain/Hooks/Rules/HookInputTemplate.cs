@@ -40,7 +40,8 @@ internal sealed class HookInputTemplate
         HookTemplate template, JsonObject alert, IReadOnlyDictionary<string, string> groups, out string? error)
     {
         error = null;
-        if (template.SolePointer is { } pointer && JsonPointer.FindValue(alert, pointer) is { } value) return value.ToJsonString();
+        if (template.SolePointer is { } pointer && JsonPointer.FindValue(alert, pointer) is { } value)
+            return value.ToJsonString();
         return template.Render(alert, groups, out error) is { } text ? JsonValue.Create(text).ToJsonString() : null;
     }
 

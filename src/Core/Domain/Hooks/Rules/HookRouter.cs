@@ -54,7 +54,8 @@ public sealed class HookRouter
         foreach (var (other, otherGroups) in matches.Skip(1))
         {
             if (request.EnvironmentProfile is not { } selectedProfile
-                || other.ResolveEnvironmentProfile(alert.Document, otherGroups!, out _) is not { } profile) continue;
+                || other.ResolveEnvironmentProfile(alert.Document, otherGroups!, out _) is not { } profile)
+                continue;
             if (profile == selectedProfile) continue;
             var detail = $"conflicting environment profiles: rule {rule.Rule.Name} selects {selectedProfile.ToWireName()}, but rule "
                 + $"{other.Rule.Name} selects {profile.ToWireName()}";

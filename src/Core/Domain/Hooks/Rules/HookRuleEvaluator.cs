@@ -79,7 +79,8 @@ internal sealed class HookRuleEvaluator
     internal AlertRun? BuildSessionRequest(JsonObject alert, IReadOnlyDictionary<string, string> groups, out string? error)
     {
         var runbook = (string?)null;
-        if (RenderId("ticket", _ticket!, alert, groups, out error) is not { } ticket) return null;
+        var ticket = RenderId("ticket", _ticket!, alert, groups, out error);
+        if (ticket is null) return null;
         if (_runbook is not null && (runbook = RenderId("runbook", _runbook, alert, groups, out error)) is null) return null;
         var profile = ResolveEnvironmentProfile(alert, groups, out error);
         if (error is not null) return null;
@@ -98,7 +99,8 @@ internal sealed class HookRuleEvaluator
     {
         error = null;
         if (_profile is null) return null;
-        if (_profile.Render(alert, groups, out error) is { } text && Profiles.TryGetValue(text, out var profile)) return profile;
+        if (_profile.Render(alert, groups, out error) is { } text && Profiles.TryGetValue(text, out var profile))
+            return profile;
         error = "environment_profile: " + (error ?? "the rule's template does not produce a valid environment profile");
         return null;
     }

@@ -15,7 +15,8 @@ internal static class ActionBudgetEvaluator
     /// </summary>
     public static RuleHit? FindExhaustedBudget(PlannedStep step, ImmutableArray<TargetAction> actions, DateTimeOffset now)
     {
-        if (step.ActionBudget is not { } budget) return null;
+        if (step.ActionBudget is not { } budget)
+            return null;
         foreach (var target in step.Targets)
         {
             var since = now - TimeSpan.FromSeconds(budget.PerSeconds);

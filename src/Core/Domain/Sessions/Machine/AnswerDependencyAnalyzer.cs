@@ -46,7 +46,8 @@ internal static class AnswerDependencyAnalyzer
             var valueOrigin = questions.Contains(step.Number)
                 ? step.Number
                 : FindSourceQuestion(GetValueReferences(step), origins) ?? files.FindSourceQuestion(step);
-            if ((valueOrigin ?? FindSourceQuestion(GetConditionReferences(step), origins)) is not { } question) continue;
+            if ((valueOrigin ?? FindSourceQuestion(GetConditionReferences(step), origins)) is not { } question)
+                continue;
             if (step.Ask is null && candidates.Contains(step.Number)) return (step.Number, question);
             if (step.StepId is { } id) origins.TryAdd(id, question);
             files.TrackNamedWrites(step, question);
@@ -65,7 +66,8 @@ internal static class AnswerDependencyAnalyzer
         {
             // A condition without a static step name, such as `steps['a']` or `steps.exists(...)`, may read any step.
             if (segments is [_] or [_, "all" or "exists" or "exists_one" or "filter" or "map", ..]) return origins.Values.Min();
-            if (origins.TryGetValue(segments[1], out var question)) return question;
+            if (origins.TryGetValue(segments[1], out var question))
+                return question;
         }
 
         return null;

@@ -44,7 +44,8 @@ internal sealed class AnswerFileTracker
     /// <summary>Returns the number of the manual step whose answer this step may read from a file, or null if there is none.</summary>
     public int? FindSourceQuestion(PlannedStep step)
     {
-        if (_fileOrigins.Count > 0 && StepFileNameScanner.FindReadFile(step, _fileOrigins.Keys) is { } name) return _fileOrigins[name];
+        if (_fileOrigins.Count > 0 && StepFileNameScanner.FindReadFile(step, _fileOrigins.Keys) is { } name)
+            return _fileOrigins[name];
         var machines = GetMachines(step).Where(_machines.ContainsKey).ToList();
         var read = machines.Count == 0 ? FileAccessScope.None : StepFileAccessAnalyzer.AnalyzeFileAccess(step).Reads;
         if (read == FileAccessScope.None) return null;

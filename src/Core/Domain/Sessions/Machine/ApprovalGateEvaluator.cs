@@ -78,7 +78,8 @@ internal static class ApprovalGateEvaluator
     /// </summary>
     public static WorkerId? GetApprovedWorker(Session session)
     {
-        if (session.Approvals.IsEmpty || session.Steps.FirstOrDefault(s => s.Number >= session.Cursor && s.IsAhead) is not { } next) return null;
+        if (session.Approvals.IsEmpty || session.Steps.FirstOrDefault(s => s.Number >= session.Cursor && s.IsAhead) is not { } next)
+            return null;
         var approval = session.Approvals.LastOrDefault(a =>
             a is { State: ApprovalState.Approved, Request: { Automatic: false, Worker: not null } }
                 && a.Request.CoversAttempt(next.Number, next.Attempt));

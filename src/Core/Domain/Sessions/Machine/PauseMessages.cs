@@ -39,10 +39,13 @@ internal static class PauseMessages
     {
         if (session.Run is { Stop: { Pauses: false } stopRequest } stopping)
             return new(stopRequest.Reason, $"{FormatStepLabel(session, stopping)} is being stopped, then the rollback will start");
-        if (session.PauseRequested is not { } reason) return null;
-        if (session.Run is not { } execution) return new(reason, DescribeCurrentRound(session, session.Cursor) ?? "no more steps will start");
+        if (session.PauseRequested is not { } reason)
+            return null;
+        if (session.Run is not { } execution)
+            return new(reason, DescribeCurrentRound(session, session.Cursor) ?? "no more steps will start");
         var step = session.Plan.Steps[execution.Key.Step - 1];
-        if (session.PausesAfterHost && execution.Stop is null && DescribeCurrentRound(session, step.Number) is { } round) return new(reason, round);
+        if (session.PausesAfterHost && execution.Stop is null && DescribeCurrentRound(session, step.Number) is { } round)
+            return new(reason, round);
         if (step.Hosts.IsDefaultOrEmpty)
             return new(reason, execution.Stop is null
                 ? $"{FormatStepLabel(session, execution)} will finish first"
@@ -60,7 +63,8 @@ internal static class PauseMessages
 
     private static string? DescribeCurrentRound(Session session, int step)
     {
-        if (session.Plan.FindRoundForStep(step) is not { } round) return null;
+        var round = session.Plan.FindRoundForStep(step);
+        if (round is null) return null;
         var remaining = session.Plan.Rounds.Where(r => r.Group == round.Group && r.First > round.Last).SelectMany(r => r.Hosts).ToList();
         return $"{FormatHostsWithVerb([.. round.Hosts], "is", "are")} finishing all steps first"
             + (remaining.Count == 0 ? "" : $"; {FormatNameList(remaining)} will not start");

@@ -70,7 +70,8 @@ internal static partial class SessionFold
         var updated = session.Placement.Assignment == e.AssignmentId && session.Placement.Lost
             ? session with { Placement = session.Placement with { Lost = false } }
             : session;
-        if (e.Step is not { } step || e.Outcome is not { } outcome) return updated;
+        if (e.Step is not { } step || e.Outcome is not { } outcome)
+            return updated;
         var key = new RunKey(e.AssignmentId, step, e.Attempt ?? 1, e.IsRollback);
         var outcomeText = e.ProcessesStopped ? WorkerLossMessages.StoppedAfterRestart : WorkerLossMessages.FormatLateOutcome(outcome);
         // Replace the "outcome unknown" message so that the operator sees the reported outcome.

@@ -51,7 +51,8 @@ internal static partial class SessionMachine
             Inventory = lookup.Inventory,
             BreakGlass = lookup.BreakGlass,
         };
-        if (FirstChangeValidator.FindChangeRecordDenial(policy, session.Plan, session.Plan.Steps[(number - 1)..], change) is not { } hit) return true;
+        var hit = FirstChangeValidator.FindChangeRecordDenial(policy, session.Plan, session.Plan.Steps[(number - 1)..], change);
+        if (hit is null) return true;
         var reason = $"{hit.Reason} Cavra checked this again just before the first step that makes changes. Fix the problem, then start a new run.";
         DenyStep(turn, number, new() { Verdict = Verdict.Deny, Reason = reason, Rules = [hit], Revision = policy.Revision });
         return false;

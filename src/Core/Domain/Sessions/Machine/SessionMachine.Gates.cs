@@ -178,7 +178,8 @@ internal static partial class SessionMachine
 
     private static SessionDecision RouteVoteToApproval(Session session, DecideStep vote)
     {
-        if (RefuseIfStepNotFound(session, vote.StepNumber) is { } refusal) return refusal;
+        var refusal = RefuseIfStepNotFound(session, vote.StepNumber);
+        if (refusal is not null) return refusal;
         var open = session.OpenApproval!;
         if (vote.Approved
             && AnswerDependencyAnalyzer.FindDependentStep(session, vote.Actor.Subject, open.Request.StepNumbers) is var (derived, question))
@@ -194,7 +195,8 @@ internal static partial class SessionMachine
     /// </summary>
     private static SessionDecision RefuseUnmatchedVote(Session session, DecideStep vote)
     {
-        if (RefuseIfStepNotFound(session, vote.StepNumber) is { } refusal) return refusal;
+        var refusal = RefuseIfStepNotFound(session, vote.StepNumber);
+        if (refusal is not null) return refusal;
         var approval = session.Approvals.LastOrDefault(a => vote.ApprovalId is { } id ? a.Id == id : a.Request.StepNumbers.Contains(vote.StepNumber));
         return approval switch
         {

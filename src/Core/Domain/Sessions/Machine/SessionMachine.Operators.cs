@@ -137,10 +137,12 @@ internal static partial class SessionMachine
     private static SessionDecision HandleRollbackRequest(SessionTurn turn, RollBackSession command)
     {
         var session = turn.Session;
-        if (FindOpenQuestion(session) is { IsRollback: true } rollbackQuestion) return RefuseWhileQuestionOpen(rollbackQuestion);
+        if (FindOpenQuestion(session) is { IsRollback: true } rollbackQuestion)
+            return RefuseWhileQuestionOpen(rollbackQuestion);
         if (command.StepNumber is { } number)
         {
-            if (RefuseIfStepNotFound(session, number) is { } refusal) return refusal;
+            var refusal = RefuseIfStepNotFound(session, number);
+            if (refusal is not null) return refusal;
             var running = session.Run?.Key.Step == number && session.Plan.Steps[number - 1].Rollback is not null;
             if (!running && !RollbackStepSelector.CanRollBack(session, number))
                 return SessionTurn.CreateRefusal(ApiError.NothingToRollBack,

@@ -39,7 +39,8 @@ internal static partial class SessionMachine
     private static bool WasRolloutHeldByPause(Session session, int number)
     {
         var step = session.Plan.Steps[number - 1];
-        if (step is not { Rollout: { } rollout, Wave: null } || session.Plan.FindRoundForStep(number) is not null) return false;
+        if (step is not { Rollout: { } rollout, Wave: null } || session.Plan.FindRoundForStep(number) is not null)
+            return false;
         if (!session.Placement.StopsBetweenHosts) return false;
         var hosts = session.Steps[number - 1].Hosts;
         var failed = step.Hosts.Where(h => hosts.GetValueOrDefault(h.Name) is { State: StepState.Failed }).ToList();

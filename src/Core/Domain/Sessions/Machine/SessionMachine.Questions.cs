@@ -39,10 +39,12 @@ internal static partial class SessionMachine
     private static SessionDecision HandleAnswer(SessionTurn turn, AnswerStep command)
     {
         var session = turn.Session;
-        if (RefuseIfStepNotFound(session, command.StepNumber) is { } notFound) return notFound;
+        var notFound = RefuseIfStepNotFound(session, command.StepNumber);
+        if (notFound is not null) return notFound;
         if (FindOpenQuestion(session) is not { } open || open.Step.Number != command.StepNumber)
             return RefuseStaleAnswer(session, command);
-        if (command.QuestionId is { } id && id != session.PausedSeq) return RefuseStaleAnswer(session, command);
+        if (command.QuestionId is { } id && id != session.PausedSeq)
+            return RefuseStaleAnswer(session, command);
         if (command.Actor.IsProgram || command.Actor.Owner is not null)
             return SessionTurn.CreateRefusal(ApiError.NotEligible, "service accounts and AI agents cannot answer a manual step");
         if (open.Question.By is { } role && !command.Actor.Roles.Contains(role))
@@ -127,7 +129,8 @@ internal static partial class SessionMachine
 
     private static SessionDecision CheckQuestionTimeout(SessionTurn turn)
     {
-        if (GetAnswerDeadline(turn.Session) is not { } deadline || deadline > turn.Now) return SessionTurn.CreateNoOp("not_due");
+        if (GetAnswerDeadline(turn.Session) is not { } deadline || deadline > turn.Now)
+            return SessionTurn.CreateNoOp("not_due");
         CompleteQuestion(turn, FindOpenQuestion(turn.Session)!, null, StepReason.Timeout, "timed out waiting for an answer");
         return turn.ToAcceptedDecision();
     }

@@ -23,7 +23,8 @@ internal static partial class SessionMachine
 
         var attempt = session.Steps[number - 1].Attempt;
         if (ActionBudgetEvaluator.FindExhaustedBudget(step, targets.Actions, turn.Now) is not { } rule
-            || session.IsStepApproved(number, attempt, ApprovalGateEvaluator.BudgetGateIndex)) return true;
+            || session.IsStepApproved(number, attempt, ApprovalGateEvaluator.BudgetGateIndex))
+            return true;
         TryPassGate(turn, (ApprovalGateEvaluator.BudgetGateIndex, ApprovalGateEvaluator.CreateSingleStepGate(step, [rule])));
         return false;
     }

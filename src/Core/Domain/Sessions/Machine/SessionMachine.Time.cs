@@ -10,7 +10,8 @@ internal static partial class SessionMachine
     {
         if (session.Ended) return null;
         var placement = session.Placement;
-        if (session.Run is { } execution) return new(execution.Stop?.StopBy ?? execution.ResultBy, IsWorkerDeadline: true);
+        if (session.Run is { } execution)
+            return new(execution.Stop?.StopBy ?? execution.ResultBy, IsWorkerDeadline: true);
         return session.State switch
         {
             SessionState.WaitingForApproval => session.OpenApproval?.Request.ExpiresAt is { } expires ? new(expires, IsWorkerDeadline: false) : null,

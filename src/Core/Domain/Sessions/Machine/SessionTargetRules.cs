@@ -76,7 +76,8 @@ internal static class SessionTargetRules
     /// </summary>
     public static ImmutableArray<OrphanRun> GetUpdatedOrphans(Session session, bool isOutstanding, DateTimeOffset now)
     {
-        if (!isOutstanding || session.Run is not { } execution) return session.Orphans;
+        if (!isOutstanding || session.Run is not { } execution)
+            return session.Orphans;
         var worker = session.Placement.HasWorker ? session.Placement.Worker : session.Former?.Placement.Worker;
         return worker is { } workerId
             ? session.Orphans.Add(new(execution.Key, workerId, execution.Started ? execution.ResultBy : now + execution.Patience))

@@ -171,7 +171,8 @@ internal static class StepDataFold
     public static bool? EvaluateCondition(Session session, StepTemplate template, EvaluationBudget budget, out string? error)
     {
         error = null;
-        if (template.When is not { } when) return true;
+        if (template.When is not { } when)
+            return true;
         var inputs = (template.WhenInputs.IsDefault ? [] : template.WhenInputs).Select(i => KeyValuePair.Create(i.Name, ParseTypedValue(i.Value)));
         var arguments = DeferredArgumentResolver.GetConditionInputs(
             template, ResolveValues(session, DeferredArgumentResolver.GetRequiredOutputs(template)), out var argumentError);

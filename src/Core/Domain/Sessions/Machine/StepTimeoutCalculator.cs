@@ -16,7 +16,8 @@ internal static class StepTimeoutCalculator
     /// <summary>Returns the command's timeout. For a rollout, returns the total for all batches of hosts, capped at 24 hours.</summary>
     public static TimeSpan GetMaxDuration(PlannedStep step, int timeoutSeconds)
     {
-        if (step.Rollout is not { } rollout || step.Hosts.IsDefaultOrEmpty) return TimeSpan.FromSeconds(timeoutSeconds);
+        if (step.Rollout is not { } rollout || step.Hosts.IsDefaultOrEmpty)
+            return TimeSpan.FromSeconds(timeoutSeconds);
         var parallelism = Math.Clamp(rollout.AtOnce, 1, MaxAssumedParallelism);
         var rounds = ((step.Hosts.Length + parallelism - 1) / parallelism) + ((rollout.Canary + parallelism - 1) / parallelism);
         var total = TimeSpan.FromSeconds((double)rounds * (timeoutSeconds + HostOverheadSeconds));

@@ -13,7 +13,8 @@ internal static class WaveRules
     /// <summary>Returns the hosts that have failed any step in this step's group.</summary>
     public static ImmutableHashSet<string> GetFailedHosts(Session session, PlannedStep step)
     {
-        if (step.Wave is not { } wave) return NoHosts;
+        if (step.Wave is not { } wave)
+            return NoHosts;
         var failedHosts = NoHosts;
         foreach (var planned in GetGroupSteps(session, wave.Group))
             if (IsBlockingFailure(session, planned))
@@ -39,7 +40,8 @@ internal static class WaveRules
     /// </summary>
     public static PlannedStep? FindFailureInFinishedGroup(Session session, int nextStep)
     {
-        if (nextStep == 1 || session.ResumedAt == nextStep || session.Plan.Steps[nextStep - 2].Wave is not { } wave) return null;
+        if (nextStep == 1 || session.ResumedAt == nextStep || session.Plan.Steps[nextStep - 2].Wave is not { } wave)
+            return null;
         if (nextStep <= session.Steps.Length && session.Plan.Steps[nextStep - 1].Wave?.Group == wave.Group) return null;
         return GetGroupSteps(session, wave.Group).FirstOrDefault(s => IsBlockingFailure(session, s));
     }
@@ -55,7 +57,8 @@ internal static class WaveRules
     public static IEnumerable<int> GetIncompleteSteps(Session session, int stepNumber)
     {
         var isPending = stepNumber > 1 && session.Steps[stepNumber - 1].IsAhead;
-        if (session.Plan.Steps[isPending ? stepNumber - 2 : stepNumber - 1].Wave is not { } wave) return [];
+        if (session.Plan.Steps[isPending ? stepNumber - 2 : stepNumber - 1].Wave is not { } wave)
+            return [];
         return GetGroupSteps(session, wave.Group).Where(s => IsBlockingFailure(session, s) || IsPartlyDone(s, session.Steps[s.Number - 1]))
             .Select(s => s.Number);
     }

@@ -45,7 +45,8 @@ internal static class SessionAuditAndOutboxBuilder
         var reminderPayload = BuildPayloadJson(after, seq, paused, NotificationEventTypes.QuestionReminder, open);
         foreach (var delay in reminderDelays)
         {
-            if (open.Question.TimeoutSeconds is { } seconds && delay.TotalSeconds >= seconds) continue;
+            if (open.Question.TimeoutSeconds is { } seconds && delay.TotalSeconds >= seconds)
+                continue;
             yield return new(NotificationEventTypes.QuestionReminder, $"{after.Id}:{seq}:{(long)delay.TotalMilliseconds}",
                 reminderPayload)
             { DueAt = paused.OccurredAt + delay };
@@ -61,7 +62,8 @@ internal static class SessionAuditAndOutboxBuilder
         foreach (var sessionEvent in events)
         {
             if (sessionEvent is SessionAssigned) action ??= sessionEvent.Type;
-            if (sessionEvent is not MovingEvent { To: { } newState } transition) continue;
+            if (sessionEvent is not MovingEvent { To: { } newState } transition)
+                continue;
             action ??= transition.Type;
             transitions ??= new StringBuilder(transition.From?.ToWireName() ?? "none");
             transitions.Append(" > ").Append(newState.ToWireName());

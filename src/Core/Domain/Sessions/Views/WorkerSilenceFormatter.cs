@@ -13,7 +13,8 @@ internal static class WorkerSilenceFormatter
     /// <summary>Returns a warning about the unresponsive worker, or null while the worker is responding.</summary>
     public static string? FormatSilenceWarning(Session session, WorkerView worker, DecisionContext context)
     {
-        if (worker is not { InProcess: false, LostAt: { } lostAt }) return null;
+        if (worker is not { InProcess: false, LostAt: { } lostAt })
+            return null;
         var sinceLastPing = context.Now - worker.HeardAt;
         if (sinceLastPing < MinReportedSilence) return null;
         var status = sinceLastPing is { } silence ? $"not responding (last seen {FormatSeconds(silence)} ago)" : "disconnected";

@@ -120,7 +120,8 @@ internal sealed class PostgresTriageProxy : IAsyncDisposable
             await using var clientStream = new NetworkStream(client, ownsSocket: true);
             using var handshake = CancellationTokenSource.CreateLinkedTokenSource(_stopSource.Token);
             handshake.CancelAfter(HandshakeTimeout);
-            if (await PostgresStartupPacket.ReadAsync(clientStream, handshake.Token) is not { } startup) return;
+            var startup = await PostgresStartupPacket.ReadAsync(clientStream, handshake.Token);
+            if (startup is null) return;
             if (GetRejectionReason(startup) is { } refusal)
             {
                 await clientStream.WriteAsync(BuildErrorResponse(refusal), handshake.Token);

@@ -32,7 +32,8 @@ internal sealed partial class ActiveLogSink(ILogEventSink sink, LogEventLevel mi
         // A sink writes one batch at a time, so these calls do not overlap.
         void ReportFailure(string problem)
         {
-            if (lastReport is { } last && Stopwatch.GetElapsedTime(last) < FailureReportInterval) return;
+            if (lastReport is { } last && Stopwatch.GetElapsedTime(last) < FailureReportInterval)
+                return;
             lastReport = Stopwatch.GetTimestamp();
             LogSinkFailed(logger, settings.Name, problem);
         }
