@@ -190,17 +190,17 @@ public static partial class RunbookLoader
         // load.
         if (!rules.IsStored)
             rules.ReportImpossibleConditions(runbook);
-        return (runbook, rules, FindStepWithOnCallQuorum(runbook) is { } step && shapeChecker.RequiredFormat.Level < FormatLevel.Fourth
-            ? new(FormatLevel.Fourth, step.SourcePath + ".approval.quorum") : shapeChecker.RequiredFormat);
+        return (runbook, rules, FindOnCallQuorumStepPath(runbook) is { } stepPath && shapeChecker.RequiredFormat.Level < FormatLevel.Fourth
+            ? new(FormatLevel.Fourth, stepPath + ".approval.quorum") : shapeChecker.RequiredFormat);
     }
 
     /// <summary>
-    /// Returns the first step whose quorum refers to an on-call schedule, or null. Servers from earlier releases cannot parse such a
-    /// quorum.
+    /// Returns the path of the first step whose quorum refers to an on-call schedule, or null. Servers from earlier releases cannot parse
+    /// such a quorum.
     /// </summary>
-    private static RunbookStep? FindStepWithOnCallQuorum(Runbook runbook) =>
-        runbook.EnumerateAllSteps().Select(s => s.Step)
-            .FirstOrDefault(s => s.Quorum?.Contains(OnCallRole.Keyword + "(", StringComparison.Ordinal) == true);
+    private static string? FindOnCallQuorumStepPath(Runbook runbook) =>
+        runbook.EnumerateAllSteps().Zip(GetStepPaths(runbook), (step, location) => (step.Step.Quorum, location.Path))
+            .FirstOrDefault(s => s.Quorum?.Contains(OnCallRole.Keyword + "(", StringComparison.Ordinal) == true).Path;
 
     private static bool UsesOtherRunbooks(Runbook runbook) => runbook.EnumerateAllSteps().Any(s => s.Step.Use is not null);
 
