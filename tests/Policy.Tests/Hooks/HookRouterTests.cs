@@ -39,6 +39,12 @@ public class HookRouterTests
     }
 
     [Theory]
+    [InlineData("crit)|(?:none", "stored")]
+    [InlineData("warn)|(?:none", null)]
+    public void RouteAlert_StoredUnbalancedPattern_StillAppliesTheCondition(string pattern, string? expectedRule) =>
+        Route([new() { Name = "stored", Ticket = "INC-1", When = [new("/severity") { Pattern = pattern }] }]).Rule.ShouldBe(expectedRule);
+
+    [Theory]
     [InlineData("/severity", "equals", true)]
     [InlineData("/payload/status", "exists", true)]
     [InlineData("/payload/none", "exists", false)]

@@ -237,6 +237,8 @@ internal sealed partial class RunbookValidator(RunbookProblemCollector problems,
             return true;
         try
         {
+            // Compile the pattern alone, because `a)|(?:b` would escape the anchors. Earlier releases may have stored such a pattern.
+            if (!IsStored) _ = new Regex(pattern, RegexOptions.NonBacktracking, Regex.InfiniteMatchTimeout);
             _ = InputValueValidator.CreateFullMatchRegex(pattern);
             return true;
         }

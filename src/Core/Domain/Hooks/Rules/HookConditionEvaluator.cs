@@ -22,12 +22,14 @@ internal sealed class HookConditionEvaluator
     internal IEnumerable<string> GroupNames => _pattern?.GetGroupNames().Where(n => !char.IsAsciiDigit(n[0])) ?? [];
 
     /// <summary>Compiles a condition. If it is invalid, returns null and sets <paramref name="error"/> to the field and its error.</summary>
-    internal static HookConditionEvaluator? Parse(HookCondition condition, out (string Member, string Message) error)
+    internal static HookConditionEvaluator? Parse(HookCondition condition, bool isStored, out (string Member, string Message) error)
     {
         error = GetValidationError(condition);
         if (error.Message is not null) return null;
         try
         {
+            // Compile the pattern alone, because `a)|(?:b` would escape the anchors. Earlier releases may have stored such a pattern.
+            if (!isStored && condition.Pattern is not null) _ = new Regex(condition.Pattern, RegexOptions.NonBacktracking, MatchTimeout);
             // Anchor with `\A` and `\z` to match the whole value; `$` also matches before a trailing newline.
             var pattern = condition.Pattern is { } text
                 ? new Regex(@"\A(?:" + text + @")\z", RegexOptions.NonBacktracking | RegexOptions.CultureInvariant, MatchTimeout)

@@ -15,7 +15,7 @@ public sealed class HookRouter
     private readonly ImmutableArray<HookRuleEvaluator> _rules;
 
     /// <summary>Creates a router from rules that have been validated with <see cref="GetValidationErrors"/>.</summary>
-    public HookRouter(ImmutableArray<HookRule> rules) => _rules = [.. rules.Select(r => new HookRuleEvaluator(r))];
+    public HookRouter(ImmutableArray<HookRule> rules) => _rules = [.. rules.Select(r => new HookRuleEvaluator(r, isStored: true))];
 
     /// <summary>Returns the validation errors of the rules by field.</summary>
     public static IEnumerable<(string Field, string Message)> GetValidationErrors(ImmutableArray<HookRule> rules)
@@ -23,8 +23,9 @@ public sealed class HookRouter
         if (rules.Length is 0 or > MaxRules) return [("rules", $"must have 1 to {MaxRules} rules")];
         var duplicates = rules.GroupBy(r => r.Name, StringComparer.Ordinal).Where(g => g.Count() > 1)
             .Select(g => ("rules", $"two rules have the name '{g.Key}'"));
-        return [.. rules.SelectMany((rule, i) => new HookRuleEvaluator(rule).Errors.Select(p => ($"rules[{i}].{p.Member}", p.Message))),
-            .. duplicates];
+        var errors = rules.SelectMany(
+            (rule, i) => new HookRuleEvaluator(rule, isStored: false).Errors.Select(p => ($"rules[{i}].{p.Member}", p.Message)));
+        return [.. errors, .. duplicates];
     }
 
     /// <summary>Explains for each rule why it does or does not match the alert.</summary>

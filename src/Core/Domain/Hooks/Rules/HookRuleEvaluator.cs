@@ -22,13 +22,13 @@ internal sealed class HookRuleEvaluator
     private readonly HookTemplate? _ticket, _runbook, _profile;
     private readonly ImmutableSortedDictionary<string, HookInputTemplate> _inputs;
 
-    internal HookRuleEvaluator(HookRule rule)
+    internal HookRuleEvaluator(HookRule rule, bool isStored)
     {
         Rule = rule;
         var conditions = ImmutableArray.CreateBuilder<HookConditionEvaluator>();
         for (var i = 0; i < rule.When.Length; i++)
         {
-            if (HookConditionEvaluator.Parse(rule.When[i], out var error) is { } condition) conditions.Add(condition);
+            if (HookConditionEvaluator.Parse(rule.When[i], isStored, out var error) is { } condition) conditions.Add(condition);
             else Errors.Add(($"when[{i}].{error.Member}", error.Message));
         }
 
