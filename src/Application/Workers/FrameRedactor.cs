@@ -58,7 +58,7 @@ public sealed class FrameRedactor(RedactionRules rules) : IDisposable
 
     private StepResultFrame RedactResultFrame(StepResultFrame frame)
     {
-        foreach (var type in (ReadOnlySpan<string>)["stdout", "stderr", "status"])
+        foreach (var type in (ReadOnlySpan<string>)["stdout", "stderr", "status", "hosts"])
             CloseStream(new OutputStreamKey(frame.SessionId, frame.StepNumber, frame.Attempt, frame.IsRollback, type));
         return frame with
         {
