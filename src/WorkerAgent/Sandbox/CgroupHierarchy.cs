@@ -121,13 +121,13 @@ internal sealed class CgroupHierarchy
         return folder;
     }
 
-    private static void EnableSubtreeControllers(string folder)
+    internal static void EnableSubtreeControllers(string folder)
     {
-        var enabled = File.ReadAllText($"{folder}/cgroup.subtree_control");
-        if (!enabled.Contains("pids", StringComparison.Ordinal) || !enabled.Contains("memory", StringComparison.Ordinal))
+        var enabled = File.ReadAllText($"{folder}/cgroup.subtree_control").Split(' ', '\n');
+        if (!enabled.Contains("pids") || !enabled.Contains("memory"))
             File.WriteAllText($"{folder}/cgroup.subtree_control", "+pids +memory");
         // The CPU controller is optional, so enable it only if it is available.
-        if (!enabled.Contains("cpu", StringComparison.Ordinal) && File.ReadAllText($"{folder}/cgroup.controllers").Split(' ', '\n').Contains("cpu"))
+        if (!enabled.Contains("cpu") && File.ReadAllText($"{folder}/cgroup.controllers").Split(' ', '\n').Contains("cpu"))
             File.WriteAllText($"{folder}/cgroup.subtree_control", "+cpu");
     }
 
