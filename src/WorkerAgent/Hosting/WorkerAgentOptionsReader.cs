@@ -32,9 +32,9 @@ public static class WorkerAgentOptionsReader
                 : defaults.Environments,
             Segment = settings["Worker:Segment"] ?? defaults.Segment,
             HostAccess = settings["Worker:Host_Access"] is { } access ? ReadHostAccess(access) : defaults.HostAccess,
-            MaxConcurrency = (int)(ReadNumber("--max-concurrency (CAVRA_WORKER__MAX_CONCURRENCY)", settings["Worker:Max_Concurrency"])
-                ?? defaults.MaxConcurrency),
-            MaxWaiting = (int)(ReadNumber("--max-waiting (CAVRA_WORKER__MAX_WAITING)", settings["Worker:Max_Waiting"]) ?? defaults.MaxWaiting),
+            MaxConcurrency = ReadInt32("--max-concurrency (CAVRA_WORKER__MAX_CONCURRENCY)", settings["Worker:Max_Concurrency"])
+                ?? defaults.MaxConcurrency,
+            MaxWaiting = ReadInt32("--max-waiting (CAVRA_WORKER__MAX_WAITING)", settings["Worker:Max_Waiting"]) ?? defaults.MaxWaiting,
             OutputLimitBytes = ReadNumber("CAVRA_OUTPUT__LIMIT", settings["Output:Limit"]) ?? defaults.OutputLimitBytes,
             Redaction = ReadRedactionRules(settings["Redaction:Patterns"], currentFolder),
             MacAssumed = string.Equals(settings["Sandbox:Mac"], "available", StringComparison.OrdinalIgnoreCase),
@@ -99,6 +99,12 @@ public static class WorkerAgentOptionsReader
         "read" => HostAccess.Read,
         "services" => HostAccess.Services,
         _ => throw new WorkerStartupException($"--host-access (CAVRA_WORKER__HOST_ACCESS): '{text}' is not valid. Use none, read or services"),
+    };
+
+    private static int? ReadInt32(string name, string? text) => ReadNumber(name, text) switch
+    {
+        > int.MaxValue => throw new WorkerStartupException($"{name}: '{text}' is too large"),
+        var number => (int?)number,
     };
 
     private static long? ReadNumber(string name, string? text) =>

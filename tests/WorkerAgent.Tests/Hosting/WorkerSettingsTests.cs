@@ -44,6 +44,8 @@ public sealed class WorkerSettingsTests
     [InlineData("--name needs a value", "--name")]
     [InlineData("'moon' is not valid. Use dev, staging or prod", "--name", "w", "--api", "https://x:1", "--environments", "moon")]
     [InlineData("'many' is not a whole number", "--name", "w", "--api", "https://x:1", "--max-concurrency", "many")]
+    [InlineData("'4294967297' is too large", "--name", "w", "--api", "https://x:1", "--max-concurrency", "4294967297")]
+    [InlineData("'4294967297' is too large", "--name", "w", "--api", "https://x:1", "--max-waiting", "4294967297")]
     [InlineData(
         "--bench-noop-executor requires a local development instance",
         "--name",
