@@ -30,7 +30,7 @@ internal static class NotificationCommands
             var page = await call.Api.GetAsync($"{CollectionPath}?state={call.GetValue(state)}&limit=200{providerFilter}", call.CancellationToken);
             return call.Printer.PrintPage(
                 page,
-                $"no notifications found (state: {(call.GetValue(state) == "all" ? "there" : call.GetValue(state))})",
+                $"no notifications found (state: {call.GetValue(state)})",
                 new JsonTableColumn("ID", "notification_id"),
                 new JsonTableColumn("CONNECTOR", "connector"),
                 new JsonTableColumn("EVENT", "event"),

@@ -23,6 +23,17 @@ public sealed class NotificationCommandTests
     }
 
     [Fact]
+    public async Task List_NoNotificationsInAnyState_NamesTheFilter()
+    {
+        await using var api = (await StandInApi.StartAsync()).On("GET /api/v1/notifications", """{"items":[],"next_cursor":null}""");
+        using var cli = new CliRun(api);
+
+        (await cli.RunAsync("notification", "list", "--state", "all")).ShouldBe(0, cli.Error);
+
+        (cli.Out + cli.Error).ShouldContain("no notifications found (state: all)");
+    }
+
+    [Fact]
     public async Task Resend_SendsItAgain()
     {
         await using var api = (await StandInApi.StartAsync()).On(
