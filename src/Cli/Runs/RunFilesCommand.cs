@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Security.Cryptography;
+using System.Text.Json.Nodes;
 using Cavra.Actors.Cli.Connection;
 using Cavra.Actors.Cli.Terminal;
 using Cavra.Actors.Installation.Files;
@@ -38,7 +39,7 @@ internal static class RunFilesCommand
                         + $"{call.GetValue(id)}`.");
             if (call.GetValue(destination) is { } folder)
                 return await DownloadArtifactsAsync(call, call.GetValue(id), files, Path.GetFullPath(folder.ToString(), context.CurrentDirectory));
-            if (call.Printer.IsJson) call.Printer.PrintJson(list);
+            if (call.Printer.IsJson) call.Printer.PrintJson(ReplaceItems(list, files));
             else
                 call.Printer.PrintTable(
                     files,
@@ -50,6 +51,13 @@ internal static class RunFilesCommand
                     new JsonTableColumn("SHA-256", "sha256"));
             return ExitCodes.Ok;
         });
+    }
+
+    private static JsonElement ReplaceItems(JsonElement page, List<JsonElement> items)
+    {
+        var result = JsonObject.Create(page)!;
+        result["items"] = new JsonArray([.. items.Select(item => JsonObject.Create(item))]);
+        return JsonElement.Parse(result.ToJsonString());
     }
 
     private static async Task<int> DownloadArtifactsAsync(ApiCommandContext call, long sessionId, List<JsonElement> files, string folder)

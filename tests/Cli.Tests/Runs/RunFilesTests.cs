@@ -25,6 +25,19 @@ public sealed class RunFilesTests
     }
 
     [Fact]
+    public async Task JsonOutput_WithFilters_ListsOnlyMatchingArtifacts()
+    {
+        await using var api = (await StandInApi.StartAsync()).On("GET " + Files, """
+            {"items":[{"host":"web-1","name":"a"},{"host":"web-1","name":"b"},{"host":"web-2","name":"a"}],"next_cursor":null}
+            """);
+        using var cli = new CliRun(api);
+
+        (await cli.RunAsync("run", "files", "17", "a", "--host", "web-1", "-o", "json")).ShouldBe(0, cli.Error);
+
+        string.Concat(cli.Out.Where(c => !char.IsWhiteSpace(c))).ShouldBe("""{"items":[{"host":"web-1","name":"a"}],"next_cursor":null}""");
+    }
+
+    [Fact]
     public async Task SavedFile_IsWhole_AndReplacesNoOther()
     {
         await using var api = (await StandInApi.StartAsync()).On("GET " + Files, List()).OnFile(File, Dump);
