@@ -20,8 +20,8 @@ internal sealed class CommitGroupSelector(int maxCount, long maxBytes)
         for (var n = 0; n < waiting.Count; n++)
         {
             var pending = waiting[n];
-            var hasRoom = group.Count < maxCount && (group.Count == 0 || bytes + pending.PayloadBytes <= maxBytes);
-            if (hasRoom && TryReserveSessionAndKey(pending))
+            // Reserve before checking the size, so that a smaller append cannot overtake one that does not fit.
+            if (group.Count < maxCount && TryReserveSessionAndKey(pending) && (group.Count == 0 || bytes + pending.PayloadBytes <= maxBytes))
             {
                 group.Add(pending);
                 bytes += pending.PayloadBytes;
