@@ -59,6 +59,7 @@ public sealed class ReadOnlyProofTests
     [InlineData("kubectl --kubeconfig /tmp/x get pods", Kube)]
     [InlineData("kubectl --kubeconfig=/run/cavra/credentials/kube get pods")]
     [InlineData("KUBECONFIG=/tmp/x kubectl get pods")]
+    [InlineData("IFS=,; ls")]
     public void ReadWithoutProof_OutsideDev_StartsWithApprovalAndNeedsNoRollback(string script, string step = "")
     {
         var gate = GetGate(script, step);
@@ -100,6 +101,7 @@ public sealed class ReadOnlyProofTests
     [InlineData("cleanup() { rm -f x; }\ntrap cleanup EXIT\ntouch x", true)]
     [InlineData("sed s/a/b/ \"$(cat mode)\" f", false)]
     [InlineData("action=-delete; find /srv -name '*.log' \"$action\"", false)]
+    [InlineData("IFS=,; args=/srv,-delete; find $args", false)]
     public void ConfidentStep_InStaging_AsksOnlyIfALimitedProgramIsNotProven(string script, bool isAutomatic) =>
         GetGate(script, "confidence_score: 1").Automatic.ShouldBe(isAutomatic);
 
