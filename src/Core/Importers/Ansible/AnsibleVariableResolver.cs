@@ -52,7 +52,7 @@ internal sealed partial class AnsibleVariableResolver(RunbookDraft draft)
     internal void RegisterTaskResult(string name) =>
         _references[name] = new UnknownReference(
             $"{{{{ {name} }}}}, the result of a task",
-            "set 'id' and 'outputs' on that step, then use {{{{steps.ID.NAME}}}}"
+            "set 'id' and 'outputs' on that step, then use {{steps.ID.NAME}}"
         );
 
     internal ScriptReference ResolveReference(Match match) =>

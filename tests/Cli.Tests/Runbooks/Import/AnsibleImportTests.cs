@@ -1,3 +1,4 @@
+using Cavra.Actors.Importers;
 using Cavra.Actors.Sessions;
 
 namespace Cavra.Actors.Cli.Tests.Runbooks.Import;
@@ -35,6 +36,19 @@ public sealed class AnsibleImportTests
             .ShouldBe("printf %s 'port '{{inputs.port}}'\ntext '\\'{{inputs.greeting}}\\''\n' > /etc/web.conf &&\nchmod 0644 /etc/web.conf");
         imported.Command(1).ShouldBe("cat /etc/web.conf");
         imported.Missing.ShouldBeEmpty();
+    }
+
+    [Fact]
+    public void Import_RegisteredVariable_SuggestsAValidStepReference()
+    {
+        var imported = ImportedRunbook.FromSourceFile("site.yml", """
+            - hosts: web
+              tasks:
+              - {name: List, command: ls, register: listing}
+              - {name: Print, command: "echo {{ listing }}"}
+            """);
+
+        string.Join('\n', imported.MissingParts).ShouldContain("then use {{steps.ID.NAME}}");
     }
 
     [Theory]
