@@ -90,8 +90,9 @@ internal sealed class SshConfigDocument
     private void StartBlock(List<string> patterns, int line)
     {
         var index = _blocks.Count;
+        patterns.RemoveAll(p => p.Length == 0);
         _blocks.Add(new(patterns));
-        var names = patterns.Where(p => p.Length > 0 && p[0] != '!' && p.AsSpan().IndexOfAny('*', '?') < 0).ToList();
+        var names = patterns.Where(p => p[0] != '!' && p.AsSpan().IndexOfAny('*', '?') < 0).ToList();
         foreach (var name in names)
         {
             if (line > 0) HostNames.TryAdd(name, line);
@@ -122,6 +123,6 @@ internal sealed class SshConfigDocument
         }
 
         private static bool MatchesPattern(string pattern, string name) =>
-            (pattern[0] == name[0] || pattern[0] is '*' or '?') && FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false);
+            (name.StartsWith(pattern[0]) || pattern[0] is '*' or '?') && FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false);
     }
 }

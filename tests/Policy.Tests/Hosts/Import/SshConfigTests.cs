@@ -90,6 +90,12 @@ public sealed class SshConfigTests
         hosts.Order(StringComparer.Ordinal).ShouldBe(expected.Order(StringComparer.Ordinal));
     }
 
+    [Theory]
+    [InlineData("Host \"\" web\n  HostName 192.0.2.1\n  User deploy\n")]
+    [InlineData("Host web\n  HostName 192.0.2.1\nMatch originalhost db,,web\n  User deploy\n")]
+    public void Read_EmptyPattern_IsIgnored(string config) =>
+        HostFiles.Hosts(HostFiles.Read(config)).ShouldBe(["web deploy@192.0.2.1:- via ''"]);
+
     [Fact]
     public void JumpHostForAll_HasNoWayOverItself() => HostFiles.Hosts("""
         Host web-1 bastion
