@@ -26,6 +26,6 @@ internal sealed partial class SiloConnectionRetryFilter(TimeProvider time, ILogg
         return true;
     }
 
-    [LoggerMessage(2505, LogLevel.Warning, "No silo found after {Seconds} s; still trying: {Problem}")]
+    [LoggerMessage(2505, LogLevel.Warning, "No silo found yet; retrying for up to {Seconds} s: {Problem}")]
     private partial void LogWaitingForSilo(string problem, double seconds);
 }
