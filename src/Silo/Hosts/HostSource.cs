@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text.Json.Serialization;
 using Cavra.Actors.Importers.Inventories;
 using Cavra.Actors.Runbooks.Model;
@@ -75,10 +74,5 @@ public sealed record HostSource
     }
 
     // The inventory determines which hosts steps log in to, so it must be protected from tampering in transit.
-    private static bool IsHttpsOrLoopback(Uri url)
-    {
-        if (!url.IsAbsoluteUri) return false;
-        var isLoopback = IPAddress.TryParse(url.Host.Trim('[', ']'), out var address) && IPAddress.IsLoopback(address);
-        return url.Scheme == "https" || (url.Scheme == "http" && isLoopback);
-    }
+    private static bool IsHttpsOrLoopback(Uri url) => url.IsAbsoluteUri && (url.Scheme == "https" || (url.Scheme == "http" && url.IsLoopback));
 }
