@@ -51,6 +51,23 @@ public sealed class KeptFileTests(ApiFixture fixture)
         audit.First(a => a.GetProperty("action").GetString() == "file.read").GetProperty("detail").GetString()!.ShouldContain(digest);
     }
 
+    [Theory]
+    [InlineData(1, null)]
+    [InlineData(0, long.MaxValue)]
+    public async Task Download_WithRange_ReturnsTheBytesAndIsAudited(int from, long? to)
+    {
+        await using var run = await KeptFileRun.Make(fixture.NewTenant());
+        var content = RandomNumberGenerator.GetBytes(100);
+        var digest = await run.Keep(content);
+        await run.Finish(new JsonObject { ["name"] = Name, ["size"] = content.Length, ["sha256"] = digest });
+
+        using var response = await Download(run.Tenant.Viewer, $"{run.Path}/files/{digest}", new(from, to));
+
+        (await response.Content.ReadAsByteArrayAsync()).ShouldBe(content[from..]);
+        var audit = (await run.Tenant.Auditor.Get("/api/v1/audit"))["items"].EnumerateArray();
+        audit.Count(a => a.GetProperty("action").GetString() == "file.read").ShouldBe(1);
+    }
+
     [Fact]
     public async Task StepThatNamesAFile_WithoutWhichItsWorkerReportsSuccess_HasFailed()
     {

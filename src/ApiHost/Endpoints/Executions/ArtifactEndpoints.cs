@@ -75,8 +75,8 @@ internal sealed class ArtifactEndpoints(
             return;
         }
 
-        // Audit the download before sending the first byte.
-        if (from == 0) await AuditDownloadAsync(context, id, file);
+        // Audit before sending the first byte. Include partial downloads, because a range can cover almost the whole file.
+        await AuditDownloadAsync(context, id, file);
         var headers = context.Response.Headers;
         var isPartial = to - from < size;
         context.Response.StatusCode = isPartial ? StatusCodes.Status206PartialContent : StatusCodes.Status200OK;
@@ -123,7 +123,7 @@ internal sealed class ArtifactEndpoints(
         var range = ranges.First();
         if (range.From is not { } from)
             return range.To is > 0 and { } suffixLength ? (Math.Max(0, size - suffixLength), size) : null;
-        return from < size ? (from, Math.Min(size, (range.To ?? long.MaxValue - 1) + 1)) : null;
+        return from < size ? (from, Math.Min(size - 1, range.To ?? long.MaxValue) + 1) : null;
     }
 
     private Task AuditDownloadAsync(HttpContext context, ArtifactId id, KeptFileAnswer file)
