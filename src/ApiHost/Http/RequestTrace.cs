@@ -43,8 +43,9 @@ internal sealed class RequestTrace
         if (route.Length > 1) route = route.TrimEnd('/');
         span.DisplayName = route.Length == 0 ? context.Request.Method : $"{context.Request.Method} {route}";
         span.SetTag("http.route", route).SetTag("http.response.status_code", context.Response.StatusCode);
-        var isRoutine =
-            route is "/healthz" or "/readyz" or "/metrics" || (route.Contains("/agent", StringComparison.Ordinal) && span.ParentSpanId == default);
+        var isWorkerRoute =
+            route.StartsWith("/api/v1/agent/", StringComparison.Ordinal) || route.StartsWith("/ws/agents/", StringComparison.Ordinal);
+        var isRoutine = route is "/healthz" or "/readyz" or "/metrics" || (isWorkerRoute && span.ParentSpanId == default);
         if (isRoutine)
             span.ActivityTraceFlags &= ~ActivityTraceFlags.Recorded;
     }
