@@ -55,25 +55,7 @@ internal sealed class Memory : IScenario
             context.Add(Name, $"per idle activated session, {Many} of them", perSession / 1024, "KiB", "< 8", perSession < 8 * 1024);
 
             before = GC.GetTotalMemory(forceFullCollection: true);
-            await Parallel.ForAsync(
-                0,
-                Many,
-                new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = cancellationToken },
-                async (n, _) =>
-                    await grains
-                        .GetGrain<IAgentWorker>($"bench-{n}")
-                        .RegisterWorkerAsync(
-                            new AgentRegistration
-                            {
-                                // Another environment than the sessions', so that none is dispatched.
-                                Capabilities = ["shell"],
-                                NetworkSegment = "local",
-                                Environments = [TargetEnvironment.Prod],
-                                CertificateKey = $"key-{n}",
-                                Sandbox = [],
-                            }
-                        )
-            );
+            await RegisterWorkersAsync(grains, cancellationToken);
             var perWorker = (GC.GetTotalMemory(forceFullCollection: true) - before) / (double)Many;
             context.Add(Name, $"per registered worker, {Many} of them", perWorker / 1024, "KiB");
             await host.StopAsync(CancellationToken.None);
@@ -81,6 +63,27 @@ internal sealed class Memory : IScenario
 
         Directory.Delete(folder, recursive: true);
     }
+
+    private static Task RegisterWorkersAsync(IGrainFactory grains, CancellationToken cancellationToken) =>
+        Parallel.ForAsync(
+            0,
+            Many,
+            new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = cancellationToken },
+            async (n, _) =>
+                await grains
+                    .GetGrain<IAgentWorker>($"bench-{n}")
+                    .RegisterWorkerAsync(
+                        new AgentRegistration
+                        {
+                            // Another environment than the sessions', so that none is dispatched.
+                            Capabilities = ["shell"],
+                            NetworkSegment = "local",
+                            Environments = [TargetEnvironment.Prod],
+                            CertificateKey = $"key-{n}",
+                            Sandbox = [],
+                        }
+                    )
+        );
 
     private static Task Start(IGrainFactory grains, ISessionIdGenerator ids, SessionPlan plan, int from, int count) =>
         Parallel.ForAsync(from, from + count, new ParallelOptions { MaxDegreeOfParallelism = 64 }, async (n, cancellation) =>

@@ -154,6 +154,12 @@ internal sealed record ApiSettings : ServerSettings
             WorkerOfflineTimeout = workers.OfflineTimeout,
             WorkerFailoverGrace = workers.FailoverGrace,
         };
+        ValidateAuthentication(settings);
+        return settings;
+    }
+
+    private static void ValidateAuthentication(ApiSettings settings)
+    {
         var needsIssuer = settings.ConsoleClientId is not null ? HostSettings.ConsoleClientId
             : settings.AiAgentClientIds.IsEmpty ? null : HostSettings.AiAgentClientIds;
         if (
@@ -182,7 +188,6 @@ internal sealed record ApiSettings : ServerSettings
                     + $"Set {ServerSettingTable.Jwks.VariableName} to your identity provider's keys, "
                     + $"or set {HostSettings.AllowRemoteDevelopmentTokens.VariableName}=true if the port is on a private network that only you can reach"
             );
-        return settings;
     }
 
     private static string[] ReadListSetting(IConfiguration configuration, Setting setting) =>

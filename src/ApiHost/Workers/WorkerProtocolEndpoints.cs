@@ -16,6 +16,25 @@ internal sealed class WorkerProtocolEndpoints(
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/agent").RequireAuthorization(AccessPolicies.Worker);
+        MapRegistrationEndpoints(group);
+        MapStepResultEndpoint(group);
+        MapCredentialEndpoints(group);
+        MapFileEndpoints(group);
+        MapLongPollEndpoint(group);
+        MapShutdownEndpoints(group);
+        routes
+            .MapGroup("/ws/agents")
+            .RequireAuthorization(AccessPolicies.Worker)
+            .MapGet(
+                "/{worker_id}",
+                sockets.ServeChannelAsync,
+                new RouteDoc("Exchange worker protocol messages over WebSocket")
+                { Status = 101, ErrorCodes = [ApiError.WorkerMismatch, ApiError.WorkerNotRegistered] }
+            );
+    }
+
+    private void MapRegistrationEndpoints(IEndpointRouteBuilder group)
+    {
         group.MapPost(
             "/register",
             registrations.RegisterWorkerAsync,
@@ -39,6 +58,10 @@ internal sealed class WorkerProtocolEndpoints(
                 ErrorCodes = [ApiError.WorkerNotRegistered, ApiError.WorkerMismatch],
             }
         );
+    }
+
+    private void MapStepResultEndpoint(IEndpointRouteBuilder group)
+    {
         group.MapPost(
             "/{worker_id}/complete-step",
             stepResults.ReportStepResultAsync,
@@ -51,6 +74,10 @@ internal sealed class WorkerProtocolEndpoints(
                 ErrorCodes = [ApiError.StaleAssignment, ApiError.WorkerMismatch, ApiError.NotFound],
             }
         );
+    }
+
+    private void MapCredentialEndpoints(IEndpointRouteBuilder group)
+    {
         group.MapPost(
             "/{worker_id}/credentials",
             credentials.LeaseCredentialsAsync,
@@ -94,6 +121,10 @@ internal sealed class WorkerProtocolEndpoints(
                 ErrorCodes = [ApiError.StaleAssignment, ApiError.NoSuchHost, ApiError.CredentialError, ApiError.WorkerMismatch, ApiError.NotFound],
             }
         );
+    }
+
+    private void MapFileEndpoints(IEndpointRouteBuilder group)
+    {
         group.MapGet(
             "/{worker_id}/sessions/{id}/files/{sha256}",
             files.DownloadInputFileAsync,
@@ -128,6 +159,10 @@ internal sealed class WorkerProtocolEndpoints(
                 ErrorCodes = [ApiError.WorkerMismatch, ApiError.NotFound, ApiError.FileTooLarge, ApiError.FilesFull, ApiError.DigestMismatch],
             }
         );
+    }
+
+    private void MapLongPollEndpoint(IEndpointRouteBuilder group)
+    {
         group.MapPost(
             "/{worker_id}/frames",
             polls.ExchangeFramesAsync,
@@ -156,6 +191,10 @@ internal sealed class WorkerProtocolEndpoints(
                 ],
             }
         );
+    }
+
+    private void MapShutdownEndpoints(IEndpointRouteBuilder group)
+    {
         group.MapPost(
             "/{worker_id}/drain",
             registrations.DrainWorkerAsync,
@@ -173,14 +212,5 @@ internal sealed class WorkerProtocolEndpoints(
                 ErrorCodes = [ApiError.WorkerMismatch, ApiError.WorkerHasSessions, ApiError.WorkerNotRegistered],
             }
         );
-        routes
-            .MapGroup("/ws/agents")
-            .RequireAuthorization(AccessPolicies.Worker)
-            .MapGet(
-                "/{worker_id}",
-                sockets.ServeChannelAsync,
-                new RouteDoc("Exchange worker protocol messages over WebSocket")
-                { Status = 101, ErrorCodes = [ApiError.WorkerMismatch, ApiError.WorkerNotRegistered] }
-            );
     }
 }

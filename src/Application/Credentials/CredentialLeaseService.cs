@@ -149,28 +149,7 @@ public sealed partial class CredentialLeaseService(
             foreach (var row in rows)
             {
                 var started = time.GetTimestamp();
-                var credential = (await store.FindByIdAsync(row.Tenant, row.CredentialId, CancellationToken.None))
-                    .FirstOrDefault(v => v.Scope == environment);
-                var value =
-                    credential is { Source: CredentialSource.Local } && credential.Version == row.CredentialVersion
-                        ? await values.LoadAndDecryptAsync(
-                            SealedValueName.ForCredential(
-                                row.Tenant.Value,
-                                row.CredentialId,
-                                WireNames<TargetEnvironment>.GetName(credential.Scope),
-                                row.CredentialVersion
-                            ),
-                            CancellationToken.None
-                        )
-                        : null;
-                granted.Add(
-                    new GrantedLease(row.LeaseId, row.CredentialId, row.TtlS, row.Source, value)
-                    {
-                        VaultMount = credential?.VaultMount,
-                        VaultPath = credential?.VaultPath,
-                        VaultField = credential?.VaultField,
-                    }
-                );
+                granted.Add(await DecryptLeaseAsync(row, environment));
                 if (row.Source == CredentialSource.Local)
                     metrics.RecordFetchDuration("local", time.GetElapsedTime(started));
             }
@@ -199,6 +178,30 @@ public sealed partial class CredentialLeaseService(
         }
 
         return (null, problem);
+    }
+
+    private async Task<GrantedLease> DecryptLeaseAsync(CredentialLease row, TargetEnvironment environment)
+    {
+        var credential = (await store.FindByIdAsync(row.Tenant, row.CredentialId, CancellationToken.None))
+            .FirstOrDefault(v => v.Scope == environment);
+        var value =
+            credential is { Source: CredentialSource.Local } && credential.Version == row.CredentialVersion
+                ? await values.LoadAndDecryptAsync(
+                    SealedValueName.ForCredential(
+                        row.Tenant.Value,
+                        row.CredentialId,
+                        WireNames<TargetEnvironment>.GetName(credential.Scope),
+                        row.CredentialVersion
+                    ),
+                    CancellationToken.None
+                )
+                : null;
+        return new GrantedLease(row.LeaseId, row.CredentialId, row.TtlS, row.Source, value)
+        {
+            VaultMount = credential?.VaultMount,
+            VaultPath = credential?.VaultPath,
+            VaultField = credential?.VaultField,
+        };
     }
 
     private Task WriteAuditEntryAsync(WorkerId worker, CredentialPermit permit, CredentialRun attempt, Refusal? refusal, string? traceId) =>

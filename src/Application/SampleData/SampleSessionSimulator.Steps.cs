@@ -15,14 +15,7 @@ internal sealed partial class SampleSessionSimulator
         var startedAt = _now;
         var sequence = 0L;
         AdvanceClock(30, 200);
-        ApplyFrame(new StepStartedFrame
-        {
-            SessionId = id,
-            AssignmentId = key.Assignment,
-            StepNumber = key.Step,
-            Attempt = key.Attempt,
-            IsRollback = key.IsRollback,
-        });
+        ApplyFrame(CreateStartedFrame(attempt));
         if (hosts.IsDefaultOrEmpty) EmitOutput(null, shouldFail);
         else
         {
@@ -32,31 +25,13 @@ internal sealed partial class SampleSessionSimulator
             {
                 var isFailing = shouldFail && host == startedHosts[^1];
                 EmitOutput(host, isFailing);
-                var progress = new HostProgress
-                {
-                    Host = host,
-                    State = isFailing ? StepState.Failed : StepState.Succeeded,
-                    Outcome = isFailing ? StepOutcome.Failed : StepOutcome.Succeeded,
-                    Reason = isFailing ? StepReason.ExitCode : null,
-                    ExitCode = isFailing ? 1 : 0,
-                    ExecutionMs = random.Next(200, 4000),
-                };
-                ApplyFrame(CreateOutputFrame("hosts", "") with { Hosts = [progress] });
+                ApplyFrame(CreateOutputFrame("hosts", "") with { Hosts = [CreateHostProgress(host, isFailing)] });
             }
         }
 
-        return ApplyFrame(new StepResultFrame
+        return ApplyFrame(CreateResultFrame(attempt, step, shouldFail) with
         {
-            SessionId = id,
-            AssignmentId = key.Assignment,
-            StepNumber = key.Step,
-            Attempt = key.Attempt,
-            IsRollback = key.IsRollback,
-            Status = shouldFail ? StepOutcome.Failed : StepOutcome.Succeeded,
-            Reason = shouldFail ? StepReason.ExitCode : null,
-            ExitCode = shouldFail ? 1 : key.IsRollback ? 0 : step.Expect.ExitCode,
             ExecutionMs = (long)(_now - startedAt).TotalMilliseconds,
-            SandboxProfile = step.SandboxProfile,
             LastStreamSeq = sequence,
             Outputs = shouldFail || key.IsRollback || step.Outputs.IsDefaultOrEmpty || !hosts.IsDefaultOrEmpty ? default
                 : [.. step.Outputs.Select(o => new NamedValue(o.Name, SampleOutputGenerator.GetOutputValue(o.Name)))],
@@ -80,6 +55,42 @@ internal sealed partial class SampleSessionSimulator
             StreamSeq = ++sequence,
             ChunkType = type,
             Data = text,
+        };
+    }
+
+    private StepStartedFrame CreateStartedFrame(Run attempt) => new()
+    {
+        SessionId = id,
+        AssignmentId = attempt.Key.Assignment,
+        StepNumber = attempt.Key.Step,
+        Attempt = attempt.Key.Attempt,
+        IsRollback = attempt.Key.IsRollback,
+    };
+
+    private HostProgress CreateHostProgress(string host, bool isFailing) => new()
+    {
+        Host = host,
+        State = isFailing ? StepState.Failed : StepState.Succeeded,
+        Outcome = isFailing ? StepOutcome.Failed : StepOutcome.Succeeded,
+        Reason = isFailing ? StepReason.ExitCode : null,
+        ExitCode = isFailing ? 1 : 0,
+        ExecutionMs = random.Next(200, 4000),
+    };
+
+    private StepResultFrame CreateResultFrame(Run attempt, PlannedStep step, bool shouldFail)
+    {
+        var key = attempt.Key;
+        return new()
+        {
+            SessionId = id,
+            AssignmentId = key.Assignment,
+            StepNumber = key.Step,
+            Attempt = key.Attempt,
+            IsRollback = key.IsRollback,
+            Status = shouldFail ? StepOutcome.Failed : StepOutcome.Succeeded,
+            Reason = shouldFail ? StepReason.ExitCode : null,
+            ExitCode = shouldFail ? 1 : key.IsRollback ? 0 : step.Expect.ExitCode,
+            SandboxProfile = step.SandboxProfile,
         };
     }
 }

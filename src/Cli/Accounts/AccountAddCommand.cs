@@ -5,72 +5,87 @@ using Cavra.Actors.Cli.Terminal;
 namespace Cavra.Actors.Cli.Accounts;
 
 /// <summary>Implements <c>cavra account add</c>.</summary>
-internal static class AccountAddCommand
+internal sealed class AccountAddCommand(CliContext context)
 {
-    internal static Command Create(CliContext context)
+    private readonly Argument<string> _name = AccountCommands.AccountResource.CreateNameArgument();
+
+    private readonly Option<string> _kind = new("--kind")
     {
-        var name = AccountCommands.AccountResource.CreateNameArgument();
-        var kind = new Option<string>("--kind")
-        {
-            Description = "Account type: automation (a script or pipeline) or an AI agent",
-            DefaultValueFactory = _ => "account",
-            HelpName = "account|agent",
-        };
-        kind.AcceptOnlyFromAmong("account", "agent");
-        var owner = new Option<string?>("--owner")
-        {
-            Description = "Account owner (default: you). The owner cannot approve the account's runs.",
-            HelpName = "NAME",
-        };
-        var team = new Option<string?>("--team") { Description = "Team to contact about the account", HelpName = "NAME" };
-        var description = new Option<string?>("--description") { Description = "Purpose of the account", HelpName = "TEXT" };
-        var roles = CreateRepeatableOption("--role", "Role to grant: viewer or operator (repeatable; default: operator)", "ROLE");
-        roles.AcceptOnlyFromAmong("viewer", "operator");
-        var runbooks = CreateRepeatableOption(
-            "--runbook",
-            "Runbook the account may run, or a prefix such as 'rb-disk-*' (repeatable; default: all)",
-            "ID"
-        );
-        var environments = CreateRepeatableOption("--environment", "Environment the account may use (repeatable; default: all)", "dev|staging|prod");
-        environments.Aliases.Add("-e");
-        environments.AcceptOnlyFromAmong("dev", "staging", "prod");
-        var startsPerDay = new Option<int?>("--starts-per-day")
-        {
-            Description = "Maximum runs per 24 hours (default for AI agents: 50)",
-            HelpName = "N",
-        };
-        var startsPerHost = new Option<int?>("--starts-per-host") { Description = "Maximum runs per host per 24 hours", HelpName = "N" };
-        var expires = LifetimeOptionHelper.CreateDurationOption("--expires-in", "Account lifetime, such as 30d or 12h (default: never expires)");
-        var replace = new Option<bool>("--replace")
-        {
-            Description = "Replace all limits of an existing account, keeping its tokens",
-        };
+        Description = "Account type: automation (a script or pipeline) or an AI agent",
+        DefaultValueFactory = _ => "account",
+        HelpName = "account|agent",
+    };
+
+    private readonly Option<string?> _owner = new("--owner")
+    {
+        Description = "Account owner (default: you). The owner cannot approve the account's runs.",
+        HelpName = "NAME",
+    };
+
+    private readonly Option<string?> _team = new("--team") { Description = "Team to contact about the account", HelpName = "NAME" };
+    private readonly Option<string?> _description = new("--description") { Description = "Purpose of the account", HelpName = "TEXT" };
+
+    private readonly Option<string[]> _roles =
+        CreateRepeatableOption("--role", "Role to grant: viewer or operator (repeatable; default: operator)", "ROLE");
+
+    private readonly Option<string[]> _runbooks =
+        CreateRepeatableOption("--runbook", "Runbook the account may run, or a prefix such as 'rb-disk-*' (repeatable; default: all)", "ID");
+
+    private readonly Option<string[]> _environments =
+        CreateRepeatableOption("--environment", "Environment the account may use (repeatable; default: all)", "dev|staging|prod");
+
+    private readonly Option<int?> _startsPerDay = new("--starts-per-day")
+    {
+        Description = "Maximum runs per 24 hours (default for AI agents: 50)",
+        HelpName = "N",
+    };
+
+    private readonly Option<int?> _startsPerHost = new("--starts-per-host") { Description = "Maximum runs per host per 24 hours", HelpName = "N" };
+
+    private readonly Option<TimeSpan?> _expires =
+        LifetimeOptionHelper.CreateDurationOption("--expires-in", "Account lifetime, such as 30d or 12h (default: never expires)");
+
+    private readonly Option<bool> _replace = new("--replace")
+    {
+        Description = "Replace all limits of an existing account, keeping its tokens",
+    };
+
+    internal static Command Create(CliContext context) => new AccountAddCommand(context).BuildCommand();
+
+    private Command BuildCommand()
+    {
+        _kind.AcceptOnlyFromAmong("account", "agent");
+        _roles.AcceptOnlyFromAmong("viewer", "operator");
+        _environments.Aliases.Add("-e");
+        _environments.AcceptOnlyFromAmong("dev", "staging", "prod");
         var command = new Command("add", "Add a service account")
         {
-            name, kind, owner, team, description, roles, runbooks, environments, startsPerDay, startsPerHost, expires, replace,
+            _name, _kind, _owner, _team, _description, _roles, _runbooks, _environments, _startsPerDay, _startsPerHost, _expires, _replace,
         };
-        return command.WithApiHandler(context, "admin", async call =>
+        return command.WithApiHandler(context, "admin", AddAccountAsync);
+    }
+
+    private async Task<int> AddAccountAsync(ApiCommandContext call)
+    {
+        var stored = await call.Api.PutAsync(AccountCommands.AccountResource.GetResourcePath(call.GetValue(_name)), json =>
         {
-            var stored = await call.Api.PutAsync(AccountCommands.AccountResource.GetResourcePath(call.GetValue(name)), json =>
-            {
-                json.WriteString("kind", call.GetValue(kind));
-                WriteOptionalStrings(
-                    json, ("owner", call.GetValue(owner)), ("team", call.GetValue(team)), ("description", call.GetValue(description)));
-                WriteOptionalArray(json, "roles", call.GetValue(roles));
-                WriteOptionalArray(json, "runbooks", call.GetValue(runbooks));
-                WriteOptionalArray(json, "environments", call.GetValue(environments));
-                if (call.GetValue(startsPerDay) is { } dailyLimit) json.WriteNumber("starts_per_day", dailyLimit);
-                if (call.GetValue(startsPerHost) is { } perHostLimit) json.WriteNumber("starts_per_host_per_day", perHostLimit);
-                LifetimeOptionHelper.WriteExpiresAt(json, context, call.GetValue(expires));
-                if (!call.GetValue(replace)) json.WriteNumber("version", 0);
-            }, call.CancellationToken);
-            if (call.Printer.IsJson) call.Printer.PrintJson(stored);
-            else AccountCommands.PrintAccount(call, stored);
-            if (!stored.GetItems("tokens").Any())
-                call.Printer.PrintStatus(
-                    $"To create a token for this account, run: {CliExecutable.Name} account token create {stored.GetText("name")}");
-            return ExitCodes.Ok;
-        });
+            json.WriteString("kind", call.GetValue(_kind));
+            WriteOptionalStrings(
+                json, ("owner", call.GetValue(_owner)), ("team", call.GetValue(_team)), ("description", call.GetValue(_description)));
+            WriteOptionalArray(json, "roles", call.GetValue(_roles));
+            WriteOptionalArray(json, "runbooks", call.GetValue(_runbooks));
+            WriteOptionalArray(json, "environments", call.GetValue(_environments));
+            if (call.GetValue(_startsPerDay) is { } dailyLimit) json.WriteNumber("starts_per_day", dailyLimit);
+            if (call.GetValue(_startsPerHost) is { } perHostLimit) json.WriteNumber("starts_per_host_per_day", perHostLimit);
+            LifetimeOptionHelper.WriteExpiresAt(json, context, call.GetValue(_expires));
+            if (!call.GetValue(_replace)) json.WriteNumber("version", 0);
+        }, call.CancellationToken);
+        if (call.Printer.IsJson) call.Printer.PrintJson(stored);
+        else AccountCommands.PrintAccount(call, stored);
+        if (!stored.GetItems("tokens").Any())
+            call.Printer.PrintStatus(
+                $"To create a token for this account, run: {CliExecutable.Name} account token create {stored.GetText("name")}");
+        return ExitCodes.Ok;
     }
 
     private static Option<string[]> CreateRepeatableOption(string name, string description, string helpName) =>

@@ -62,47 +62,48 @@ internal static class AssuranceCommands
             HelpName = "ID",
         };
         var force = new Option<bool>("--force") { Description = "Send even if no drill is due or the alert was already sent" };
-        return new Command("deliver",
-            "Send a drill notification, audit export or health alert") { messageType, provider, schedule, force }.WithApiHandler(context,
-                "operator", async call =>
-        {
-            var path = call.GetValue(messageType) switch
-            {
-                "drill" => DrillsPath + "/deliver",
-                "audit" => AuditDeliveryPath,
-                _ =>
-                AuditDeliveryPath + "/worker-health-alerts/deliver"
-            };
-            var response = await call.Api.PostAsync(
-                path,
-                json =>
-                {
-                    json.WriteString("generated_by", "cli");
-                    json.WriteString(call.GetValue(messageType) == "audit" ? "delivery_provider" : "provider", call.GetValue(provider));
-                    if (call.GetValue(schedule) is { } id && call.GetValue(messageType) != "alert") json.WriteString("schedule_id", id);
-                    if (call.GetValue(force) && call.GetValue(messageType) != "audit") json.WriteBoolean("force", true);
-                },
-                RunStartCommand.CreateIdempotencyKey(),
-                call.CancellationToken);
-            if (!call.Printer.TryPrintJson(response))
-            {
-                call.Printer.PrintFields(
-                    ("event", response.GetText("delivery.event_id")),
-                    ("plan", response.GetText("plan.plan_id")),
-                    ("audit package", response.GetText("audit_package.audit_id"))
-                );
-                call.Printer.PrintTable(
-                    response.GetItems("delivery.deliveries"),
-                    "nothing was sent: there is no problem to report, or it was already reported",
-                    new JsonTableColumn("PROVIDER", "provider"),
-                    new JsonTableColumn("DELIVERED", "success"),
-                    new JsonTableColumn("STATUS", "status_code"),
-                    new JsonTableColumn("ATTEMPTS", "attempt_count"),
-                    new JsonTableColumn("ERROR", "error"));
-            }
+        var command = new Command("deliver", "Send a drill notification, audit export or health alert") { messageType, provider, schedule, force };
+        return command.WithApiHandler(context, "operator", call =>
+            DeliverAsync(call, call.GetValue(messageType), call.GetValue(provider)!, call.GetValue(schedule), call.GetValue(force)));
+    }
 
-            return response.IsTrue("success") ? ExitCodes.Ok : ExitCodes.Failed;
-        });
+    private static async Task<int> DeliverAsync(ApiCommandContext call, string messageType, string provider, string? scheduleId, bool force)
+    {
+        var path = messageType switch
+        {
+            "drill" => DrillsPath + "/deliver",
+            "audit" => AuditDeliveryPath,
+            _ => AuditDeliveryPath + "/worker-health-alerts/deliver",
+        };
+        var response = await call.Api.PostAsync(
+            path,
+            json =>
+            {
+                json.WriteString("generated_by", "cli");
+                json.WriteString(messageType == "audit" ? "delivery_provider" : "provider", provider);
+                if (scheduleId is not null && messageType != "alert") json.WriteString("schedule_id", scheduleId);
+                if (force && messageType != "audit") json.WriteBoolean("force", true);
+            },
+            RunStartCommand.CreateIdempotencyKey(),
+            call.CancellationToken);
+        if (!call.Printer.TryPrintJson(response))
+        {
+            call.Printer.PrintFields(
+                ("event", response.GetText("delivery.event_id")),
+                ("plan", response.GetText("plan.plan_id")),
+                ("audit package", response.GetText("audit_package.audit_id"))
+            );
+            call.Printer.PrintTable(
+                response.GetItems("delivery.deliveries"),
+                "nothing was sent: there is no problem to report, or it was already reported",
+                new JsonTableColumn("PROVIDER", "provider"),
+                new JsonTableColumn("DELIVERED", "success"),
+                new JsonTableColumn("STATUS", "status_code"),
+                new JsonTableColumn("ATTEMPTS", "attempt_count"),
+                new JsonTableColumn("ERROR", "error"));
+        }
+
+        return response.IsTrue("success") ? ExitCodes.Ok : ExitCodes.Failed;
     }
 
     private static Command CreateAcknowledgeCommand(CliContext context)
@@ -130,35 +131,33 @@ internal static class AssuranceCommands
             HelpName = "STATE",
         };
         var notes = new Option<string?>("--notes", "-n") { Description = "Comment to record with the acknowledgement", HelpName = "TEXT" };
-        return new Command("ack", "Acknowledge a notification, alert or retry plan (does not run retries)")
+        var command = new Command("ack", "Acknowledge a notification, alert or retry plan (does not run retries)")
         {
-            id,
-            provider,
-            acknowledgedBy,
-            state,
-            notes,
-        }.WithApiHandler(context, "operator", async call =>
+            id, provider, acknowledgedBy, state, notes,
+        };
+        return command.WithApiHandler(context, "operator", call => AcknowledgeAsync(call, call.GetValue(id), json =>
         {
-            var subjectId = call.GetValue(id);
-            var basePath = subjectId.StartsWith("gordackhealth-", StringComparison.Ordinal) ? AuditDeliveryPath + "/worker-health-alerts/"
-                : subjectId.StartsWith("gordackretry-", StringComparison.Ordinal) ? AuditDeliveryPath + "/retry-plans/" : DrillsPath + "/";
-            var response = await call.Api.PostAsync(
-                $"{basePath}{Uri.EscapeDataString(subjectId)}/acknowledgements",
-                json =>
-                {
-                    json.WriteString("provider", call.GetValue(provider));
-                    json.WriteString("acknowledged_by", call.GetValue(acknowledgedBy));
-                    if (call.GetValue(state) is { } stateValue) json.WriteString("acknowledgement_state", stateValue);
-                    if (call.GetValue(notes) is { } text) json.WriteString("notes", text);
-                },
-                RunStartCommand.CreateIdempotencyKey(),
-                call.CancellationToken
-            );
-            if (!call.Printer.TryPrintJson(response))
-                call.Printer.PrintLine(
-                    $"{subjectId} at {response.GetText("acknowledgement.provider")}: {response.GetText("acknowledgement.acknowledgement_state")}");
-            return ExitCodes.Ok;
-        });
+            json.WriteString("provider", call.GetValue(provider));
+            json.WriteString("acknowledged_by", call.GetValue(acknowledgedBy));
+            if (call.GetValue(state) is { } stateValue) json.WriteString("acknowledgement_state", stateValue);
+            if (call.GetValue(notes) is { } text) json.WriteString("notes", text);
+        }));
+    }
+
+    private static async Task<int> AcknowledgeAsync(ApiCommandContext call, string subjectId, Action<Utf8JsonWriter> writeProperties)
+    {
+        var basePath = subjectId.StartsWith("gordackhealth-", StringComparison.Ordinal) ? AuditDeliveryPath + "/worker-health-alerts/"
+            : subjectId.StartsWith("gordackretry-", StringComparison.Ordinal) ? AuditDeliveryPath + "/retry-plans/" : DrillsPath + "/";
+        var response = await call.Api.PostAsync(
+            $"{basePath}{Uri.EscapeDataString(subjectId)}/acknowledgements",
+            writeProperties,
+            RunStartCommand.CreateIdempotencyKey(),
+            call.CancellationToken
+        );
+        if (!call.Printer.TryPrintJson(response))
+            call.Printer.PrintLine(
+                $"{subjectId} at {response.GetText("acknowledgement.provider")}: {response.GetText("acknowledgement.acknowledgement_state")}");
+        return ExitCodes.Ok;
     }
 
     private static Command CreatePlanRetryCommand(CliContext context) =>

@@ -7,62 +7,83 @@ using Cavra.Actors.Importers.Inventories;
 namespace Cavra.Actors.Cli.Hosts;
 
 /// <summary>Implements <c>cavra host import</c>. The file is uploaded unchanged and parsed by the server.</summary>
-internal static class HostImportCommand
+internal sealed class HostImportCommand(CliContext context)
 {
-    internal static Command Create(CliContext context)
+    private readonly Argument<string> _file = new("FILE")
     {
-        var file = new Argument<string>("FILE") { Description = "Ansible inventory, SSH config, CSV or JSON file, or - for standard input" };
-        var format = new Option<string?>("--format")
-        {
-            Description = "File format (default: detected from the content)",
-            HelpName = "ansible|ssh-config|csv|json",
-        };
-        format.AcceptOnlyFromAmong("ansible", "ssh-config", "csv", "json");
-        var source = new Option<string?>("--source")
-        {
-            Description =
-                "Name of the import source (default: the file and its directory). Hosts that are no longer in the source are marked as missing.",
-            HelpName = "NAME",
-        };
-        var environment = HostCommands.CreateEnvironmentOption("Default environment for hosts that do not specify one in the file");
-        var map = new Option<string?>("--environment-map")
-        {
-            Description = "Map environment names in the file to dev, staging or prod",
-            HelpName = "test=staging,qa=staging",
-        };
-        var user = new Option<string?>(
-            "--user")
-        { Description = "Default SSH user for hosts that do not specify one in the file", HelpName = "USER" };
-        var key = new Option<string?>("--key")
-        {
-            Description = "ID of the SSH key credential to use for hosts that have no key yet",
-            HelpName = "CREDENTIAL",
-        };
-        var adopt = new Option<bool>("--adopt") { Description = "Take over hosts that were added manually or from another source" };
-        var allowMissing = new Option<bool>(
-            "--allow-missing")
-        { Description = "Import even if more than half of the source's hosts would be marked as missing" };
-        var dryRun = new Option<bool>("--dry-run") { Description = "Show the changes without saving them" };
+        Description = "Ansible inventory, SSH config, CSV or JSON file, or - for standard input",
+    };
+
+    private readonly Option<string?> _format = new("--format")
+    {
+        Description = "File format (default: detected from the content)",
+        HelpName = "ansible|ssh-config|csv|json",
+    };
+
+    private readonly Option<string?> _source = new("--source")
+    {
+        Description =
+            "Name of the import source (default: the file and its directory). Hosts that are no longer in the source are marked as missing.",
+        HelpName = "NAME",
+    };
+
+    private readonly Option<string?> _environment =
+        HostCommands.CreateEnvironmentOption("Default environment for hosts that do not specify one in the file");
+
+    private readonly Option<string?> _map = new("--environment-map")
+    {
+        Description = "Map environment names in the file to dev, staging or prod",
+        HelpName = "test=staging,qa=staging",
+    };
+
+    private readonly Option<string?> _user = new("--user")
+    {
+        Description = "Default SSH user for hosts that do not specify one in the file",
+        HelpName = "USER",
+    };
+
+    private readonly Option<string?> _key = new("--key")
+    {
+        Description = "ID of the SSH key credential to use for hosts that have no key yet",
+        HelpName = "CREDENTIAL",
+    };
+
+    private readonly Option<bool> _adopt = new("--adopt") { Description = "Take over hosts that were added manually or from another source" };
+
+    private readonly Option<bool> _allowMissing = new("--allow-missing")
+    {
+        Description = "Import even if more than half of the source's hosts would be marked as missing",
+    };
+
+    private readonly Option<bool> _dryRun = new("--dry-run") { Description = "Show the changes without saving them" };
+
+    internal static Command Create(CliContext context) => new HostImportCommand(context).BuildCommand();
+
+    private Command BuildCommand()
+    {
+        _format.AcceptOnlyFromAmong("ansible", "ssh-config", "csv", "json");
         var command = new Command("import", "Import hosts from a file (all or nothing)")
         {
-            file, format, source, environment, map, user, key, adopt, allowMissing, dryRun,
+            _file, _format, _source, _environment, _map, _user, _key, _adopt, _allowMissing, _dryRun,
         };
-        return command.WithApiHandler(context, "admin", async call =>
-        {
-            var path = call.GetValue(file);
-            var bytes = await UserTextFileReader.ReadBytesAsync(
-                context, path, HostFile.MaxBytes, $"{HostFile.MaxBytes >> 20} MiB", call.CancellationToken);
-            var query = HostCommands.BuildQueryString(
-                ("source", call.GetValue(source) ?? GetDefaultSourceName(context, path)),
-                ("format", call.GetValue(format) ?? InferFormatFromExtension(path)),
-                ("environment", call.GetValue(environment)), ("environment_map", call.GetValue(map)), ("user", call.GetValue(user)),
-                ("key_credential", call.GetValue(key)),
-                ("adopt", FormatQueryFlag(call.GetValue(adopt))), ("allow_missing", FormatQueryFlag(call.GetValue(allowMissing))),
-                ("dry_run", FormatQueryFlag(call.GetValue(dryRun))));
-            using var body = new ByteArrayContent(bytes) { Headers = { ContentType = new MediaTypeHeaderValue("application/octet-stream") } };
-            var result = await call.Api.SendAsync(HttpMethod.Post, "/api/v1/hosts/import" + query, body, call.CancellationToken);
-            return call.Printer.PrintResponse(result, () => PrintImportResult(call, result));
-        });
+        return command.WithApiHandler(context, "admin", ImportHostsAsync);
+    }
+
+    private async Task<int> ImportHostsAsync(ApiCommandContext call)
+    {
+        var path = call.GetValue(_file);
+        var bytes = await UserTextFileReader.ReadBytesAsync(
+            context, path, HostFile.MaxBytes, $"{HostFile.MaxBytes >> 20} MiB", call.CancellationToken);
+        var query = HostCommands.BuildQueryString(
+            ("source", call.GetValue(_source) ?? GetDefaultSourceName(context, path)),
+            ("format", call.GetValue(_format) ?? InferFormatFromExtension(path)),
+            ("environment", call.GetValue(_environment)), ("environment_map", call.GetValue(_map)), ("user", call.GetValue(_user)),
+            ("key_credential", call.GetValue(_key)),
+            ("adopt", FormatQueryFlag(call.GetValue(_adopt))), ("allow_missing", FormatQueryFlag(call.GetValue(_allowMissing))),
+            ("dry_run", FormatQueryFlag(call.GetValue(_dryRun))));
+        using var body = new ByteArrayContent(bytes) { Headers = { ContentType = new MediaTypeHeaderValue("application/octet-stream") } };
+        var result = await call.Api.SendAsync(HttpMethod.Post, "/api/v1/hosts/import" + query, body, call.CancellationToken);
+        return call.Printer.PrintResponse(result, () => PrintImportResult(call, result));
     }
 
     private static string? FormatQueryFlag(bool value) => value ? "true" : null;

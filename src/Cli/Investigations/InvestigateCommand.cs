@@ -23,18 +23,8 @@ internal static class InvestigateCommand
             Description = "Ticket ID (omit to list open investigations)",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var environment = new Option<string?>("--environment", "-e")
-        {
-            Description = "Environment to run commands in",
-            HelpName = "dev|staging|prod",
-        };
-        environment.AcceptOnlyFromAmong([.. ProfilesByEnvironment.Keys]);
-        var profile = new Option<string?>("--profile", "-p")
-        {
-            Description = "Environment profile to use instead of --environment",
-            HelpName = "PROFILE",
-        };
-        profile.AcceptOnlyFromAmong("prod-critical", "prod-standard", "staging-standard", "dev-flex");
+        var environment = CreateEnvironmentOption();
+        var profile = CreateProfileOption();
         var reason = new Option<string?>("--reason", "-r") { Description = "Description of the problem", HelpName = "TEXT" };
         var page = new Option<string?>("--with")
         {
@@ -69,6 +59,28 @@ internal static class InvestigateCommand
                 ?? (call.GetValue(environment) is { } environmentName ? ProfilesByEnvironment[environmentName] : null);
             return await OpenOrJoinInvestigationAsync(call, ticketId, profileName, call.GetValue(reason), call.GetValue(page));
         });
+    }
+
+    private static Option<string?> CreateEnvironmentOption()
+    {
+        var environment = new Option<string?>("--environment", "-e")
+        {
+            Description = "Environment to run commands in",
+            HelpName = "dev|staging|prod",
+        };
+        environment.AcceptOnlyFromAmong([.. ProfilesByEnvironment.Keys]);
+        return environment;
+    }
+
+    private static Option<string?> CreateProfileOption()
+    {
+        var profile = new Option<string?>("--profile", "-p")
+        {
+            Description = "Environment profile to use instead of --environment",
+            HelpName = "PROFILE",
+        };
+        profile.AcceptOnlyFromAmong("prod-critical", "prod-standard", "staging-standard", "dev-flex");
+        return profile;
     }
 
     private static async Task<int> ListOpenInvestigationsAsync(ApiCommandContext call) => call.Printer.PrintPage(

@@ -37,33 +37,39 @@ internal static class RunbookToolsCommand
                     headers["Authorization"] =
                         "Bearer "
                         + (context.GetVariable(variable) ?? throw new CliFailureException($"the variable {variable} is not set.", ExitCodes.Usage));
-                try
-                {
-                    var transport = new HttpClientTransport(
-                        new()
-                        {
-                            Endpoint = server,
-                            TransportMode = HttpTransportMode.StreamableHttp,
-                            AdditionalHeaders = headers,
-                        }
-                    );
-                    await using var client = await McpClient.CreateAsync(transport, cancellationToken: cancellationToken);
-                    foreach (var tool in (await client.ListToolsAsync(cancellationToken: cancellationToken)).Select(t => t.ProtocolTool))
-                    {
-                        await context.Out.WriteLineAsync(
-                            $"{TerminalTextEscaper.EscapeLine(tool.Name)}  {McpToolDigest.ComputeDigest(tool.Name, tool.Description, tool.InputSchema)}"
-                        );
-                        await context.Out.WriteLineAsync($"    {TerminalTextEscaper.EscapeLine((tool.Description ?? "").Split('\n')[0])}");
-                    }
-
-                    return ExitCodes.Ok;
-                }
-                catch (Exception e) when (e is HttpRequestException or IOException or McpException or TimeoutException)
-                {
-                    throw new CliFailureException($"could not list the tools of {server}: {e.Message}");
-                }
+                return await PrintToolsAsync(context, server, headers, cancellationToken);
             }
         );
         return command;
+    }
+
+    private static async Task<int> PrintToolsAsync(
+        CliContext context, Uri server, Dictionary<string, string> headers, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var transport = new HttpClientTransport(
+                new()
+                {
+                    Endpoint = server,
+                    TransportMode = HttpTransportMode.StreamableHttp,
+                    AdditionalHeaders = headers,
+                }
+            );
+            await using var client = await McpClient.CreateAsync(transport, cancellationToken: cancellationToken);
+            foreach (var tool in (await client.ListToolsAsync(cancellationToken: cancellationToken)).Select(t => t.ProtocolTool))
+            {
+                await context.Out.WriteLineAsync(
+                    $"{TerminalTextEscaper.EscapeLine(tool.Name)}  {McpToolDigest.ComputeDigest(tool.Name, tool.Description, tool.InputSchema)}"
+                );
+                await context.Out.WriteLineAsync($"    {TerminalTextEscaper.EscapeLine((tool.Description ?? "").Split('\n')[0])}");
+            }
+
+            return ExitCodes.Ok;
+        }
+        catch (Exception e) when (e is HttpRequestException or IOException or McpException or TimeoutException)
+        {
+            throw new CliFailureException($"could not list the tools of {server}: {e.Message}");
+        }
     }
 }

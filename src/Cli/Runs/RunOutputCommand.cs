@@ -37,38 +37,41 @@ internal static class RunOutputCommand
             stream,
             host,
         };
-        return command.WithApiHandler(context, "viewer", async call =>
-        {
-            var jsonOutput = call.Printer.IsJson ? new StringBuilder() : null;
-            var path = RunCommands.GetSessionPath(call.GetValue(id), $"/steps/{call.GetValue(step)}/output?stream={call.GetValue(stream)}");
-            var hostFilter = call.GetValue(host);
-            await ReadOutputPagesAsync(call, hostFilter is null ? path : $"{path}&host={Uri.EscapeDataString(hostFilter)}", text =>
-            {
-                if (jsonOutput is null) WriteOutput(context, text);
-                else jsonOutput.Append(text);
-            });
-            var (isTruncated, hostCount) = await GetOutputMetadataAsync(call, call.GetValue(id), call.GetValue(step));
-            if (jsonOutput is not null)
-            {
-                using var document = JsonDocument.Parse(new JsonObject
-                {
-                    ["session_id"] = call.GetValue(id),
-                    ["step_number"] = call.GetValue(step),
-                    ["stream"] = call.GetValue(stream),
-                    ["host"] = hostFilter,
-                    ["output"] = jsonOutput.ToString(),
-                    ["truncated"] = isTruncated,
-                }.ToJsonString());
-                call.Printer.PrintJson(document.RootElement);
-                return ExitCodes.Ok;
-            }
+        return command.WithApiHandler(context, "viewer", call =>
+            PrintStepOutputAsync(context, call, call.GetValue(id), call.GetValue(step), call.GetValue(stream)!, call.GetValue(host)));
+    }
 
-            await context.Out.FlushAsync(call.CancellationToken);
-            if (isTruncated) call.Printer.PrintStatus($"the output of step {call.GetValue(step)} exceeded the size limit and was truncated");
-            if (hostFilter is null && hostCount > 1)
-                call.Printer.PrintStatus($"showing interleaved output from {hostCount} hosts; to see one host, add --host NAME");
-            return ExitCodes.Ok;
+    private static async Task<int> PrintStepOutputAsync(
+        CliContext context, ApiCommandContext call, long id, int step, string stream, string? hostFilter)
+    {
+        var jsonOutput = call.Printer.IsJson ? new StringBuilder() : null;
+        var path = RunCommands.GetSessionPath(id, $"/steps/{step}/output?stream={stream}");
+        await ReadOutputPagesAsync(call, hostFilter is null ? path : $"{path}&host={Uri.EscapeDataString(hostFilter)}", text =>
+        {
+            if (jsonOutput is null) WriteOutput(context, text);
+            else jsonOutput.Append(text);
         });
+        var (isTruncated, hostCount) = await GetOutputMetadataAsync(call, id, step);
+        if (jsonOutput is not null)
+        {
+            using var document = JsonDocument.Parse(new JsonObject
+            {
+                ["session_id"] = id,
+                ["step_number"] = step,
+                ["stream"] = stream,
+                ["host"] = hostFilter,
+                ["output"] = jsonOutput.ToString(),
+                ["truncated"] = isTruncated,
+            }.ToJsonString());
+            call.Printer.PrintJson(document.RootElement);
+            return ExitCodes.Ok;
+        }
+
+        await context.Out.FlushAsync(call.CancellationToken);
+        if (isTruncated) call.Printer.PrintStatus($"the output of step {step} exceeded the size limit and was truncated");
+        if (hostFilter is null && hostCount > 1)
+            call.Printer.PrintStatus($"showing interleaved output from {hostCount} hosts; to see one host, add --host NAME");
+        return ExitCodes.Ok;
     }
 
     private static async Task ReadOutputPagesAsync(ApiCommandContext call, string path, Action<string> write)

@@ -33,6 +33,20 @@ internal static class RunShowCommand
 
     internal static void PrintSession(CliOutputPrinter printer, JsonElement session)
     {
+        PrintSummary(printer, session);
+        PrintSteps(printer, session);
+        foreach (var line in CredentialLeasesCommand.FormatLeaseGapWarnings(session)) printer.PrintLine(line);
+        var hasManySteps = session.GetItems("steps").Skip(StepDetailsPrinter.MaxStepsShown).Any();
+        foreach (var step in session.GetItems("steps")
+            .Where(s => hasManySteps ? s.GetItems("hosts").Any(HostResultFormatter.HasFailed) : ShouldShowHostResults(s)))
+            PrintHostResults(printer, step);
+        foreach (var approval in session.GetItems("approvals")) PrintApproval(printer, session, approval);
+        if (!RunAnswerCommand.PrintOpenQuestion(printer, session))
+            foreach (var line in NextActionFormatter.FormatNextActions(session)) printer.PrintLine(line);
+        PrintStepOutputs(printer, session);
+    }
+
+    private static void PrintSummary(CliOutputPrinter printer, JsonElement session) =>
         printer.PrintFields(
             ("run", session.GetText("session_id")),
             ("ticket", session.GetText("ticket_id")),
@@ -53,6 +67,9 @@ internal static class RunShowCommand
             ("ended", session.GetLocalTimeText("completed_at")),
             ("detail", session.GetText("detail")),
             ("stopping", FormatPendingStop(session)));
+
+    private static void PrintSteps(CliOutputPrinter printer, JsonElement session)
+    {
         StepDetailsPrinter.PrintStepTable(
             printer,
             session,
@@ -70,29 +87,23 @@ internal static class RunShowCommand
         foreach (var step in session.GetItems("steps").Where(s => s.GetText("rollback.state") == "failed"))
             printer.PrintLine(
                 $"step {step.GetText("step_number")} was not rolled back: its rollback {FormatRollbackFailure(step.GetByPath("rollback"))}");
-        foreach (var line in CredentialLeasesCommand.FormatLeaseGapWarnings(session)) printer.PrintLine(line);
-        var hasManySteps = session.GetItems("steps").Skip(StepDetailsPrinter.MaxStepsShown).Any();
-        foreach (var step in session.GetItems("steps")
-            .Where(s => hasManySteps ? s.GetItems("hosts").Any(HostResultFormatter.HasFailed) : ShouldShowHostResults(s)))
-            PrintHostResults(printer, step);
-        foreach (var approval in session.GetItems("approvals")) PrintApproval(printer, session, approval);
-        if (!RunAnswerCommand.PrintOpenQuestion(printer, session))
-            foreach (var line in NextActionFormatter.FormatNextActions(session)) printer.PrintLine(line);
-        if (session.GetByPath("outputs") is { ValueKind: JsonValueKind.Object } outputs)
+    }
+
+    private static void PrintStepOutputs(CliOutputPrinter printer, JsonElement session)
+    {
+        if (session.GetByPath("outputs") is not { ValueKind: JsonValueKind.Object } outputs) return;
+        var multiHostSteps = session.GetItems("steps").Where(s => s.GetItems("hosts").Skip(1).Any())
+            .Select(s => s.GetText("step_number")).ToHashSet();
+        var stepOutputs = outputs.EnumerateObject().ToList();
+        if (stepOutputs.Count > MaxOutputsShown)
+            printer.PrintLine($"--- showing output for the last {MaxOutputsShown} of {stepOutputs.Count} steps; for other steps: {CliExecutable.Name} run output "
+                + $"{session.GetText("session_id")} --step N");
+        foreach (var step in stepOutputs.TakeLast(MaxOutputsShown))
         {
-            var multiHostSteps = session.GetItems("steps").Where(s => s.GetItems("hosts").Skip(1).Any())
-                .Select(s => s.GetText("step_number")).ToHashSet();
-            var stepOutputs = outputs.EnumerateObject().ToList();
-            if (stepOutputs.Count > MaxOutputsShown)
-                printer.PrintLine($"--- showing output for the last {MaxOutputsShown} of {stepOutputs.Count} steps; for other steps: {CliExecutable.Name} run output "
-                    + $"{session.GetText("session_id")} --step N");
-            foreach (var step in stepOutputs.TakeLast(MaxOutputsShown))
-            {
-                PrintOutputTail(printer, step.Name, step.Value, multiHostSteps.Contains(step.Name)
-                    ? $", all hosts interleaved; for one host: {CliExecutable.Name} run output {session.GetText("session_id")} --step {step.Name} --host "
-                        + "NAME"
-                    : "");
-            }
+            PrintOutputTail(printer, step.Name, step.Value, multiHostSteps.Contains(step.Name)
+                ? $", all hosts interleaved; for one host: {CliExecutable.Name} run output {session.GetText("session_id")} --step {step.Name} --host "
+                    + "NAME"
+                : "");
         }
     }
 

@@ -128,7 +128,11 @@ internal sealed partial class RunbookCatalogGrain(
         if (syncRefusal is not null) return CreateRefusedReply([], syncRefusal);
         if (format is not null && loaded.RequiredFormat.Level > format.Level)
             return CreateRefusedReply([], CatalogEntry.CreateFormatTooNewRefusal(loaded.RequiredFormat, format.Level));
+        return await StoreNewVersionAsync(command, runbook, digest, current);
+    }
 
+    private async Task<PutRunbookReply> StoreNewVersionAsync(PutRunbook command, Runbook runbook, string digest, RunbookDocument? current)
+    {
         var now = time.GetUtcNow();
         var document = new RunbookDocument(
             runbook.RunbookId,
@@ -220,6 +224,11 @@ internal sealed partial class RunbookCatalogGrain(
             request = request with { EnvironmentProfile = profile };
         }
 
+        return await GetOrCompilePlanAsync(request, entry);
+    }
+
+    private async Task<PlanReply> GetOrCompilePlanAsync(PlanRequest request, CatalogEntry entry)
+    {
         ReloadCredentialsIfChanged();
         ReloadHostsIfChanged();
         var (policyData, plans) = (policy.GetForTenant(Tenant), _plans);

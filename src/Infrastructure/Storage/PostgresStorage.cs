@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Cavra.Actors.Accounts;
 using Cavra.Actors.Assurance;
 using Cavra.Actors.BreakGlass;
@@ -91,8 +92,6 @@ public sealed class PostgresStorage : IAsyncDisposable
         Investigations = new InvestigationStore(Database);
         FeatureFlags = new FeatureFlagStore(Database);
         Audit = new AuditLog(Database);
-        AuditSearch = new AuditLogSearcher(Database);
-        Changes = new RecentChangeReader(Database);
         Idempotency = new IdempotencyStore(Database, connections.Options.IdempotencyLifetime, time);
         Subjects = new(Database);
         FormatLevels = new(Database);
@@ -113,16 +112,11 @@ public sealed class PostgresStorage : IAsyncDisposable
         Notifications = new NotificationOutboxStore(Database);
         NotificationLog = new NotificationHistoryStore(Database, connections.Options.IdempotencyLifetime, time);
         CredentialLeases = new CredentialLedger(Database);
-        Counts = new InstallationCountReader(Database);
         LegacyReminders = new LegacyReminderStore(Database);
-        PastSessions = new PastSessionReader(Database, plans);
-        RunbookStatistics = new RunbookStatisticsReader(Database);
-        CapacityHistory = new CapacityHistoryStore(Database);
-        HostHistory = new HostHistoryStore(Database);
-        AccountRequests = new AccountRequestReader(Database, AuditSearch);
         Assurance = new AssuranceStore(Database, time);
         AssuranceReader = new PostgresAssuranceReader(Database);
         _cleaner = new(Database, connections.Options, time);
+        CreateReportingReaders(plans);
     }
 
     /// <summary>The session event journal. A session change is committed once it is appended here.</summary>
@@ -175,10 +169,10 @@ public sealed class PostgresStorage : IAsyncDisposable
 
     public IAuditLog Audit { get; }
 
-    public IAuditSearch AuditSearch { get; }
+    public IAuditSearch AuditSearch { get; private set; }
 
     /// <summary>Reads a tenant's recent changes.</summary>
-    public IChangeReader Changes { get; }
+    public IChangeReader Changes { get; private set; }
 
     public IIdempotencyStore Idempotency { get; }
 
@@ -233,22 +227,22 @@ public sealed class PostgresStorage : IAsyncDisposable
     public ICredentialLedger CredentialLeases { get; }
 
     /// <summary>Reads instance-wide counts for metrics.</summary>
-    public IInstallationCountReader Counts { get; }
+    public IInstallationCountReader Counts { get; private set; }
 
     /// <summary>Reads past runs for policy trials.</summary>
-    public IPastSessionReader PastSessions { get; }
+    public IPastSessionReader PastSessions { get; private set; }
 
     /// <summary>Reads outcome and duration statistics per runbook.</summary>
-    public IRunbookStatisticsReader RunbookStatistics { get; }
+    public IRunbookStatisticsReader RunbookStatistics { get; private set; }
 
     /// <summary>Stores samples of worker utilization.</summary>
-    public ICapacityHistoryStore CapacityHistory { get; }
+    public ICapacityHistoryStore CapacityHistory { get; private set; }
 
     /// <summary>Reads the step results for each target host.</summary>
-    public IHostHistoryReader HostHistory { get; }
+    public IHostHistoryReader HostHistory { get; private set; }
 
     /// <summary>Reads the requests made by service accounts and AI agents.</summary>
-    public IAccountRequestReader AccountRequests { get; }
+    public IAccountRequestReader AccountRequests { get; private set; }
 
     /// <summary>Reads reminders that have not yet been migrated to Orleans.</summary>
     public LegacyReminderStore LegacyReminders { get; }
@@ -338,5 +332,19 @@ public sealed class PostgresStorage : IAsyncDisposable
             _splitter = splitter,
             _indexBuilder = BackgroundIndexBuilder.StartIfNeeded(ownerConnectionString, layout, logger, time),
         };
+    }
+
+    [MemberNotNull(nameof(AuditSearch), nameof(Changes), nameof(Counts), nameof(PastSessions))]
+    [MemberNotNull(nameof(RunbookStatistics), nameof(CapacityHistory), nameof(HostHistory), nameof(AccountRequests))]
+    private void CreateReportingReaders(StoredPlanCache plans)
+    {
+        AuditSearch = new AuditLogSearcher(Database);
+        Changes = new RecentChangeReader(Database);
+        Counts = new InstallationCountReader(Database);
+        PastSessions = new PastSessionReader(Database, plans);
+        RunbookStatistics = new RunbookStatisticsReader(Database);
+        CapacityHistory = new CapacityHistoryStore(Database);
+        HostHistory = new HostHistoryStore(Database);
+        AccountRequests = new AccountRequestReader(Database, AuditSearch);
     }
 }

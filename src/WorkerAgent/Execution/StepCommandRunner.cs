@@ -58,18 +58,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
         CancellationToken cancellationToken)
     {
         var connector = step.Planned is { } planned ? StepConnectorRegistry.GetForStep(planned) : null;
-        var command = host is null || step.Planned!.HostValues.IsDefault
-            ? step.Command
-            : PerHostOutputResolver.GetCommandForHost(step.Planned, host.Name, step.IsRollback);
-        var call = connector is null
-            ? null
-            : new ConnectorCall(step.Planned!, command, host, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)))
-            {
-                Become = step.IsRollback ? step.Planned!.Rollback?.Become : step.Planned!.Become,
-                Hosts = lines?.Hosts ?? [],
-                PerHostCommands = lines is null || step.Planned!.HostValues.IsDefault ? default
-                    : [.. lines.Hosts.Select(h => PerHostOutputResolver.GetCommandForHost(step.Planned, h.Name, step.IsRollback))],
-            };
+        var call = connector is null ? null : CreateConnectorCall(step, host, lines);
         var launch = connector?.CreateLaunch(call!) ?? new ConnectorLaunch { Argv = step.Command.ExecArgv };
         ICommandProcess process;
         long? connectStartedAt = null;
@@ -81,16 +70,7 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
                     StepReason.Unreachable,
                     $"{host.Name} cannot be reached: {string.Join(", ", network.UnresolvedNames)} does not resolve on this worker"
                 );
-            if (!network.UnresolvedNames.IsEmpty)
-                await pump.WriteStatusAsync(
-                    $"network: {string.Join(", ", network.UnresolvedNames)} does not resolve on this worker; the step cannot reach it\n");
-            WorkFolderManager.CreateFolder(step.WorkFolder, launcher.User?.Id);
-            if (step.Certificates is { } certificates)
-                launch = await certificates.AddCertificatesAsync(launch, call!, step.IsPreview
-                    ? CertifiedCall.Preview
-                    : CertifiedCall.Step, cancellationToken);
-            var request = BuildSandboxRequest(step, launch, network);
-            request = lines is null ? request : await AddRoutesAsync(request, launch, lines, cancellationToken);
+            (launch, var request) = await PrepareSandboxAsync(step, launch, call, network, lines, pump, cancellationToken);
             if (launch.Connection is { } connection)
             {
                 // A remote command cannot run until it receives its script, so its start can be persisted while the connection is being
@@ -105,40 +85,20 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
                 process = await launcher.StartSandboxAsync(request, cancellationToken);
             }
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        catch (Exception error) when (ToStartFailure(error, step, host, cancellationToken) is { } failure)
         {
-            return StepExecutionResult.CreateNotRun(StepReason.SandboxError, $"work_folder: {error.Message}");
-        }
-        catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
-        {
-            return StepExecutionResult.CreateNotRun(StepReason.Cancelled, "the step was stopped before it ran");
-        }
-        catch (OperationCanceledException) when (host is not null)
-        {
-            var timeoutText = $"the step's timeout of {step.Timeout.TotalSeconds:0} s";
-            return StepExecutionResult.CreateNotRun(
-                StepReason.Unreachable, $"{host.Name} cannot be reached: it did not respond within {timeoutText}");
-        }
-        catch (OrchestratorClientException error)
-        {
-            return StepExecutionResult.CreateNotRun(
-                StepReason.CredentialError, $"could not get an SSH certificate for {host?.Name ?? "its hosts"}: {error.Message}");
-        }
-        catch (SandboxException error)
-        {
-            return StepExecutionResult.CreateNotRun(
-                cancellationToken.IsCancellationRequested ? StepReason.Cancelled : StepReason.SandboxError,
-                $"sandbox.{error.Control}: {error.Message}"
-            );
+            return failure;
         }
 
         if (await RecordStartOrAbortAsync(process, step, recordStart, ensureLease, cancellationToken) is { } refusal)
             return refusal;
         var isLocalStep = host is null && lines is null && !step.IsRollback && step.Planned is not null;
         var filesBefore = isLocalStep ? WorkFolderScanner.FindLargeFiles(step.WorkFolder, LargeFileThresholdBytes) : [];
-        var running = new RunningCommand(
-            step, process, launch, host, connector, call)
-        { ConnectStartedAt = connectStartedAt, HostOutputReader = lines };
+        var running = new RunningCommand(step, process, launch, host, connector, call)
+        {
+            ConnectStartedAt = connectStartedAt,
+            HostOutputReader = lines,
+        };
         var result = await RunToCompletionAsync(running, pump, cancellationToken);
         if (step.Uploader is { } uploader)
             result = await SaveArtifactsAsync(uploader, step, host, result, pump, cancellationToken);
@@ -146,6 +106,54 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
             await WarnAboutLeftoverFilesAsync(step, filesBefore, pump);
         return result;
     }
+
+    private static ConnectorCall CreateConnectorCall(StepExecution step, PlannedHost? host, MultiHostOutputReader? lines)
+    {
+        var command = host is null || step.Planned!.HostValues.IsDefault
+            ? step.Command
+            : PerHostOutputResolver.GetCommandForHost(step.Planned, host.Name, step.IsRollback);
+        return new ConnectorCall(step.Planned!, command, host, Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16)))
+        {
+            Become = step.IsRollback ? step.Planned!.Rollback?.Become : step.Planned!.Become,
+            Hosts = lines?.Hosts ?? [],
+            PerHostCommands = lines is null || step.Planned!.HostValues.IsDefault ? default
+                : [.. lines.Hosts.Select(h => PerHostOutputResolver.GetCommandForHost(step.Planned, h.Name, step.IsRollback))],
+        };
+    }
+
+    /// <summary>Creates the work folder, adds any SSH certificates to the launch and builds the sandbox request.</summary>
+    private async Task<(ConnectorLaunch Launch, SandboxRequest Request)> PrepareSandboxAsync(
+        StepExecution step, ConnectorLaunch launch, ConnectorCall? call, ResolvedNetworkTargets network, MultiHostOutputReader? lines,
+        StepOutputPump pump, CancellationToken cancellationToken)
+    {
+        if (!network.UnresolvedNames.IsEmpty)
+            await pump.WriteStatusAsync(
+                $"network: {string.Join(", ", network.UnresolvedNames)} does not resolve on this worker; the step cannot reach it\n");
+        WorkFolderManager.CreateFolder(step.WorkFolder, launcher.User?.Id);
+        if (step.Certificates is { } certificates)
+            launch = await certificates.AddCertificatesAsync(
+                launch, call!, step.IsPreview ? CertifiedCall.Preview : CertifiedCall.Step, cancellationToken);
+        var request = BuildSandboxRequest(step, launch, network);
+        return (launch, lines is null ? request : await AddRoutesAsync(request, launch, lines, cancellationToken));
+    }
+
+    /// <summary>Converts an expected error in starting the process into a result. Returns null for any other error.</summary>
+    private static StepExecutionResult? ToStartFailure(Exception error, StepExecution step, PlannedHost? host, CancellationToken cancellationToken) =>
+        error switch
+        {
+            IOException or UnauthorizedAccessException => StepExecutionResult.CreateNotRun(StepReason.SandboxError, $"work_folder: {error.Message}"),
+            OperationCanceledException when cancellationToken.IsCancellationRequested =>
+                StepExecutionResult.CreateNotRun(StepReason.Cancelled, "the step was stopped before it ran"),
+            OperationCanceledException when host is not null => StepExecutionResult.CreateNotRun(
+                StepReason.Unreachable,
+                $"{host.Name} cannot be reached: it did not respond within the step's timeout of {step.Timeout.TotalSeconds:0} s"),
+            OrchestratorClientException => StepExecutionResult.CreateNotRun(
+                StepReason.CredentialError, $"could not get an SSH certificate for {host?.Name ?? "its hosts"}: {error.Message}"),
+            SandboxException sandboxError => StepExecutionResult.CreateNotRun(
+                cancellationToken.IsCancellationRequested ? StepReason.Cancelled : StepReason.SandboxError,
+                $"sandbox.{sandboxError.Control}: {error.Message}"),
+            _ => null,
+        };
 
     /// <summary>Closes the host connections that a session has kept open.</summary>
     /// <param name="workFolder">The session's work folder, which identifies its connections.</param>
@@ -305,73 +313,6 @@ internal sealed partial class StepCommandRunner(ISandboxLauncher launcher, Netwo
             return (output, error);
         var marked = new RemoteOutputStream(output, marks);
         return (marked, new RemoteOutputStream(error, marks, marked));
-    }
-
-    /// <summary>Writes the script to standard input with its files and secrets inserted, and leaves the stream open.</summary>
-    private static async Task WriteScriptToInputAsync(RunningCommand running)
-    {
-        if (running.Process.Input is not { } input || running.Launch.InputScript is not { } script)
-            return;
-        try
-        {
-            if (running.Launch.UsesRemoteLauncher)
-            {
-                await LauncherInputWriter.WriteLauncherInputAsync(input, running.Launch, running.Step);
-                return;
-            }
-
-            if (running.Launch.PasswordCredentialId is { } password)
-            {
-                await input.WriteAsync(GetFirstLine(running.Step.Credentials.Single(c => c.Id == password).Content));
-                await input.WriteAsync("\n"u8.ToArray());
-            }
-
-            var parts = script.Split(ConnectorLaunch.SecretsMarker, 2);
-            var headParts = parts[0].Split(ConnectorLaunch.FilesMarker, 2);
-            await input.WriteAsync(Encoding.UTF8.GetBytes(headParts[0]));
-            foreach (var file in headParts.Length > 1 ? running.Step.Files : [])
-                await file.WriteTransferScriptAsync(input);
-            await input.WriteAsync(Encoding.UTF8.GetBytes(headParts.Length > 1 ? headParts[1] : ""));
-            foreach (var variable in running.Step.SecretEnvironment)
-                await WriteSecretExportAsync(input, variable);
-            await input.WriteAsync(Encoding.UTF8.GetBytes(parts.Length > 1 ? parts[1] : ""));
-            await input.FlushAsync();
-        }
-        catch (Exception error) when (error is IOException or ObjectDisposedException)
-        {
-            // The process exited before reading all input. Its exit status reports the cause.
-        }
-    }
-
-    /// <summary>Returns the first line of a password, dropping the line break that editors add at the end of a file.</summary>
-    internal static ReadOnlyMemory<byte> GetFirstLine(ReadOnlyMemory<byte> secret) =>
-        secret.Span.IndexOfAny((byte)'\n', (byte)'\r') is var length and >= 0 ? secret[..length] : secret;
-
-    /// <summary>
-    /// Writes a POSIX shell assignment that exports the secret. The value passes through a single buffer, which is cleared afterward.
-    /// </summary>
-    private static async Task WriteSecretExportAsync(Stream input, SecretVariable variable)
-    {
-        await input.WriteAsync(Encoding.ASCII.GetBytes($"{variable.Name}='"));
-        var quoted = GC.AllocateUninitializedArray<byte>((variable.Value.Length * 4) + 1, pinned: true);
-        try
-        {
-            var length = 0;
-            foreach (var value in variable.Value.Span)
-            {
-                if (value == (byte)'\'')
-                    "'\\'"u8.CopyTo(quoted.AsSpan((length += 3) - 3));
-                quoted[length++] = value;
-            }
-
-            await input.WriteAsync(quoted.AsMemory(0, length));
-        }
-        finally
-        {
-            Array.Clear(quoted);
-        }
-
-        await input.WriteAsync(Encoding.ASCII.GetBytes($"'\nexport {variable.Name}\n"));
     }
 
     /// <summary>

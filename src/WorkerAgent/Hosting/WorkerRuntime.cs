@@ -170,57 +170,11 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
         var setup = await SandboxInfrastructure.CreateAsync(options, time);
         var outbox = new FrameOutbox();
         var lease = new WorkerStartLease(time);
-        var folders = new WorkFolderManager(options.DataFolder, time);
-        var targets = new NetworkTargetResolver(
-            EgressAddressPolicy.Parse(options.NetworkAllow) ?? EgressAddressPolicy.Default)
-        { GatewayPorts = options.GatewayPorts };
-        var paths = new WritablePathValidator([Path.GetFullPath(options.DataFolder), .. options.PrivatePaths]);
-        IStepExecutor executor = options.UseNoopExecutor
-            ? new NoopStepExecutor()
-            : new SandboxStepExecutor(
-                new StepCommandRunner(setup.Launcher, targets, time, label),
-                setup.Machine,
-                setup.Proofs,
-                time,
-                options.OutputLimitBytes
-            );
         var credentials = new LeasedCredentialSource(
             new WorkerId(options.Name), server, vault, time, loggerFactory.CreateLogger<LeasedCredentialSource>());
         WorkerServerConnection? connection = null;
-        var runner = new StepRunner(
-            journal,
-            outbox,
-            executor,
-            new StepCommandValidator(new WorkerId(options.Name), policy, digests, paths),
-            credentials,
-            new StepFileTransferService(server, folders),
-            options.Redaction,
-            folders,
-            new StepConcurrencyLimiter(options.MaxConcurrency),
-            lease,
-            ct => connection!.SendHeartbeatIfDueAsync(ct),
-            time,
-            loggerFactory.CreateLogger<StepRunner>()
-        );
-        var preflight = new PreflightChecker(
-            setup.Machine,
-            options.UseNoopExecutor ? null : setup.Proofs,
-            targets,
-            options.Capabilities,
-            policy,
-            paths,
-            folders
-        );
-        var assignments = new AssignmentManager(
-            journal,
-            outbox,
-            runner,
-            preflight,
-            folders,
-            options.MaxConcurrency + options.MaxWaiting,
-            time,
-            loggerFactory.CreateLogger<AssignmentManager>()
-        );
+        var assignments = new AssignmentManagerFactory(options, setup, policy, digests, label, time, loggerFactory)
+            .Create(server, journal, outbox, lease, credentials, ct => connection!.SendHeartbeatIfDueAsync(ct));
         assignments.RecoverFromJournal(processesStopped);
         connection = new WorkerServerConnection(
             options,
@@ -232,9 +186,10 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
             time,
             loggerFactory.CreateLogger<WorkerServerConnection>()
         );
-        var agent = new WorkerRuntime(
-            server, journal, setup.Cgroups, outbox, assignments, connection, vault, time)
-        { Profiles = setup.Machine.SupportedProfiles };
+        var agent = new WorkerRuntime(server, journal, setup.Cgroups, outbox, assignments, connection, vault, time)
+        {
+            Profiles = setup.Machine.SupportedProfiles,
+        };
         agent._verificationTask = RunSandboxVerificationLoopAsync(
             setup.Proofs, setup.Machine, options, time, loggerFactory.CreateLogger<WorkerRuntime>(), agent._shutdownCts.Token);
         return agent;
@@ -358,5 +313,79 @@ public sealed partial class WorkerRuntime : IAsyncDisposable
         }
 
         return false;
+    }
+
+    /// <summary>Creates the assignment manager and the components that it uses to check and run steps.</summary>
+    private sealed class AssignmentManagerFactory(
+        WorkerAgentOptions options,
+        SandboxInfrastructure setup,
+        IStepPolicy policy,
+        IStepDigestCalculator digests,
+        string label,
+        TimeProvider time,
+        ILoggerFactory loggerFactory
+    )
+    {
+        public AssignmentManager Create(
+            IOrchestratorClient server,
+            StepJournal journal,
+            FrameOutbox outbox,
+            WorkerStartLease lease,
+            LeasedCredentialSource credentials,
+            Func<CancellationToken, Task> sendHeartbeat
+        )
+        {
+            var folders = new WorkFolderManager(options.DataFolder, time);
+            var targets = new NetworkTargetResolver(EgressAddressPolicy.Parse(options.NetworkAllow) ?? EgressAddressPolicy.Default)
+            {
+                GatewayPorts = options.GatewayPorts,
+            };
+            var paths = new WritablePathValidator([Path.GetFullPath(options.DataFolder), .. options.PrivatePaths]);
+            var runner = new StepRunner(
+                journal,
+                outbox,
+                CreateStepExecutor(targets),
+                new StepCommandValidator(new WorkerId(options.Name), policy, digests, paths),
+                credentials,
+                new StepFileTransferService(server, folders),
+                options.Redaction,
+                folders,
+                new StepConcurrencyLimiter(options.MaxConcurrency),
+                lease,
+                sendHeartbeat,
+                time,
+                loggerFactory.CreateLogger<StepRunner>()
+            );
+            var preflight = new PreflightChecker(
+                setup.Machine,
+                options.UseNoopExecutor ? null : setup.Proofs,
+                targets,
+                options.Capabilities,
+                policy,
+                paths,
+                folders
+            );
+            return new AssignmentManager(
+                journal,
+                outbox,
+                runner,
+                preflight,
+                folders,
+                options.MaxConcurrency + options.MaxWaiting,
+                time,
+                loggerFactory.CreateLogger<AssignmentManager>()
+            );
+        }
+
+        private IStepExecutor CreateStepExecutor(NetworkTargetResolver targets) =>
+            options.UseNoopExecutor
+                ? new NoopStepExecutor()
+                : new SandboxStepExecutor(
+                    new StepCommandRunner(setup.Launcher, targets, time, label),
+                    setup.Machine,
+                    setup.Proofs,
+                    time,
+                    options.OutputLimitBytes
+                );
     }
 }

@@ -35,25 +35,7 @@ internal sealed class IdMapNamespaceCache(string bubblewrap, StepUser user, stri
         using var devNull = FileDescriptorHelper.OpenFile("/dev/null", LibC.OpenReadWrite);
         using var barrier = FileDescriptorHelper.CreateBarrierPipe();
         var (read, write) = FileDescriptorHelper.CreatePipe();
-        string[] argv =
-        [
-            label,
-            "--unshare-user",
-            "--uid",
-            owner.ToString(CultureInfo.InvariantCulture),
-            "--gid",
-            group.ToString(CultureInfo.InvariantCulture),
-            "--die-with-parent",
-            "--json-status-fd",
-            $"{StatusDescriptor}",
-            "--block-fd",
-            $"{BarrierDescriptor}",
-            "--ro-bind",
-            "/usr",
-            "/usr",
-            "--",
-            "/usr/bin/true",
-        ];
+        var argv = BuildHelperArguments(owner, group);
         ProcessFdHandle monitor;
         using (write)
         {
@@ -91,4 +73,24 @@ internal sealed class IdMapNamespaceCache(string bubblewrap, StepUser user, stri
             monitor.Dispose();
         }
     }
+
+    private string[] BuildHelperArguments(int owner, int group) =>
+    [
+        label,
+        "--unshare-user",
+        "--uid",
+        owner.ToString(CultureInfo.InvariantCulture),
+        "--gid",
+        group.ToString(CultureInfo.InvariantCulture),
+        "--die-with-parent",
+        "--json-status-fd",
+        $"{StatusDescriptor}",
+        "--block-fd",
+        $"{BarrierDescriptor}",
+        "--ro-bind",
+        "/usr",
+        "/usr",
+        "--",
+        "/usr/bin/true",
+    ];
 }

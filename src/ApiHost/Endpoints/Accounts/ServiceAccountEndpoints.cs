@@ -34,6 +34,12 @@ internal sealed class ServiceAccountEndpoints(
         tokenEndpoints.Map(routes);
         var group = routes.MapGroup("/api/v1/accounts").RequireAuthorization(AccessPolicies.Read);
         group.EnforceIfMatch(async context => (await FindAccountAsync(context))?.Version);
+        MapAccountEndpoints(group);
+        MapAiAgentEndpoints(group);
+    }
+
+    private void MapAccountEndpoints(IEndpointRouteBuilder group)
+    {
         group.MapGet("", ListAccountsAsync, new RouteDoc("List service accounts, sorted by name")
         {
             ResponseType = typeof(Page<ServiceAccount>),
@@ -73,6 +79,10 @@ internal sealed class ServiceAccountEndpoints(
                 }
             )
             .RequireAuthorization(AccessPolicies.Admin);
+    }
+
+    private void MapAiAgentEndpoints(IEndpointRouteBuilder group)
+    {
         group.MapGet("/agents", GetAiAgentStopStatusAsync,
             new RouteDoc("Check whether requests from AI agents are blocked, and why") { ResponseType = typeof(AgentStopAnswer) });
         group.MapPost("/agents/stop", StopAiAgentsAsync, new RouteDoc("Block all requests from the tenant's AI agents. Their active runs continue")

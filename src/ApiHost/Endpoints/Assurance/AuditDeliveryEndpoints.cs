@@ -23,6 +23,12 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
             BodyExample = """{"owner":"payments"}""",
         }).RequireAuthorization(AccessPolicies.Operator);
         var group = routes.MapGroup(BasePath).RequireAuthorization(AccessPolicies.Read);
+        MapDeliveryEndpoints(group);
+        MapRetryWorkerEndpoints(group);
+    }
+
+    private void MapDeliveryEndpoints(IEndpointRouteBuilder group)
+    {
         handler.MapPost(group, "", "AuditDeliveryRequest", BindDeliverAudit, new("Export an audit package and deliver it to connectors")
         {
             ResponseExample = AssuranceExamples.DeliveredAuditPackage,
@@ -41,6 +47,10 @@ internal sealed class AuditDeliveryEndpoints(IGrainFactory grains, IAssuranceRea
             ErrorCodes = [ApiError.NotFound, ApiError.RetryPlanOutdated],
             BodyExample = """{"provider":"splunk","acknowledged_by":"release-manager","acknowledgement_state":"accepted"}""",
         }).RequireAuthorization(AccessPolicies.HumanOperator);
+    }
+
+    private void MapRetryWorkerEndpoints(IEndpointRouteBuilder group)
+    {
         handler.MapPost(group, "/worker-run", "RetryWorkerRequest", BindRunRetryWorker, new(
             "Run the retry worker. By default, this is a dry run. A live run sends only the retries that were accepted")
         {

@@ -21,6 +21,13 @@ internal sealed class DrillEndpoints(IGrainFactory grains, IAssuranceReader read
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup(BasePath).RequireAuthorization(AccessPolicies.Read);
+        MapEvidenceEndpoints(group);
+        MapScheduleEndpoints(group);
+        MapNotificationEndpoints(group);
+    }
+
+    private void MapEvidenceEndpoints(IEndpointRouteBuilder group)
+    {
         group.MapGet(
             "",
             ListEvidenceAsync,
@@ -49,6 +56,10 @@ internal sealed class DrillEndpoints(IGrainFactory grains, IAssuranceReader read
             GetDashboardAsync,
             new RouteDoc("Get release assurance statistics") { ResponseExample = AssuranceExamples.Dashboard, UsesPlainErrors = true }
         );
+    }
+
+    private void MapScheduleEndpoints(IEndpointRouteBuilder group)
+    {
         group.MapGet(
             "/schedules/{id}",
             GetScheduleAsync,
@@ -72,6 +83,10 @@ internal sealed class DrillEndpoints(IGrainFactory grains, IAssuranceReader read
                 }
             )
             .RequireAuthorization(AccessPolicies.Operator);
+    }
+
+    private void MapNotificationEndpoints(IEndpointRouteBuilder group)
+    {
         handler.MapPost(group, "/deliver", "DrillNotificationRequest", BindDeliverNotifications, new("Send notifications for a drill schedule")
         {
             ResponseExample = AssuranceExamples.DeliveredNotification,

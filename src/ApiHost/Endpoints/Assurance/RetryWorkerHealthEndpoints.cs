@@ -38,6 +38,11 @@ internal sealed class RetryWorkerHealthEndpoints(IGrainFactory grains, IAssuranc
                 QueryParameters = [.. thresholds],
             }
         );
+        MapAlertEndpoints(group);
+    }
+
+    private void MapAlertEndpoints(IEndpointRouteBuilder group)
+    {
         group.MapGet(
             "/worker-health-alerts",
             ListHealthAlertsAsync,

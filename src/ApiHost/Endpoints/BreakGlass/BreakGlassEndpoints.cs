@@ -23,12 +23,22 @@ internal sealed class BreakGlassEndpoints(
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/break-glass").RequireAuthorization(AccessPolicies.Read);
+        MapQueryEndpoints(group);
+        MapCommandEndpoints(group);
+    }
+
+    private void MapQueryEndpoints(IEndpointRouteBuilder group)
+    {
         group.MapGet("", ListRequestsAsync, new RouteDoc("List break-glass requests, newest first")
         {
             ResponseType = typeof(Page<BreakGlassItem>),
             QueryParameters = QueryParameterDoc.PagingParameters
         });
         group.MapGet("/{id}", GetRequestAsync, new RouteDoc("Get a break-glass request") { ResponseType = typeof(BreakGlassItem) });
+    }
+
+    private void MapCommandEndpoints(IEndpointRouteBuilder group)
+    {
         group
             .MapPost(
                 "",

@@ -33,6 +33,12 @@ internal sealed class CredentialEndpoints(
     {
         var group = routes.MapGroup("/api/v1/credentials").RequireAuthorization(AccessPolicies.ListCredentials);
         group.EnforceIfMatch(async context => (await FindStoredCredentialsAsync(context)).Select(c => (long?)c.Version).Max());
+        MapQueryEndpoints(group);
+        MapCommandEndpoints(group);
+    }
+
+    private void MapQueryEndpoints(IEndpointRouteBuilder group)
+    {
         group.MapGet("", ListCredentialsAsync, new RouteDoc("List credentials without their values, one row per environment")
         {
             ResponseType =
@@ -53,6 +59,10 @@ internal sealed class CredentialEndpoints(
                 ],
             }
         );
+    }
+
+    private void MapCommandEndpoints(IEndpointRouteBuilder group)
+    {
         group
             .MapPut(
                 "/{id}",

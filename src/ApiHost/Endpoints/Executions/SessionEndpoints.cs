@@ -155,6 +155,12 @@ internal sealed class SessionEndpoints(
 
     private void MapQueryEndpoints(IEndpointRouteBuilder group)
     {
+        MapSearchEndpoints(group);
+        MapDetailEndpoints(group);
+    }
+
+    private void MapSearchEndpoints(IEndpointRouteBuilder group)
+    {
         group.MapGet(
             "",
             queryHandler.ListSessionsAsync,
@@ -197,6 +203,10 @@ internal sealed class SessionEndpoints(
                 ],
             }
         );
+    }
+
+    private void MapDetailEndpoints(IEndpointRouteBuilder group)
+    {
         group.MapGet(
             "/{id}",
             queryHandler.GetSessionAsync,

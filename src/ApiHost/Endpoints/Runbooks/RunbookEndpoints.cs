@@ -50,6 +50,11 @@ internal sealed class RunbookEndpoints(IGrainFactory grains, ISourceDirectory so
                 ErrorCodes = [ApiError.RunbookNotFound],
             }
         );
+        MapAuthoringEndpoints(group);
+    }
+
+    private void MapAuthoringEndpoints(IEndpointRouteBuilder group)
+    {
         group
             .MapPut(
                 "/{id}",

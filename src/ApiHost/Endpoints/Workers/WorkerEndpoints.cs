@@ -23,6 +23,12 @@ internal sealed class WorkerEndpoints(IGrainFactory grains, IdempotentRequestExe
     public void Map(IEndpointRouteBuilder routes)
     {
         var group = routes.MapGroup("/api/v1/workers").RequireAuthorization(AccessPolicies.Read);
+        MapQueryEndpoints(group);
+        MapCommandEndpoints(group);
+    }
+
+    private void MapQueryEndpoints(IEndpointRouteBuilder group)
+    {
         group.MapGet(
             "",
             ListWorkersAsync,
@@ -38,6 +44,10 @@ internal sealed class WorkerEndpoints(IGrainFactory grains, IdempotentRequestExe
             }
         );
         group.MapGet("/{id}", GetWorkerAsync, new RouteDoc("Get a worker") { ResponseType = typeof(WorkerView) });
+    }
+
+    private void MapCommandEndpoints(IEndpointRouteBuilder group)
+    {
         group
             .MapPost(
                 "/{id}/drain",

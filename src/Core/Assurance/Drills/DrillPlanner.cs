@@ -124,12 +124,7 @@ public static class DrillPlanner
             now,
             command.Request.GeneratedBy,
             status,
-            status switch
-            {
-                "needs_attention" => "critical",
-                "due_soon" => "warning",
-                _ => "healthy",
-            },
+            GetNotificationAlertLevel(status),
             command.Force,
             command.Order.Providers.IsEmpty ? "all" : string.Join(',', command.Order.Providers),
             eligible,
@@ -145,6 +140,13 @@ public static class DrillPlanner
             ["routes-hold-no-connector-secrets", "notifying-changes-no-system"]
         );
     }
+
+    private static string GetNotificationAlertLevel(string scheduleStatus) => scheduleStatus switch
+    {
+        "needs_attention" => "critical",
+        "due_soon" => "warning",
+        _ => "healthy",
+    };
 
     private static (string Action, string Reason) ChooseRouteAction(DrillSchedule schedule, string status, bool force, DateTimeOffset now)
     {

@@ -73,11 +73,7 @@ public static class RetryWorkerHealthEvaluator
         var failed = run is not null && FailedStatuses.Contains(run.Status, StringComparer.OrdinalIgnoreCase);
         var disabled = run is { Schedule.Enabled: false };
         var failing = facts.FailingDeliveries.Where(d => d.IsFailing).ToArray();
-        // The plan may be stale, so exclude deliveries that have succeeded since it was created.
-        var retryable = plan?.RetryDecisions.Count(d =>
-            d.Action == "retry" && failing.Any(f => f.DeliveryId == d.DeliveryId && f.FindProviderProgress(d.Provider) is { IsFailing: true })
-        )
-            ?? 0;
+        var retryable = plan is null ? 0 : CountRetryableDeliveries(plan, failing);
         ImmutableArray<HealthAlert> alerts =
         [
             .. CreateAlertIf(missed, "critical", "missed_worker_run", "The audit retry worker did not run within the expected interval."),
@@ -117,6 +113,11 @@ public static class RetryWorkerHealthEvaluator
             [.. facts.RunRows.Take(MaxRows)]
         );
     }
+
+    // The plan may be stale, so exclude deliveries that have succeeded since it was created.
+    private static int CountRetryableDeliveries(RetryPlan plan, AuditDeliveryState[] failing) =>
+        plan.RetryDecisions.Count(d =>
+            d.Action == "retry" && failing.Any(f => f.DeliveryId == d.DeliveryId && f.FindProviderProgress(d.Provider) is { IsFailing: true }));
 
     /// <summary>
     /// Returns true if the time is missing, older than the given number of minutes, or in the future. A future time indicates a wrong clock

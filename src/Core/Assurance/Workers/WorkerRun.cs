@@ -99,28 +99,10 @@ public static class RetryWorkerPlanner
 
         ImmutableArray<FollowUpAction> actions = [.. plan.RetryDecisions.Select(CreateFollowUpAction)];
         var pending = command.DryRun ? 0 : retryable.Count(d => !IsRetryAccepted(d));
-        // For a live run, include accepted retries even after they were performed, so that a repeated request produces the same run ID.
-        var decisions = !command.Enabled ? [] : command.DryRun
-            ? selected.Select(d => $"{d.DeliveryId}/{d.Provider}/{d.RetryCount}")
-            : from delivery in deliveries
-              from p in delivery.Providers
-              where p.Accepted is not null && (p.IsAccepted || p.RetriedAt >= windowStart)
-              select $"{delivery.DeliveryId}/{p.Provider}/{p.Accepted}";
-        var id = AssuranceNames.CreateDeterministicId(
-            "gordackworker-",
-            [
-                $"{windowStart.UtcTicks}",
-                $"{command.IntervalMinutes}",
-                command.DryRun ? "dry" : "live",
-                $"{command.Enabled}",
-                renewedAfter ?? "",
-                .. decisions.Order(StringComparer.Ordinal),
-            ]
-        );
         return new(
             AssuranceNames.GetSchemaVersion(AssuranceNames.WorkerRun),
             AssuranceNames.Product,
-            id,
+            ComputeRunId(command, deliveries, selected, windowStart, renewedAfter),
             now,
             command.Request.GeneratedBy,
             command.Enabled ? "completed" : "skipped",
@@ -134,6 +116,34 @@ public static class RetryWorkerPlanner
             selected,
             actions,
             ["one-run-for-each-window-and-set-of-decisions", "dry-runs-send-nothing", "live-retries-need-an-accepted-acknowledgement"]
+        );
+    }
+
+    private static string ComputeRunId(
+        RunAuditWorker command,
+        ImmutableArray<AuditDeliveryState> deliveries,
+        ImmutableArray<RetryDecision> selected,
+        DateTimeOffset windowStart,
+        string? renewedAfter
+    )
+    {
+        // For a live run, include accepted retries even after they were performed, so that a repeated request produces the same run ID.
+        var decisions = !command.Enabled ? [] : command.DryRun
+            ? selected.Select(d => $"{d.DeliveryId}/{d.Provider}/{d.RetryCount}")
+            : from delivery in deliveries
+              from p in delivery.Providers
+              where p.Accepted is not null && (p.IsAccepted || p.RetriedAt >= windowStart)
+              select $"{delivery.DeliveryId}/{p.Provider}/{p.Accepted}";
+        return AssuranceNames.CreateDeterministicId(
+            "gordackworker-",
+            [
+                $"{windowStart.UtcTicks}",
+                $"{command.IntervalMinutes}",
+                command.DryRun ? "dry" : "live",
+                $"{command.Enabled}",
+                renewedAfter ?? "",
+                .. decisions.Order(StringComparer.Ordinal),
+            ]
         );
     }
 

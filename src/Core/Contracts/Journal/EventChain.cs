@@ -38,11 +38,7 @@ public static class EventChain
     /// <summary>Computes the SHA-256 hash of the previous hash followed by the event's canonical bytes.</summary>
     public static ImmutableArray<byte> ComputeNextHash(ImmutableArray<byte> previousHash, StoredEvent stored)
     {
-        var maxLength = HashBytes + (FieldCount * sizeof(uint)) + (4 * MaxNumberLength)
-            + Encoding.UTF8.GetMaxByteCount(
-                stored.Payload.Length + stored.EventType.Length + stored.Actor.Length + (stored.WorkerId?.Length ?? 0) + (stored.TraceId?.Length ?? 0)
-            );
-        var buffer = ArrayPool<byte>.Shared.Rent(maxLength);
+        var buffer = ArrayPool<byte>.Shared.Rent(GetMaxHashInputLength(stored));
         try
         {
             previousHash.AsSpan().CopyTo(buffer);
@@ -90,6 +86,12 @@ public static class EventChain
             ArrayPool<byte>.Shared.Return(buffer);
         }
     }
+
+    private static int GetMaxHashInputLength(StoredEvent stored) =>
+        HashBytes + (FieldCount * sizeof(uint)) + (4 * MaxNumberLength)
+        + Encoding.UTF8.GetMaxByteCount(
+            stored.Payload.Length + stored.EventType.Length + stored.Actor.Length + (stored.WorkerId?.Length ?? 0) + (stored.TraceId?.Length ?? 0)
+        );
 
     /// <summary>
     /// Verifies a session's events in the given order, starting from the first event. Returns the first break, or null if the chain is

@@ -115,6 +115,11 @@ internal static class AnsiblePlaybookImporter
             draft.AddPlaceholderStep(handler.Line, name, $"the handler '{name}'", "add the handler's command as a step where it is needed");
         }
 
+        ReportUnsupportedPlayFields(play, draft);
+    }
+
+    private static void ReportUnsupportedPlayFields(RawMap play, RunbookDraft draft)
+    {
         foreach (var field in play.Fields.Where(
             f => !KnownFields.Contains(f.Name) && f is not { Name: "strategy", Value: RawScalar { Text: "linear" } }))
         {

@@ -57,11 +57,42 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
         var valueProblem = ListCommandAndRollback(step).Select(c => connector.ValidateInputValues(c, values)).FirstOrDefault(p => p is not null);
         if (valueProblem is not null)
             ValueProblems[number] = valueProblem;
-        var name = StepNameFormatter.SubstituteInputs(step.Name, checkedInputs);
-        var planned = new PlannedStep
+        var planned = CreatePlannedStep(number, phase, step, connector, values, hosts);
+        planned = planned with
+        {
+            Template = template is not null && StepNameFormatter.ReferencesStepOutputs(planned.Name)
+                ? template with { Name = planned.Name }
+                : template,
+            Omitted = omitted,
+        };
+        planned = PlannedStepFields.CopyToPlannedStep(planned, step, _inputs);
+        _rollsBackEarlier |= step is { RequiresRollback: true, Rollback: not null };
+        if (ReadOnlyStepAnalyzer.IsProvenReadOnly(planned, request.Profile, request.Policy))
+            _readOnlySteps.Add(number);
+        else if (request.IsReadOnly)
+            // A step that depends on another step's answer or output is not proven read-only either, so no remaining step waits for an
+            // omitted one.
+            planned = planned with { Omitted = planned.Omitted ?? "this run is read-only", Template = null };
+        else if (omitted is null && step.Ask is null)
+            _changedHosts.UnionWith((hosts.IsDefault ? [] : hosts.Select(h => h.Name)).Concat(step.Wave?.TargetHosts ?? []));
+        // Read-only steps do not lock their hosts, so they neither block other runs nor wait for them.
+        if (step.Lock && !hosts.IsDefaultOrEmpty && _readOnlySteps.Contains(number))
+            planned = planned with { Targets = CollectLockTargets(step, default) };
+        return planned with { RequiresRollback = planned is { OnFailure: OnFailure.Rollback, Rollback: not null } };
+    }
+
+    private PlannedStep CreatePlannedStep(
+        int number,
+        StepPhase phase,
+        RunbookStep step,
+        StepConnector connector,
+        IReadOnlyDictionary<string, string> values,
+        ImmutableArray<PlannedHost> hosts
+    ) =>
+        new()
         {
             Number = number,
-            Name = name,
+            Name = StepNameFormatter.SubstituteInputs(step.Name, checkedInputs),
             Phase = phase,
             Command = connector.SubstituteInputs(step.Command, values),
             TimeoutSeconds = ToWholeSeconds(step.Timeout),
@@ -94,8 +125,6 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             Services = step.Services.IsEmpty ? default : step.Services,
             StepId = step.StepId,
             Outputs = step.Outputs.IsEmpty ? default : step.Outputs,
-            Template = template is not null && StepNameFormatter.ReferencesStepOutputs(name) ? template with { Name = name } : template,
-            Omitted = omitted,
             Files = CollectInputFiles(step),
             Preview = step.Preview is { EffectReference: { } found } preview
                 ? new PlannedPreview(connector.SubstituteInputs(preview.Command, values), preview.Ignore, found)
@@ -106,21 +135,6 @@ internal sealed class StepPlanner(CompileRequest request, InputValidationResult 
             Decision = PlaceholderDecision,
             Digest = "",
         };
-        planned = PlannedStepFields.CopyToPlannedStep(planned, step, _inputs);
-        _rollsBackEarlier |= step is { RequiresRollback: true, Rollback: not null };
-        if (ReadOnlyStepAnalyzer.IsProvenReadOnly(planned, request.Profile, request.Policy))
-            _readOnlySteps.Add(number);
-        else if (request.IsReadOnly)
-            // A step that depends on another step's answer or output is not proven read-only either, so no remaining step waits for an
-            // omitted one.
-            planned = planned with { Omitted = planned.Omitted ?? "this run is read-only", Template = null };
-        else if (omitted is null && step.Ask is null)
-            _changedHosts.UnionWith((hosts.IsDefault ? [] : hosts.Select(h => h.Name)).Concat(step.Wave?.TargetHosts ?? []));
-        // Read-only steps do not lock their hosts, so they neither block other runs nor wait for them.
-        if (step.Lock && !hosts.IsDefaultOrEmpty && _readOnlySteps.Contains(number))
-            planned = planned with { Targets = CollectLockTargets(step, default) };
-        return planned with { RequiresRollback = planned is { OnFailure: OnFailure.Rollback, Rollback: not null } };
-    }
 
     private OnFailure ResolveFailureAction(StepPhase phase, RunbookStep step)
     {

@@ -71,19 +71,22 @@ public static class InputValueValidator
         }
 
         if (!arguments.IsDefaultOrEmpty && problems.Count == 0)
-        {
-            var resolver = new RunbookArgumentResolver(values, problems);
-            var outputReferences = DeferredArgumentResolver.MapOutputDependencies(arguments);
-            // Step outputs are not known yet, so use each output's name as a placeholder value.
-            foreach (var name in outputReferences.SelectMany(f => f.Value))
-                values.TryAdd(name, name);
-            foreach (var argument in arguments)
-                resolver.ResolveArgument(argument, validate: !outputReferences.ContainsKey(argument.Name));
-            foreach (var name in outputReferences.SelectMany(f => f.Value))
-                values.Remove(name);
-        }
-
+            ResolveArguments(arguments, values, problems);
         return new InputValidationResult(values.ToFrozenDictionary(StringComparer.Ordinal), problems.ToImmutable()) { Files = files.ToImmutable() };
+    }
+
+    private static void ResolveArguments(
+        ImmutableArray<InputDeclaration> arguments, Dictionary<string, string> values, IDictionary<string, ImmutableArray<string>> problems)
+    {
+        var resolver = new RunbookArgumentResolver(values, problems);
+        var outputReferences = DeferredArgumentResolver.MapOutputDependencies(arguments);
+        // Step outputs are not known yet, so use each output's name as a placeholder value.
+        foreach (var name in outputReferences.SelectMany(f => f.Value))
+            values.TryAdd(name, name);
+        foreach (var argument in arguments)
+            resolver.ResolveArgument(argument, validate: !outputReferences.ContainsKey(argument.Name));
+        foreach (var name in outputReferences.SelectMany(f => f.Value))
+            values.Remove(name);
     }
 
     /// <summary>Returns an error message if the value is invalid for the input, or null.</summary>

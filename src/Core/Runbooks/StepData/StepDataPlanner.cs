@@ -38,22 +38,10 @@ internal sealed class StepDataPlanner(Runbook runbook, IReadOnlyDictionary<strin
         var condition = step.When is { } when ? ParseCondition(when) : null;
         var usesDeferredArgs = condition?.ReferencedNames.Any(n => _deferredArguments.ContainsKey(GetInputName(n))) == true;
         // Do not evaluate `has()` on a deferred argument now: it is absent during planning but will be present at run time.
-        if (condition is not null && !(usesDeferredArgs && step.When!.Contains("has", StringComparison.Ordinal)))
-        {
-            _typedInputs ??= _declarations.Where(i => !_deferredArguments.ContainsKey(i.Name))
-                .ToDictionary(i => i.Name, GetTypedInputValue, StringComparer.Ordinal);
-            var wasExceeded = _budget.IsExceeded;
-            var result = condition.Evaluate(_typedInputs, NoStepOutputs, out var problem, _budget);
-            var isUndecidable = _budget.IsExceeded || (result is null && !condition.DependsOnSteps && !usesDeferredArgs);
-            if (isUndecidable && !wasExceeded)
-                _problems[stepNumber] = StepCondition.GetHostReferences(step.When!).FirstOrDefault() is { } host
-                    ? $"{host} refers to the current host of a rolling update and is only valid in its nested `steps`. Elsewhere, select hosts with "
-                        + "`hosts`, for example hosts: 'role=web, site=fra'."
-                    : problem!;
-            // A condition that depends on step outputs is false here only if those outputs cannot change the result.
-            if (isUndecidable || result == false)
-                return ($"its condition is false: {step.When}", null);
-        }
+        if (condition is not null
+            && !(usesDeferredArgs && step.When!.Contains("has", StringComparison.Ordinal))
+            && IsOmittedByCondition(stepNumber, step, condition, usesDeferredArgs))
+            return ($"its condition is false: {step.When}", null);
 
         var isDeferred = usesDeferredArgs || condition is { DependsOnSteps: true };
         var commandOutputs = GetRequiredOutputs(step.Command).ToList();
@@ -85,6 +73,23 @@ internal sealed class StepDataPlanner(Runbook runbook, IReadOnlyDictionary<strin
                 Arguments = arguments.IsEmpty ? default : arguments,
             }
         );
+    }
+
+    /// <summary>Returns true if the condition is already false or cannot be evaluated. An evaluation error is recorded as a problem.</summary>
+    private bool IsOmittedByCondition(int stepNumber, RunbookStep step, StepCondition condition, bool usesDeferredArgs)
+    {
+        _typedInputs ??= _declarations.Where(i => !_deferredArguments.ContainsKey(i.Name))
+            .ToDictionary(i => i.Name, GetTypedInputValue, StringComparer.Ordinal);
+        var wasExceeded = _budget.IsExceeded;
+        var result = condition.Evaluate(_typedInputs, NoStepOutputs, out var problem, _budget);
+        var isUndecidable = _budget.IsExceeded || (result is null && !condition.DependsOnSteps && !usesDeferredArgs);
+        if (isUndecidable && !wasExceeded)
+            _problems[stepNumber] = StepCondition.GetHostReferences(step.When!).FirstOrDefault() is { } host
+                ? $"{host} refers to the current host of a rolling update and is only valid in its nested `steps`. Elsewhere, select hosts with "
+                    + "`hosts`, for example hosts: 'role=web, site=fra'."
+                : problem!;
+        // A condition that depends on step outputs is false here only if those outputs cannot change the result.
+        return isUndecidable || result == false;
     }
 
     private StepCondition? ParseCondition(string when) =>

@@ -219,24 +219,19 @@ internal sealed partial class HandoffGrain(IAssuranceStore store, ISessionIdGene
             UseWorkers = useWorkers,
             Facts = SessionFactsBuilder.Build(request, null, planned),
         });
-        if (reply.Refusal is null) return check with { Status = "planned", LastSessionId = id.Value };
+        return reply.Refusal is null
+            ? check with { Status = "planned", LastSessionId = id.Value }
+            : ApplyStartRefusal(check, reply.Refusal, workerProblem);
+    }
 
+    private static HandoffCheck ApplyStartRefusal(HandoffCheck check, Refusal refusal, string? workerProblem)
+    {
         // If the refusal names a session, that session belongs to this check: either the previous round is still running or this round
         // started it before a crash.
-        return
-            reply.Refusal.Extra.TryGetValue("session_id", out var sessionIdText)
+        return refusal.Extra.TryGetValue("session_id", out var sessionIdText)
             && long.TryParse(sessionIdText, NumberStyles.None, CultureInfo.InvariantCulture, out var activeSessionId)
-            ? check with
-            {
-                Status = "planned",
-                Detail = workerProblem ?? reply.Refusal.Detail,
-                LastSessionId = activeSessionId,
-            }
-            : check with
-            {
-                Status = "blocked",
-                Detail = reply.Refusal.Detail,
-            };
+            ? check with { Status = "planned", Detail = workerProblem ?? refusal.Detail, LastSessionId = activeSessionId }
+            : check with { Status = "blocked", Detail = refusal.Detail };
     }
 
     private static ImmutableArray<string> DescribeShadowDifferences(PlanReply realPlan) =>

@@ -47,28 +47,10 @@ public sealed partial record VaultOptions
         var options = this with { AuthMount = mount, LoginPath = $"auth/{mount}/login" };
         return method switch
         {
-            "approle" => options with
-            {
-                AuthMethod = VaultAuthMethod.AppRole,
-                Role = GetRequiredSetting("ROLE_ID"),
-                SecretFile = GetRequiredSetting(
-                "SECRET_ID_FILE")
-            },
-            "jwt" => options with
-            {
-                AuthMethod = VaultAuthMethod.Jwt,
-                Role = GetRequiredSetting("ROLE"),
-                SecretFile = GetRequiredSetting(
-                "JWT_FILE")
-            },
+            "approle" => options.WithRoleLogin(VaultAuthMethod.AppRole, GetRequiredSetting("ROLE_ID"), GetRequiredSetting("SECRET_ID_FILE")),
+            "jwt" => options.WithRoleLogin(VaultAuthMethod.Jwt, GetRequiredSetting("ROLE"), GetRequiredSetting("JWT_FILE")),
             "kubernetes" =>
-                options with
-                {
-                    AuthMethod = VaultAuthMethod.Kubernetes,
-                    Role = GetRequiredSetting("ROLE"),
-                    SecretFile = FindSetting("JWT_FILE")
-                    ?? ServiceAccountTokenFile
-                },
+                options.WithRoleLogin(VaultAuthMethod.Kubernetes, GetRequiredSetting("ROLE"), FindSetting("JWT_FILE") ?? ServiceAccountTokenFile),
             "cert" when Addresses.Any(address => address.Scheme != "https") =>
                 throw new VaultSettingException("ADDRESS", "must be https for a certificate login"),
             "cert" => options with
@@ -82,17 +64,14 @@ public sealed partial record VaultOptions
             {
                 AuthMethod = VaultAuthMethod.Aws,
                 Role = GetRequiredSetting("ROLE"),
-                Aws = AwsLoginOptions.FromSettings(
-                name => GetTrimmedSetting(getSetting, name))
+                Aws = AwsLoginOptions.FromSettings(name => GetTrimmedSetting(getSetting, name)),
             },
-            "endpoint" =>
-                options with
-                {
-                    AuthMethod = VaultAuthMethod.Endpoint,
-                    LoginPath = GetRequiredSetting("LOGIN_PATH")
-                    .Trim('/'),
-                    SecretFile = GetRequiredSetting("LOGIN_FILE")
-                },
+            "endpoint" => options with
+            {
+                AuthMethod = VaultAuthMethod.Endpoint,
+                LoginPath = GetRequiredSetting("LOGIN_PATH").Trim('/'),
+                SecretFile = GetRequiredSetting("LOGIN_FILE"),
+            },
             "token" when IsServer => options with { AuthMethod = VaultAuthMethod.Token, SecretFile = GetRequiredSetting("TOKEN_FILE") },
             _ => throw new VaultSettingException(
                 QualifySettingName("AUTH"), $"must be approle, kubernetes, jwt, cert, aws{(IsServer ? ", token" : "")} or endpoint, not '{method}'"),
@@ -103,4 +82,7 @@ public sealed partial record VaultOptions
         string GetRequiredSetting(string name) =>
             FindSetting(name) ?? throw new VaultSettingException(QualifySettingName(name), $"is required for the {method} login");
     }
+
+    private VaultOptions WithRoleLogin(VaultAuthMethod method, string role, string secretFile) =>
+        this with { AuthMethod = method, Role = role, SecretFile = secretFile };
 }

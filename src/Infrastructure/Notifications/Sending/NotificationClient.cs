@@ -66,24 +66,7 @@ public sealed class NotificationClient : IDisposable
         {
             if (settings.Mail is { } mail)
                 return await _mailSender.SendAsync(mail, settings.OAuthClient, request.Body, progress, timeoutSource.Token);
-            if (request.Search is { } search)
-            {
-                using var searchResponse = await GetWithTokenRefreshAsync(settings, search.Url, timeoutSource.Token);
-                if (!searchResponse.IsSuccessStatusCode) return ToDeliveryOutcome(searchResponse);
-                if (await RecordResponseReader.FindRecordIdAsync(searchResponse, search.IdPath, timeoutSource.Token) is not { } record)
-                    return new DeliveryOutcome(false, 404, $"record {search.Description} was not found", MayRetry: false);
-                request = request.WithRecordId(record);
-            }
-
-            if (isRetry && request.DuplicateCheck is { } written && await IsAlreadyPostedAsync(settings, written, timeoutSource.Token))
-                return new DeliveryOutcome(true, 200, null, MayRetry: false);
-            using var message = BuildRequestMessage(settings, request);
-            await AddAccessTokenAsync(message, settings, timeoutSource.Token);
-            using var response = await _http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, timeoutSource.Token);
-            if (settings.OAuthClient is null || response.StatusCode != HttpStatusCode.Unauthorized) return ToDeliveryOutcome(response);
-            // The token may have been revoked before it expired. The next attempt requests a new one.
-            _tokens.InvalidateToken(settings.OAuthClient);
-            return ToDeliveryOutcome(response) with { MayRetry = true };
+            return await SendHttpRequestAsync(settings, request, isRetry, timeoutSource.Token);
         }
         catch (AccessTokenException e)
         {
@@ -115,6 +98,29 @@ public sealed class NotificationClient : IDisposable
                 e is not EgressRefusedException
             );
         }
+    }
+
+    private async Task<DeliveryOutcome> SendHttpRequestAsync(
+        NotificationProviderSettings settings, NotificationRequest request, bool isRetry, CancellationToken cancellationToken)
+    {
+        if (request.Search is { } search)
+        {
+            using var searchResponse = await GetWithTokenRefreshAsync(settings, search.Url, cancellationToken);
+            if (!searchResponse.IsSuccessStatusCode) return ToDeliveryOutcome(searchResponse);
+            if (await RecordResponseReader.FindRecordIdAsync(searchResponse, search.IdPath, cancellationToken) is not { } record)
+                return new DeliveryOutcome(false, 404, $"record {search.Description} was not found", MayRetry: false);
+            request = request.WithRecordId(record);
+        }
+
+        if (isRetry && request.DuplicateCheck is { } written && await IsAlreadyPostedAsync(settings, written, cancellationToken))
+            return new DeliveryOutcome(true, 200, null, MayRetry: false);
+        using var message = BuildRequestMessage(settings, request);
+        await AddAccessTokenAsync(message, settings, cancellationToken);
+        using var response = await _http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
+        if (settings.OAuthClient is null || response.StatusCode != HttpStatusCode.Unauthorized) return ToDeliveryOutcome(response);
+        // The token may have been revoked before it expired. The next attempt requests a new one.
+        _tokens.InvalidateToken(settings.OAuthClient);
+        return ToDeliveryOutcome(response) with { MayRetry = true };
     }
 
     /// <summary>Looks up the change record for a ticket. On failure, the result contains the reason.</summary>

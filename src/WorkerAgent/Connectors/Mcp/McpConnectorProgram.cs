@@ -38,6 +38,11 @@ internal static class McpConnectorProgram
             },
             service.Http
         );
+        return await CallToolAsync(call, transport, cancellation);
+    }
+
+    private static async Task<int> CallToolAsync(McpStepRequest call, HttpClientTransport transport, StepCancellationMonitor cancellation)
+    {
         var isSent = false;
         try
         {

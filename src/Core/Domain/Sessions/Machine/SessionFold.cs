@@ -41,49 +41,7 @@ internal static partial class SessionFold
     /// <summary>Returns the session state after applying the event.</summary>
     public static Session ApplyEvent(Session session, SessionEvent sessionEvent)
     {
-        var next = sessionEvent switch
-        {
-            SessionQueued e => ApplyQueued(session, e),
-            SessionAssigned e => ApplyAssigned(session, e),
-            SessionAssignmentFailed e => ApplyAssignmentFailed(session, e),
-            SessionPaused e =>
-                ClearTargetWait(EndWorkerSearch(e.IsRollback ? ApplyManualRollbackPause(session, e) : session with { Rollback = null })) with
-                {
-                    PausedAt = sessionEvent.OccurredAt,
-                    PausedSeq = session.LastSeq + 1,
-                    RollbackIfStoppedBy = e.RollbackIfStoppedBy,
-                    PauseRequested = null,
-                    HoldsTargets = session.HoldsTargets && session.ActedOn.IsSupersetOf(SessionTargetRules.GetPlanTargets(session.Plan)),
-                },
-            SessionResumed e => session with { Cursor = e.NextStep, ResumedAt = e.NextStep, PauseRequested = null },
-            SessionDirective e => ApplyDirective(session, e),
-            SessionCompleted or SessionFailed or SessionCancelled => ApplySessionEnded(session, sessionEvent),
-            ApprovalRequested e => ApplyApprovalRequested(ClearTargetWait(MarkPlacementHeld(session, e.OccurredAt)), e),
-            ApprovalNotified e => session.WithApproval(e.ApprovalId, a => a with { State = ApprovalState.Notified }),
-            ApprovalVoted e => session.WithApproval(e.ApprovalId, a => a with { Votes = a.Votes.Add(e.Vote) }),
-            ApprovalResolved e => ApplyApprovalResolved(e.Automatic ? MarkPlacementHeld(session, e.OccurredAt) : session, e),
-            ApprovalExpired e => ApplyApprovalExpired(session, e),
-            PolicyDecided e => ApplyPolicyDecided(MarkPlacementHeld(session, e.OccurredAt), e),
-            StepFilled e => StepDataFold.ApplyStepFilled(MarkPlacementHeld(session, e.OccurredAt), e),
-            StepSkipped e => StepDataFold.ApplyStepSkipped(MarkPlacementHeld(session, e.OccurredAt), e),
-            StepStarted e => ApplyStepStarted(session, e),
-            StepOutput e => ApplyStepOutput(session, e),
-            StepHosts e => StepHostFold.ApplyHostProgress(session, e),
-            StepCompleted e => ApplyStepCompleted(session, e),
-            StepFailed e => ApplyStepEnded(e.Reason == StepReason.ValueMissing
-                ? MarkPlacementHeld(session, e.OccurredAt)
-                : session, e, StepState.Failed, e.Reason),
-            StepRetrying e => ApplyStepRetrying(session, e),
-            RollbackStarted e => ApplyRollbackStarted(ClearTargetWait(session), e),
-            RollbackCompleted e => ApplyRollbackCompleted(session, e),
-            WorkerLost e => ApplyWorkerLost(session, e),
-            WorkerRecovered e => ApplyWorkerRecovered(session, e),
-            CredentialLeased e => ApplyCredentialLeased(session, e),
-            CredentialRevoked e => e.LeaseId is { } lease ? session with { OpenLeases = session.OpenLeases.Remove(lease) } : session,
-            CertificateIssued => session,
-            SessionCreated => throw new InvalidOperationException($"Run {session.Id} has already been created."),
-            _ => throw new InvalidOperationException($"Cannot apply the unsupported event type {sessionEvent.Type} to a run."),
-        };
+        var next = ApplyEventData(session, sessionEvent);
         return sessionEvent is MovingEvent { To: { } newState } transition
             ? next with
             {
@@ -97,6 +55,51 @@ internal static partial class SessionFold
             }
             : next with { LastSeq = session.LastSeq + 1, LastAt = sessionEvent.OccurredAt };
     }
+
+    /// <summary>Applies the changes that are specific to the event's type. The caller updates the sequence number and the state.</summary>
+    private static Session ApplyEventData(Session session, SessionEvent sessionEvent) => sessionEvent switch
+    {
+        SessionQueued e => ApplyQueued(session, e),
+        SessionAssigned e => ApplyAssigned(session, e),
+        SessionAssignmentFailed e => ApplyAssignmentFailed(session, e),
+        SessionPaused e =>
+            ClearTargetWait(EndWorkerSearch(e.IsRollback ? ApplyManualRollbackPause(session, e) : session with { Rollback = null })) with
+            {
+                PausedAt = sessionEvent.OccurredAt,
+                PausedSeq = session.LastSeq + 1,
+                RollbackIfStoppedBy = e.RollbackIfStoppedBy,
+                PauseRequested = null,
+                HoldsTargets = session.HoldsTargets && session.ActedOn.IsSupersetOf(SessionTargetRules.GetPlanTargets(session.Plan)),
+            },
+        SessionResumed e => session with { Cursor = e.NextStep, ResumedAt = e.NextStep, PauseRequested = null },
+        SessionDirective e => ApplyDirective(session, e),
+        SessionCompleted or SessionFailed or SessionCancelled => ApplySessionEnded(session, sessionEvent),
+        ApprovalRequested e => ApplyApprovalRequested(ClearTargetWait(MarkPlacementHeld(session, e.OccurredAt)), e),
+        ApprovalNotified e => session.WithApproval(e.ApprovalId, a => a with { State = ApprovalState.Notified }),
+        ApprovalVoted e => session.WithApproval(e.ApprovalId, a => a with { Votes = a.Votes.Add(e.Vote) }),
+        ApprovalResolved e => ApplyApprovalResolved(e.Automatic ? MarkPlacementHeld(session, e.OccurredAt) : session, e),
+        ApprovalExpired e => ApplyApprovalExpired(session, e),
+        PolicyDecided e => ApplyPolicyDecided(MarkPlacementHeld(session, e.OccurredAt), e),
+        StepFilled e => StepDataFold.ApplyStepFilled(MarkPlacementHeld(session, e.OccurredAt), e),
+        StepSkipped e => StepDataFold.ApplyStepSkipped(MarkPlacementHeld(session, e.OccurredAt), e),
+        StepStarted e => ApplyStepStarted(session, e),
+        StepOutput e => ApplyStepOutput(session, e),
+        StepHosts e => StepHostFold.ApplyHostProgress(session, e),
+        StepCompleted e => ApplyStepCompleted(session, e),
+        StepFailed e => ApplyStepEnded(e.Reason == StepReason.ValueMissing
+            ? MarkPlacementHeld(session, e.OccurredAt)
+            : session, e, StepState.Failed, e.Reason),
+        StepRetrying e => ApplyStepRetrying(session, e),
+        RollbackStarted e => ApplyRollbackStarted(ClearTargetWait(session), e),
+        RollbackCompleted e => ApplyRollbackCompleted(session, e),
+        WorkerLost e => ApplyWorkerLost(session, e),
+        WorkerRecovered e => ApplyWorkerRecovered(session, e),
+        CredentialLeased e => ApplyCredentialLeased(session, e),
+        CredentialRevoked e => e.LeaseId is { } lease ? session with { OpenLeases = session.OpenLeases.Remove(lease) } : session,
+        CertificateIssued => session,
+        SessionCreated => throw new InvalidOperationException($"Run {session.Id} has already been created."),
+        _ => throw new InvalidOperationException($"Cannot apply the unsupported event type {sessionEvent.Type} to a run."),
+    };
 
     private static Session ApplyDirective(Session session, SessionDirective e)
     {

@@ -114,6 +114,31 @@ internal static partial class SessionMachine
     private static void HandleStepResult(SessionTurn turn, StepResultFrame frame, StepExecutionVerdict verdict, StopRequest? stop)
     {
         var number = frame.StepNumber;
+        EmitStepEnded(turn, frame, verdict);
+        // A step interrupted for a pause is not handled as unknown: the operator was told that it will run again, and the pause message
+        // says where it may still be running.
+        if (verdict.Outcome == StepOutcome.Unknown && !(stop is { Pauses: true } && verdict.Reason == StepReason.Cancelled))
+            PauseForUnknownOutcome(turn, number);
+        else if (stop is { Pauses: false })
+            StartRequestedRollback(turn, stop.RollbackStep, workerLost: false);
+        else if (verdict.Reason is null)
+            AdvanceSession(turn);
+        else if (turn.Session.PauseRequested is not null && verdict.Reason == StepReason.Cancelled)
+            PauseDuringStep(turn, number);
+        else if (turn.Session.PauseRequested is { } pauseReason && WasRolloutHeldByPause(turn.Session, number))
+            turn.EmitEvent(new SessionPaused
+            {
+                To = SessionState.Paused,
+                Reason = SessionReason.StepFailed,
+                Detail = $"{pauseReason}; step {number} {frame.Detail}",
+            });
+        else
+            HandleStepFailure(turn, number, verdict.Reason == StepReason.PolicyDenied ? SessionReason.PolicyDenied : SessionReason.StepFailed);
+    }
+
+    private static void EmitStepEnded(SessionTurn turn, StepResultFrame frame, StepExecutionVerdict verdict)
+    {
+        var number = frame.StepNumber;
         var credentialIds = GetUsedCredentialIds(turn.Session, number, frame.CredentialIds);
         turn.EmitEvent(
             verdict.Reason is { } reason
@@ -146,26 +171,6 @@ internal static partial class SessionMachine
                     Detail = frame.Detail,
                 }
         );
-        // A step interrupted for a pause is not handled as unknown: the operator was told that it will run again, and the pause message
-        // says where it may still be running.
-        if (verdict.Outcome == StepOutcome.Unknown && !(stop is { Pauses: true } && verdict.Reason == StepReason.Cancelled))
-            PauseForUnknownOutcome(turn, number);
-        else if (stop is { Pauses: false })
-            StartRequestedRollback(turn, stop.RollbackStep, workerLost: false);
-        else if (verdict.Reason is null)
-            AdvanceSession(turn);
-        else if (turn.Session.PauseRequested is not null && verdict.Reason == StepReason.Cancelled)
-            PauseDuringStep(turn, number);
-        else if (turn.Session.PauseRequested is { } pauseReason && WasRolloutHeldByPause(turn.Session, number))
-            turn.EmitEvent(new SessionPaused
-            {
-                To = SessionState.Paused,
-                Reason = SessionReason.StepFailed,
-                Detail =
-                $"{pauseReason}; step {number} {frame.Detail}"
-            });
-        else
-            HandleStepFailure(turn, number, verdict.Reason == StepReason.PolicyDenied ? SessionReason.PolicyDenied : SessionReason.StepFailed);
     }
 
     /// <summary>Returns the credentials recorded as leased, plus those that the worker reports and the plan grants to the step.</summary>

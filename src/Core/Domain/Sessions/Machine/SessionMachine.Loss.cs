@@ -90,16 +90,7 @@ internal static partial class SessionMachine
         });
         if (execution.Key.IsRollback)
         {
-            turn.EmitEvent(
-                new RollbackCompleted { Step = number, Attempt = execution.Key.Attempt, Outcome = StepOutcome.Unknown, Reason = stepReason });
-            turn.EmitEvent(
-                new SessionPaused
-                {
-                    To = SessionState.Paused,
-                    Reason = SessionReason.RollbackFailed,
-                    Detail =
-                    WorkerLossMessages.FormatUnknownRollbackOutcome(number)
-                });
+            PauseForUnknownRollbackOutcome(turn, execution, stepReason);
             return;
         }
 
@@ -119,14 +110,26 @@ internal static partial class SessionMachine
         {
             To = SessionState.Paused,
             Reason = reason,
-            Detail = WorkerLossMessages.FormatUnknownStepOutcome(number)
-            + unstartedSuffix
+            Detail = WorkerLossMessages.FormatUnknownStepOutcome(number) + unstartedSuffix,
         };
         var rollbackSteps = GetRollbackStepsAfterLoss(turn.Session, execution);
         if (!rollbackSteps.IsEmpty && !InterruptedStepAnalyzer.HasStopped(step, evidence)) WithholdRollback(turn, execution, worker, pause);
         else if (execution.Stop is { Pauses: false } stop) StartRequestedRollback(turn, stop.RollbackStep, workerLost: true);
         else if (!rollbackSteps.IsEmpty) StartRollback(turn, rollbackSteps, AfterRollback.Pause, reason);
         else turn.EmitEvent(pause);
+    }
+
+    private static void PauseForUnknownRollbackOutcome(SessionTurn turn, Run execution, StepReason stepReason)
+    {
+        var number = execution.Key.Step;
+        turn.EmitEvent(
+            new RollbackCompleted { Step = number, Attempt = execution.Key.Attempt, Outcome = StepOutcome.Unknown, Reason = stepReason });
+        turn.EmitEvent(new SessionPaused
+        {
+            To = SessionState.Paused,
+            Reason = SessionReason.RollbackFailed,
+            Detail = WorkerLossMessages.FormatUnknownRollbackOutcome(number),
+        });
     }
 
     /// <summary>Returns the steps to roll back after a lost execution has stopped. Returns none if an operator had requested a pause.</summary>

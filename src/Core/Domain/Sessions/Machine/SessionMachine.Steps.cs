@@ -16,23 +16,7 @@ internal static partial class SessionMachine
         {
             var session = turn.Session;
             var next = GetNextStepNumber(session);
-            if (WaveRules.FindFailureInFinishedGroup(session, next) is { } failedStep)
-            {
-                ApplyFailurePolicy(turn, failedStep, SessionReason.StepFailed);
-                return;
-            }
-
-            if (session.PauseRequested is { } pauseReason && !(session.PausesAfterHost && WaveRules.IsInMiddleOfRound(session, next)))
-            {
-                turn.EmitEvent(new SessionPaused
-                {
-                    To = SessionState.Paused,
-                    Detail = pauseReason
-                    + PauseMessages.DescribeRemainingHosts(session, next)
-                }, session.PauseRequestedBy);
-                return;
-            }
-
+            if (TryHaltBeforeStep(turn, session, next)) return;
             if (next <= session.Steps.Length && PrepareStep(turn, next) is not StepReadiness.Ready and var readiness)
             {
                 if (readiness == StepReadiness.Failed) return;
@@ -72,26 +56,54 @@ internal static partial class SessionMachine
                 return;
             }
 
-            var planned = session.Plan.Steps[next - 1].Decision;
-            if ((planned.Verdict == Verdict.Deny
-                ? planned
-                : PolicyReevaluator.FindClosedWindowDenial(session, next, turn.DecisionContext)) is { } denial)
-            {
-                DenyStep(turn, next, denial);
-                return;
-            }
-
-            if (!session.Placement.Ready)
-            {
-                if (session.Placement.Kind is PlacementKind.None or PlacementKind.Held) QueueForWorker(turn);
-                return;
-            }
-
-            if (!ignoreRetryDelay && session.Steps[next - 1].RetryAt > turn.Now) return;
-            if (!TryPassChangeRecordCheck(turn, next) || !TryPassTargetChecks(turn, next)) return;
-            DispatchStep(turn, next);
+            DispatchStepIfAllowed(turn, session, next, ignoreRetryDelay);
             return;
         }
+    }
+
+    /// <summary>Handles a failure in a finished wave group, or a requested pause. Returns true if the session must not advance.</summary>
+    private static bool TryHaltBeforeStep(SessionTurn turn, Session session, int next)
+    {
+        if (WaveRules.FindFailureInFinishedGroup(session, next) is { } failedStep)
+        {
+            ApplyFailurePolicy(turn, failedStep, SessionReason.StepFailed);
+            return true;
+        }
+
+        if (session.PauseRequested is { } pauseReason && !(session.PausesAfterHost && WaveRules.IsInMiddleOfRound(session, next)))
+        {
+            turn.EmitEvent(new SessionPaused
+            {
+                To = SessionState.Paused,
+                Detail = pauseReason + PauseMessages.DescribeRemainingHosts(session, next),
+            }, session.PauseRequestedBy);
+            return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>Dispatches a step that has passed its gates, unless policy denies it or it must wait for a worker, a retry or its targets.</summary>
+    private static void DispatchStepIfAllowed(SessionTurn turn, Session session, int next, bool ignoreRetryDelay)
+    {
+        var planned = session.Plan.Steps[next - 1].Decision;
+        if ((planned.Verdict == Verdict.Deny
+            ? planned
+            : PolicyReevaluator.FindClosedWindowDenial(session, next, turn.DecisionContext)) is { } denial)
+        {
+            DenyStep(turn, next, denial);
+            return;
+        }
+
+        if (!session.Placement.Ready)
+        {
+            if (session.Placement.Kind is PlacementKind.None or PlacementKind.Held) QueueForWorker(turn);
+            return;
+        }
+
+        if (!ignoreRetryDelay && session.Steps[next - 1].RetryAt > turn.Now) return;
+        if (!TryPassChangeRecordCheck(turn, next) || !TryPassTargetChecks(turn, next)) return;
+        DispatchStep(turn, next);
     }
 
     /// <summary>Describes the failed or rolled-back steps that the session continued without, or returns null if there are none.</summary>

@@ -11,7 +11,7 @@ using static Cavra.Actors.Sessions.SessionState;
 namespace Cavra.Actors.Domain.Sessions.Machine;
 
 /// <summary>
-/// The session state machine. It is pure: no clock, ID generation or I/O. <see cref="RouteInput"/> lists every combination of state and input,
+/// The session state machine. It is pure: no clock, ID generation or I/O. <see cref="RouteInput"/> handles every combination of state and input,
 /// and a test enumerates them to generate tests/Grains.Tests/Snapshots/session-states.md.
 /// </summary>
 internal static partial class SessionMachine
@@ -25,17 +25,16 @@ internal static partial class SessionMachine
             : SessionTurn.CreateRefusal(ApiError.NotFound, $"run {decisionContext.Session} not found");
     }
 
-    private static SessionDecision RouteInput(SessionTurn turn, Session session, SessionInput input) => (session.State, input) switch
+    private static SessionDecision RouteInput(SessionTurn turn, Session session, SessionInput input) => input switch
+    {
+        CommandReceived => RouteCommand(turn, session, input),
+        FrameReceived => RouteFrame(turn, session, input),
+        _ => RouteNotification(turn, session, input),
+    };
+
+    private static SessionDecision RouteCommand(SessionTurn turn, Session session, SessionInput input) => (session.State, input) switch
     {
         (_, CommandReceived(CreateSession)) => SessionTurn.CreateRefusal(ApiError.AlreadyExists, $"run {session.Id} already exists"),
-
-        // The server reports leases after its ledger has verified ownership. A revocation is recorded even if it arrives late.
-        (Completed or Failed or Cancelled, FrameReceived(_, LeaseFrame)) => SessionTurn.CreateNoOp("already_ended"),
-        (_, FrameReceived(var worker, LeaseFrame lease)) => HandleLeaseFrame(turn, worker, lease),
-
-        // Accept frames only from the current assignment (invariant I6).
-        (_, FrameReceived report) when !session.IsCurrentAssignment(report.Worker, report.Frame.AssignmentId) => HandleStaleFrame(turn, report),
-        (_, FrameReceived(_, CertificateFrame certificate)) => HandleCertificateFrame(turn, certificate),
 
         // A terminal state never changes (invariant I4).
         (Completed or Failed or Cancelled, CommandReceived(DecideStep vote)) => RefuseUnmatchedVote(session, vote),
@@ -43,10 +42,6 @@ internal static partial class SessionMachine
             SessionTurn.CreateRefusal(ApiError.NotPaused, $"the run is not paused (state: {session.State.ToWireName()})"),
         (Completed or Failed or Cancelled, CommandReceived) =>
             SessionTurn.CreateRefusal(ApiError.AlreadyEnded, $"the run has already ended (state: {session.State.ToWireName()})"),
-        (Completed or Failed or Cancelled, WorkerOffered or ApprovalUpdated or TargetLocksChecked or ExternalPolicyEvaluated or TimePassed) =>
-            SessionTurn.CreateNoOp("already_ended"),
-        (Completed or Failed or Cancelled, WorkerDisconnected or WorkerReconnected or WorkerReleaseRequested) =>
-            SessionTurn.CreateNoOp("already_ended"),
 
         (Queued or AssigningWorker or WaitingForApproval or Executing, CommandReceived(PauseSession pause)) => HandlePause(turn, pause),
         (Paused, CommandReceived(PauseSession)) => SessionTurn.CreateNoOp("already_paused"),
@@ -73,8 +68,18 @@ internal static partial class SessionMachine
         (Queued or AssigningWorker or Executing or Paused or SessionState.Rollback, CommandReceived(DecideStep vote)) =>
             RefuseUnmatchedVote(session, vote),
 
-        (Queued or SessionState.Rollback, WorkerOffered offer) when session.Placement.Kind == PlacementKind.Seeking => HandleWorkerOffer(turn, offer),
-        (_, WorkerOffered) => SessionTurn.CreateNoOp("not_seeking"),
+        _ => throw CreateUnsupportedInputException(session, input),
+    };
+
+    private static SessionDecision RouteFrame(SessionTurn turn, Session session, SessionInput input) => (session.State, input) switch
+    {
+        // The server reports leases after its ledger has verified ownership. A revocation is recorded even if it arrives late.
+        (Completed or Failed or Cancelled, FrameReceived(_, LeaseFrame)) => SessionTurn.CreateNoOp("already_ended"),
+        (_, FrameReceived(var worker, LeaseFrame lease)) => HandleLeaseFrame(turn, worker, lease),
+
+        // Accept frames only from the current assignment (invariant I6).
+        (_, FrameReceived report) when !session.IsCurrentAssignment(report.Worker, report.Frame.AssignmentId) => HandleStaleFrame(turn, report),
+        (_, FrameReceived(_, CertificateFrame certificate)) => HandleCertificateFrame(turn, certificate),
 
         (AssigningWorker or SessionState.Rollback, FrameReceived(_, AssignmentAckFrame ack)) when session.Placement.Kind == PlacementKind.Offered =>
             HandleAssignmentAck(turn, ack),
@@ -89,6 +94,21 @@ internal static partial class SessionMachine
         (Executing or SessionState.Rollback, FrameReceived(_, StepResultFrame f))
             when IsAttemptRunning(session, f.StepNumber, f.Attempt, f.IsRollback) => HandleResultFrame(turn, f),
         (_, FrameReceived report) => HandleStaleFrame(turn, report),
+
+        _ => throw CreateUnsupportedInputException(session, input),
+    };
+
+    /// <summary>Routes the inputs that report a change in a worker, an approval, a target lock, external policy or the time.</summary>
+    private static SessionDecision RouteNotification(SessionTurn turn, Session session, SessionInput input) => (session.State, input) switch
+    {
+        // A terminal state never changes (invariant I4).
+        (Completed or Failed or Cancelled, WorkerOffered or ApprovalUpdated or TargetLocksChecked or ExternalPolicyEvaluated or TimePassed) =>
+            SessionTurn.CreateNoOp("already_ended"),
+        (Completed or Failed or Cancelled, WorkerDisconnected or WorkerReconnected or WorkerReleaseRequested) =>
+            SessionTurn.CreateNoOp("already_ended"),
+
+        (Queued or SessionState.Rollback, WorkerOffered offer) when session.Placement.Kind == PlacementKind.Seeking => HandleWorkerOffer(turn, offer),
+        (_, WorkerOffered) => SessionTurn.CreateNoOp("not_seeking"),
 
         (WaitingForApproval, ApprovalUpdated update) => HandleApprovalUpdate(turn, update.Snapshot),
         (Queued or AssigningWorker or Executing or Paused or SessionState.Rollback, ApprovalUpdated) =>
@@ -117,8 +137,11 @@ internal static partial class SessionMachine
         (Paused, TimePassed) => CheckQuestionTimeout(turn),
         (WaitingForApproval, TimePassed) => SessionTurn.CreateNoOp("not_due"),
 
-        _ => throw new UnreachableException($"The input {input.GetType().Name} is not supported while the run is in the {session.State} state."),
+        _ => throw CreateUnsupportedInputException(session, input),
     };
+
+    private static UnreachableException CreateUnsupportedInputException(Session session, SessionInput input) =>
+        new($"The input {input.GetType().Name} is not supported while the run is in the {session.State} state.");
 
     private static SessionDecision HandleCreateSession(CreateSession create, DecisionContext decisionContext)
     {
